@@ -80,6 +80,8 @@ inline constexpr Feature kStreamEvents{Level::k3, "a message or a passing row in
 inline constexpr Feature kBackupScopes{Level::k3, "a backup's scope by identity"};
 inline constexpr Feature kStoreAddresses{Level::k3, "a session token or a style of address"};
 inline constexpr Feature kChangeScans{Level::k3, "a scan of the changes in several shards"};
+inline constexpr Feature kUsageCounts{Level::k3, "the usage counts of other nodes"};
+inline constexpr Feature kScheduleSuccess{Level::k3, "the last success of a schedule"};
 
 }  // namespace feature
 }  // namespace runtime

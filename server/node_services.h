@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/executor.h"
+#include "runtime/run_on.h"
 #include "server/cluster_views.h"
 #include "server/debug/node_reports.h"
 #include "server/experiments/faults.h"
@@ -39,6 +40,10 @@ struct NodeServices final : sql::ClusterServices {
   static NodeServices& Of(const sql::Frame& frame);
   const sql::Builtins& builtins() const override { return NodeBuiltins(); }
   runtime::Task<std::vector<std::string>> Crossings(std::vector<txn::TimelineStep> steps) override;
+  runtime::Task<std::vector<std::string>> AskOthersForUsage(const sql::UsageRequest* request,
+                                                            sql::UsageReport* sum) override {
+    return runtime::RunOn(home, sessions.AskOthersForUsage(request, sum));
+  }
 
   runtime::Executor* const home = &runtime::Executor::Current();
   runtime::World& world;

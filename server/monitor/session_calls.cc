@@ -36,6 +36,8 @@ constexpr runtime::Method<wire::StatementsRequest, wire::StatementsReply> kReadS
     "/isochron.server.Node/Statements"};
 constexpr runtime::Method<wire::SignalRequest, wire::SignalReply> kSignalSession{
     "/isochron.server.Node/Signal"};
+constexpr runtime::Method<wire::UsageRequest, wire::UsageReply> kReadUsage{
+    "/isochron.server.Node/Usage"};
 constexpr runtime::Duration kSessionCallTimeout = std::chrono::seconds(3);
 
 // The members are the columns of isochron.timeline.
@@ -129,6 +131,43 @@ void AddStatement(wire::StatementFigures other, wire::StatementFigures* sum) {
     sum->set_buckets(i, sum->buckets(i) + other.buckets(i));
 }
 
+Task<absl::StatusOr<wire::UsageReply>> AnswerUsage(sql::NodeShared* node,
+                                                   wire::UsageRequest asked) {
+  if (asked.kind() > static_cast<uint32_t>(sql::UsageRequest::Kind::kReset))
+    co_return absl::InvalidArgumentError("unknown kind of request");
+  const sql::UsageReport report =
+      co_await node->AskForUsage({.kind = static_cast<sql::UsageRequest::Kind>(asked.kind()),
+                                  .database = asked.database(),
+                                  .relation = asked.relation(),
+                                  .now = runtime::Timestamp(asked.now())});
+  wire::UsageReply reply;
+  for (const auto& [key, usage] : report.counts) {
+    wire::UsageReply::Entry& entry = *reply.add_entries();
+    entry.set_database(key.database);
+    entry.set_table(key.table);
+    entry.set_index(key.index);
+    entry.mutable_counts()->Add(usage.counts.begin(), usage.counts.end());
+  }
+  for (const auto& [database, at] : report.resets) {
+    wire::UsageReply::Reset& reset = *reply.add_resets();
+    reset.set_database(database);
+    reset.set_at(at.nanoseconds());
+  }
+  co_return reply;
+}
+
+sql::UsageReport DecodeUsage(const wire::UsageReply& reply) {
+  sql::UsageReport report;
+  for (const wire::UsageReply::Entry& entry : reply.entries()) {
+    auto& counts = report.counts[{entry.database(), entry.table(), entry.index()}].counts;
+    std::copy_n(entry.counts().begin(),
+                std::min(counts.size(), static_cast<size_t>(entry.counts_size())), counts.begin());
+  }
+  for (const wire::UsageReply::Reset& reset : reply.resets())
+    report.resets[reset.database()] = runtime::Timestamp(reset.at());
+  return report;
+}
+
 }  // namespace
 
 wire::StatementsReply SumOfStatements(std::vector<wire::StatementsReply> parts) {
@@ -160,6 +199,10 @@ void SessionCalls::Start(std::vector<sql::Database*> databases) {
   answering_.push_back(runtime::Serve<SignalRequest, SignalReply>(
       &world_.network(), kSignalSession, loop,
       [this](NodeId, SignalRequest request) { return AnswerSignal(std::move(request)); }));
+  answering_.push_back(runtime::Serve<wire::UsageRequest, wire::UsageReply>(
+      &world_.network(), kReadUsage, loop, [this](NodeId, wire::UsageRequest request) {
+        return AnswerUsage(&databases_.front()->core().shared(), std::move(request));
+      }));
 }
 
 // --- At the caller's node ---
@@ -195,6 +238,35 @@ Task<absl::StatusOr<wire::SignalReply>> SessionCalls::Signal(NodeId node, Signal
   if (reply.ok()) co_return reply;
   co_return sql::SqlError(sql::sqlstate::kCannotConnectNow,
                           absl::StrCat("node ", node.value(), " does not answer"));
+}
+
+Task<std::vector<std::string>> SessionCalls::AskOthersForUsage(const sql::UsageRequest* request,
+                                                               sql::UsageReport* sum) {
+  std::vector<std::string> warnings;
+  if (!world_.level().Allows(runtime::feature::kUsageCounts)) co_return warnings;
+  wire::UsageRequest asked;
+  asked.set_kind(static_cast<uint32_t>(request->kind));
+  asked.set_database(request->database);
+  asked.set_relation(request->relation);
+  asked.set_now(request->now.nanoseconds());
+  std::vector<NodeId> others;
+  std::vector<Task<absl::StatusOr<wire::UsageReply>>> asking;
+  for (const auto& [node, record] : directory_.known().nodes()) {
+    if (node == world_.node()) continue;
+    others.push_back(node);
+    asking.push_back(
+        runtime::Call(&world_.network(), kReadUsage, node, asked, kSessionCallTimeout));
+  }
+  const auto replies = co_await runtime::WhenAll(std::move(asking));
+  for (size_t i = 0; i < replies.size(); ++i) {
+    if (replies[i].ok()) {
+      sum->Add(DecodeUsage(*replies[i]));
+    } else {
+      warnings.push_back(absl::StrCat("the usage counts of node ", others[i].value(),
+                                      " are left out: ", replies[i].status().message()));
+    }
+  }
+  co_return warnings;
 }
 
 // --- At the called node ---

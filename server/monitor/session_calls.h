@@ -1,4 +1,5 @@
-// SessionCalls: reads the statement figures of all nodes, and signals a session on any node.
+// SessionCalls: reads the statement figures and the usage counts of all nodes, and signals a
+// session on any node.
 //
 // Below level 2 it reaches only its own node.
 //
@@ -7,6 +8,7 @@
 #define SERVER_MONITOR_SESSION_CALLS_H_
 
 #include <map>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -36,6 +38,9 @@ class SessionCalls {
 
   runtime::Task<Replies> AskForStatements(StatementsRequest request);
   runtime::Task<absl::StatusOr<SignalReply>> Signal(runtime::NodeId node, SignalRequest request);
+  // See sql::ClusterServices. The pointers must outlive the call.
+  runtime::Task<std::vector<std::string>> AskOthersForUsage(const sql::UsageRequest* request,
+                                                            sql::UsageReport* sum);
 
  private:
   absl::Status CheckReach(runtime::NodeId node) const;

@@ -19,6 +19,7 @@
 namespace sql {
 
 class PendingChecks;  // Defined in write/pending_checks.h.
+struct UsageTally;    // Defined in usage_tally.h.
 
 txn::LockMode ModeOf(RowLock lock);
 
@@ -62,6 +63,8 @@ class RowAccess {
   virtual bool IsDistant(const Table& /*table*/) const { return false; }
   // The transaction's deferred constraints. If null, each statement checks all constraints.
   virtual PendingChecks* pending_checks() { return nullptr; }
+  // Where the steps count their use of tables and indexes. If null, nothing is counted.
+  virtual UsageTally* usage() { return nullptr; }
 
   // With a read point, reads do not see the transaction's later writes.
   virtual bool has_read_point() const { return false; }

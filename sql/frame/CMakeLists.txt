@@ -68,6 +68,7 @@ add_floor(
     transaction/void_steps.cc
     shared/learned_locks_keeper.cc
     passing_rows.cc
+    shared/usage_counts.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination

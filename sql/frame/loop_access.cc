@@ -14,6 +14,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
+#include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/passing_rows.h"
@@ -79,6 +80,20 @@ Task<T> NoteWhenGranted(Task<T> read, std::vector<std::optional<txn::ScanQuery>>
 }
 
 }  // namespace
+
+LoopRows::LoopRows(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
+    : frame_(*frame), rows_(transaction), read_point_(read_point) {
+  usage_.asks_shards =
+      frame_.session().database.world().level().Allows(runtime::feature::kScanOutputs);
+}
+
+LoopRows::~LoopRows() {
+  if (usage_.relations.empty()) return;
+  const runtime::OnLoop on_loop;
+  LoopShared& database = frame_.session().database;
+  database.usage().Add(frame_.session().scope.database(), usage_);
+  if (database.usage().IsCrowded()) database.usage().Prune(*database.catalogs().LastKnown());
+}
 
 LoopRows::Hold LoopRows::HoldOf(const txn::Key& key, RowLock lock) const {
   if (ModeOf(lock) < txn::LockMode::kExclusive) return Hold::kNothing;
@@ -190,7 +205,9 @@ Task<T> LoopRows::Read(Task<T> read, Hold hold, std::vector<txn::Key> keys) {
     for (const txn::ScannedRow& row : result->rows) NoteFound(row.key, row.value, hold);
   } else if constexpr (std::is_same_v<T, absl::StatusOr<std::vector<txn::ScanPage>>>) {
     for (const txn::ScanPage& page : *result) {
-      for (const txn::ScannedRow& row : page.rows) NoteFound(row.key, row.value, hold);
+      for (const txn::ScannedRow& row : page.rows) {
+        if (!IsTally(row)) NoteFound(row.key, row.value, hold);
+      }
     }
   }
   co_return result;

@@ -19,6 +19,7 @@
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/row_access.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/frame/transaction/sql_transaction.h"
 #include "txn/calls/shard_map.h"
 
@@ -37,8 +38,11 @@ class LoopRows final : public RowAccess {
  public:
   // Reads see the transaction's writes before `*read_point`, or all if either pointer is null.
   // The session of `frame` learns of all rows that are found (step_inputs.h).
-  LoopRows(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
-      : frame_(*frame), rows_(transaction), read_point_(read_point) {}
+  LoopRows(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point);
+  // Adds the tally to the usage counts of the loop. `frame` must still exist.
+  ~LoopRows() override;
+  LoopRows(const LoopRows&) = delete;
+  LoopRows& operator=(const LoopRows&) = delete;
 
   // Charges round trips and shards to `context->running`. Without `send_programs`, scan
   // programs run at the gateway. The pointers must outlive this object.
@@ -66,6 +70,7 @@ class LoopRows final : public RowAccess {
   bool AsksAtOnce(const std::vector<const Table*>& partitions) const override;
   bool IsDistant(const Table& table) const override;
   PendingChecks* pending_checks() override { return rows_->pending_checks(); }
+  UsageTally* usage() override { return &usage_; }
   bool has_read_point() const override { return read_point_ != nullptr && *read_point_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override;
   void DropReadPoint() override;
@@ -118,6 +123,7 @@ class LoopRows final : public RowAccess {
   const Frame& frame_;
   SqlTransaction* const rows_;
   txn::ReadPoint* const read_point_;
+  UsageTally usage_;
 };
 
 }  // namespace sql

@@ -35,6 +35,13 @@ class RecordedAttempt {
   StepInputs& inputs_;
 };
 
+// For pg_stat_database. A forwarded statement counts where it runs.
+void CountTransactionEnd(SessionState* session, bool committed) {
+  if (!session->tally.enabled && !session->is_guest) return;
+  session->database.usage().Count(session->scope.database(),
+                                  committed ? Use::kCommits : Use::kRollbacks);
+}
+
 Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   SessionState& session = frame->session();
   SqlTransaction& transaction = *frame->transaction();
@@ -184,6 +191,8 @@ Task<absl::Status> RunAlone(Frame* caller, BlockStep step, SqlTransactionOptions
                 sink);
   absl::Status outcome = co_await lone.Try();
   if (absl::IsAborted(outcome)) outcome = co_await lone.RepeatAfter(std::move(outcome));
+  if (outcome.ok() || route == nullptr || (!route->destination() && !route->declined()))
+    CountTransactionEnd(&session, outcome.ok());
   co_return outcome;
 }
 
@@ -259,12 +268,14 @@ Task<absl::Status> CommitBlock(Frame* frame) {
     RollBackBlock(frame);
     co_return status;
   }
+  CountTransactionEnd(&session, /*committed=*/true);
   session.block.EndCommitted();
   session.commands->AfterBlockCommit();
   co_return absl::OkStatus();
 }
 
 void RollBackBlock(Frame* frame) {
+  if (frame->block().open()) CountTransactionEnd(&frame->session(), /*committed=*/false);
   frame->session().commands->ClosePortals();
   frame->block().RollBack();
 }

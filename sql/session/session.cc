@@ -34,6 +34,7 @@ struct Session::Parts {
               options.database_id, options.database_aliases) {
     state.commands = &commands;
     state.tally.enabled = options.counts_statements;
+    if (state.tally.enabled) database->usage().Count(state.scope.database(), Use::kSessions);
     replicates = options.replication;
     if (!options.job_login.empty()) state.settings.Fix(kJobLoginSetting, options.job_login);
     counted = options.counted;
@@ -175,7 +176,11 @@ Task<void> Session::Failed() {
 // --- Between statements ---
 
 void Session::RecordError(const ErrorReport& report) {
-  if (parts_->state.tally.enabled) parts_->state.database.counts().CountError(report.sqlstate);
+  if (SessionState& state = parts_->state; state.tally.enabled) {
+    state.database.counts().CountError(report.sqlstate);
+    if (report.sqlstate == sqlstate::kDeadlockDetected)
+      state.database.usage().Count(state.scope.database(), Use::kDeadlocks);
+  }
   if (report.sqlstate == sqlstate::kInternalError)
     parts_->state.database.RecordInternalError(report);
 }

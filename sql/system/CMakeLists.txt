@@ -22,6 +22,7 @@ add_floor(
     check_functions.cc
     audit_views.cc
     subscription_views.cc
+    usage_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
          sql/subscriptions

@@ -1,5 +1,4 @@
-// The views that monitoring tools read: the sessions of this node, their progress, and the numbers
-// of rows in tables. Isochron counts no accesses by relation or database, so those are null.
+// The views that monitoring tools read: the sessions of this node, and their progress.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -8,7 +7,6 @@
 #include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
-#include "sql/rows/row_codec.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_rows.h"
 
@@ -108,51 +106,6 @@ Task<absl::Status> FillIndexProgress(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> FillDatabaseStatistics(Frame* frame, ViewRows* rows) {
-  const std::vector<SessionRecord> sessions = co_await SessionsOfNode(frame);
-  ForEachDatabase(*frame, [&](const Object& database, const std::string& name) {
-    rows->AddNulls();
-    rows->Amend(
-        {{"datid", Number(OidOf(database))},
-         {"datname", Text(name)},
-         {"numbackends", Number(std::ranges::count(sessions, name, &SessionRecord::database))},
-         {"conflicts", Number(0)}});
-  });
-  co_return absl::OkStatus();
-}
-
-// n_live_tup is the shards' estimate.
-Task<absl::Status> FillRowCounts(Frame* frame, ViewRows* rows) {
-  std::vector<const Table*> tables = rows->ListedObjects();
-  std::erase_if(tables, [](const Table* table) { return table->kind != Table::Kind::kStored; });
-  RowCounter* const counter = frame->session().database.options().row_counter;
-  std::vector<uint64_t> counts;
-  if (counter != nullptr && !tables.empty() && rows->Wants("n_live_tup")) {
-    std::vector<txn::KeyRange> ranges;
-    ranges.reserve(tables.size());
-    for (const Table* const table : tables)
-      ranges.push_back(IndexCodec(frame->catalog(), *table, table->primary()).All());
-    CO_ASSIGN_OR_RETURN(counts, co_await counter->Count(std::move(ranges)));
-  }
-  for (size_t i = 0; i < tables.size(); ++i) {
-    rows->AddNulls();
-    rows->Amend(
-        {{"relid", Number(OidOf(*tables[i]))},
-         {"schemaname", Text(tables[i]->schema)},
-         {"relname", Text(tables[i]->name)},
-         {"n_live_tup", counts.empty() ? Datum() : Number(static_cast<int64_t>(counts[i]))}});
-  }
-  co_return absl::OkStatus();
-}
-
-constexpr absl::string_view kTableStatisticsColumns =
-    "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, "
-    "idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, "
-    "n_tup_hot_upd int8, n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, "
-    "n_ins_since_vacuum int8, last_vacuum timestamptz, last_autovacuum timestamptz, "
-    "last_analyze timestamptz, last_autoanalyze timestamptz, vacuum_count int8, "
-    "autovacuum_count int8, analyze_count int8, autoanalyze_count int8";
-
 // There is no pool of buffers to write, so all counters have been 0 since the node started.
 Task<absl::Status> FillBackgroundWriter(Frame* frame, ViewRows* rows) {
   rows->Add({{"stats_reset", Datum(ToTimestamptz(frame->session().database.shared().started()))}});
@@ -182,21 +135,6 @@ constexpr SystemView kActivityViews[] = {
      "blocks_done int8, tuples_total int8, tuples_done int8, partitions_total int8, "
      "partitions_done int8",
      FillIndexProgress},
-    {12201, "pg_catalog", "pg_stat_database",
-     "datid oid, datname name, numbackends int4, xact_commit int8, xact_rollback int8, "
-     "blks_read int8, blks_hit int8, tup_returned int8, tup_fetched int8, tup_inserted int8, "
-     "tup_updated int8, tup_deleted int8, conflicts int8, temp_files int8, temp_bytes int8, "
-     "deadlocks int8, checksum_failures int8, checksum_last_failure timestamptz, "
-     "blk_read_time float8, blk_write_time float8, session_time float8, active_time float8, "
-     "idle_in_transaction_time float8, sessions int8, sessions_abandoned int8, "
-     "sessions_fatal int8, sessions_killed int8, stats_reset timestamptz",
-     FillDatabaseStatistics, 0, {}, runtime::Level::k2},
-    {12054, "pg_catalog", "pg_stat_all_tables",
-     kTableStatisticsColumns,
-     FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
-    {12055, "pg_catalog", "pg_stat_user_tables",
-     kTableStatisticsColumns,
-     FillRowCounts, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
     {12203, "pg_catalog", "pg_stat_bgwriter",
      "checkpoints_timed int8, checkpoints_req int8, checkpoint_write_time float8, "
      "checkpoint_sync_time float8, buffers_checkpoint int8, buffers_clean int8, "

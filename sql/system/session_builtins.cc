@@ -26,13 +26,14 @@ const Builtins& SessionBuiltins() {
         .since = runtime::Level::k2},
        {"Triggers", TriggerFunctions()},
        {"Session and server", BackendFunctions()},
+       {.subject = "Session and server", .entries = UsageFunctions(), .since = runtime::Level::k3},
        {.subject = "Session and server",
         .entries = SessionFactFunctions(),
         .since = runtime::Level::k2},
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews(), SubscriptionViews()}));
+       AuditViews(), SubscriptionViews(), UsageViews()}));
   return *builtins;
 }
 

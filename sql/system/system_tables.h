@@ -22,6 +22,7 @@ FunctionEntries TriggerFunctions();
 FunctionEntries SessionFactFunctions();
 FunctionEntries PasswordFunctions();
 FunctionEntries AuditFunctions();
+FunctionEntries UsageFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();
@@ -32,6 +33,7 @@ SystemViews JobViews();
 SystemViews ExpiryViews();
 SystemViews SessionViews();
 SystemViews ActivityViews();
+SystemViews UsageViews();
 SystemViews ColumnStatisticsViews();
 SystemViews AuditViews();
 SystemViews SubscriptionViews();

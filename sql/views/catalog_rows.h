@@ -23,7 +23,7 @@ SystemViews ServerViews();      // Schemas, databases, tablespaces.
 SystemViews ConstraintViews();  // pg_constraint and its standard counterparts.
 SystemViews TriggerViews();
 SystemViews DependencyViews();  // pg_depend.
-SystemViews StatisticsViews();  // pg_stat_user_tables and its relatives.
+SystemViews StatisticsViews();  // pg_statio_user_tables and its relatives.
 SystemViews InformationSchema();
 SystemViews PartitionViews();
 SystemViews RoleViews();

@@ -1,6 +1,5 @@
-// The statistics views. Isochron counts no accesses by relation or database, so those counters are
-// null. Events that cannot occur here count 0.
-// The views that count rows or sessions are in sql/system.
+// The statistics views of what Isochron does not have. The counters of blocks are null, and events
+// that cannot occur here count 0. The views that do count are in sql/system.
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -41,10 +40,6 @@ constexpr absl::string_view kIndexReadColumns =
     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
     "idx_blks_read int8, idx_blks_hit int8";
 
-constexpr absl::string_view kIndexStatisticsColumns =
-    "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
-    "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8";
-
 // clang-format off
 constexpr SystemView kStatisticsViews[] = {
     {12050, "pg_catalog", "pg_statio_all_tables",
@@ -57,12 +52,6 @@ constexpr SystemView kStatisticsViews[] = {
      "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
      "tidx_blks_read int8, tidx_blks_hit int8",
      FillTableStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
-    {12056, "pg_catalog", "pg_stat_all_indexes",
-     kIndexStatisticsColumns,
-     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
-    {12057, "pg_catalog", "pg_stat_user_indexes",
-     kIndexStatisticsColumns,
-     FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
     {12052, "pg_catalog", "pg_statio_all_indexes",
      kIndexReadColumns,
      FillIndexStatistics, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},

@@ -10,6 +10,7 @@
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -43,10 +44,16 @@ bool LocksBeyondEntries(const ScanPlan& plan, const ExecutionContext& context) {
   return plan.index != &plan.table->primary();
 }
 
+uint64_t CountFound(const txn::Values& values) {
+  return values.size() -
+         static_cast<size_t>(std::count(values.begin(), values.end(), std::nullopt));
+}
+
 }  // namespace
 
-IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context)
+IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context, const ScanPlan* counted)
     : plan_(*plan),
+      counted_(counted != nullptr ? *counted : *plan),
       context_(*context),
       codec_(*context->catalog, *plan->table, *plan->index),
       spans_(plan, &codec_),
@@ -74,6 +81,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(txn::Values values, co_await ReadAhead::Get(&context_, source, keys));
   entry_fetch_.Learn(values);
+  CountEntries(context_.rows, counted_, CountFound(values));
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!values[i]) continue;
     CountFigure(context_, &StepFigures::read);
@@ -94,10 +102,12 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
       std::vector<txn::ScanPage> stored,
       co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_));
   Page page;
+  uint64_t entries = 0;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
     if (filter_at_shards_ == nullptr) CountFigure(context_, &StepFigures::read, part.rows.size());
-    TakeTallies(&part.rows, context_.running);
+    entries +=
+        filter_at_shards_ == nullptr ? part.rows.size() : TakeTallies(&part.rows, context_.running);
     if (part.rest) page.rest.push_back(*std::move(part.rest));
     page.found.keys.reserve(page.found.keys.size() + part.rows.size());
     page.found.rows.reserve(page.found.rows.size() + part.rows.size());
@@ -105,6 +115,7 @@ Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRa
       CO_RETURN_IF_ERROR(Add(std::move(row.key), std::move(row.value), &page.found, &row_keys));
     }
   }
+  CountEntries(context_.rows, counted_, entries);
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &page.found));
   co_return page;
 }
@@ -149,6 +160,7 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     CO_ASSIGN_OR_RETURN(const txn::Values values,
                         co_await ReadAhead::Get(&context_, source, std::move(keys)));
     fetched += row_fetch_.Learn(values);
+    CountUse(context_.rows, *plan_.table, plan_.index, Use::kRowsFetched, CountFound(values));
     for (size_t i = begin; i < end; ++i) {
       const std::optional<std::string>& value = values[i - begin];
       std::optional<Row> row;

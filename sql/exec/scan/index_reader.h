@@ -22,8 +22,8 @@ namespace sql {
 
 class IndexReader {
  public:
-  // Both arguments must outlive this object.
-  IndexReader(const ScanPlan* plan, ExecutionContext* context);
+  // The arguments must outlive this object. If `counted` is set, the reads count as that scan's.
+  IndexReader(const ScanPlan* plan, ExecutionContext* context, const ScanPlan* counted = nullptr);
   IndexReader(const IndexReader&) = delete;
   IndexReader& operator=(const IndexReader&) = delete;
 
@@ -61,6 +61,7 @@ class IndexReader {
   runtime::Task<absl::Status> Follow(std::vector<txn::Key> row_keys, Found* found);
 
   const ScanPlan& plan_;
+  const ScanPlan& counted_;
   ExecutionContext& context_;
   const IndexCodec codec_;
   const KeySpans spans_;

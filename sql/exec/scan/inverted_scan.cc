@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/posting_merge.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/expression/terms/inverted_index.h"
 #include "sql/types/internal_error.h"
 
@@ -51,7 +52,7 @@ class InvertedCursor final : public Cursor {
       : plan_(*plan),
         table_plan_(OnWholeTable(*plan)),
         context_(*context),
-        reader_(&table_plan_, context) {}
+        reader_(&table_plan_, context, /*counted=*/plan) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!merge_) {
@@ -59,6 +60,7 @@ class InvertedCursor final : public Cursor {
       TermQuery query;
       CO_RETURN_IF_ERROR(Guarded([&] { return Begin(&query); }));
       CO_ASSIGN_OR_RETURN(const bool helps, co_await merge_->Start(std::move(query)));
+      CountScans(context_.rows, plan_, 1);
       if (!helps) table_scan_ = OpenScan(table_plan_, &context_);
     }
     if (table_scan_ != nullptr) co_return co_await table_scan_->Next();

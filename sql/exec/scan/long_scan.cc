@@ -10,6 +10,7 @@
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
+#include "sql/exec/usage_tally.h"
 
 namespace sql {
 
@@ -82,13 +83,13 @@ class LongScanCursor final : public Cursor {
   storage::Decoder pack_{""};  // The unread entries of the row before `next_`.
 };
 
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, RowLock lock,
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, const ScanPlan* plan,
                                                               txn::RowProgramPtr program,
                                                               StepFigures* figures,
                                                               std::vector<txn::ScanQuery> queries) {
   CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                      co_await rows->ScanEach(std::move(queries), lock, std::move(program)));
-  for (txn::ScanPage& page : pages) TakeTallies(&page.rows, figures);
+                      co_await rows->ScanEach(std::move(queries), plan->lock, std::move(program)));
+  for (txn::ScanPage& page : pages) CountEntries(rows, *plan, TakeTallies(&page.rows, figures));
   co_return pages;
 }
 
@@ -106,7 +107,7 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
   }
   if (backward) std::ranges::reverse(queries);
   return {std::move(queries),
-          {.read = std::bind_front(ScanAndTally, context.rows, plan.lock, std::move(program),
+          {.read = std::bind_front(ScanAndTally, context.rows, &plan, std::move(program),
                                    context.running),
            .in_order = in_order,
            .later_rows = kLaterPageRows}};

@@ -12,6 +12,7 @@
 #include "sql/exec/scan/long_scan.h"
 #include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/step.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -110,6 +111,7 @@ absl::Status ScanCursor::Begin() {
       points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
       if (plan_.backward) std::reverse(points_.begin(), points_.end());
     }
+    CountScans(context_.rows, plan_, points_.size());
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges_));
@@ -119,6 +121,7 @@ absl::Status ScanCursor::Begin() {
     if (plan_.backward) std::reverse(ranges_.begin(), ranges_.end());
     PrepareReadAhead();
   }
+  CountScans(context_.rows, plan_, ranges_.size());
   return absl::OkStatus();
 }
 

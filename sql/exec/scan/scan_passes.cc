@@ -284,15 +284,23 @@ ScanPassPtr BeginTallying(absl::FunctionRef<ScanPassPtr(uint64_t* removed)> begi
   return std::make_unique<TallyingPass>(begin);
 }
 
-void TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures) {
-  if (figures == nullptr) return;
-  std::erase_if(*output, [figures](const txn::ScannedRow& row) {
-    if (row.key != kTallyKey) return false;
+bool IsTally(const txn::ScannedRow& row) { return row.key.size() == 1 && row.key == kTallyKey; }
+
+uint64_t TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures) {
+  uint64_t read = 0;
+  uint64_t removed = 0;
+  std::erase_if(*output, [&](const txn::ScannedRow& row) {
+    if (!IsTally(row)) return false;
     storage::Decoder tally(row.value);
-    figures->read += tally.TakeVarint();
-    figures->removed += tally.TakeVarint();
+    read += tally.TakeVarint();
+    removed += tally.TakeVarint();
     return true;
   });
+  if (figures != nullptr) {
+    figures->read += read;
+    figures->removed += removed;
+  }
+  return read;
 }
 
 ScanPassPtr BeginSampling(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,

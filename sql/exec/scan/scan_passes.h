@@ -47,11 +47,13 @@ ScanPassPtr BeginSumming(const RowDecoder* decoder, const Expression* filter,
 // Decodes the value of such a row into the input of Groups::Merge().
 absl::StatusOr<Row> ReadSums(absl::string_view value);
 
-// For EXPLAIN ANALYZE: runs the pass that `begin` returns, and adds a *tally* to its output. That
-// is a row with the numbers of entries that the pass has read and removed.
+// Runs the pass that `begin` returns, and adds a *tally* to its output, for EXPLAIN ANALYZE and the
+// usage counts. That is a row with the numbers of entries that the pass has read and removed.
 ScanPassPtr BeginTallying(absl::FunctionRef<ScanPassPtr(uint64_t* removed)> begin);
-// Moves the tallies from a program's output into `figures`, unless that is null.
-void TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures);
+bool IsTally(const txn::ScannedRow& row);
+// Removes the tallies from a program's output, and adds them to `figures` unless that is null.
+// Returns the number of entries that they have counted.
+uint64_t TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures);
 
 // A sample consists of the rows whose keys have the lowest hashes, so samples can be merged.
 // The first row of the output has the number of rows, as a varint. Each further one has a hash of

@@ -11,6 +11,7 @@
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/attribute.h"
@@ -111,6 +112,11 @@ absl::StatusOr<const Function*> FindAggregate(absl::string_view name,
   return InvalidProgram();
 }
 
+bool WantsTallies(const ExecutionContext& context) {
+  const UsageTally* const usage = context.rows != nullptr ? context.rows->usage() : nullptr;
+  return context.figures != nullptr || (usage != nullptr && usage->asks_shards);
+}
+
 }  // namespace
 
 ScanProgram::ScanProgram(Parts parts)
@@ -122,7 +128,7 @@ txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContex
   Fixer fix(&context);
   Parts parts{.catalog = nullptr, .filter = fix(scan.filter)};
   if (!fix.portable()) return nullptr;
-  parts.tallies = context.figures != nullptr;
+  parts.tallies = WantsTallies(context);
   return MakeFilter(scan, *context.catalog, std::move(parts));
 }
 
@@ -133,7 +139,7 @@ ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hi
   if (filter == nullptr || !fix.portable()) filter = MakeConstant(kBooleanType, Datum(true));
   if (!fix.portable()) hints.top.reset();
   Parts parts{.catalog = nullptr, .filter = std::move(filter), .hints = std::move(hints)};
-  parts.tallies = context.figures != nullptr;
+  parts.tallies = WantsTallies(context);
   return {MakeFilter(scan, *context.catalog, std::move(parts)), fix.portable()};
 }
 
@@ -162,7 +168,7 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionC
               .sums = true,
               .by = sums.groups,
               .calls = sums.aggregates,
-              .tallies = context.figures != nullptr};
+              .tallies = WantsTallies(context)};
   fix.Fix(&parts.by);
   for (AggregateCallPlan& call : parts.calls) {
     fix.Fix(&call.arguments);

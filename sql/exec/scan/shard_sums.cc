@@ -7,6 +7,7 @@
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
+#include "sql/exec/usage_tally.h"
 
 namespace sql {
 
@@ -33,6 +34,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardSums::Next() {
     std::vector<txn::KeyRange> ranges;
     CO_RETURN_IF_ERROR(spans_.AddRanges(On(&context_, nullptr), &ranges));
     Unite(&ranges);
+    CountScans(context_.rows, scan_, ranges.size());
     pages_ = ReadInParallel(scan_, std::move(ranges), program_, /*in_order=*/false, context_);
   }
   if (next_ == output_.size()) {

@@ -6,6 +6,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/open_partitions.h"
+#include "sql/exec/usage_tally.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
@@ -235,6 +236,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
     CO_RETURN_IF_ERROR(
         context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
   }
+  if (pass != Pass::kRemovals) CountChanges(changes);
   co_return absl::OkStatus();
 }
 
@@ -273,6 +275,19 @@ std::vector<txn::Key> TableWriter::KeepToPass(Pass pass, std::vector<Entry>* ent
     }
   }
   return keys;
+}
+
+void TableWriter::CountChanges(const std::vector<Change>& changes) const {
+  if (parts_.empty()) return;  // A view stores nothing.
+  const auto inserts = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::before));
+  const auto deletes = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::after));
+  const uint64_t updates = changes.size() - inserts - deletes;
+  CountUse(context_.rows, table_, nullptr, Use::kInserts, inserts);
+  CountUse(context_.rows, table_, nullptr, Use::kDeletes, deletes);
+  CountUse(context_.rows, table_, nullptr, Use::kUpdates, updates);
+  if (std::ranges::none_of(parts_, &Part::touched)) {
+    CountUse(context_.rows, table_, nullptr, Use::kUpdatesInPlace, updates);
+  }
 }
 
 absl::Status TableWriter::MarkArrival(const Entry& entry) {

@@ -136,6 +136,7 @@ class TableWriter {
   absl::Status NotePassage(const std::vector<Entry>& entries) const;
   // Writes the marks that an added row needs (TX-MOVED). Call it after the removals.
   absl::Status MarkArrival(const Entry& entry);
+  void CountChanges(const std::vector<Change>& changes) const;
 
   const Table& table_;
   const TableRules& rules_;

@@ -26,7 +26,7 @@ constexpr char kMissingFunctions[] =
     // The server and its sessions.
     "inet_server_addr inet_server_port "
     "pg_column_size pg_conf_load_time pg_describe_object pg_ls_dir pg_notification_queue_usage "
-    "pg_read_file pg_stat_clear_snapshot pg_stat_reset pg_control_system "
+    "pg_read_file pg_control_system "
     "pg_relation_filepath pg_reload_conf to_regcollation to_regoper to_regoperator";
 
 }  // namespace

@@ -22,6 +22,8 @@ class RowCounter;
 class TableShards;
 class Workspace;
 struct Builtins;
+struct UsageReport;
+struct UsageRequest;
 
 // A statement, or a batch of statements, that took at least DatabaseOptions::slow_after.
 struct SlowStatement {
@@ -42,6 +44,12 @@ class ClusterServices {
   // Names the regions that each step crossed, such as "us to eu", or has an empty text for it.
   virtual runtime::Task<std::vector<std::string>> Crossings(std::vector<txn::TimelineStep> steps) {
     co_return std::vector<std::string>(steps.size());
+  }
+  // Passes the request to the usage counts of the other nodes, and adds their answers to `sum`.
+  // Returns a warning for each node that does not answer.
+  virtual runtime::Task<std::vector<std::string>> AskOthersForUsage(const UsageRequest* /*request*/,
+                                                                    UsageReport* /*sum*/) {
+    co_return std::vector<std::string>();
   }
 };
 
@@ -71,6 +79,8 @@ struct DatabaseOptions {
   std::function<runtime::Duration()> compute_time = nullptr;
   // The first login at level 2 makes the cluster enforce rights, unless it does already.
   bool enforce_rights = false;
+  // A node that has run no statement for this time lets its schema lease end. 0 means never.
+  runtime::Duration idle_after{};
   // The node's part of the audit trail. If it is null, nothing is recorded.
   AuditTrail* audit = nullptr;
   // Connects subscriptions to their publishers. If it is null, none can be reached.

@@ -91,6 +91,7 @@ class LoopShared {
   runtime::Task<absl::StatusOr<HistoryState>> ReadHistory();
   StatementCache& statements() { return statements_; }
   StatementCounts& counts() { return counts_; }
+  UsageCounts& usage() { return own_part_.usage; }
   // Null unless this is the primary Database.
   StatisticsKeeper* own_keeper() { return own_keeper_.get(); }
   CountedTables& sizes() { return sizes_; }
@@ -143,7 +144,8 @@ class LoopShared {
   }
   std::unique_ptr<SchemaLease> MakeSchemaLease(const Builtins* builtins) {
     if (primary_ != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
-    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins);
+    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins,
+                                         options_.idle_after);
   }
   std::unique_ptr<StatisticsKeeper> MakeKeeper() {
     if (primary_ != nullptr) return nullptr;

@@ -39,6 +39,10 @@ Task<runtime::Timestamp> OldestSnapshotOfLoop(PartPtr part, runtime::Timestamp l
   co_return part->gateway->core().snapshots().OldestFrom(limit);
 }
 
+Task<UsageReport> UsageOfLoop(PartPtr part, UsageRequest request) {
+  co_return part->usage.Answer(request);
+}
+
 ReplayCounters MakeReplayCounters(runtime::Metrics* metrics) {
   const auto replays = [metrics](const char* outcome) -> runtime::Counter& {
     return metrics->GetCounter("isochron_sql_replays_total",
@@ -99,6 +103,12 @@ Task<bool> NodeShared::Signal(int32_t process_id, SessionSignal signal) {
 
 Task<runtime::Timestamp> NodeShared::OldestSnapshot(runtime::Timestamp limit) {
   co_return std::ranges::min(co_await OnEachLoop(&OldestSnapshotOfLoop, limit));
+}
+
+Task<UsageReport> NodeShared::AskForUsage(UsageRequest request) {
+  UsageReport sum;
+  for (const UsageReport& part : co_await OnEachLoop(&UsageOfLoop, request)) sum.Add(part);
+  co_return sum;
 }
 
 void NodeShared::TellPlanners(const FactsByTable& facts) {

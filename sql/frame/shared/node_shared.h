@@ -22,6 +22,7 @@
 #include "sql/expression/functions/row_ids.h"
 #include "sql/frame/shared/learned_locks.h"
 #include "sql/frame/shared/statistics_keeper.h"
+#include "sql/frame/shared/usage_counts.h"
 #include "sql/migration/index_progress.h"
 #include "txn/kernel/transaction_id.h"
 
@@ -87,6 +88,7 @@ class NodeShared {
     std::map<int32_t, const SessionRecord*> sessions;  // By process id.
     CountedTables* sizes = nullptr;                    // Null if the loop has no open Database.
     const txn::Gateway* gateway = nullptr;             // Likewise.
+    UsageCounts usage;
   };
 
   explicit NodeShared(runtime::World* world);
@@ -106,6 +108,8 @@ class NodeShared {
   runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
   // Returns the oldest open snapshot of any loop that is not below `limit`, or Max().
   runtime::Task<runtime::Timestamp> OldestSnapshot(runtime::Timestamp limit);
+  // Passes the request to the usage counts of all loops, and returns the sum of their answers.
+  runtime::Task<UsageReport> AskForUsage(UsageRequest request);
   // Sends the facts to the planners of all loops, and does not wait.
   void TellPlanners(const FactsByTable& facts);
 

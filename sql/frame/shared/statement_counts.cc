@@ -30,7 +30,8 @@ StatementCounts::StatementCounts(runtime::Metrics* metrics)
           "isochron_sql_aborts_total",
           "Attempts of transactions that were aborted, also those that the node repeated", {})) {
   // Prometheus misses the first increase of a counter that does not start at zero.
-  for (const char* sqlstate : {"40001", "40003", "53100", "53200", "57P03"}) ErrorsOf(sqlstate);
+  for (const char* sqlstate : {"40001", "40003", "53100", "53200", "57P03", "XX001"})
+    ErrorsOf(sqlstate);
 }
 
 std::shared_ptr<FingerprintCounts> StatementCounts::Use(const syntax::Fingerprint& fingerprint,
