@@ -1,6 +1,7 @@
 #include "sql/catalog/schema_lease.h"
 
 #include <algorithm>
+#include <atomic>
 #include <map>
 #include <set>
 #include <utility>
@@ -84,8 +85,9 @@ Task<Timestamp> DrainLoop(std::shared_ptr<LoopLease> loop,
 class SchemaLease::Holder {
  public:
   Holder(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-         const Builtins* builtins);
+         const Builtins* builtins, Duration idle_after);
 
+  void NoteUse();
   std::shared_ptr<LoopLease> OfThisLoop() const;
   std::optional<uint64_t> TrustedVersion() const;
   void WatchRegion(RegionView view);
@@ -93,8 +95,9 @@ class SchemaLease::Holder {
 
  private:
   Task<void> RenewForever();
-  Task<bool> AwaitWake() { co_return (co_await wake_.Wait()).ok(); }
+  Task<bool> AwaitWake() { co_return (co_await wake_->Wait()).ok(); }
   MonotonicTime NextRenewal() const;
+  bool IsIdle();
   Task<absl::Status> Renew();
   // Returns the catalog at `timestamp`, or a later one that this node already has.
   Task<absl::StatusOr<std::shared_ptr<const LeasedCatalog>>> Load(Timestamp timestamp);
@@ -111,6 +114,7 @@ class SchemaLease::Holder {
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
   const Builtins* const builtins_;
+  const Duration idle_after_;
   std::vector<std::shared_ptr<LoopLease>> loops_;
 
   std::shared_ptr<const LeasedCatalog> catalog_;
@@ -123,18 +127,22 @@ class SchemaLease::Holder {
   MonotonicTime due_ = runtime::Now();  // The time of the next regular renewal.
   Duration renewal_ = {};               // How long the last renewal's commit took.
   std::optional<RegionLease> region_;
-  runtime::Event wake_;
+  std::atomic<bool> used_ = false;  // NoteUse() was called since IsIdle() last looked.
+  MonotonicTime used_at_ = runtime::Now();
+  // Work that is posted to loop 0 may outlive this object, so it shares the event.
+  const std::shared_ptr<runtime::Event> wake_ = std::make_shared<runtime::Event>();
   runtime::TaskScope scope_;
   runtime::Network::Registration announcements_;
   runtime::Network::Registration outcomes_;
 };
 
 SchemaLease::Holder::Holder(runtime::World* world, truetime::TrueTime* truetime,
-                            txn::Gateway* gateway, const Builtins* builtins)
+                            txn::Gateway* gateway, const Builtins* builtins, Duration idle_after)
     : world_(*world),
       truetime_(*truetime),
       gateway_(*gateway),
       builtins_(builtins),
+      idle_after_(idle_after),
       scope_(world->loop(0)) {
   for (int i = 0; i < world->loop_count(); ++i) {
     loops_.push_back(std::make_shared<LoopLease>(truetime));
@@ -182,8 +190,12 @@ Task<void> SchemaLease::Holder::RenewForever() {
   }
   for (runtime::Backoff backoff(kRenewalPause, kRenewalPauseMax); !scope_.closed();) {
     if (runtime::Now() < NextRenewal()) {
-      wake_.Reset();
+      wake_->Reset();
       co_await runtime::WithDeadline(NextRenewal(), AwaitWake());
+    } else if (IsIdle()) {
+      world_.experiments().Probe("sql.schema_lease_rests");
+      wake_->Reset();
+      co_await AwaitWake();
     } else if (!world_.level().Allows(runtime::feature::kSchemaLeases)) {
       if (!(co_await runtime::SleepFor(kRenewalPauseMax)).ok()) co_return;
     } else if ((co_await Renew()).ok()) {
@@ -192,6 +204,20 @@ Task<void> SchemaLease::Holder::RenewForever() {
       co_return;
     }
   }
+}
+
+void SchemaLease::Holder::NoteUse() {
+  if (idle_after_ == Duration(0) || used_.load(std::memory_order_relaxed) || used_.exchange(true)) {
+    return;
+  }
+  world_.loop(0).Post([wake = wake_] { wake->Set(); });
+}
+
+// A lease that is not renewed only ends, as that of a node that has stopped.
+bool SchemaLease::Holder::IsIdle() {
+  if (used_.exchange(false)) used_at_ = runtime::Now();
+  return idle_after_ > Duration(0) && !region_ && announced_.empty() &&
+         runtime::Now() >= used_at_ + idle_after_;
 }
 
 MonotonicTime SchemaLease::Holder::NextRenewal() const {
@@ -327,7 +353,7 @@ void SchemaLease::Holder::Advance() {
     catalog_ = CatalogAfter(*catalog_, next->second, *next->second.committed);
   }
   Publish();
-  wake_.Set();
+  wake_->Set();
 }
 
 void SchemaLease::Holder::Publish() {
@@ -355,13 +381,14 @@ void SchemaLease::Holder::Publish() {
 // --- SchemaLease ---
 
 SchemaLease::SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-                         const Builtins* builtins)
-    : holder_(std::make_unique<Holder>(world, truetime, gateway, builtins)) {}
+                         const Builtins* builtins, Duration idle_after)
+    : holder_(std::make_unique<Holder>(world, truetime, gateway, builtins, idle_after)) {}
 
 SchemaLease::~SchemaLease() = default;
 
 std::shared_ptr<LoopLease> SchemaLease::OfThisLoop() const { return holder_->OfThisLoop(); }
 std::optional<uint64_t> SchemaLease::TrustedVersion() const { return holder_->TrustedVersion(); }
+void SchemaLease::NoteUse() { holder_->NoteUse(); }
 void SchemaLease::WatchRegion(RegionView view) { holder_->WatchRegion(std::move(view)); }
 Task<void> SchemaLease::Close() { return holder_->Close(); }
 

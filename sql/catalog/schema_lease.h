@@ -40,14 +40,18 @@ class SchemaLease {
   static constexpr runtime::Duration kLength = std::chrono::seconds(8);
   static constexpr runtime::Duration kRenewEvery = std::chrono::seconds(3);
 
+  // Unless `idle_after` is 0, the renewals pause when NoteUse() has not been called for that time.
+  // A node that watches its region never pauses.
   SchemaLease(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-              const Builtins* builtins);
+              const Builtins* builtins, runtime::Duration idle_after = {});
   ~SchemaLease();
   SchemaLease(const SchemaLease&) = delete;
   SchemaLease& operator=(const SchemaLease&) = delete;
 
   // Any loop.
   std::shared_ptr<LoopLease> OfThisLoop() const;
+  // Any loop. It does not wait: without a lease, a session reads the catalog's version itself.
+  void NoteUse();
   // The version that the node takes to be the newest without asking, if there is one.
   std::optional<uint64_t> TrustedVersion() const;
 

@@ -288,6 +288,7 @@ void RequestRunner::ShowState(absl::string_view state) {
 
 void RequestRunner::BeginStatement(absl::string_view text) {
   ShowState("active");
+  if (SchemaLease* const lease = session_.database.schema_lease()) lease->NoteUse();
   text = text.substr(0, kShownBytes);
   const size_t harmless = syntax::BytesBeforeSecret(text);
   session_.record.query.assign(text.data(), harmless);
