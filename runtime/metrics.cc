@@ -32,6 +32,7 @@ class PrometheusGauge final : public Gauge {
   void Set(double value) override { gauge_->Set(value); }
   void Add(double amount) override { gauge_->Increment(amount); }
   double value() const override { return gauge_->Value(); }
+  prometheus::Gauge* gauge() const { return gauge_; }
 
  private:
   prometheus::Gauge* const gauge_;
@@ -95,6 +96,7 @@ struct Metrics::State {
   Faces<PrometheusCounter> counters;
   Faces<PrometheusGauge> gauges;
   Faces<PrometheusLatency> latencies;
+  std::map<std::string, prometheus::Family<prometheus::Gauge>*> gauge_families;
 };
 
 Metrics::Metrics() : state_(std::make_unique<State>()) {}
@@ -112,8 +114,18 @@ Gauge& Metrics::GetGauge(const std::string& name, const std::string& help,
                          const MetricLabels& labels) {
   const std::lock_guard lock(state_->mutex);
   return FindOrMake(state_->gauges, name, labels, [&]() -> prometheus::Gauge& {
-    return prometheus::BuildGauge().Name(name).Help(help).Register(state_->registry).Add(labels);
+    auto& family = prometheus::BuildGauge().Name(name).Help(help).Register(state_->registry);
+    state_->gauge_families[name] = &family;
+    return family.Add(labels);
   });
+}
+
+void Metrics::RemoveGauge(const std::string& name, const MetricLabels& labels) {
+  const std::lock_guard lock(state_->mutex);
+  const auto found = state_->gauges.find({name, labels});
+  if (found == state_->gauges.end()) return;
+  state_->gauge_families.at(name)->Remove(found->second->gauge());
+  state_->gauges.erase(found);
 }
 
 LatencyHistogram& Metrics::GetLatencyHistogram(const std::string& name, const std::string& help,

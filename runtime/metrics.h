@@ -2,9 +2,9 @@
 //
 //   Counter& sent = metrics.GetCounter("isochron_messages_sent_total", "Messages queued", {});
 //
-// A metric lives as long as the Metrics object, and the same name and labels return the same
-// metric. Look it up once and keep the reference. Updates are lock-free and thread-safe. The
-// implementation wraps prometheus-cpp.
+// A metric lives as long as the Metrics object, unless it is removed. The same name and labels
+// return the same metric. Look it up once and keep the reference. Updates are lock-free and
+// thread-safe. The implementation wraps prometheus-cpp.
 #ifndef RUNTIME_METRICS_H_
 #define RUNTIME_METRICS_H_
 
@@ -59,6 +59,8 @@ class Metrics {
   Gauge& GetGauge(const std::string& name, const std::string& help, const MetricLabels& labels);
   LatencyHistogram& GetLatencyHistogram(const std::string& name, const std::string& help,
                                         const MetricLabels& labels);
+  // For a gauge whose subject has ceased to exist. No reference to it may be used afterwards.
+  void RemoveGauge(const std::string& name, const MetricLabels& labels);
 
   // Returns all metrics in the Prometheus text format. Each histogram has an extra gauge per
   // quantile (<name>_quantile{quantile="0.5|0.99|0.999"}).

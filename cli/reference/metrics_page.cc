@@ -16,6 +16,7 @@
 #include "runtime/status_macros.h"
 #include "server/certificate_watch.h"
 #include "server/local_cluster.h"
+#include "sql/jobs/job_metrics.h"
 
 namespace cli {
 namespace {
@@ -24,7 +25,7 @@ constexpr char kMetricsIntroduction[] = R"(
 Each node serves its metrics at `/metrics` of its [HTTP port](../operations.md#monitoring), in the
 text format of Prometheus. Counters start at zero with the node. A histogram `NAME` also has the
 gauge `NAME_quantile`, with the quantiles 0.5, 0.99 and 0.999 since the node started. The expiry of
-a certificate appears only on a node that has one.
+a certificate appears only on a node that has one, and the gauges of a schedule while it exists.
 )";
 
 struct MetricFamily {
@@ -43,6 +44,7 @@ absl::StatusOr<std::string> MetricsOfNewNode(const std::string& scratch) {
                    server::LocalCluster::Start(std::vector{std::move(options)}));
   runtime::Metrics& metrics = cluster->nodes().front()->world().metrics();
   server::CertificateExpiry(&metrics);
+  sql::JobMetrics(&metrics).Show({sql::JobSchedule()}, runtime::Timestamp());
   return metrics.PrometheusText();
 }
 

@@ -87,11 +87,13 @@ absl::StatusOr<JobSchedule> DecodeJobSchedule(const std::string& bytes) {
   if (!stored.ParseFromString(bytes) || stored.every() <= 0) {
     return absl::DataLossError("the record of a schedule is damaged");
   }
-  return JobSchedule{.name = stored.name(),
-                     .spec = DecodeSpec(stored.spec()),
-                     .every = runtime::Duration(stored.every()),
-                     .next = Timestamp(stored.next()),
-                     .last_job = stored.last_job()};
+  return JobSchedule{
+      .name = stored.name(),
+      .spec = DecodeSpec(stored.spec()),
+      .every = runtime::Duration(stored.every()),
+      .next = Timestamp(stored.next()),
+      .last_job = stored.last_job(),
+      .succeeded = stored.has_succeeded() ? Timestamp(stored.succeeded()) : Timestamp::Min()};
 }
 
 Task<absl::StatusOr<std::optional<JobRecord>>> LockJob(JobId id, txn::LockMode mode,
@@ -136,6 +138,8 @@ absl::Status PutJobSchedule(const JobSchedule& schedule, txn::Transaction* trans
   stored.set_every(schedule.every.count());
   stored.set_next(schedule.next.nanoseconds());
   stored.set_last_job(schedule.last_job);
+  if (schedule.succeeded != Timestamp::Min())
+    stored.set_succeeded(schedule.succeeded.nanoseconds());
   return transaction->Put(JobScheduleKey(schedule.name), stored.SerializeAsString());
 }
 

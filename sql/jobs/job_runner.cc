@@ -1,5 +1,7 @@
 #include "sql/jobs/job_runner.h"
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <optional>
 #include <tuple>
@@ -66,16 +68,39 @@ Task<absl::Status> TryAdopt(Jobs* jobs, JobId id, std::optional<JobRecord>* adop
   co_return PutJob(*job, transaction);
 }
 
-// Times that were missed are skipped.
-Task<absl::Status> TryStartScheduled(std::string name, Timestamp now,
-                                     txn::Transaction* transaction) {
+// Returns when the job of this row succeeded, or Min().
+Timestamp SuccessIn(const std::optional<std::string>& ended_row) {
+  if (!ended_row) return Timestamp::Min();
+  const absl::StatusOr<JobRecord> job = DecodeJob(*ended_row);
+  return job.ok() && job->state == JobState::kSucceeded ? job->finished : Timestamp::Min();
+}
+
+txn::Key EndedRowOf(const JobSchedule& schedule) {
+  return JobKey(SystemRows::kEndedJobs, schedule.last_job);
+}
+
+// Starts the schedule's job if it is due. Times that were missed are skipped. With `keeps_success`,
+// it also stores the last job's success, because the row of an ended job does not last.
+Task<absl::Status> TryAdvanceSchedule(std::string name, Timestamp now, bool keeps_success,
+                                      txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(const txn::Values found,
                       co_await transaction->Get({JobScheduleKey(name)}, txn::LockMode::kExclusive));
   if (!found.front()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(JobSchedule schedule, DecodeJobSchedule(*found.front()));
   CO_ASSIGN_OR_RETURN(const std::optional<JobRecord> unfinished,
                       co_await LockJob(schedule.last_job, txn::LockMode::kShared, transaction));
-  if (schedule.next > now || unfinished) co_return absl::OkStatus();
+  if (unfinished) co_return absl::OkStatus();
+  const Timestamp stored = schedule.succeeded;
+  if (keeps_success) {
+    CO_ASSIGN_OR_RETURN(const txn::Values ended,
+                        co_await transaction->Get({EndedRowOf(schedule)}, txn::LockMode::kShared));
+    schedule.succeeded = std::max(stored, SuccessIn(ended.front()));
+  }
+  if (schedule.next > now) {
+    co_return schedule.succeeded == stored ? absl::OkStatus()
+                                           : PutJobSchedule(schedule, transaction);
+  }
+  if (keeps_success && schedule.succeeded == Timestamp::Min()) schedule.succeeded = now;
   JobRecord job{.spec = schedule.spec, .schedule = name, .created = now};
   CO_RETURN_IF_ERROR(co_await InsertJob(&job, transaction));
   schedule.last_job = job.id;
@@ -133,6 +158,8 @@ JobRunner::JobRunner(Jobs* jobs) : jobs_(*jobs) { scope_.Spawn(PollForever()); }
 
 void JobRunner::Register(const std::string& name, JobKind kind) {
   kinds_.emplace(name, std::move(kind));
+  metrics_.Failures(
+      name);  // Prometheus misses the first increase of a counter that it has not seen.
 }
 
 void JobRunner::Wake() const {
@@ -148,14 +175,33 @@ Task<void> JobRunner::PollForever() {
   }
 }
 
-Task<absl::Status> JobRunner::Poll() {
+Task<absl::Status> JobRunner::PollSchedules() {
   txn::Gateway& gateway = jobs_.gateway();
-  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs_.Schedules());
-  for (const JobSchedule& schedule : schedules) {
-    if (schedule.next > jobs_.Now()) continue;
-    std::ignore =
-        co_await gateway.Run(std::bind_front(TryStartScheduled, schedule.name, jobs_.Now()));
+  CO_ASSIGN_OR_RETURN(std::vector<JobSchedule> schedules, co_await jobs_.Schedules());
+  txn::Values ended;
+  if (!schedules.empty()) {
+    std::vector<txn::Key> keys;
+    std::ranges::transform(schedules, std::back_inserter(keys), EndedRowOf);
+    const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
+    CO_ASSIGN_OR_RETURN(ended, co_await snapshot->Get(std::move(keys)));
   }
+  const bool keeps_success = jobs_.world().level().Allows(runtime::feature::kScheduleSuccess);
+  for (size_t i = 0; i < schedules.size(); ++i) {
+    JobSchedule& schedule = schedules[i];
+    const Timestamp succeeded = SuccessIn(ended[i]);
+    const bool is_news = succeeded > schedule.succeeded;
+    if (is_news) schedule.succeeded = succeeded;
+    if (schedule.next > jobs_.Now() && !(is_news && keeps_success)) continue;
+    std::ignore = co_await gateway.Run(
+        std::bind_front(TryAdvanceSchedule, schedule.name, jobs_.Now(), keeps_success));
+  }
+  metrics_.Show(schedules, jobs_.Now());
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> JobRunner::Poll() {
+  CO_RETURN_IF_ERROR(co_await PollSchedules());
+  txn::Gateway& gateway = jobs_.gateway();
   const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> unfinished,
                       co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobs, DecodeJob));
@@ -208,13 +254,14 @@ Task<void> JobRunner::Drive(JobRun* run) {
                                {"kind", run->spec().kind},
                                {"why", result.status().message()}});
   }
-  Task<absl::Status> store =
-      run->End(std::bind_front(Conclude, run->record().state, result, jobs_.Now()));
-  if (scope_.closed()) {
-    std::ignore = co_await runtime::Shielded(runtime::WithTimeout(kGiveUpMax, std::move(store)));
-  } else {
-    std::ignore = co_await std::move(store);
-  }
+  bool failed = false;
+  Task<absl::Status> store = run->End([&, now = jobs_.Now()](JobRecord* job) {
+    Conclude(run->record().state, result, now, job);
+    failed = job->state == JobState::kFailing && run->record().state == JobState::kRunning;
+  });
+  if (scope_.closed())
+    store = runtime::Shielded(runtime::WithTimeout(kGiveUpMax, std::move(store)));
+  if ((co_await std::move(store)).ok() && failed) metrics_.Failures(run->spec().kind).Add();
 }
 
 }  // namespace sql

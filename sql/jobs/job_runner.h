@@ -16,6 +16,7 @@
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
+#include "sql/jobs/job_metrics.h"
 #include "sql/jobs/job_run.h"
 
 namespace sql {
@@ -43,6 +44,7 @@ class JobRunner {
  private:
   runtime::Task<void> PollForever();
   runtime::Task<absl::Status> Poll();
+  runtime::Task<absl::Status> PollSchedules();
   runtime::Task<void> Adopt(JobId id);
   runtime::Task<void> Drive(JobRun* run);
 
@@ -50,6 +52,7 @@ class JobRunner {
   runtime::Executor& loop_ = runtime::Executor::Current();
   std::map<std::string, JobKind> kinds_;
   std::set<JobId> running_;
+  JobMetrics metrics_{&jobs_.world().metrics()};
   const std::shared_ptr<runtime::Event> woken_ = std::make_shared<runtime::Event>();
   runtime::TaskScope scope_{loop_};
 };

@@ -48,6 +48,7 @@ Task<absl::Status> SetScheduleIn(JobSchedule schedule, bool keeps_time,
   if (found.front()) {
     CO_ASSIGN_OR_RETURN(const JobSchedule old, DecodeJobSchedule(*found.front()));
     schedule.last_job = old.last_job;
+    schedule.succeeded = old.succeeded;
     if (keeps_time && old.every == schedule.every) schedule.next = old.next;
   }
   co_return PutJobSchedule(schedule, transaction);

@@ -91,6 +91,8 @@ struct JobSchedule {
   runtime::Duration every;
   runtime::Timestamp next = runtime::Timestamp::Min();  // Min() means now.
   JobId last_job = 0;
+  // When a job last succeeded, or the first one began. Min() below level 3.
+  runtime::Timestamp succeeded = runtime::Timestamp::Min();
 };
 
 // These two change a schedule as part of the caller's transaction. The first keeps the time of the
