@@ -1,5 +1,6 @@
 #include "paxos/disk.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -13,8 +14,10 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "storage/log/disk_reserve.h"
+#include "storage/store/database.h"
 #include "storage/store/generation.h"
 #include "storage/store/read_errors.h"
+#include "storage/work_reserve.h"
 
 namespace paxos {
 namespace {
@@ -37,8 +40,12 @@ constexpr int kFalseAlarmsMax = 3;
 constexpr Duration kFalseAlarmLife = std::chrono::minutes(10);
 // How often the disk's state is checked, and a full disk announced.
 constexpr Duration kSpacePeriod = std::chrono::milliseconds(250);
+// How often the store's size is measured for the work reserve.
+constexpr Duration kMeasurePeriod = std::chrono::seconds(1);
 // How long the reserve is kept from a store that is still closing its files.
 constexpr Duration kStoreSwitchMax = std::chrono::seconds(2);
+// How long the log and the store may take to recover, once the work reserve has been released.
+constexpr Duration kRecoveryMax = std::chrono::seconds(2);
 // Reads that began before the store was closed hold its lock for a moment.
 constexpr int kTakeBackAttempts = 5;
 constexpr Duration kTakeBackPause = std::chrono::milliseconds(200);
@@ -81,6 +88,7 @@ Task<absl::Status> Disk::OpenLog() {
 }
 
 Task<absl::Status> Disk::RecoverLog() {
+  co_await UpdateRoom(/*ran_out=*/false);
   absl::Status opened = co_await OpenLog();
   if (absl::IsResourceExhausted(opened)) {
     co_await ReleaseReserve();
@@ -172,7 +180,9 @@ absl::Status Disk::status() const {
   if (!store_usable_) {
     return absl::UnavailableError(absl::StrCat("the store is out of use: ", out_of_use_.message()));
   }
-  if (disk_full_) return absl::ResourceExhaustedError("the disk is full");
+  if (disk_full_ || reserve_room_ != storage::Room::kAll) {
+    return absl::ResourceExhaustedError("the disk is full");
+  }
   return store_->status();
 }
 
@@ -385,12 +395,50 @@ storage::Store::Medium Disk::StoreMedium() const {
   return disk_full_ ? storage::Store::Medium::kMemory : storage::Store::Medium::kDisk;
 }
 
-void Disk::SetDiskFull(bool full) {
-  if (std::exchange(disk_full_, full) == full) return;
+storage::Room Disk::room() const {
+  using storage::Room;
+  if (RanOutOfSpace() || (disk_full_ && options_.work_reserve == nullptr)) return Room::kNone;
+  // A store in memory frees nothing, so deletions would only use up the log's reserve.
+  return disk_full_ ? std::min(reserve_room_, Room::kRecords) : reserve_room_;
+}
+
+void Disk::LogFullDisk(bool was_full) {
+  const bool full = disk_full_ || reserve_room_ != storage::Room::kAll;
+  if (full == was_full) return;
   if (full) world_.experiments().Probe("paxos.disk_full");
   world_.log().Write(full ? runtime::Severity::kError : runtime::Severity::kInfo,
                      full ? "paxos.disk_full" : "paxos.disk_has_room", {});
+}
+
+void Disk::SetDiskFull(bool full) {
+  if (std::exchange(disk_full_, full) == full) return;
+  LogFullDisk(!full || reserve_room_ != storage::Room::kAll);
+  if (full && options_.work_reserve != nullptr) {
+    world_.log().Write(runtime::Severity::kError, "paxos.reserve_spent", {});
+  }
   if (store_usable_) store_->SetMedium(StoreMedium());
+}
+
+Task<void> Disk::UpdateRoom(bool ran_out) {
+  if (options_.work_reserve == nullptr) co_return;
+  if (store_usable_ && store_->status().ok() && runtime::Now() >= measure_at_) {
+    measure_at_ = runtime::Now() + kMeasurePeriod;
+    const int64_t stored = co_await runtime::RunBlocking(
+        &world_.blocking(), [database = *store_->database()]() mutable {
+          // The last owner of a database blocks, so it is released here.
+          return static_cast<int64_t>(
+              std::exchange(database, nullptr)->TableBytes(storage::StoredData({})));
+        });
+    options_.work_reserve->AddStored(stored - std::exchange(stored_bytes_, stored));
+  }
+  const storage::Room room = co_await runtime::RunBlocking(
+      &world_.blocking(), [files = &world_.files(), reserve = options_.work_reserve, ran_out] {
+        return reserve->Update(files, ran_out);
+      });
+  const bool was_short = std::exchange(reserve_room_, room) != storage::Room::kAll;
+  if (!was_short) released_at_ = runtime::Now();
+  LogFullDisk(was_short || disk_full_);
+  if (store_usable_) store_->SetShortOfSpace(room != storage::Room::kAll);
 }
 
 Task<absl::Status> Disk::TakeReserve() {
@@ -421,6 +469,7 @@ Task<absl::Status> Disk::OutlastFullDisk() {
   }
   co_await ReleaseReserve();
   do {
+    co_await UpdateRoom(/*ran_out=*/true);
     CO_RETURN_IF_ERROR(co_await AnnounceFullDisk());
   } while (log_->state() == storage::LogState::kFull || !(co_await TakeReserve()).ok());
   SetDiskFull(false);
@@ -429,7 +478,14 @@ Task<absl::Status> Disk::OutlastFullDisk() {
 
 Task<void> Disk::WatchSpace() {
   do {
-    if (IsFull() && !(co_await OutlastFullDisk()).ok()) co_return;
+    co_await UpdateRoom(RanOutOfSpace());
+    const bool may_recover = options_.work_reserve != nullptr &&
+                             reserve_room_ != storage::Room::kNone &&
+                             runtime::Now() < released_at_ + kRecoveryMax;
+    if (disk_full_ || (RanOutOfSpace() && !may_recover)) {
+      if (!(co_await OutlastFullDisk()).ok()) co_return;
+    }
+    if (IsFull()) listener_.AnnounceFullDisk();
   } while ((co_await runtime::SleepFor(kSpacePeriod)).ok());
 }
 

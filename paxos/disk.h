@@ -4,14 +4,15 @@
 // Damage:      a failed read is only a suspicion (PX-CHECKSUM, PX-PASSING). The store is closed and
 //              examined. It is opened again if it reads well, and is set aside only if the fault
 //              lasts while the rest of the disk works.
-// Space:       reads need a leader, and a leader needs lease votes, which are written to the log.
-//              So on a full disk the store stops writing, the log gets the reserved space, and the
-//              peers are told. They refuse writes that would use up the reserve of a node that
-//              their majority needs (PX-DISK-FULL).
+// Space:       a full disk first gets the work reserve, with which deletions and compactions free
+//              space. If that runs out too, the store stops writing, and the log gets its own
+//              reserve, because reads need lease votes. The peers are told, and refuse the writes
+//              for which their majority has no room (PX-DISK-FULL).
 // Concurrency: one loop.
 #ifndef PAXOS_DISK_H_
 #define PAXOS_DISK_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -26,6 +27,7 @@
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "storage/log/log_store.h"
+#include "storage/room.h"
 #include "storage/store/store.h"
 
 namespace paxos {
@@ -67,7 +69,10 @@ class Disk {
   storage::Store* store() const { return store_usable_ ? store_.get() : nullptr; }
   // Returns the current failure of the log, the store or the disk, if any.
   absl::Status status() const;
-  bool IsFull() const { return disk_full_ || RanOutOfSpace(); }
+  storage::Room room() const;
+  bool IsFull() const { return room() != storage::Room::kAll; }
+  // Whether the store is out of use because it has reported damage.
+  bool IsStoreDamaged() const { return !store_usable_ && absl::IsDataLoss(out_of_use_); }
 
   // Like Store::Groups(), but fails unless the same store is still open on return.
   runtime::Task<absl::StatusOr<std::vector<storage::StoredGroup>>> ReadStoredGroups() const;
@@ -109,6 +114,9 @@ class Disk {
   bool RanOutOfSpace() const;
   storage::Store::Medium StoreMedium() const;
   void SetDiskFull(bool full);
+  void LogFullDisk(bool was_full);
+  // Updates the work reserve and `reserve_room_`.
+  runtime::Task<void> UpdateRoom(bool ran_out);
   runtime::Task<absl::Status> TakeReserve();
   runtime::Task<void> ReleaseReserve();
   // Announces the full disk, and waits until the next announcement is due.
@@ -133,7 +141,12 @@ class Disk {
   int false_alarms_ = 0;
   runtime::MonotonicTime false_alarm_at_;
   bool may_have_set_aside_ = true;
-  bool disk_full_ = false;
+  bool disk_full_ = false;  // The store keeps its changes in memory.
+  storage::Room reserve_room_ = storage::Room::kAll;
+  runtime::MonotonicTime released_at_;  // When `reserve_room_` last fell below kAll.
+  // The store's size, as the work reserve knows it, and when it is measured again.
+  int64_t stored_bytes_ = 0;
+  runtime::MonotonicTime measure_at_ = runtime::MonotonicTime::Min();
   bool stopped_ = false;
 };
 

@@ -9,6 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
 #include "storage/store/store.h"
 
 namespace paxos {
@@ -21,6 +22,8 @@ constexpr size_t kWritesMax = 64;
 constexpr uint64_t kWorth = 8;
 constexpr Duration kPatience = std::chrono::minutes(10);
 constexpr Duration kSettling = std::chrono::minutes(1);
+// On a full disk a pass also finds the dead ranges that the store has forgotten to compact.
+constexpr Duration kPatienceWhenShort = std::chrono::minutes(1);
 // A range of this size is scanned in less than 0.1 s.
 constexpr uint64_t kSmallBytes = 8 << 20;
 
@@ -66,6 +69,11 @@ void GarbageCollector::Wrote(size_t versions, Timestamp timestamp) {
   writes_.push_back({timestamp, timestamp, versions});
 }
 
+bool GarbageCollector::IsShortOfSpace() const {
+  return home_.options().work_reserve != nullptr &&
+         home_.RoomOn(home_.world().node()) != storage::Room::kAll;
+}
+
 bool GarbageCollector::IsWorthIt(Timestamp horizon) const {
   if (!knows_all_) return true;
   uint64_t versions = 0;
@@ -73,13 +81,15 @@ bool GarbageCollector::IsWorthIt(Timestamp horizon) const {
     if (writes.last > horizon) break;
     versions += writes.versions;
   }
+  if (IsShortOfSpace()) return versions > 0 || runtime::Now() - passed_at_ >= kPatienceWhenShort;
   return versions > 0 && (versions >= entries_ / kWorth ||
                           runtime::Executor::Current().Now() - passed_at_ >= kPatience);
 }
 
 bool GarbageCollector::Settles(const storage::KeyRange& range) {
   storage::Store* const store = home_.store();
-  if (knows_all_ || store == nullptr || runtime::Now() >= settled_at_) return false;
+  if (knows_all_ || store == nullptr || runtime::Now() >= settled_at_ || IsShortOfSpace())
+    return false;
   const uint64_t bytes = store->ApproximateBytes(range).value_or(0);
   if (!came_with_bytes_) came_with_bytes_ = bytes;
   const uint64_t much = std::max(kSmallBytes, *came_with_bytes_ / kWorth);

@@ -3,7 +3,7 @@
 // Place:       owned by a Group. The host calls Collect() periodically.
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
 //              It therefore waits until the writes reach an eighth of the entries, or for ten
-//              minutes.
+//              minutes. On a full disk it waits for no amount, and runs at least once a minute.
 // New rows:    after a start, snapshot, split or merge the amount of garbage is unknown, and a scan
 //              would slow down the shard changes in progress. For one minute, only small or growing
 //              groups are scanned.
@@ -60,6 +60,7 @@ class GarbageCollector {
     uint64_t versions = 0;
   };
 
+  bool IsShortOfSpace() const;
   // Whether to postpone the scan: the range is new here, large, and has not grown much.
   bool Settles(const storage::KeyRange& range);
   // Runs one pass and returns the sum of its steps.

@@ -56,7 +56,8 @@ Group::Group(GroupHome* home, Start start, std::unique_ptr<StateMachine> machine
                 .witness = start.recovered.hard_state.witness},
                machine_.get(), this, &scope_),
       garbage_collector_(home, id_),
-      log_meter_(home->options().log_retained_bytes, LastAccepted(start.recovered)),
+      log_meter_(home->options().log_retained_bytes, LastAccepted(start.recovered),
+                 start.log_bytes),
       truncated_before_(start.recovered.truncated_before),
       begun_snapshot_(start.snapshot) {
   CHECK(replica_.installed() == applier_.installed());
@@ -347,12 +348,38 @@ runtime::Task<absl::Status> Group::CollectGarbage() {
 std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {
   if (ended_ || !applier_.current()) return std::nullopt;
   const Slot checkpoint = applier_.checkpoint();
+  const Slot needed = std::min(NeededAfter(), given.value_or(checkpoint));
+  std::optional<Slot> aged = Next(std::min({aged_through_, checkpoint, needed}));
+  if (*aged <= std::max(truncated_before_, Slot(1))) aged.reset();
+  const HostOptions& options = home_.options();
   if (witness()) {
-    const Slot needed = std::min(NeededAfter(), given.value_or(checkpoint));
-    return log_meter_.CutPoint(checkpoint, needed, home_.options().log_witness_bytes_max);
+    return std::max(aged, log_meter_.CutPoint(checkpoint, needed, options.log_witness_bytes_max));
   }
-  if (!given) return log_meter_.CutPoint(checkpoint);
-  return log_meter_.CutPoint(checkpoint, *given, home_.options().log_given_bytes_max);
+  if (!given) return std::max(aged, log_meter_.CutPoint(checkpoint));
+  return std::max(aged, log_meter_.CutPoint(checkpoint, *given, options.log_given_bytes_max));
+}
+
+bool Group::HasAgedLog(size_t bytes_min) const {
+  return log_meter_.bytes() > bytes_min && held_earlier_ > aged_through_;
+}
+
+void Group::AgeLog(size_t bytes_min) {
+  if (HasAgedLog(bytes_min)) aged_through_ = held_earlier_;
+  if (std::exchange(held_earlier_, held_by_all_) < held_by_all_) log_meter_.EndMark();
+}
+
+// A leader renews jointly only while every member has all chosen entries.
+std::optional<Renewal> Group::RenewTogether(const JointRequest& request, const Moment& moment) {
+  if (ended_) return std::nullopt;
+  const std::optional<Renewal> renewal = replica_.RenewTogether(request, moment);
+  if (renewal) held_by_all_ = renewal->chosen_through;
+  return renewal;
+}
+
+bool Group::Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
+  if (ended_ || !replica_.Extend(renewal, request, moment)) return false;
+  held_by_all_ = renewal.chosen_through;
+  return true;
 }
 
 void Group::WasCut(Slot before) {

@@ -44,6 +44,7 @@
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "storage/ids.h"
+#include "storage/room.h"
 
 namespace paxos {
 
@@ -93,6 +94,7 @@ class Group final : private Applier::Listener {
     // The snapshot whose installation was cut off by a crash; 0 if there is none.
     uint64_t snapshot = 0;
     uint64_t seed = 0;
+    uint64_t log_bytes = 0;  // The size of the entries that are in the log already.
   };
 
   // Called by the Host. `home` must outlive the group.
@@ -117,9 +119,9 @@ class Group final : private Applier::Listener {
                                                   ProposalTimes* times = nullptr,
                                                   std::function<void(Proposed)> assigned = nullptr);
 
-  // Returns RESOURCE_EXHAUSTED if every majority includes a full disk (PX-DISK-FULL). Call it
-  // before proposing new rows. Commands that finish earlier work are proposed regardless.
-  absl::Status CheckSpace() const;
+  // Returns RESOURCE_EXHAUSTED if every majority includes a disk without that room (PX-DISK-FULL).
+  // Call it before proposing writes. Commands that finish earlier work are proposed regardless.
+  absl::Status CheckSpace(storage::Room needed = storage::Room::kAll) const;
 
   // Waits until all entries chosen before the call are applied here, and returns the leader's
   // ballot. A following read sees every write acknowledged before the call, provided that
@@ -219,12 +221,8 @@ class Group final : private Applier::Listener {
     Changed();
   }
   // Leases that are renewed for many groups at once: see Replica.
-  std::optional<Renewal> RenewTogether(const JointRequest& request, const Moment& moment) {
-    return ended_ ? std::nullopt : replica_.RenewTogether(request, moment);
-  }
-  bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment) {
-    return !ended_ && replica_.Extend(renewal, request, moment);
-  }
+  std::optional<Renewal> RenewTogether(const JointRequest& request, const Moment& moment);
+  bool Extend(const Renewal& renewal, const JointRequest& request, const Moment& moment);
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
                 const Moment& moment) {
     if (!ended_) replica_.Extended(voter, ballot, expiry, support, moment);
@@ -263,6 +261,10 @@ class Group final : private Applier::Listener {
   // being sent. The caller must sync the store before truncating.
   std::optional<Slot> CutPoint(std::optional<Slot> given) const;
   void WasCut(Slot before);
+  // Lets CutPoint() give up the entries that all members had at the previous call, if the log has
+  // over `bytes_min`. HasAgedLog() tells whether the call would give up any.
+  void AgeLog(size_t bytes_min);
+  bool HasAgedLog(size_t bytes_min) const;
   // The last slot that no other member needs from this log: applied(), or less at a witness.
   Slot NeededAfter() const;
   // The first slot that the log still keeps.
@@ -366,6 +368,10 @@ class Group final : private Applier::Listener {
   GarbageCollector garbage_collector_;
   LogMeter log_meter_;
   Slot truncated_before_;
+  // The last slot that all members are known to have, and its value at the last AgeLog().
+  Slot held_by_all_;
+  Slot held_earlier_;
+  Slot aged_through_;  // The log need not keep this slot for a member that lags.
   GroupPlace place_;
 
   std::deque<SaveUnderWay> saves_;

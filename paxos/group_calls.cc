@@ -107,12 +107,12 @@ absl::Status Group::CheckWritable() const {
   return absl::OkStatus();
 }
 
-absl::Status Group::CheckSpace() const {
+absl::Status Group::CheckSpace(storage::Room needed) const {
   if (ended_) return absl::OkStatus();  // Propose() reports that the group has ended.
   const Configuration& configuration = replica_.configuration();
   std::vector<uint32_t> full;
   const auto has_room = [&](const Member& voter) {
-    if (!home_.HasFullDisk(voter.node)) return true;
+    if (home_.RoomOn(voter.node) >= needed) return true;
     full.push_back(voter.node.value());
     return false;
   };

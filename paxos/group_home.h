@@ -19,6 +19,7 @@
 #include "runtime/task.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
+#include "storage/room.h"
 
 namespace runtime {
 class World;
@@ -110,8 +111,8 @@ class GroupHome {
   // Ends and erases a removed replica, in the background.
   virtual void Erase(storage::GroupId group) = 0;
 
-  // Whether that node, which may be this one, is known to have a full disk.
-  virtual bool HasFullDisk(runtime::NodeId node) const = 0;
+  // What is known of the disk of that node, which may be this one.
+  virtual storage::Room RoomOn(runtime::NodeId node) const = 0;
 
  protected:
   ~GroupHome() = default;

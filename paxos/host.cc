@@ -209,6 +209,7 @@ void Host::Core::Send(runtime::NodeId node, storage::GroupId group, const Messag
 }
 
 void Host::Core::Save(GroupSave save) {
+  if (!save.save.entries.empty()) entry_saved_at_ = executor_.Now();
   saves_->Add(std::move(save));
   TurnSoon();
 }

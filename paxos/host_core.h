@@ -86,7 +86,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   bool StateMayCome(const Founding& founding) const override;
   bool HaveBegun(const std::vector<Child>& children) const override;
   absl::StatusOr<Held> Hold(const Takeover& takeover) override;
-  bool HasFullDisk(runtime::NodeId node) const override;
+  storage::Room RoomOn(runtime::NodeId node) const override;
 
   // --- The MoveSite interface ---
   SnapshotShelf& shelf() override { return shelf_; }
@@ -213,7 +213,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   // Saves and then counts the votes that this node's leaders gave themselves.
   runtime::Task<void> CountOwn(Asked own);
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
-  runtime::Task<absl::Status> SaveGiven();
+  // Returns when `given_` is durable. With `tests_disk`, a recent write must also have succeeded.
+  runtime::Task<absl::Status> SaveGiven(bool tests_disk);
   // Keeps the nodes that share a group with this one as the peers of `support_`.
   runtime::Task<void> FindPeers();
   void SupportWithdrawn(SupportId id, VoteEnd end) override;
@@ -235,6 +236,9 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   bool IsRestored() const;
   runtime::Task<absl::Status> FallBackWhileRunning();
   runtime::Task<void> WatchSetAside();
+  storage::StoreState ShownStoreState() const;
+  // Keeps the gauge isochron_store_state up to date.
+  runtime::Task<void> ShowStoreState();
 
   // --- Upkeep (host_upkeep.cc) ---
   runtime::Task<void> CutLogs();
@@ -243,6 +247,9 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   // The logs that can be truncated, each with its slot.
   std::vector<std::pair<std::shared_ptr<Group>, Slot>> FindCuts() const;
   runtime::Task<absl::Status> Cut(std::vector<std::pair<std::shared_ptr<Group>, Slot>> cuts);
+  // Gives up the entries that all members have had for a while, and then the log's dead files.
+  runtime::Task<void> ShrinkLogs();
+  runtime::Task<void> AgeLogs(size_t bytes_min);
   runtime::Task<void> CollectGarbage();
 
   runtime::World& world_;
@@ -254,7 +261,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   runtime::Executor& executor_;
 
   Disk disk_;
-  std::map<runtime::NodeId, MonotonicTime> full_peers_;  // When each last announced a full disk.
+  // When each peer last announced a full disk, and the room that it had left.
+  std::map<runtime::NodeId, std::pair<MonotonicTime, storage::Room>> full_peers_;
 
   absl::btree_map<storage::GroupId, std::shared_ptr<Group>> groups_;
   std::map<storage::GroupId, Unborn> unborn_;
@@ -272,6 +280,13 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   size_t standing_ = 0;
 
   GivenVotes given_;
+  // The last record of `given_` that was written, and the last that is durable. They may reach
+  // further than `given_`, and never move back.
+  GivenVotes given_written_;
+  GivenVotes given_saved_;
+  MonotonicTime given_saved_at_ = MonotonicTime::Min();
+  MonotonicTime peer_renewed_at_ = MonotonicTime::Min();
+  MonotonicTime entry_saved_at_ = runtime::Now();
   // Pending joint renewals, by request number.
   std::map<uint64_t, Asked> asked_;
   uint64_t requests_ = 0;

@@ -3,8 +3,10 @@
 // The host falls back on a generation that was set aside if no other replica has the state
 // (PX-PASSING), and removes it once nothing is missing (PX-LAST-COPY).
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -16,11 +18,13 @@
 #include "runtime/blocking.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"
+#include "runtime/metrics.h"
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "storage/faults.h"
 #include "storage/store/database.h"
 
 namespace paxos {
@@ -104,15 +108,21 @@ Task<void> Host::Core::HandOverAll() {
   co_await runtime::WhenAll(std::move(tasks));
 }
 
-bool Host::Core::HasFullDisk(runtime::NodeId node) const {
-  if (node == world_.node()) return disk_.IsFull();
+storage::Room Host::Core::RoomOn(runtime::NodeId node) const {
+  if (node == world_.node()) return disk_.room();
   const auto heard = full_peers_.find(node);
-  return heard != full_peers_.end() && executor_.Now() < heard->second + kAnnouncementLife;
+  if (heard == full_peers_.end()) return storage::Room::kAll;
+  const auto& [at, room] = heard->second;
+  return executor_.Now() < at + kAnnouncementLife ? room : storage::Room::kAll;
 }
 
 void Host::Core::AnnounceFullDisk() {
+  const storage::Room room = disk_.room();
+  const std::string payload(room == storage::Room::kNone ? 0 : 1, static_cast<char>(room));
   for (const runtime::NodeId peer : OtherNodes()) {
-    world_.network().Send(peer, KindAtHost(kDiskFullMessages, options_.number), "").IgnoreError();
+    world_.network()
+        .Send(peer, KindAtHost(kDiskFullMessages, options_.number), payload)
+        .IgnoreError();
   }
 }
 
@@ -139,7 +149,7 @@ absl::Status Host::Core::CheckLeaderlessReplicas() const {
   }
   if (stuck.empty()) return absl::OkStatus();
   return absl::UnavailableError(absl::StrCat(
-      "no leader and no rows on this node for ", stuck.size(), " shards (first: shard ",
+      storage::kNoRowsPhrase, " for ", stuck.size(), " shards (first: shard ",
       stuck.front().value(), "); no other node and no file that was set aside has supplied them"));
 }
 
@@ -204,6 +214,32 @@ Task<absl::Status> Host::Core::FallBackWhileRunning() {
 }
 
 // --- The watch ---
+
+storage::StoreState Host::Core::ShownStoreState() const {
+  using storage::StoreState;
+  const storage::Store* const store = disk_.store();
+  if (disk_.IsStoreDamaged()) return StoreState::kDamaged;
+  if (store != nullptr && store->status().ok() && !CheckLoneReplicas().ok()) {
+    return StoreState::kDamaged;
+  }
+  if (disk_.IsFull()) return StoreState::kFull;
+  return store != nullptr ? store->state() : StoreState::kFailing;
+}
+
+Task<void> Host::Core::ShowStoreState() {
+  using enum storage::StoreState;
+  std::map<storage::StoreState, runtime::Gauge*> gauges;
+  for (const storage::StoreState state : {kOpen, kFull, kFailing, kDamaged}) {
+    runtime::MetricLabels labels = {{"state", std::string(storage::StoreStateName(state))}};
+    if (options_.number > 0) labels["loop"] = std::to_string(options_.number);
+    gauges[state] = &world_.metrics().GetGauge("isochron_store_state",
+                                               "1 for the state that the store is in", labels);
+  }
+  do {
+    const storage::StoreState shown = ShownStoreState();
+    for (const auto& [state, gauge] : gauges) gauge->Set(state == shown ? 1 : 0);
+  } while ((co_await runtime::SleepFor(kSetAsidePause)).ok());
+}
 
 Task<void> Host::Core::WatchSetAside() {
   absl::Status reported;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -16,7 +17,8 @@
 
 namespace storage {
 class Salvage;
-}
+class WorkReserve;
+}  // namespace storage
 
 namespace paxos {
 
@@ -36,6 +38,8 @@ struct HostOptions {
   storage::LogStoreOptions log;
   // The directory defaults to "store". The host sets `state_changed` itself.
   storage::StoreOptions store;
+  // Shared by the hosts of a node. If null, a full disk has no room for any write (PX-DISK-FULL).
+  std::shared_ptr<storage::WorkReserve> work_reserve = nullptr;
   // If null, any damage to a group's state makes the state unusable.
   VacantStateFinder find_vacant_state = nullptr;
   // Called with the cause while Host::Open() waits for a file that cannot be read. May be null.
@@ -59,6 +63,9 @@ struct HostOptions {
   // How much applied log each group keeps, so that a briefly absent follower needs no snapshot.
   // Logs are truncated every `cut_period`.
   size_t log_retained_bytes = 16 << 20;
+  // A log of over `log_idle_bytes` also loses the entries that all members have had for this time.
+  Duration log_idle_after = std::chrono::seconds(15);
+  size_t log_idle_bytes = 256 << 10;
   // How much log is kept after a snapshot that is being sent. Without those entries, the receiver
   // would need one snapshot after another under steady writes.
   size_t log_given_bytes_max = 1 << 30;

@@ -84,7 +84,11 @@ void Host::Core::StartServing() {
       [this](runtime::NodeId sender, const std::string& payload) { Receive(sender, payload); }));
   registrations_.push_back(network.Receive(
       KindAtHost(kDiskFullMessages, options_.number), &executor_,
-      [this](runtime::NodeId peer, const std::string&) { full_peers_[peer] = executor_.Now(); }));
+      [this](runtime::NodeId peer, const std::string& payload) {
+        // Release 0.2.0 sends nothing, and holds no space back for any write.
+        const auto room = static_cast<storage::Room>(payload.empty() ? 0 : payload.front());
+        full_peers_[peer] = {executor_.Now(), std::min(room, storage::Room::kDeletions)};
+      }));
   registrations_.push_back(ServeReplicas(&network, kJoin, options_.number,
                                          [this](runtime::NodeId caller, wire::JoinRequest request) {
                                            return ServeJoin(caller, std::move(request));
@@ -107,6 +111,8 @@ void Host::Core::StartServing() {
   scope_.Spawn(CollectGarbage());
   disk_.StartWatching();
   scope_.Spawn(WatchSetAside());
+  scope_.Spawn(ShowStoreState());
+  scope_.Spawn(ShrinkLogs());
   BeginOrphans();
   for (const storage::GroupId id : leaving_) Vacate(id);
 }
@@ -125,6 +131,7 @@ Task<absl::Status> Host::Core::RecoverGroup(storage::RecoveredGroup found,
   Group::Start start;
   start.group = found.group;
   start.founding = meta.founding;
+  start.log_bytes = found.bytes;
   Recovered& recovered = start.recovered;
   recovered.hard_state = std::move(meta.hard_state);
   ExtendByGiven(&recovered.hard_state.vote);

@@ -5,6 +5,9 @@
 //              (PX-LEASE). The record stores the latest expiry. After a crash, every vote of the
 //              node counts as renewed until then (PX-DURABLE). In any unusual state the acceptor
 //              refuses, and the leader falls back to an ordinary renewal.
+// Idle:        an idle host's record reaches one renewal further than its votes, so that it also
+//              covers those that the peers ask for meanwhile. After a crash the votes are then held
+//              that much longer, which is safe.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -32,6 +35,8 @@ constexpr size_t kFarRenewals = 4;
 constexpr size_t kFarRenewedMax = 4096;
 // The interval between searches for peers. A node that gets a message becomes a peer at once.
 constexpr Duration kFindPeersEvery = std::chrono::seconds(10);
+// A host counts as idle when it has saved no entry for this time.
+constexpr Duration kIdleAfter = std::chrono::seconds(5);
 
 bool IsWhole(const wire::Renewals& renewals) {
   const int count = renewals.group_size();
@@ -118,7 +123,7 @@ void Host::Core::RenewTogether() {
 }
 
 Task<void> Host::Core::CountOwn(Asked own) {
-  const absl::Status saved = co_await SaveGiven();
+  const absl::Status saved = co_await SaveGiven(/*tests_disk=*/true);
   counting_own_ = false;
   if (!saved.ok()) co_return;
   const Moment moment = Now();
@@ -174,11 +179,12 @@ void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& r
   // Record the expiry only if a vote was extended. An unsafe clock extends none, and its unbounded
   // interval would make the recorded expiry infinite.
   if (answer.refused_size() < renewals.group_size()) NoteGiven(request.vote, moment);
+  peer_renewed_at_ = executor_.Now();
   scope_.Spawn(AnswerRenewals(sender, std::move(answer)));
 }
 
 Task<void> Host::Core::AnswerRenewals(runtime::NodeId leader, wire::Renewed answer) {
-  if (!(co_await SaveGiven()).ok()) co_return;
+  if (!(co_await SaveGiven(/*tests_disk=*/false)).ok()) co_return;
   wire::MessageBatch batch;
   *batch.mutable_renewed() = std::move(answer);
   batcher_.SendNow(leader, batch).IgnoreError();
@@ -189,12 +195,29 @@ void Host::Core::NoteGiven(const VoteRequest& vote, const Moment& moment) {
   given_.expiry = std::max(given_.expiry, vote.expiry);
 }
 
-Task<absl::Status> Host::Core::SaveGiven() {
-  ++saving_given_;
+Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
   const MonotonicTime begin = executor_.Now();
+  const Duration period = options_.replica.renew_every;
+  const bool idle = begin > entry_saved_at_ + kIdleAfter && begin < peer_renewed_at_ + 2 * period;
+  const bool covered =
+      given_.held_until <= given_saved_.held_until && given_.expiry <= given_saved_.expiry;
+  // PX-STALL: a node that leads still writes once in each period.
+  if (idle && covered && (!tests_disk || begin < given_saved_at_ + period * 7 / 8)) {
+    world_.experiments().Probe("paxos.votes_saved_ahead");
+    co_return disk_.log().Check();
+  }
+  const Duration ahead = idle && given_.expiry != Timestamp::Min() ? period * 9 / 8 : Duration(0);
+  given_written_.held_until = std::max(given_written_.held_until, given_.held_until + ahead);
+  given_written_.expiry = std::max(given_written_.expiry, given_.expiry + ahead);
+  const GivenVotes record = given_written_;
+  ++saving_given_;
   const absl::Status saved =
-      co_await disk_.log().Write({.group = kGivenVotes, .meta = EncodeGivenVotes(given_)});
+      co_await disk_.log().Write({.group = kGivenVotes, .meta = EncodeGivenVotes(record)});
   --saving_given_;
+  if (saved.ok()) {
+    given_saved_ = record;
+    given_saved_at_ = begin;
+  }
   support_.NoteWrite(executor_.Now() - begin);
   co_return saved;
 }

@@ -4,6 +4,8 @@
 #include <vector>
 
 #include "paxos/host_core.h"
+#include "runtime/deadline.h"
+#include "runtime/experiments.h"
 #include "runtime/rest.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -17,6 +19,9 @@ using runtime::Task;
 // After a power failure, a replica knows only the slots in its store to be chosen. If it then finds
 // no leader, it serves reads of a state that is about this much older than the failure.
 constexpr Duration kUnsyncedMax = std::chrono::seconds(3);
+constexpr Duration kFlushWaitMax = std::chrono::minutes(1);
+// On a full disk, a log gives up its entries sooner, and keeps fewer.
+constexpr int kSoonerWhenFull = 4;
 
 }  // namespace
 
@@ -67,6 +72,33 @@ Task<absl::Status> Host::Core::Cut(std::vector<std::pair<std::shared_ptr<Group>,
   if (writes.empty()) co_return absl::OkStatus();
   instruments_.cuts.Add(static_cast<double>(writes.size()));
   co_return co_await disk_.log().Write(std::move(writes));
+}
+
+Task<void> Host::Core::ShrinkLogs() {
+  while (true) {
+    const int sooner = disk_.IsFull() ? kSoonerWhenFull : 1;
+    const Duration for_cuts = 2 * options_.cut_period;
+    const Duration pause = std::max(options_.log_idle_after / sooner - for_cuts, Duration(0));
+    if (!(co_await runtime::SleepFor(pause)).ok()) co_return;
+    co_await AgeLogs(options_.log_idle_bytes / static_cast<size_t>(sooner));
+    if (!(co_await runtime::SleepFor(for_cuts)).ok()) co_return;
+    disk_.log().Shrink();
+  }
+}
+
+Task<void> Host::Core::AgeLogs(size_t bytes_min) {
+  const bool of_lone = std::ranges::any_of(groups_, [bytes_min](const auto& one) {
+    return one.second->HasAgedLog(bytes_min) && IsLone(one.second->replica().hard_state());
+  });
+  // PX-LAST-COPY: only its log lets a lone replica survive damage to LevelDB's own log.
+  if (of_lone) {
+    if (store() == nullptr) co_return;
+    if (!(co_await runtime::WithTimeout(kFlushWaitMax, store()->Flush())).ok()) co_return;
+  }
+  for (const auto& [id, group] : groups_) {
+    if (group->HasAgedLog(bytes_min)) world_.experiments().Probe("paxos.log_aged");
+    group->AgeLog(bytes_min);
+  }
 }
 
 // --- Old versions ---

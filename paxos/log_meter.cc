@@ -1,6 +1,7 @@
 #include "paxos/log_meter.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace paxos {
 namespace {
@@ -10,9 +11,22 @@ constexpr uint64_t kOverhead = 64;
 
 }  // namespace
 
-LogMeter::LogMeter(size_t retained_bytes, Slot last)
-    : retained_bytes_(retained_bytes), marks_({{last, 0}}) {
+LogMeter::LogMeter(size_t retained_bytes, Slot last, uint64_t bytes)
+    : retained_bytes_(retained_bytes), marks_({{last, bytes}}), bytes_(bytes) {
   if (last != Slot(0)) marks_.push_back({last, 0});
+}
+
+void LogMeter::EndMark() {
+  if (marks_.back().bytes == 0) return;
+  // The marks of a log that is not cut must not pile up, so small ones are joined.
+  if (marks_.size() > 2 * kMarks) {
+    Mark& before = marks_[marks_.size() - 2];
+    if (before.bytes + marks_.back().bytes <= retained_bytes_ / kMarks) {
+      before = {marks_.back().last, before.bytes + std::exchange(marks_.back().bytes, 0)};
+      return;
+    }
+  }
+  marks_.push_back({marks_.back().last, 0});
 }
 
 void LogMeter::Wrote(Slot slot, size_t bytes) {

@@ -14,9 +14,8 @@ namespace paxos {
 
 class LogMeter {
  public:
-  // Keeps about `retained_bytes` of log. The log already holds slots through `last`, of unknown
-  // size.
-  LogMeter(size_t retained_bytes, Slot last);
+  // Keeps about `retained_bytes` of log. The log already holds `bytes` in slots through `last`.
+  LogMeter(size_t retained_bytes, Slot last, uint64_t bytes = 0);
 
   // Records that `bytes` were written in `slot`.
   void Wrote(Slot slot, size_t bytes);
@@ -25,6 +24,8 @@ class LogMeter {
   std::optional<Slot> CutPoint(Slot applied) const { return CutPoint(applied, retained_bytes_); }
   // Also keeps the entries after `needed`, unless they exceed `needed_bytes_max`.
   std::optional<Slot> CutPoint(Slot applied, Slot needed, size_t needed_bytes_max) const;
+  // Begins a new mark, so that a cut after the slots written so far is counted exactly.
+  void EndMark();
   void Cut(Slot before);
   // The bytes written and not yet truncated.
   uint64_t bytes() const { return bytes_; }

@@ -205,7 +205,8 @@ Task<absl::Status> ReplicaMove::Stop() {
               .meta = EncodeGroupMeta(promises_, group->founding().get()),
               .truncated_before = group->truncated_before(),
               .first = {},
-              .last = group->replica().window().last()};
+              .last = group->replica().window().last(),
+              .bytes = group->status().log_bytes};
   co_return CheckContinuesSnapshot(*group);
 }
 

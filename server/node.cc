@@ -15,8 +15,8 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "server/readiness.h"
 #include "server/region_view.h"
+#include "sql/catalog/key_space.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/shared/loop_shared.h"
 
@@ -104,15 +104,28 @@ FrontBase Node::Base() {
           .loops = &loops_,
           .gateway = &gateway_,
           .network_switch = &network_switch_,
-          .ready = [this]() -> absl::Status {
-            if (host() == nullptr) return loops_.status();
-            RETURN_IF_ERROR(truetime_.CheckSafe());
-            RETURN_IF_ERROR(loops_.status());
-            return directory_.CheckMajorities([this](const cluster::ShardRecord& shard) {
-              return CountsForReadiness(directory_.known(),
-                                        *front_.database().core().catalogs().LastKnown(), shard);
-            });
-          }};
+          .ready = [this] { return CheckReady(); }};
+}
+
+absl::Status Node::CheckReady() {
+  const auto because = [this](Readiness readiness, absl::Status status) {
+    readiness_.Show(status.ok() ? Readiness::kReady : readiness);
+    return status;
+  };
+  const absl::Status of_hosts = loops_.status();
+  if (host() == nullptr) {
+    const bool is_full = absl::IsResourceExhausted(of_hosts);
+    return because(is_full ? Readiness::kDiskFull : Readiness::kStarting, of_hosts);
+  }
+  if (absl::Status clock = truetime_.CheckSafe(); !clock.ok()) {
+    return because(Readiness::kClockUnsafe, std::move(clock));
+  }
+  if (!of_hosts.ok()) return because(ReadinessAfter(of_hosts), of_hosts);
+  const auto counts = [this](const cluster::ShardRecord& shard) {
+    return CountsForReadiness(directory_.known(), *front_.database().core().catalogs().LastKnown(),
+                              shard);
+  };
+  return because(Readiness::kNoMajority, directory_.CheckMajorities(counts));
 }
 
 Node::~Node() { world_.network().SetClockStamper(nullptr); }
@@ -157,6 +170,8 @@ Task<absl::Status> Node::Open() {
 cluster::ShardLoopBase Node::BaseOfLoops() {
   txn::ShardServerOptions shards = options_.shards;
   shards.programs = &sql::ScanProgram::Read;
+  // The audit trail can be large. Its new records come before this key, and commit with a DROP.
+  shards.records_end = sql::SystemPrefix(sql::SystemRows::kAuditRecords);
   return {.world = &world_,
           .truetime = &truetime_,
           .data = data_->path(),

@@ -30,6 +30,7 @@
 #include "runtime/task_scope.h"
 #include "server/experiments/network_switch.h"
 #include "server/front.h"
+#include "server/readiness.h"
 #include "server/row_counts.h"
 #include "shardmaster/agent.h"
 #include "shardmaster/master.h"
@@ -101,6 +102,8 @@ class Node {
  private:
   cluster::ShardLoopBase BaseOfLoops();
   FrontBase Base();
+  // Returns why the node should receive no clients, if there is a reason, and sets the gauge.
+  absl::Status CheckReady();
   runtime::Task<absl::Status> OpenLoops();
   // Periodically creates the founding replicas that this node has missed.
   runtime::Task<void> FoundMissing();
@@ -125,6 +128,7 @@ class Node {
   shardmaster::ShardMaster master_;
   shardmaster::NewShards new_shards_;
   RowCounts row_counts_;
+  ReadinessGauge readiness_{&world_.metrics()};
   Front front_;
   cluster::Enrolment enrolment_;
   runtime::TaskScope scope_;

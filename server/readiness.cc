@@ -10,8 +10,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/key_space.h"
+#include "storage/faults.h"
 
 namespace server {
 namespace {
@@ -54,6 +56,31 @@ bool HoldsNothingLasting(const sql::Catalog& catalog, const storage::KeyRange& r
 }
 
 }  // namespace
+
+Readiness ReadinessAfter(const absl::Status& failure) {
+  if (absl::IsDataLoss(failure) || storage::IsOnlyCopyDamaged(failure)) return Readiness::kDamaged;
+  if (absl::IsResourceExhausted(failure)) return Readiness::kDiskFull;
+  return absl::StrContains(failure.message(), storage::kNoRowsPhrase) ? Readiness::kRowsMissing
+                                                                      : Readiness::kDiskFailing;
+}
+
+ReadinessGauge::ReadinessGauge(runtime::Metrics* metrics) {
+  constexpr std::array kNames = {"ready",        "starting", "clock_unsafe", "disk_full",
+                                 "disk_failing", "damaged",  "rows_missing", "no_majority"};
+  static_assert(kNames.size() == std::tuple_size_v<decltype(gauges_)>);
+  for (size_t i = 0; i < kNames.size(); ++i) {
+    gauges_[i] = &metrics->GetGauge("isochron_readiness",
+                                    "1 for ready, or for the reason why /readyz answers 503",
+                                    {{"state", kNames[i]}});
+  }
+  Show(Readiness::kStarting);
+}
+
+void ReadinessGauge::Show(Readiness readiness) {
+  for (size_t i = 0; i < gauges_.size(); ++i) {
+    gauges_[i]->Set(i == static_cast<size_t>(readiness) ? 1 : 0);
+  }
+}
 
 bool CountsForReadiness(const cluster::Directory& known, const sql::Catalog& catalog,
                         const cluster::ShardRecord& shard) {

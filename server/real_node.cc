@@ -25,6 +25,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "server/certificate_watch.h"
+#include "server/disk_space.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/random_uuid.h"
 #include "storage/store/whole_file.h"
@@ -245,13 +246,6 @@ absl::StatusOr<std::unique_ptr<real::ClientListener>> ListenForClients(const std
   ASSIGN_OR_RETURN(const real::HostAndPort machine, real::ParseHostAndPort(node));
   *told = Join(IsAnyAddress(listen.host) ? machine.host : listen.host, listener->port());
   return listener;
-}
-
-// Whether the disk has too little room left to keep old versions for readers.
-bool DiskIsLow(const std::string& data) {
-  constexpr uint64_t kEnoughBytes = 5'000'000'000;
-  const std::optional<real::DiskSpace> disk = real::ReadDiskSpace(data);
-  return disk && disk->free_bytes < std::min(disk->total_bytes / 20, kEnoughBytes);
 }
 
 }  // namespace
@@ -494,6 +488,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.master.rules.replicas = static_cast<size_t>(node->options_.replicas);
   options.shard_loops = node->sizes_.shard_loops;
   options.host.store = StoreOptionsFor(node->sizes_);
+  ReserveDisk(node->options_.data, node->options_.sizes, node->sizes_.shard_loops, &options.host);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
@@ -512,6 +507,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.report = {.settings = node->options_.shown_settings,
                           .read_log = [world] { return world->RecentLog(); }};
   options.front.database.samples_timelines = true;
+  options.front.database.idle_after = std::chrono::seconds(10);
   options.front.round_trips = node->options_.round_trips;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;

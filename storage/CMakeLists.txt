@@ -12,6 +12,6 @@ add_floor(
           store/snapshot_chunk.cc store/store.cc store/store_compaction.cc store/stored_groups.cc
           store/stored_key.cc store/stretch_finder.cc store/view.cc
           store/version_scan.cc store/whole_file.cc
-          store/write_chain.cc
+          store/write_chain.cc work_reserve.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb)

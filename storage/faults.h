@@ -13,6 +13,8 @@ namespace storage {
 
 inline constexpr char kDiskFullPhrase[] = "writes are refused because the disk is full";
 inline constexpr char kOnlyCopyPhrase[] = "the only copy is damaged";
+// Clients never get this one. It tells a node's readiness from the other failures of its host.
+inline constexpr char kNoRowsPhrase[] = "no leader and no rows on this node";
 
 inline bool IsDiskFull(const absl::Status& error) {
   return !absl::IsUnknown(error) && absl::StrContains(error.message(), kDiskFullPhrase);

@@ -29,8 +29,10 @@ Task<HttpResponse> StatusPage(Task<std::string> status) {
 
 void AddNodePages(HttpServer* server, NodePages pages) {
   server->AddPage("/healthz", [](HttpRequest) { return Healthy(); });
-  server->AddPage("/metrics",
-                  [metrics = pages.metrics](HttpRequest) { return MetricsPage(metrics); });
+  server->AddPage("/metrics", [metrics = pages.metrics, ready = pages.ready](HttpRequest) {
+    ready().IgnoreError();  // The call brings the gauge of readiness up to date.
+    return MetricsPage(metrics);
+  });
   server->AddPage("/readyz",
                   [ready = std::move(pages.ready)](HttpRequest) { return ReadyPage(ready()); });
   server->AddPage("/status",

@@ -90,6 +90,17 @@ wire::Survey SumUpShards(const shardmaster::Picture& picture, const cluster::Sha
   return survey;
 }
 
+bool IsEventful(const wire::Survey& survey) {
+  const absl::Span<const Figure> figures = Figures();
+  const auto requests = static_cast<int>(
+      std::ranges::find(figures, absl::string_view("requests"), &Figure::name) - figures.begin());
+  const auto has_requests = [requests](const wire::NodeFigures& node) {
+    return node.values_size() > requests && node.values(requests) > 0;
+  };
+  return survey.silent_nodes() + survey.leaderless() + survey.missing_replicas() > 0 ||
+         std::any_of(survey.nodes().begin(), survey.nodes().end(), has_requests);
+}
+
 }  // namespace
 
 struct Monitor::Gauges {
@@ -192,7 +203,7 @@ Task<void> Monitor::Run() {
     if (runtime::Now() - saved < kSaveHistoryEvery) continue;
     saved = runtime::Now();
     surveyor_ = {};  // The first node may be back.
-    co_await Save();
+    if (std::exchange(eventful_, false)) co_await Save();
   }
 }
 
@@ -312,6 +323,7 @@ Task<void> Monitor::Record(int64_t time, Survey survey) {
   gauges_->shards.Set(static_cast<double>(survey.shards()));
   gauges_->leaderless.Set(static_cast<double>(survey.leaderless()));
   gauges_->missing_replicas.Set(static_cast<double>(survey.missing_replicas()));
+  eventful_ = eventful_ || IsEventful(survey);
   history_ = co_await runtime::RunBlocking(&world_.blocking(), [old = history_, time,
                                                                 survey = std::move(survey)] {
     auto longer = std::make_shared<History>(*old);

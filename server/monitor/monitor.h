@@ -6,7 +6,8 @@
 // whose surveyor fails makes that survey itself, and tries the next node in the following round.
 //
 // Place:       one per node, on loop 0. It computes on helper threads.
-// Crash:       the history is saved every five minutes and by Close(). A crash loses the rest.
+// Crash:       the history is saved by Close(), and every five minutes unless the cluster was idle
+//              and whole. A crash loses the rest.
 #ifndef SERVER_MONITOR_MONITOR_H_
 #define SERVER_MONITOR_MONITOR_H_
 
@@ -95,6 +96,7 @@ class Monitor {
   std::vector<float> figures_;  // Empty until there have been two readings.
   std::shared_ptr<const History> history_;
   bool unsaved_ = false;
+  bool eventful_ = false;     // The unsaved part shows work or trouble.
   runtime::NodeId surveyor_;  // The first node from this number on is asked.
   std::unique_ptr<Survey> survey_;
   runtime::MonotonicTime survey_due_ = runtime::MonotonicTime::Min();

@@ -14,6 +14,7 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/claims.h"
 #include "sql/rows/row_codec.h"
+#include "storage/faults.h"
 #include "storage/key_encoding.h"
 #include "truetime/truetime.h"
 #include "txn/gateway/gateway.h"
@@ -32,6 +33,8 @@ namespace {
 constexpr Duration kPauseMin = 1s;
 constexpr Duration kPauseMax = 60s;
 constexpr int kFailuresMax = 100;
+// On a full disk, the deletions wait until compactions have freed the space of the earlier ones.
+constexpr Duration kPauseWhenFull = 1s;
 // All workers share this claim. Other claims are odd.
 constexpr uint64_t kRemovalClaim = 2;
 
@@ -46,12 +49,13 @@ Task<absl::Status> DeleteAll(txn::Transaction* transaction, const std::vector<tx
 
 // Returns the keys of the next step, and removes their part from `rest`. A step that exceeds the
 // write buffer is staged (TX-STAGE), so the shards lock ranges instead of each key. That would hold
-// up other tables with rows in the range, so with `only` a step is one page.
+// up other tables with rows in the range, so with `only` a step is one page. So it is without
+// `may_stage`.
 Task<absl::StatusOr<std::vector<txn::Key>>> FindDoomedKeys(txn::Gateway* gateway,
                                                            std::optional<txn::KeyRange>* rest,
-                                                           const IndexCodec* only) {
+                                                           const IndexCodec* only, bool may_stage) {
   const txn::GatewayOptions& options = gateway->options();
-  const bool stages = only == nullptr && options.scratch != nullptr;
+  const bool stages = may_stage && only == nullptr && options.scratch != nullptr;
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
   std::vector<txn::Key> keys;
   size_t bytes = 0;
@@ -70,16 +74,23 @@ Task<absl::StatusOr<std::vector<txn::Key>>> FindDoomedKeys(txn::Gateway* gateway
 
 // Deletes the rows in `range`. If `only` is not null, it keeps those of other indexes.
 Task<absl::Status> RemoveRange(txn::Gateway* gateway, txn::KeyRange range, const IndexCodec* only) {
-  for (;;) {
+  for (bool may_stage = true;;) {
     std::optional<txn::KeyRange> rest = range;
     CO_ASSIGN_OR_RETURN(const std::vector<txn::Key> keys,
-                        co_await FindDoomedKeys(gateway, &rest, only));
+                        co_await FindDoomedKeys(gateway, &rest, only, may_stage));
     const txn::Gateway::Body remove = [&keys](txn::Transaction* transaction) {
       return DeleteAll(transaction, &keys);
     };
     absl::Status removed;
     if (!keys.empty()) removed = (co_await gateway->Run(remove)).status();
     if (absl::IsNotFound(removed)) continue;
+    if (storage::IsDiskFull(removed)) {
+      // Staging takes twice the space, and temporary files.
+      gateway->experiments().Probe("sql.removal_waits_for_space");
+      if (!std::exchange(may_stage, false))
+        CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kPauseWhenFull));
+      continue;
+    }
     CO_RETURN_IF_ERROR(removed);
     if (!rest) co_return absl::OkStatus();
     range = *std::move(rest);

@@ -79,7 +79,7 @@ class LogCommitter {
 
   // Marks the log as permanently damaged, because both copies of some data are corrupt.
   void SetDamaged(const absl::Status& why);
-  // Requests cleaning of all segments through `segment`, in which a corrupt copy was found.
+  // Requests cleaning of all segments through `segment`, as after a corrupt copy was found.
   void CleanThrough(SegmentNumber segment);
   SegmentNumber clean_through() const { return clean_through_; }
   // Set after each batch.

@@ -24,6 +24,8 @@ namespace {
 
 // The limit on attempts of a read whose entries the cleaner keeps moving.
 constexpr int kReadsWhileCleaning = 5;
+// Live data is stored twice, so Shrink() rewrites at most a quarter of the files.
+constexpr uint64_t kShrinkFactor = 8;
 
 LogStoreOptions WithExperiments(LogStoreOptions options, runtime::Experiments& experiments) {
   if (experiments.Buggify("storage.small_segments")) options.segment_bytes = 64 << 10;
@@ -116,6 +118,11 @@ class LogStore::Core {
   runtime::Task<absl::StatusOr<std::vector<LogEntry>>> Read(GroupId group, Slot from, Slot to,
                                                             size_t bytes_max);
 
+  void Shrink() {
+    const uint64_t allowed = kShrinkFactor * index_.live_bytes() + options_.segment_bytes / 4;
+    if (index_.file_bytes() > allowed) committer_.CleanThrough(index_.segments().back().number);
+  }
+
   LogCommitter& committer() { return committer_; }
 
  private:
@@ -135,11 +142,14 @@ class LogStore::Core {
 
   void ListGroups(LogIndex::Metas metas) {
     for (const auto& [id, group] : index_.groups()) {
+      uint64_t bytes = 0;
+      for (const auto& [slot, place] : group.entries) bytes += place.size;
       recovered_.push_back({.group = id,
                             .meta = std::move(metas[id]),
                             .truncated_before = group.truncated_before,
                             .first = LogIndex::FirstSlot(group),
-                            .last = LogIndex::LastSlot(group)});
+                            .last = LogIndex::LastSlot(group),
+                            .bytes = bytes});
     }
   }
 
@@ -266,6 +276,8 @@ runtime::Task<absl::StatusOr<std::vector<LogEntry>>> LogStore::Read(GroupId grou
                                                                     Slot to, size_t bytes_max) {
   return core_->Read(group, from, to, bytes_max);
 }
+
+void LogStore::Shrink() { core_->Shrink(); }
 
 LogState LogStore::state() const { return core_->committer().state(); }
 absl::Status LogStore::Check() const { return core_->committer().Check(); }

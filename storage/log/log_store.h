@@ -81,6 +81,7 @@ struct RecoveredGroup {
   // The first and last slots with an entry; 0 if there is none.
   Slot first;
   Slot last;
+  uint64_t bytes = 0;  // The size of its entries.
 };
 
 enum class LogState {
@@ -142,6 +143,10 @@ class LogStore {
   // (PX-CHECKSUM), or UNAVAILABLE if the disk fails.
   runtime::Task<absl::StatusOr<std::vector<LogEntry>>> Read(GroupId group, Slot from, Slot to,
                                                             size_t bytes_max);
+
+  // Cleans all segments in the background if nearly all of their bytes are dead. The usual cleaning
+  // leaves several segments alone.
+  void Shrink();
 
   LogState state() const;
   // Returns OK, or the error with which Write() would be refused.

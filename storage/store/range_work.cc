@@ -153,6 +153,10 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
   const uint64_t heavy = view->database().dead_stretches().heavy();
   const bool passed_tombstones =
       (KeyComparisons() - comparisons) / kComparisonsPerWeight >= work->step.examined + heavy;
+  if (work->marks_tombstones && passed_tombstones) {
+    work->batch.MarkDead({std::max(resume, stored.start), work->step.resume.value_or(stored.end)},
+                         /*tombstones=*/0);
+  }
   if (walked.ok() && (garbage.removed_keys() >= heavy || passed_tombstones)) {
     walked = RecordDeadStretches(view, it, range, resume > stored.start ? resume : "",
                                  work->step.resume.value_or(""));

@@ -26,6 +26,8 @@ struct RangeWork {
 
   ApplyBatch batch;
   WorkStep step;
+  // Asks FindGarbage() to mark its keys as dead also if it passes many tombstones of LevelDB.
+  bool marks_tombstones = false;
 };
 
 // Deletes the versions that no read at or above `horizon` needs. Each key keeps only its newest

@@ -419,6 +419,7 @@ Task<absl::StatusOr<WorkStep>> Store::CollectGarbage(GroupId group, KeyRange ran
   const bool raised = horizon > view.horizon();
   horizon = std::max(horizon, view.horizon());
   RangeWork work(epoch_);
+  work.marks_tombstones = short_of_space_;
   if (raised) work.batch.PutStored(GroupKey(group), EncodeGroupRecord({horizon, std::nullopt}));
   absl::StatusOr<RangeWork> done = co_await runtime::RunBlocking(
       &world_.blocking(),
@@ -464,7 +465,9 @@ Task<absl::StatusOr<WorkStep>> Store::DeleteStored(GroupId group, std::vector<Ke
 
 Task<absl::StatusOr<WorkStep>> Store::FinishStep(absl::StatusOr<RangeWork> work, bool must_write) {
   CO_RETURN_IF_ERROR(work.status());
-  if (must_write || work->step.deleted > 0) {
+  if (!must_write && work->step.deleted == 0) {
+    NoteDead(work->batch.TakeDead());
+  } else {
     CO_RETURN_IF_ERROR(co_await WriteBigAs(std::move(work->batch), Durability::kWritten));
   }
   co_return std::move(work->step);

@@ -155,6 +155,13 @@ class Store {
   // compacted. RangeSurvey gives exact figures.
   absl::StatusOr<uint64_t> ApproximateBytes(const KeyRange& range) const;
 
+  // While this is set, the store compacts even small dead ranges at once, and garbage collection
+  // finds the ranges whose compaction was lost.
+  void SetShortOfSpace(bool is_short) { short_of_space_ = is_short; }
+  // Moves all earlier writes from LevelDB's log into tables. It does nothing in a store without
+  // `compact_period`. If the store is damaged meanwhile, only a cancellation ends the wait.
+  runtime::Task<absl::Status> Flush();
+
   // Internal to storage/. Like Write(); with kSynced, this and all earlier writes become durable.
   enum class Durability { kWritten, kSynced };
   runtime::Task<absl::Status> WriteAs(ApplyBatch batch, Durability durability);
@@ -194,6 +201,8 @@ class Store {
   void NoteDead(std::vector<DeadRange> ranges);
   runtime::Task<void> RunCompactions();
   runtime::Task<absl::Status> CompactDead();
+  // Waits for its turn, and then for the end of the compaction.
+  runtime::Task<absl::Status> CompactSlice(KeyRange stored);
   // Runs in the writer task, and returns when writes may continue.
   runtime::Task<void> BeginCompaction();
   runtime::Task<void> Compact(std::shared_ptr<Database> opened, KeyRange stored);
@@ -212,6 +221,7 @@ class Store {
   std::deque<PendingSync> syncs_;  // Written, and still to be synced.
   runtime::Event to_sync_;
   bool syncing_ = false;
+  bool short_of_space_ = false;
   Medium medium_ = Medium::kDisk;
   size_t unsynced_bytes_ = 0;           // An estimate of the bytes written since the last sync.
   std::vector<DeadRange> dead_;         // The ranges that wait for a compaction.

@@ -24,6 +24,7 @@ using runtime::Task;
 constexpr size_t kDeadMemoryMax = 16 << 20;
 // A smaller range is not worth the flush of a memtable. A larger one would delay Close().
 constexpr uint64_t kSliceBytesMin = 4 << 20;
+constexpr uint64_t kSliceBytesMinWhenShort = 128 << 10;
 constexpr uint64_t kSliceBytesMax = 64 << 20;
 // Passing this number of tombstones takes milliseconds, so even a small range is worth the flush.
 constexpr size_t kSliceTombstonesMin = 32'768;
@@ -35,7 +36,8 @@ constexpr Duration kCompactionRestMax = std::chrono::seconds(5);
 constexpr Duration kMemtablePoll = std::chrono::microseconds(200);
 
 // Joins adjacent ranges into disjoint slices of a size that suits one compaction.
-std::vector<KeyRange> MakeSlices(const Database& database, std::vector<DeadRange> dead) {
+std::vector<KeyRange> MakeSlices(const Database& database, std::vector<DeadRange> dead,
+                                 uint64_t bytes_min) {
   std::ranges::sort(dead, {}, [](const DeadRange& one) -> const Key& { return one.stored.start; });
   std::vector<DeadRange> joined;
   for (DeadRange& range : dead) {
@@ -53,8 +55,7 @@ std::vector<KeyRange> MakeSlices(const Database& database, std::vector<DeadRange
   }
   std::vector<KeyRange> slices;
   for (DeadRange& range : joined) {
-    if (range.tombstones >= kSliceTombstonesMin ||
-        database.TableBytes(range.stored) >= kSliceBytesMin) {
+    if (range.tombstones >= kSliceTombstonesMin || database.TableBytes(range.stored) >= bytes_min) {
       slices.push_back(std::move(range.stored));
     }
   }
@@ -76,7 +77,8 @@ Task<void> Store::RunCompactions() {
   while (true) {
     const size_t known = dead_.size();
     if (!(co_await runtime::SleepFor(options_.compact_period)).ok()) co_return;
-    if (dead_.empty() || (dead_.size() > known && ++busy_periods < kBusyPeriodsMax)) continue;
+    const bool busy = dead_.size() > known && !short_of_space_;
+    if (dead_.empty() || (busy && ++busy_periods < kBusyPeriodsMax)) continue;
     busy_periods = 0;
     (co_await CompactDead()).IgnoreError();
   }
@@ -86,10 +88,11 @@ Task<absl::Status> Store::CompactDead() {
   CO_ASSIGN_OR_RETURN(std::shared_ptr<Database> opened, database());
   if (opened->in_memory()) co_return absl::OkStatus();
   dead_memory_ = 0;
+  const uint64_t bytes_min = short_of_space_ ? kSliceBytesMinWhenShort : kSliceBytesMin;
   std::vector<KeyRange> slices = co_await runtime::RunBlocking(
       &world_.blocking(),
-      [opened = std::move(opened), dead = std::exchange(dead_, {})]() mutable {
-        return MakeSlices(*opened, std::move(dead));
+      [opened = std::move(opened), dead = std::exchange(dead_, {}), bytes_min]() mutable {
+        return MakeSlices(*opened, std::move(dead), bytes_min);
       },
       runtime::Blocks::kLong);
   for (KeyRange& slice : slices) {
@@ -99,14 +102,26 @@ Task<absl::Status> Store::CompactDead() {
       if (queue_.empty()) break;
     }
     const runtime::MonotonicTime began = runtime::Now();
-    to_compact_ = std::move(slice);
-    compacted_.Reset();
-    queued_.Set();
-    CO_RETURN_IF_ERROR(co_await compacted_.Wait());
+    CO_RETURN_IF_ERROR(co_await CompactSlice(std::move(slice)));
     const Duration rest = kCompactionRest * (runtime::Now() - began);
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::min(rest, kCompactionRestMax)));
   }
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> Store::CompactSlice(KeyRange stored) {
+  while (!compacted_.is_set()) CO_RETURN_IF_ERROR(co_await compacted_.Wait());
+  to_compact_ = std::move(stored);
+  compacted_.Reset();
+  queued_.Set();
+  co_return co_await compacted_.Wait();
+}
+
+Task<absl::Status> Store::Flush() {
+  if (options_.compact_period == Duration(0) || state_ != StoreState::kOpen) co_return status_;
+  // LevelDB begins every compaction with a flush. No table overlaps the empty key.
+  CO_RETURN_IF_ERROR(co_await CompactSlice(KeyRange()));
+  co_return status_;
 }
 
 Task<void> Store::BeginCompaction() {

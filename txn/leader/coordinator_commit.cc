@@ -117,7 +117,7 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
 // --- One group ---
 
 Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, CommitmentPtr commit) {
-  CO_RETURN_IF_ERROR(group->CheckSpace());
+  CO_RETURN_IF_ERROR(context_.CheckSpaceFor(*group, commit->writes));
   const MonotonicTime begin = Now();
   CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
                                                       commit->locks, commit->wait_max))

@@ -267,7 +267,7 @@ Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ball
                                                             txn::Prepare prepare,
                                                             Timestamp at_least,
                                                             paxos::ProposalTimes* times) {
-  CO_RETURN_IF_ERROR(group->CheckSpace());
+  CO_RETURN_IF_ERROR(context_.CheckSpaceFor(*group, prepare.writes));
   // The proposal would wait for the hand-over, and the hand-over for this transaction's guard.
   if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
   CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());

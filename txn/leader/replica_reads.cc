@@ -67,7 +67,8 @@ bool IsInstalling(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
   const auto installs = [&group](const KeyRange& range) {
     return MachineOf(group).prepared().IsInstalling(range);
   };
-  return std::ranges::any_of(ranges, installs) && group->leading() && group->CheckSpace().ok();
+  return std::ranges::any_of(ranges, installs) && group->leading() &&
+         group->CheckSpace(storage::Room::kDeletions).ok();
 }
 
 }  // namespace

@@ -3,14 +3,17 @@
 #ifndef TXN_LEADER_SHARD_CONTEXT_H_
 #define TXN_LEADER_SHARD_CONTEXT_H_
 
+#include <algorithm>
 #include <memory>
 #include <optional>
+#include <vector>
 
 #include "absl/status/statusor.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
 #include "runtime/metrics.h"
 #include "runtime/world.h"
+#include "storage/room.h"
 #include "truetime/truetime.h"
 #include "txn/calls/group_caller.h"
 #include "txn/leader/shard_options.h"
@@ -37,6 +40,17 @@ struct ShardContext {
       return Refuse(Refusal::Kind::kNotNow, safe.message());
     }
     return latest;
+  }
+
+  // Refuses the writes if the group's disks have no room for their kind (PX-DISK-FULL).
+  absl::Status CheckSpaceFor(const paxos::Group& group, const std::vector<Write>& writes) const {
+    if (group.CheckSpace().ok()) return absl::OkStatus();
+    storage::Room needed = storage::Room::kRecords;
+    for (const Write& write : writes) {
+      if (write.key < options.records_end) continue;
+      needed = std::max(needed, write.value ? storage::Room::kAll : storage::Room::kDeletions);
+    }
+    return group.CheckSpace(needed);
   }
 };
 

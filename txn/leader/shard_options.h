@@ -6,6 +6,7 @@
 #include <functional>
 
 #include "runtime/time.h"
+#include "storage/key_range.h"
 #include "txn/calls/group_caller.h"
 #include "txn/calls/row_program.h"
 #include "txn/kernel/lock_conflict.h"
@@ -55,6 +56,8 @@ struct ShardServerOptions {
   std::function<void(storage::GroupId)> range_changed = {};
   // For the simulator's invariants: called whenever a local replica has applied a commit.
   std::function<void(const TransactionId&, runtime::Timestamp)> committed = {};
+  // The keys below this one are the cluster's own records, which a full disk still takes.
+  storage::Key records_end = {};
   ShardOptions machine;
   ParticipantOptions participant;
   CoordinatorOptions coordinator;

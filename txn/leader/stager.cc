@@ -24,6 +24,16 @@ constexpr size_t kUnstagesAtOnce = 4;
 constexpr size_t kDrainsMax = 2;
 // AwaitInstall() answers within this time, well before its call times out.
 constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
+// An install only moves rows. Until it ends, it keeps the shard from collecting any garbage.
+constexpr storage::Room kRoomToInstall = storage::Room::kDeletions;
+
+storage::Room RoomForPart(absl::string_view part) {
+  const absl::StatusOr<std::vector<PartRecord>> records = DecodePart(part);
+  const bool only_deletes = records.ok() && std::ranges::all_of(*records, [](const auto& record) {
+                              return record.kind == PartRecord::Kind::kDeletion;
+                            });
+  return only_deletes ? storage::Room::kDeletions : storage::Room::kAll;
+}
 
 bool IsWindowHalfFull(const GroupPtr& group) {
   const paxos::ReplicaOptions& options = group->home().options().replica;
@@ -48,7 +58,9 @@ Task<void> YieldToStore(GroupPtr group) {
 Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
   co_await YieldToStore(group);
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
-  CO_RETURN_IF_ERROR(group->CheckSpace());
+  if (!group->CheckSpace().ok()) {
+    CO_RETURN_IF_ERROR(group->CheckSpace(RoomForPart(request.stage().part())));
+  }
   // One part is always admitted. Small commits may keep the window half full indefinitely.
   if (proposed_parts_ > 0 && IsWindowHalfFull(group)) {
     co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
@@ -85,7 +97,7 @@ Task<absl::StatusOr<proto::AwaitInstallReply>> Stager::AwaitInstall(
   proto::AwaitInstallReply reply;
   while (true) {
     CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
-    CO_RETURN_IF_ERROR(group->CheckSpace());
+    CO_RETURN_IF_ERROR(group->CheckSpace(kRoomToInstall));
     reply.set_installed(MachineOf(group).prepared().Find(id) == nullptr);
     if (reply.installed() || runtime::Now() >= end) co_return reply;
     RunPeriodicWork(group);
@@ -136,7 +148,7 @@ Task<absl::Status> Stager::LogUnstages(GroupPtr group, TransactionId id, bool co
   while (!group->ended()) {
     const bool prepared = machine.prepared().Find(id) != nullptr;
     if (prepared != committed || (!prepared && !machine.staging().summaries().contains(id))) break;
-    if (committed) CO_RETURN_IF_ERROR(group->CheckSpace());
+    if (committed) CO_RETURN_IF_ERROR(group->CheckSpace(kRoomToInstall));
     const size_t count =
         std::clamp<size_t>(group->home().options().replica.open_slots_max / 2, 1, kUnstagesAtOnce);
     std::vector<Task<absl::StatusOr<paxos::Proposed>>> steps;

@@ -107,6 +107,26 @@ class TableReader final : public leveldb::RandomAccessFile {
   FileDescriptor file_;
 };
 
+class SpareFile final : public leveldb::WritableFile {
+ public:
+  SpareFile(FileDescriptor file, std::string path)
+      : file_(std::move(file)), path_(std::move(path)) {}
+
+  leveldb::Status Append(const leveldb::Slice& data) override {
+    const off_t end = lseek(file_.number(), 0, SEEK_END);
+    const int error =
+        end < 0 ? errno : posix_fallocate(file_.number(), end, static_cast<off_t>(data.size()));
+    return error == 0 ? leveldb::Status::OK() : leveldb::Status::IOError(path_, strerror(error));
+  }
+  leveldb::Status Flush() override { return leveldb::Status::OK(); }
+  leveldb::Status Sync() override { return leveldb::Status::OK(); }
+  leveldb::Status Close() override { return leveldb::Status::OK(); }
+
+ private:
+  const FileDescriptor file_;
+  const std::string path_;
+};
+
 leveldb::Status AllocateReserve(const std::string& path) {
   constexpr uint64_t kReserveBytes = 32 << 20;
   const FileDescriptor file(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
@@ -171,6 +191,16 @@ leveldb::Status HostFiles::NewWritableFile(const std::string& path, leveldb::Wri
     *file = new TableFile(std::unique_ptr<leveldb::WritableFile>(*file));
   }
   return status;
+}
+
+leveldb::Status HostFiles::NewAppendableFile(const std::string& path,
+                                             leveldb::WritableFile** file) {
+  if (!absl::EndsWith(path, ".spare")) return target()->NewAppendableFile(path, file);
+  *file = nullptr;
+  FileDescriptor opened(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0644));
+  if (!opened.open()) return leveldb::Status::IOError(path, strerror(errno));
+  *file = new SpareFile(std::move(opened), path);
+  return leveldb::Status::OK();
 }
 
 }  // namespace real

@@ -3,6 +3,7 @@
 //
 // Tables are read with pread, so a bad sector or a short file is an error and not SIGBUS. A new
 // "*.reserve" file takes 32 MB, or an eighth of a small disk, if at least as much stays free.
+// Appending to a "*.spare" file only allocates the space, which then reads as zeros.
 #ifndef RUNTIME_REAL_FILES_HOST_FILES_H_
 #define RUNTIME_REAL_FILES_HOST_FILES_H_
 
@@ -28,6 +29,7 @@ class HostFiles final : public leveldb::EnvWrapper {
   leveldb::Status GetChildren(const std::string& directory,
                               std::vector<std::string>* names) override;
   leveldb::Status NewWritableFile(const std::string& path, leveldb::WritableFile** file) override;
+  leveldb::Status NewAppendableFile(const std::string& path, leveldb::WritableFile** file) override;
   leveldb::Status NewRandomAccessFile(const std::string& path,
                                       leveldb::RandomAccessFile** file) override;
   void Schedule(void (*function)(void*), void* argument) override {
