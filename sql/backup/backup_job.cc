@@ -412,6 +412,10 @@ Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
     summary.set_warning(absl::StrJoin(warnings_, "; "));
     summary.set_expiry_failed(expiry_failed_);
   }
+  if (!manifest_.reaches().empty()) {
+    *summary.mutable_names() = manifest_.scope();
+    *summary.mutable_reach() = *manifest_.reaches().rbegin();
+  }
   result_ = absl::StrCat("wrote backup ", summary.name(), " of ", summary.scope(), " as of ",
                          ExactText(as_of), ": ", summary.rows(), " rows, ", summary.files(),
                          " files, ", summary.bytes(), " bytes");

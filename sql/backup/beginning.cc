@@ -34,6 +34,12 @@ absl::Status ChooseScope(const BackupOrder& order, const pb::Manifest* before, c
   if (before != nullptr) reach.mutable_others()->MergeFrom(ScopeFollower(*before).reach().others());
   ScopeFollower start =
       inherits ? ScopeFollower(*before) : ScopeFollower(order.request->scope(), std::move(reach));
+  // The cluster's record outlasts the loss of the newest manifests.
+  if (const std::vector<pb::Summary>& known = order.known->backups;
+      !known.empty() && (before == nullptr || before->name() < known.back().name()) &&
+      DescribeScope(known.back().names()) == DescribeScope(start.scope())) {
+    start = ScopeFollower(start.scope(), known.back().reach());
+  }
   ScopeFollower end = start;
   end.Advance(now);
   if (!inherits) start = end;
@@ -103,7 +109,9 @@ Task<absl::StatusOr<Beginning>> ChooseBeginning(const JobBase* base, Archive* ar
                      ", which a restore would take for newer than this one"));
   }
   const pb::Manifest* const before = last.manifest ? &*last.manifest : nullptr;
-  if (before != nullptr)
+  // A schedule was compared with its place when it was made, and its names may mean others by now.
+  const ScopeFollower scheduled(order.request->scope(), order.request->reach());
+  if (before != nullptr && !ScopeFollower(*before).SharesWith(scheduled))
     CO_RETURN_IF_ERROR(CheckSameScope(*archive, *before, *order.request, *now.catalog));
   Beginning chosen;
   if (order.request->incremental() && !last.obstacle.empty())

@@ -128,6 +128,8 @@ Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
   }
   result.last = std::make_shared<const Catalog>(0, std::move(objects));
+  if (scope->ForgetDropped(*result.last))
+    result.reaches.emplace_back(scope->reach()).set_from(backup->as_of());
   for (const auto& [time, changes] : history) {
     for (const auto& [id, object] : changes) {
       if (id < IdOfRole(0) && !kept.contains(id)) continue;

@@ -60,9 +60,19 @@ bool ScopeFollower::Advance(const Catalog& catalog) {
   for (const auto& [name, id] : Named()) others.erase(id);
   reach_.clear_others();
   for (const ObjectId id : others) {
-    if (FindFollowed(catalog, id) != nullptr) reach_.add_others(id.value());
+    if (id != ObjectId()) reach_.add_others(id.value());
   }
   return reach_.SerializeAsString() != before;
+}
+
+bool ScopeFollower::ForgetDropped(const Catalog& catalog) {
+  auto& others = *reach_.mutable_others();
+  const auto is_dropped = [&](uint64_t id) {
+    return FindFollowed(catalog, ObjectId(id)) == nullptr;
+  };
+  const int before = others.size();
+  others.erase(std::remove_if(others.begin(), others.end(), is_dropped), others.end());
+  return others.size() < before;
 }
 
 void ScopeFollower::FollowPartitions(const Catalog& catalog, std::set<ObjectId>* others) {
@@ -133,6 +143,15 @@ bool ScopeFollower::IsContinuedBy(const ScopeFollower& other, const Catalog& cat
   if (wanted.empty() || !std::ranges::includes(wanted, own)) return false;
   for (const uint64_t id : reach_.others()) own.emplace(id);
   return std::ranges::includes(own, wanted);
+}
+
+bool ScopeFollower::SharesWith(const ScopeFollower& other) const {
+  std::set<ObjectId> own;
+  for (const auto& [name, id] : Named()) own.insert(id);
+  for (const uint64_t id : reach_.others()) own.emplace(id);
+  own.erase(ObjectId());
+  return std::ranges::any_of(other.Named(),
+                             [&own](const auto& named) { return own.contains(named.second); });
 }
 
 std::string ScopeFollower::PresentName(const Catalog& catalog, const std::string& name) const {

@@ -26,8 +26,10 @@ class ScopeFollower {
   // Goes on from the end of a backup.
   explicit ScopeFollower(const pb::Manifest& backup);
 
-  // Takes in a later catalog. Returns whether reach() has changed.
+  // These return whether reach() has changed. The first takes in the next version of the catalog.
+  // It keeps the objects that this lacks, because a full backup may go back before their creation.
   bool Advance(const Catalog& catalog);
+  bool ForgetDropped(const Catalog& catalog);
   const pb::Scope& scope() const { return scope_; }
   const pb::Reach& reach() const { return reach_; }
   void SavePartitions(pb::Manifest* backup) const;
@@ -42,6 +44,8 @@ class ScopeFollower {
   std::set<std::string> Names(const Catalog& catalog, bool existing) const;
   // Whether `other` names all existing objects that this scope names, and none beyond this scope.
   bool IsContinuedBy(const ScopeFollower& other, const Catalog& catalog) const;
+  // Whether one of the objects that `other` names has ever been in this scope.
+  bool SharesWith(const ScopeFollower& other) const;
   // Returns the present name of the table that the scope calls `name`, or else `name`.
   std::string PresentName(const Catalog& catalog, const std::string& name) const;
 
