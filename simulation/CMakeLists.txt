@@ -46,6 +46,7 @@ add_floor(
           scenarios/liveness_scenario.cc
           serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc
+          backup/harmed_place.cc backup/schedule_scenario.cc backup/scope_model.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/liveness sql/coordination sql/session sql/catalog server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)

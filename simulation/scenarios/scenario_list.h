@@ -61,6 +61,7 @@ void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlBackupScenario();
+Scenario SqlScheduleScenario();
 Scenario SqlCutOffScenario();
 Scenario SqlLocalReadsScenario();
 Scenario SqlUpgradeScenario();

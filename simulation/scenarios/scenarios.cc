@@ -194,6 +194,7 @@ std::vector<Scenario> SqlServiceScenarios() {
        {"sql.advisory_lease_revoked", "sql.wait.sequence_blocks",
         "steered.sql.wait.sequence_commit"}},
       SqlBackupScenario(),
+      SqlScheduleScenario(),
       SqlUpgradeScenario(),
       SqlClocksScenario(),
       SqlLeaseScenario(),

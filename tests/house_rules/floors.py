@@ -19,7 +19,7 @@ ROOMS = {
     "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
     "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered",
-                   "serial", "application"],
+                   "serial", "backup", "application"],
 }
 
 # Each key may be included only by the listed floors, and by tests.

@@ -62,7 +62,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
-        sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup
+        sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
@@ -85,7 +85,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
     set(first 1-12 1-1)
     set(more 13-100 2-30)
   elseif(scenario MATCHES
-         "^(sql-(backup|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
+         "^(sql-(backup|schedule|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
     # Several seconds for each seed.
     set(first 1-4 1-1)
     set(more 5-20 2-5)
