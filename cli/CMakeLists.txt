@@ -109,8 +109,8 @@ add_floor(
     debug/debug_views.cc
     debug/gather_debug.cc
     debug/tar_file.cc
-  FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server workload/checker
-         workload simulation simulation/explorer
+  FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
+         workload/checker workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})

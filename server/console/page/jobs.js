@@ -51,7 +51,7 @@ export const jobs = () => [
       moment('as_of', 'as of'), numeric('age', (row) => since(row.as_of), duration),
       ['kind', (row) => [row.kind, row.encrypted && ', encrypted']], plain('scope'),
       wrapped('place'), numeric('rows', (row) => row.rows),
-      numeric('size', (row) => row.bytes, bytes),
+      numeric('size', (row) => row.bytes, bytes), wrapped('warning'),
     ]),
   viewCard('Schedules', 'isochron.schedules', 'next_run', 'Nothing is scheduled.', [
     plain('name'), wrapped('description'), plain('every'), moment('next_run', 'next run'),

@@ -93,6 +93,7 @@ class Manual(Case):
         mistake = self.commit("DELETE FROM orders", on="shop")
         self.variables |= {"TRANSACTION": mistake, "MOMENT": mistake[:19] + "+00"}
         self.assertIn("-incremental", self.follow("Save the latest changes"))
+        self.assertRegex(self.follow("List a place"), r"\nrestorable: .* through .*$")
 
         self.new_cluster(3)
         self.follow("Restore a lost cluster")
