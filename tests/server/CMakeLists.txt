@@ -12,5 +12,6 @@ add_isochron_test(
     scale_test.cc
     shard_loops_test.cc
     transaction_rows_test.cc
+    redaction_test.cc
   LINK large_cluster loop_load server runtime_simulated)
 add_subdirectory(http)

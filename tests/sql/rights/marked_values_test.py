@@ -8,6 +8,8 @@ import sys
 from pathlib import Path
 from typing import NamedTuple
 
+from debug_archive import gather
+from node_process import until
 from role_sessions import (
     SUPERUSER, ConsoleSession, SqlSession, await_forwarding, quoted, two_regions,
 )
@@ -53,6 +55,8 @@ DATA = [*itertools.chain(*GUARDS.values()), LOCKED_KEY, STATEMENT, SEQUENCE, LAR
 # Not even a superuser sees these in another session.
 PASSPHRASE, S3_KEY, PASSWORD = Mark("backupphrase"), Mark("storesecret"), Mark("loginphrase")
 SECRETS = [PASSPHRASE, S3_KEY, PASSWORD]
+# A log or a view may show these, but not the archive of `isochron debug`.
+LOGGED, CONNECTION = Mark("loggedvalue"), Mark("publishername")
 
 SHAPES = {
     "plain": "",
@@ -305,9 +309,33 @@ def leaks(scene):
     yield from (f"No probe finds {mark.text}" for mark in {*DATA, scene.verifier} - found)
 
 
+def leaks_of_debug(scene):
+    """Like leaks(). The archive of `isochron debug` must have no mark at all."""
+    scene.admin.must(f"SELECT isochron.split_at('locked', {LOCKED_KEY.sql})")
+    scene.leave_idle(f"DO $$BEGIN RAISE LOG '%', {LOGGED.sql}; END$$")
+    scene.leave_idle(
+        f"SELECT isochron.bulk_dml($$UPDATE parent SET id = '{LOGGED.text}'::text::int$$)")
+    scene.leave_idle(f"SET app.token = {LOGGED.text}")
+    scene.leave_idle(f"SELECT pg_sleep(0.11) /* {LOGGED.text} */")
+    scene.leave_idle(f"SELECT FROM parent WHERE id::text = '{LOGGED.text}'")
+    scene.leave_idle(f"INSERT INTO parent VALUES ('it's {LOGGED.text}')")
+    scene.leave_idle(f"CREATE SUBSCRIPTION s CONNECTION 'dbname={CONNECTION.text}' PUBLICATION p"
+                     " WITH (connect = false)")
+    log = Path(scene.near.log)
+    until("the marks in the log", lambda: all(
+        mark.is_in(log.read_text()) for mark in (LOGGED, STATEMENT)))
+    gathered = gather(scene.far)
+    assert gathered.status == 0, gathered.output
+    assert "UPDATE locked SET tenant = ?" in gathered.members["nodes/1/log.txt"]
+    for mark in [*DATA, *SECRETS, scene.verifier, LOGGED, CONNECTION]:
+        yield from (f"{name} of isochron debug has {mark.text}"
+                    for name, text in gathered.members.items() if mark.is_in(text))
+
+
 def main(executable):
     with two_regions(executable, "--enforce-rights") as nodes:
-        faults = list(leaks(Scene(*nodes)))
+        scene = Scene(*nodes)
+        faults = [*leaks(scene), *leaks_of_debug(scene)]
     print(*faults, f"{len(faults)} faults.", sep="\n")
     return 1 if faults else 0
 
