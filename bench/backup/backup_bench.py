@@ -1,6 +1,11 @@
-"""Compares backup and restore with pg_dump and pg_restore, and measures what clients lose.
+"""Measures backups and change streams.
 
-Both pairs of tools work on the same cluster, with pgbench's tables and one more index.
+tools       backup and restore against pg_dump and pg_restore, and what clients lose beside backups;
+            both pairs work on the same cluster, with pgbench's tables and one more index
+increments  an empty increment, at two sizes of the data
+stream      the lag of a stream over one far shard, and over a hundred
+drill       load, back up, increment, restore and compare; it runs only if it is named, and needs
+            about twice its size in TMPDIR for each node
 """
 
 import argparse
@@ -13,7 +18,10 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+for _folder in ("sql", "standbys", "../tests/cluster"):
+    sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", _folder))
+from backup_drill import drill  # noqa: E402
+from change_costs import measure_increments, measure_stream  # noqa: E402
 from servers import Isochron, pgbench  # noqa: E402
 
 
@@ -46,7 +54,7 @@ def measure_loss(server: Isochron, folder: str, length: int) -> None:
     """Alternates between clients alone, and clients beside one full backup after the other."""
     backups = f"SELECT isochron.backup('{folder}/busy') FROM generate_series(1, 1000)"
     client = ["psql", "-h", "127.0.0.1", "-p", str(server.port), "-U", server.user, "-c", backups]
-    rate(server, length)  # The shards' meters take a moment to show the clients.
+    rate(server, length)  # The caches fill.
     alone, beside = [rate(server, length)], []
     for _ in range(2):
         with subprocess.Popen(client, stderr=subprocess.DEVNULL) as running:
@@ -59,24 +67,45 @@ def measure_loss(server: Isochron, folder: str, length: int) -> None:
     print(f"clients lose {1 - statistics.mean(beside) / statistics.mean(alone):.0%}")
 
 
+def measure_tools(options: argparse.Namespace, server: Isochron, folder: str) -> None:
+    pgbench(server, "-i", "-I", "dtpg", "-s", str(options.scale))
+    server.psql("CREATE INDEX ON pgbench_accounts (bid)")
+    print(f"{server.name}, {options.scale * 100_000:,} rows")
+    compare_tools(options.isochron, server, folder)
+    if options.seconds:
+        measure_loss(server, folder, options.seconds)
+
+
+def run_part(part: str, options: argparse.Namespace, folder: str) -> None:
+    if part == "stream":
+        measure_stream(options.isochron, folder)
+        return
+    server = Isochron(options.isochron, folder, options.nodes)
+    try:
+        if part == "tools":
+            measure_tools(options, server, folder)
+        elif part == "increments":
+            measure_increments(server, folder, options.scale * 100_000)
+        else:
+            drill(server, folder, options.gigabytes)
+    finally:
+        server.end()
+
+
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("isochron")
+    parser.add_argument("--part", action="append", help="repeatable",
+                        choices=["tools", "increments", "stream", "drill"])
     parser.add_argument("--nodes", type=int, default=3, choices=[1, 3])
     parser.add_argument("--scale", type=int, default=3, help="in units of 100,000 rows")
     parser.add_argument("--seconds", type=int, default=4, help="of each run of the clients, or 0")
+    parser.add_argument("--gigabytes", type=float, default=1, help="of the drill's rows")
     options = parser.parse_args()
-    with tempfile.TemporaryDirectory() as folder:
-        server = Isochron(options.isochron, folder, options.nodes)
-        try:
-            pgbench(server, "-i", "-I", "dtpg", "-s", str(options.scale))
-            server.psql("CREATE INDEX ON pgbench_accounts (bid)")
-            print(f"{server.name}, {options.scale * 100_000:,} rows")
-            compare_tools(options.isochron, server, folder)
-            if options.seconds:
-                measure_loss(server, folder, options.seconds)
-        finally:
-            server.end()
+    for part in options.part or ["tools", "increments", "stream"]:
+        with tempfile.TemporaryDirectory() as folder:
+            run_part(part, options, folder)
 
 
 if __name__ == "__main__":
