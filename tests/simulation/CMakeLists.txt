@@ -22,6 +22,7 @@ add_isochron_test(
     true_reads_test.cc
     zoned_cluster.cc
     far_rows_test.cc
+    change_costs_test.cc
   LINK simulation
   LABELS simulation
   LONG "PX_LEASE$"

@@ -2,12 +2,16 @@
 
 #include <algorithm>
 #include <cmath>
+#include <map>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "paxos/group.h"
 #include "runtime/check.h"
+#include "runtime/object_store.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -52,6 +56,34 @@ class LastValue final : public sql::ResultSink {
   const sql::Session& session_;
   std::string& value_;
   sql::Type type_;
+};
+
+class MemoryStore final : public runtime::ObjectStore {
+ public:
+  absl::Status Put(const std::string& name, absl::string_view bytes) override {
+    files_[name] = std::string(bytes);
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::string> Get(const std::string& name) override {
+    if (!files_.contains(name)) return absl::NotFoundError("there is no such file");
+    return files_.at(name);
+  }
+  absl::Status Delete(const std::string& name) override {
+    files_.erase(name);
+    return absl::OkStatus();
+  }
+  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+    std::set<std::string> entries;
+    for (const auto& [name, bytes] : files_) {
+      absl::string_view rest = name;
+      if (folder.empty() || absl::ConsumePrefix(&rest, folder + "/"))
+        entries.emplace(rest.substr(0, rest.find('/')));
+    }
+    return std::vector(entries.begin(), entries.end());
+  }
+
+ private:
+  std::map<std::string, std::string> files_;
 };
 
 Task<absl::Status> RunExtended(sql::Session* session, std::string text, LastValue* sink) {
@@ -136,6 +168,9 @@ void ZonedCluster::Open(int nodes) {
   server::NodeOptions options;
   options.front.clients.secret = std::string(32, 's');
   options.front.database.compute_time = [] { return runtime::Duration(0); };
+  options.front.backup.open_store = [store = std::make_shared<MemoryStore>()](const auto&) {
+    return store;
+  };
   const auto program = [this, options](runtime::World& world) {
     return std::make_unique<ServerNode>(&universe_, static_cast<simulated::NodeWorld*>(&world),
                                         &founding_, options);
@@ -191,6 +226,17 @@ void ZonedCluster::AwaitLeaders() {
     universe_.RunFor(1s);
     calm = std::ranges::all_of(wanted, met) ? calm + 1 : 0;
   }
+}
+
+void ZonedCluster::RestartAll() {
+  for (const runtime::NodeId id : founding_.plan.nodes) universe_.node(id).Restart();
+  universe_.RunFor(1s);
+  const auto is_open = [this](runtime::NodeId id) {
+    const ServerNode* const node = FindServerNode(universe_.node(id));
+    return node != nullptr && node->node() != nullptr;
+  };
+  CHECK(
+      universe_.RunUntil([&] { return std::ranges::all_of(founding_.plan.nodes, is_open); }, 60s));
 }
 
 ZonedCluster::Answer ZonedCluster::Run(int node, std::vector<std::string> statements,

@@ -1,7 +1,7 @@
 // ZonedCluster: three complete simulated nodes in three zones, with a fixed delay and no faults.
 //
 // Node 1 is "here", node 2 is "away", and node 3 leads the first shard. Clients reach their node at
-// once.
+// once. All backups go to one store in memory.
 #ifndef TESTS_SIMULATION_ZONED_CLUSTER_H_
 #define TESTS_SIMULATION_ZONED_CLUSTER_H_
 
@@ -38,6 +38,8 @@ class ZonedCluster {
   void CreateTable(const std::string& definition, int node);
   // Waits until the tables and the first shard have their leaders.
   void AwaitLeaders();
+  // Crashes all nodes, and waits until they are open again.
+  void RestartAll();
 
   // Runs the statements one by one in a new session, up to the first error.
   Answer Run(int node, std::vector<std::string> statements, Protocol protocol = Protocol::kSimple);

@@ -35,6 +35,8 @@ add_isochron_test(
     version_scan_test.cc
     near_reads_test.cc
     existence_test.cc
+    key_journal_test.cc
+    range_reader_test.cc
   LINK txn runtime_simulated
   SLICES GatewayWalk=1-2 ShardWalk=1-50 WriteBufferWalk=1-500)
 add_subdirectory(kernel)

@@ -2,14 +2,18 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "runtime/status_macros.h"
 #include "storage/store/key_order.h"
 #include "tests/txn/transaction_cluster.h"
+#include "txn/gateway/range_reader.h"
 
 namespace txn {
 namespace {
@@ -48,7 +52,7 @@ TEST(VersionScans, ReturnEachVersionOfTheWindowOnce) {
     next.timestamp =
         cluster.Await(1, cluster.gateway(1)->Run(std::bind_front(&WriteVersion, next)))->value();
     written.push_back(next);
-    if (step < 20) continue;  // The replicas record no keys before the first read.
+    if (step % 8 == 0) cluster.RunFor(std::chrono::seconds(1));  // A checkpoint passes.
 
     const auto last = written.begin() + random.Uniform(0, step);
     const auto first = written.begin() + random.Uniform(0, last - written.begin());
@@ -70,22 +74,45 @@ Task<absl::Status> WriteManyKeys(Transaction* transaction) {
   co_return absl::OkStatus();
 }
 
-TEST(VersionScans, OfAPollingReaderVisitOnlyTheWrittenKeys) {
+TEST(VersionScans, VisitOnlyTheWrittenKeysAlsoAfterARestart) {
   TransactionCluster cluster(1);
-  Gateway* const gateway = cluster.gateway(1);
-  Timestamp after = cluster.Await(1, gateway->Run(&WriteManyKeys))->value();
-  std::vector<uint64_t> comparisons;
-  for (int poll = 0; poll < 5; ++poll) {
+  const Timestamp after = cluster.Await(4, cluster.gateway(4)->Run(&WriteManyKeys))->value();
+  for (size_t written = 1; written <= 4; ++written) {
+    cluster.RunFor(std::chrono::seconds(1));
     const storage::KeyVersion version{"a7", {}, "new"};
     const Timestamp through =
-        cluster.Await(1, gateway->Run(std::bind_front(&WriteVersion, version)))->value();
+        cluster.Await(4, cluster.gateway(4)->Run(std::bind_front(&WriteVersion, version)))->value();
+    if (written > 1) cluster.world(cluster.AwaitLeader(1)).Restart();
+    cluster.RunFor(std::chrono::seconds(15));
     const uint64_t before = storage::KeyComparisons();
-    EXPECT_EQ(cluster.Await(1, ReadVersionPages(gateway, after, through))->value().size(), 1U);
-    comparisons.push_back(storage::KeyComparisons() - before);
-    after = through;
+    EXPECT_EQ(
+        cluster.Await(4, ReadVersionPages(cluster.gateway(4), after, through))->value().size(),
+        written);
+    EXPECT_LT(storage::KeyComparisons() - before, 1500U);
   }
-  EXPECT_GT(comparisons.front(), 5000U);
-  EXPECT_LT(comparisons.back(), 500U);
+}
+
+TEST(VersionScans, OfSeveralShardsSkipIdleOnesAndCarryLargeRows) {
+  TransactionCluster cluster(1);
+  Gateway* const gateway = cluster.gateway(4);
+  const Timestamp first = cluster.Await(4, gateway->Run(&WriteManyKeys))->value();
+  const auto count = [&](Timestamp after, Timestamp through) {
+    const auto reads = gateway->BeginReadOnly(ReadBound::At(through));
+    VersionReader reader =
+        ReadShardsAtOnce(reads.get(), gateway->map(), {.ranges = {KeyRange()}, .after = after});
+    return cluster.Await(4, reader.Count())->value();
+  };
+  cluster.RunFor(std::chrono::seconds(2));
+  for (const int node : {1, 2, 3}) cluster.program(node)->client_work().jobs = 0;
+  EXPECT_EQ(count(first, first + std::chrono::seconds(1)), 0U);
+  for (const int node : {1, 2, 3}) EXPECT_EQ(cluster.program(node)->client_work().jobs, 0);
+  // The last row is too large to travel with others.
+  Timestamp last = first;
+  for (const Key& key : std::vector<Key>{"a", "i", "q"}) {
+    const storage::KeyVersion large{key, {}, std::string(key == "q" ? 2'200'000 : 1'100'000, 'x')};
+    last = cluster.Await(4, gateway->Run(std::bind_front(&WriteVersion, large)))->value();
+  }
+  EXPECT_EQ(count(first, last), 3U);
 }
 
 }  // namespace
