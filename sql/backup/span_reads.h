@@ -1,4 +1,4 @@
-// Plans the reads of a backup. Those of an increment cost what has changed (BK-CHAIN, BK-CHECKSUM).
+// Plans the reads of a backup. Those of an increment cost what has changed (BK-CHAIN).
 #ifndef SQL_BACKUP_SPAN_READS_H_
 #define SQL_BACKUP_SPAN_READS_H_
 

@@ -72,7 +72,7 @@ Task<absl::Status> TakePage(txn::VersionReader* versions, ReadOutput* output) {
   for (const storage::KeyVersion& version : page) {
     output->Add({version.key, version.timestamp, version.value});
     if (rest.kind() != pb::Read::CHANGES) continue;
-    // BK-CHECKSUM: over a key's versions, only the last row and the one before the first remain.
+    // BK-CHAIN: over a key's versions, only the last row and the one before the first remain.
     if (version.value) AddRow(version.key, *version.value, output->result.mutable_read());
     if (version.previous) RemoveRow(version.key, *version.previous, output->result.mutable_read());
   }

@@ -5,7 +5,7 @@
 mtype = {
   safe_time,  // The read waits until the safe time has reached b.
   horizon,    // It fails if versions above a may have been collected.
-  recorded    // It uses the list of recent keys only if that has every commit above a.
+  recorded    // It uses the journal of written keys only if that has every commit above a.
 }
 
 byte stamp, collected, listed_since;
