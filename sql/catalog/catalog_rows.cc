@@ -11,6 +11,7 @@
 #include "sql/catalog/key_space.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -85,16 +86,15 @@ Task<absl::StatusOr<CatalogChanges>> ReadDefinitions(txn::ReadOnly* reads, std::
 
 Task<absl::StatusOr<CatalogChanges>> ReadAllDefinitions(txn::ReadOnly* reads) {
   CatalogChanges objects;
-  txn::ScanQuery query{.range = storage::PrefixRange(SystemPrefix(SystemRows::kTables))};
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    for (const txn::ScannedRow& row : page.rows) {
+  txn::RangeReader rows(reads, {.range = storage::PrefixRange(SystemPrefix(SystemRows::kTables))});
+  while (!rows.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
+    for (const txn::ScannedRow& row : page) {
       CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Object> object, DecodeObject(row.value));
       objects.emplace_hint(objects.end(), object->id, object);
     }
-    if (!page.rest) co_return objects;
-    query.range = *page.rest;
   }
+  co_return objects;
 }
 
 absl::Status TakeOverLoadedTexts(const ObjectSet& before, const Builtins* builtins,

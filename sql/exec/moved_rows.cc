@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -58,17 +59,16 @@ absl::Status AddDeparture(const txn::Key& key, const storage::KeyVersion& versio
 // Adds the keys to `known`, and returns the number of their departures since the snapshot.
 Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> keys,
                                             std::map<txn::Key, Departures>* known) {
-  std::optional<storage::VersionQuery> rest =
-      storage::VersionQuery{.ranges = {}, .after = Timestamp::Min()};
+  storage::VersionQuery query{.ranges = {}, .after = Timestamp::Min()};
   for (const txn::Key& key : keys) {
-    rest->ranges.push_back(RowWithMarks(key));
+    query.ranges.push_back(RowWithMarks(key));
     known->try_emplace(key);
   }
   size_t found = 0;
-  while (rest.has_value() && found <= kDeparturesMax) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await rows->ScanVersions(*rest));
-    rest = std::move(page.rest);
-    for (const storage::KeyVersion& version : page.versions) {
+  txn::VersionReader versions(rows, std::move(query));
+  while (!versions.done() && found <= kDeparturesMax) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& version : page) {
       if (version.value.has_value()) continue;
       const txn::Key& key = *std::prev(keys.upper_bound(version.key));
       if (version.key.starts_with(LockMarkOfRow(key))) continue;

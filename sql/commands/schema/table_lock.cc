@@ -23,6 +23,7 @@
 #include "sql/syntax/resolved.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 
@@ -30,20 +31,10 @@ using runtime::Task;
 
 namespace {
 
-// Locks a range of keys, with its gaps, until the transaction ends.
-Task<absl::Status> LockRange(SqlTransaction* transaction, txn::KeyRange range, RowLock lock) {
-  for (std::optional<txn::KeyRange> rest = std::move(range); rest.has_value();) {
-    txn::ScanQuery query{.range = *rest};
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->Scan(std::move(query), lock));
-    rest = std::move(page.rest);
-  }
-  co_return absl::OkStatus();
-}
-
-// Like LockRange(), for a lock on which the client may rely. `draws` is for LockMarks.
+// Takes a lock on which the client may rely. `draws` is for LockMarks.
 Task<absl::Status> LockExplicitly(SqlTransaction* transaction, txn::KeyRange range, RowLock lock,
                                   uint64_t draws) {
-  CO_RETURN_IF_ERROR(co_await LockRange(transaction, range, lock));
+  CO_RETURN_IF_ERROR(co_await txn::LockAllRows(transaction, range, lock));
   transaction->lock_marks().Note({std::move(range), ModeOf(lock)}, draws);
   co_return absl::OkStatus();
 }
@@ -151,7 +142,7 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
         lock.mode >= TableLockMode::kExclusive ? RowLock::kDelete : RowLock::kShared;
     Task<absl::Status> locking = &index == &table.primary()
                                      ? LockExplicitly(transaction, std::move(entries), how, draws)
-                                     : LockRange(transaction, std::move(entries), how);
+                                     : txn::LockAllRows(transaction, std::move(entries), how);
     CO_RETURN_IF_ERROR(co_await std::move(locking));
     // Locking the primary index stops all writers. Only readers can bypass it through other
     // indexes.
@@ -259,13 +250,14 @@ Task<absl::Status> RunLockTable(Frame* frame, ResultSink* sink) {
 }
 
 Task<absl::Status> TakeSchemaLock(TableId table, SqlTransaction* transaction) {
-  return LockRange(transaction, MarkerRange(table, kLockMarkers[0].name), RowLock::kExclusive);
+  return txn::LockAllRows(transaction, MarkerRange(table, kLockMarkers[0].name),
+                          RowLock::kExclusive);
 }
 
 Task<absl::Status> TakeRoleLock(std::string name, SqlTransaction* transaction) {
-  return LockRange(transaction,
-                   storage::PrefixRange(DefinitionKey(kBuiltInOwner) + std::move(name) + '\0'),
-                   RowLock::kExclusive);
+  return txn::LockAllRows(
+      transaction, storage::PrefixRange(DefinitionKey(kBuiltInOwner) + std::move(name) + '\0'),
+      RowLock::kExclusive);
 }
 
 }  // namespace sql

@@ -17,6 +17,7 @@
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/step_inputs.h"
 #include "storage/key_encoding.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/write_reader.h"
 #include "txn/kernel/range_set.h"
 
@@ -188,18 +189,17 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
   }
   if (traces.empty()) co_return false;
   constexpr size_t kVersionsOfPage = 100;
-  std::optional<storage::VersionQuery> rest =
-      storage::VersionQuery{.ranges = {}, .after = since, .rows_max = kVersionsOfPage};
-  for (const auto& [start, end] : traces.ends()) rest->ranges.push_back({start, end});
+  storage::VersionQuery query{.ranges = {}, .after = since, .rows_max = kVersionsOfPage};
+  for (const auto& [start, end] : traces.ends()) query.ranges.push_back({start, end});
   const std::unique_ptr<txn::ReadOnly> newest = database->gateway().BeginReadOnly(
       txn::ReadBound::At(database->catalogs().truetime().Now().latest));
-  while (rest.has_value()) {
-    CO_ASSIGN_OR_RETURN(storage::VersionPage page, co_await newest->ScanVersions(*rest));
-    for (const storage::KeyVersion& version : page.versions) {
+  txn::VersionReader versions(newest.get(), std::move(query));
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& version : page) {
       CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version, locks, holders));
       if (shows) co_return true;
     }
-    rest = std::move(page.rest);
   }
   co_return false;
 }

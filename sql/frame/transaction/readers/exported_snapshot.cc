@@ -11,6 +11,7 @@
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "sql/frame/transaction/readers/reader.h"
 #include "sql/rows/row_codec.h"
+#include "txn/gateway/range_reader.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {
@@ -171,19 +172,12 @@ Task<absl::Status> ExportedSnapshot::DoCommitWork(CommitStage, CommitContext* co
   std::vector<txn::ScanQuery> left;
   left.reserve(unlocked_.size());
   for (const auto& [start, end] : unlocked_.ends()) left.push_back({.range = {start, end}});
-  while (!left.empty()) {
-    const auto first =
-        left.end() - static_cast<ptrdiff_t>(std::min(left.size(), kRangesLockedAtOnce));
-    std::vector<txn::ScanQuery> some(first, left.end());
-    left.erase(first, left.end());
-    CO_ASSIGN_OR_RETURN(
-        const std::vector<txn::ScanPage> pages,
-        co_await commit->rows->ScanEach(std::move(some), RowLock::kShared, nullptr));
-    for (const txn::ScanPage& page : pages) {
-      if (page.rest.has_value()) left.push_back({.range = *page.rest});
-    }
-  }
-  co_return absl::OkStatus();
+  const auto lock = [commit](std::vector<txn::ScanQuery> some) {
+    return commit->rows->ScanEach(std::move(some), RowLock::kShared, nullptr);
+  };
+  txn::RangeReader rows(std::move(left),
+                        {.read = lock, .in_order = false, .pages_max = kRangesLockedAtOnce});
+  co_return (co_await rows.Count()).status();
 }
 
 }  // namespace sql
