@@ -47,8 +47,9 @@ add_floor(
           serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc
           backup/harmed_place.cc backup/schedule_scenario.cc backup/scope_model.cc
+          scenarios/subscription_scenario.cc servers/simulated_dialer.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
-         sql/liveness sql/coordination sql/session sql/catalog server workload
+         sql/liveness sql/coordination sql/session sql/subscriptions server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)
 
 file(GLOB story_files CONFIGURE_DEPENDS story/*.txt story/page/*)

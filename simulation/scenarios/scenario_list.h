@@ -57,6 +57,7 @@ void RunSqlBulkScenario(simulated::Universe* universe);
 void RunSqlCoordinateScenario(simulated::Universe* universe);
 void RunSqlAuditScenario(simulated::Universe* universe);
 void RunSqlStreamScenario(simulated::Universe* universe);
+void RunSqlSubscriptionScenario(simulated::Universe* universe);
 void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);

@@ -89,6 +89,7 @@ Task<void> ServerNode::Main() {
     co_await sessions_->Close();
     co_await node_->Close(server::Node::Leaving::kHandsOver);
     node_.reset();
+    port_.reset();
   }
 }
 
@@ -171,6 +172,28 @@ bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
   const auto drawn = static_cast<size_t>(universe_.random().Uniform(0, std::ssize(databases) - 1));
   sessions_->Spawn(ServeOnLoopOf(databases[drawn], std::move(line)));
   return true;
+}
+
+Task<absl::StatusOr<std::unique_ptr<runtime::ByteStream>>> ServerNode::Port::Accept() {
+  while (waiting.empty()) {
+    arrived = {};
+    CO_RETURN_IF_ERROR(co_await arrived.Wait());
+  }
+  std::unique_ptr<runtime::ByteStream> stream = std::move(waiting.front());
+  waiting.pop_front();
+  co_return stream;
+}
+
+void ServerNode::Accept(std::unique_ptr<runtime::ByteStream> stream) {
+  world_.loop(0).Post([this, stream = std::move(stream)]() mutable {
+    if (!open_) return;
+    if (port_ == nullptr) {
+      port_ = std::make_unique<Port>();
+      node_->front().ServeSql(port_.get());
+    }
+    port_->waiting.push_back(std::move(stream));
+    port_->arrived.Set(true);
+  });
 }
 
 std::string ServerNode::Describe() {

@@ -4,6 +4,7 @@
 #ifndef SIMULATION_SERVERS_SERVER_NODE_H_
 #define SIMULATION_SERVERS_SERVER_NODE_H_
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -57,11 +58,21 @@ class ServerNode final : public HostProgram {
   bool healthy() const override;
   // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);
+  // Hands a connection to the SQL port, or closes it unless the node is open. Any loop may call it.
+  void Accept(std::unique_ptr<runtime::ByteStream> stream);
   std::string Describe() override;
   // Describes the unfinished transactions on this node's shards, or returns "".
   std::string PendingWork() const;
 
  private:
+  // The SQL port. It is served from its first connection on.
+  struct Port final : runtime::StreamListener {
+    runtime::Task<absl::StatusOr<std::unique_ptr<runtime::ByteStream>>> Accept() override;
+
+    std::deque<std::unique_ptr<runtime::ByteStream>> waiting;
+    simulated::Completion<bool> arrived;
+  };
+
   runtime::Task<void> Main();
   runtime::Task<absl::Status> Open();
   runtime::Task<absl::StatusOr<std::unique_ptr<cluster::DataDirectory>>> OpenData(const char* path);
@@ -76,6 +87,7 @@ class ServerNode final : public HostProgram {
   simulated::MemoryScratch scratch_;
   sql::Workspace workspace_{size_t{256} << 20, &scratch_};
   server::NodeOptions options_;
+  std::unique_ptr<Port> port_;
   std::unique_ptr<server::Node> node_;
   bool open_ = false;
   bool reopen_ = false;

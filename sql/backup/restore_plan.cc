@@ -15,6 +15,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/subscription.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
@@ -197,6 +198,13 @@ absl::Status RestorePlan::AddObject(const Object& original) {
     for (std::string& key : CutTies(selected_, table)) dropped_keys_.push_back(std::move(key));
     // A copy is made to rescue rows, and these may have expired.
     if (!request_.into_schema().empty()) table->expiry.reset();
+  }
+  if (auto* const subscription = object->As<Subscription>()) {
+    // The slot has moved on since the backup, and the original may still use it.
+    subscription->enabled = false;
+    subscription->slot.clear();
+    notes_.push_back(absl::StrCat("subscription \"", subscription->name,
+                                  "\" is disabled, and has no slot, tables or position"));
   }
   const bool only_used =
       table == nullptr || table->is_type() || (table->sequence && !table->sequence->owner_table);

@@ -111,6 +111,7 @@ Task<absl::Status> UpdateProgress(const Subscription* subscription, Frame* frame
   txn::Transaction* const transaction = &frame->transaction()->underlying();
   CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(subscription->id, transaction));
   if (progress.current_as_of == runtime::Timestamp(0)) progress.current_as_of = jobs.Now();
+  progress.until = written.until.value_or(progress.until);
   progress.skip = written.skip.value_or(progress.skip);
   if (progress.skip != 0 && progress.skip < progress.position) {
     co_return SqlError(

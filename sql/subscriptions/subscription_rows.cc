@@ -48,12 +48,14 @@ absl::StatusOr<Progress> DecodeProgress(const std::optional<std::string>& bytes)
   return Progress{.job = stored.job(),
                   .position = stored.position(),
                   .skip = stored.skip(),
+                  .until = stored.until(),
                   .current_as_of = Timestamp(stored.current_as_of()),
                   .sent = Timestamp(stored.sent()),
                   .heard = Timestamp(stored.heard()),
                   .process_id = stored.process_id(),
                   .conflict = stored.conflict(),
-                  .error = stored.error()};
+                  .error = stored.error(),
+                  .error_may_pass = stored.error_may_pass()};
 }
 
 absl::StatusOr<SubscribedTable> DecodeSubscribedTable(const std::string& bytes) {
@@ -105,6 +107,8 @@ absl::Status PutProgress(ObjectId subscription, const Progress& progress,
   stored.set_process_id(progress.process_id);
   stored.set_conflict(progress.conflict);
   stored.set_error(progress.error);
+  stored.set_until(progress.until);
+  stored.set_error_may_pass(progress.error_may_pass);
   return transaction->Put(ProgressKey(subscription), stored.SerializeAsString());
 }
 

@@ -27,18 +27,23 @@ using Lsn = uint64_t;
 // The arguments of such a job are the subscription's id, in decimal digits.
 inline constexpr char kSubscriptionJob[] = "subscription";
 
+// A standby cluster stores its progress under this id, which no object of the catalog has.
+inline constexpr ObjectId kStandbyId = ObjectId(1);
+
 struct Progress {
   JobId job = 0;     // 0 while the subscription is disabled.
   Lsn position = 0;  // All transactions that commit below it are applied, and no others.
   Lsn skip = 0;      // The commit of ALTER SUBSCRIPTION ... SKIP.
+  Lsn until = 0;     // The option until_lsn. Unless it is 0, no commit from there on is applied.
   // The publisher's commits up to this time are applied. Before the first, the time of CREATE.
   runtime::Timestamp current_as_of = runtime::Timestamp(0);
   // When the publisher sent its last message, and when that arrived. 0 before the first.
   runtime::Timestamp sent = runtime::Timestamp(0);
   runtime::Timestamp heard = runtime::Timestamp(0);
-  int32_t process_id = 0;  // That of the job's session.
+  int32_t process_id = 0;  // It names the job's session.
   Lsn conflict = 0;        // The commit of the transaction that could not be applied, if any.
   std::string error = {};  // What holds it up, with the remedy. Empty if nothing does.
+  bool error_may_pass = false;
 };
 
 struct SubscribedTable {

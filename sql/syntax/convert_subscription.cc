@@ -30,11 +30,12 @@ absl::Status ReadSubscriptionText(const std::string& name, const std::string& va
     if (value.empty())
       return SqlError(sqlstate::kInvalidName, "replication slot name \"\" is too short");
     change->slot = value == "none" ? "" : value;
-  } else if (name == "lsn") {
-    change->skip = 0;
+  } else if (name.ends_with("lsn")) {
+    std::optional<uint64_t>& lsn = name == "lsn" ? change->skip : change->until;
+    lsn = 0;
     if (value == "none") return absl::OkStatus();
-    ASSIGN_OR_RETURN(change->skip, ParseLsn(value));
-    if (change->skip == 0)
+    ASSIGN_OR_RETURN(lsn, ParseLsn(value));
+    if (lsn == 0)
       return SqlError(sqlstate::kInvalidParameter, "invalid WAL location (LSN): " + value);
   } else {
     constexpr std::array kLevels = {"on",           "off",  "local", "remote_write",
@@ -64,7 +65,7 @@ absl::StatusOr<SubscriptionFlags> ReadSubscriptionOptions(PgNodes options,
       return SqlError(sqlstate::kSyntaxError,
                       absl::StrCat("unrecognized subscription parameter: \"", name, "\""));
     }
-    if (name != "slot_name" && name != "lsn" && name != "synchronous_commit") {
+    if (name != "slot_name" && !name.ends_with("lsn") && name != "synchronous_commit") {
       ASSIGN_OR_RETURN(flags[name], BooleanOption(option, conversion));
       continue;
     }
@@ -152,7 +153,8 @@ absl::StatusOr<ChangeSubscription> ToAlterSubscription(
       allowed = {"lsn"};
       break;
     default:
-      allowed = {"slot_name", "synchronous_commit", "binary", "streaming", "disable_on_error"};
+      allowed = {"slot_name", "synchronous_commit", "binary",
+                 "streaming", "disable_on_error",   "until_lsn"};
   }
   ASSIGN_OR_RETURN(const SubscriptionFlags flags,
                    ReadSubscriptionOptions(List(written.n_options, written.options), allowed,

@@ -308,7 +308,8 @@ struct ChangeSubscription {
   std::optional<bool> binary = {};
   std::optional<bool> disable_on_error = {};
   std::optional<std::string> synchronous_commit = {};
-  std::optional<uint64_t> skip = {};  // 0 for NONE.
+  std::optional<uint64_t> skip = {};  // 0 for NONE, as in the next.
+  std::optional<uint64_t> until = {};
 
   // What it does at the publisher.
   bool creates_slot = false;

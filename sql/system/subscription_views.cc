@@ -145,6 +145,7 @@ Task<absl::Status> FillSubscriptions(Frame* frame, ViewRows* rows) {
          {"state", Text(state)},
          {"lag", progress.current_as_of == runtime::Timestamp(0) ? Datum() : IntervalValue(lag)},
          {"applied_lsn", LsnUnlessZero(progress.position)},
+         {"until_lsn", LsnUnlessZero(progress.until)},
          {"tables", Number(std::ssize(shown.tables))},
          {"tables_ready", Number(shown.ReadyTables())},
          {"job", progress.job == 0 ? Datum() : Number(progress.job)},
@@ -170,8 +171,8 @@ constexpr SystemView kSubscriptionViews[] = {
      "latest_end_time timestamptz",
      FillSubscriptionStatistics, 0, {}, runtime::Level::k2},
     {15085, "isochron", "subscriptions",
-     "name text, database text, state text, lag interval, applied_lsn pg_lsn, tables int8, "
-     "tables_ready int8, job int8, conflict_lsn pg_lsn, error text",
+     "name text, database text, state text, lag interval, applied_lsn pg_lsn, until_lsn pg_lsn, "
+     "tables int8, tables_ready int8, job int8, conflict_lsn pg_lsn, error text",
      FillSubscriptions, 0, {}, runtime::Level::k3},
 };
 // clang-format on

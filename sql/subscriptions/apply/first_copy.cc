@@ -332,6 +332,7 @@ Task<absl::Status> CopyTables(const Following* following, std::vector<TableId> t
   snapshot.address.first_host = holder->host();
   snapshot.address.replication = false;
   CO_RETURN_IF_ERROR(co_await ExportSnapshot(following, holder.get(), &snapshot));
+  CO_RETURN_IF_ERROR(co_await following->ClearPassingError());
   std::vector<Task<absl::Status>> readers;
   while (readers.size() < std::min(kTablesAtATime, snapshot.waiting.size()))
     readers.push_back(CopyWaitingTables(following, &snapshot));

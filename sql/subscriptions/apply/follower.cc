@@ -5,7 +5,6 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,12 +12,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
-#include "runtime/metrics.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/exec/spill/row_store.h"
-#include "sql/subscriptions/apply/table_applier.h"
+#include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/stream_reader.h"
 #include "sql/types/unsigned_value.h"
 
@@ -53,14 +51,14 @@ Task<absl::Status> TakeMemoryLimits(MemoryLimits* limits, Frame* frame) {
 
 class Follower {
  public:
-  Follower(const Following* following, SubscribedTables tables, Progress* progress,
-           Session* session, Publisher* publisher)
+  Follower(const Following* following, Applier* applier, Progress* progress, Session* session,
+           Publisher* publisher)
       : following_(*following),
         progress_(*progress),
         session_(*session),
         publisher_(*publisher),
         reader_(publisher, progress->position),
-        applier_(std::move(tables), progress->skip) {}
+        applier_(*applier) {}
 
   Task<absl::Status> Run() {
     CO_RETURN_IF_ERROR(co_await Start());
@@ -81,12 +79,10 @@ class Follower {
     CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> version,
                         co_await publisher_.Query("SELECT pg_catalog.version()", 1));
     from_isochron_ = !version.empty() && absl::StrContains(version[0][0].value_or(""), "Isochron");
-    const Subscription& subscription = following_.subscription;
-    co_return co_await publisher_.BeginCopy(
-        absl::StrCat("START_REPLICATION SLOT ", QuoteName(subscription.slot), " LOGICAL ",
-                     LsnText(progress_.position), " (proto_version '1', publication_names ",
-                     QuoteConstant(QuoteNames(subscription.publications)),
-                     subscription.binary ? ", binary 'true')" : ")"));
+    const std::string options = applier_.StreamOptions();
+    co_return co_await publisher_.BeginCopy(absl::StrCat(
+        "START_REPLICATION SLOT ", QuoteName(following_.subscription.slot), " LOGICAL ",
+        LsnText(progress_.position), options.empty() ? "" : " (" + options + ")"));
   }
 
   Task<absl::Status> FollowOneBatch() {
@@ -97,7 +93,7 @@ class Follower {
     if (status.ok() || IsPassing(status)) co_return status;
     // Those before the conflict still commit.
     for (const Stretch& one : batch) {
-      if (batch.size() > 1) status = co_await Commit(&messages, {&one, 1});
+      if (batch.size() > 1) status = co_await Commit(&messages, {one});
       if (status.ok()) continue;
       if (!IsPassing(status)) conflict_ = one.commit;
       break;
@@ -120,46 +116,58 @@ class Follower {
           co_await (batch.empty() ? Hear() : runtime::WithTimeout(kBatchWait, Hear()));
       if (!batch.empty() && absl::IsDeadlineExceeded(message.status())) break;
       CO_RETURN_IF_ERROR(message.status());
+      Stretch one;
       if (message->data) {
-        is_idle_ = false;
-        CO_ASSIGN_OR_RETURN(const Stretch one,
-                            co_await ReceiveTransaction(*message->data, messages));
-        if (one.commit < progress_.position) co_return UnexpectedMessage();
-        batch.push_back(one);
-        continue;
+        CO_ASSIGN_OR_RETURN(one, co_await ReceiveTransaction(*message->data, messages));
+      } else {
+        one = StretchUpTo(*message);
       }
-      // Isochron's positions are times. PostgreSQL has caught up if it has had nothing to send.
-      Stretch idle{.end = message->lsn};
-      if (std::exchange(is_idle_, true)) idle.current_as_of = message->sent;
-      if (from_isochron_) idle.current_as_of = Timestamp(static_cast<int64_t>(message->lsn / 2));
-      if (!batch.empty() || runtime::Now() >= stored_ + kIdleStoreEvery) batch.push_back(idle);
+      is_idle_ = !message->data;
+      if (one.commit == 0 && batch.empty() && runtime::Now() < stored_ + kIdleStoreEvery) continue;
+      batch.push_back(one);
+      if (one.commit == 0 && IsHeldBack(one.end)) break;
     }
     co_return batch;
   }
 
+  bool IsHeldBack(Lsn commit) const { return progress_.until != 0 && commit >= progress_.until; }
+
+  // Isochron's positions are times. PostgreSQL has caught up if it has had nothing to send.
+  Stretch StretchUpTo(const StreamReader::Message& keepalive) const {
+    if (IsHeldBack(keepalive.lsn)) return {.end = progress_.until};
+    const Timestamp as_of = from_isochron_ ? Timestamp(static_cast<int64_t>(keepalive.lsn / 2))
+                            : is_idle_     ? keepalive.sent
+                                           : Timestamp(0);
+    return {.end = keepalive.lsn, .current_as_of = as_of};
+  }
+
   Task<absl::StatusOr<Stretch>> ReceiveTransaction(std::string begin, RowStore* messages) {
-    if (!begin.starts_with('B')) co_return UnexpectedMessage();
+    MessageFields head(begin);
+    if (head.Letter() != 'B') co_return UnexpectedMessage();
+    // The job ends when until_lsn changes, and the next one gets such a transaction again.
+    const bool is_held_back = IsHeldBack(head.Number(8));
     Stretch one{.first_message = messages->size()};
     while (true) {
       CO_ASSIGN_OR_RETURN(StreamReader::Message message, co_await Hear());
       if (!message.data) continue;
       batch_bytes_ += message.data->size();
       if (!message.data->starts_with('C')) {
-        CO_RETURN_IF_ERROR(messages->Add({Datum(*std::move(message.data))}));
+        if (!is_held_back) CO_RETURN_IF_ERROR(messages->Add({Datum(*std::move(message.data))}));
         continue;
       }
+      if (is_held_back) co_return Stretch{.end = progress_.until};
       MessageFields commit(*message.data);
       commit.Bytes(2);  // The type and the flags.
       one.commit = commit.Number(8);
       one.end = commit.Number(8);
       one.current_as_of = PublisherTime(commit.Number(8));
       one.end_message = messages->size();
-      CO_RETURN_IF_ERROR(commit.status());
+      if (!commit.ok() || one.commit < progress_.position) co_return UnexpectedMessage();
       co_return one;
     }
   }
 
-  Task<absl::Status> Commit(const RowStore* messages, std::span<const Stretch> batch) {
+  Task<absl::Status> Commit(const RowStore* messages, std::vector<Stretch> batch) {
     Progress reached;
     CO_RETURN_IF_ERROR(co_await following_.Commit(
         &session_, std::bind_front(&Follower::TryApply, this, messages, batch, &reached)));
@@ -167,22 +175,23 @@ class Follower {
     reader_.Confirm(progress_.position);
     stored_ = runtime::Now();
     applier_.Committed();
-    missing_rows_.Add(static_cast<double>(applier_.missing_rows()));
     co_return absl::OkStatus();
   }
 
-  Task<absl::Status> TryApply(const RowStore* messages, std::span<const Stretch> batch,
+  Task<absl::Status> TryApply(const RowStore* messages, std::vector<Stretch> batch,
                               Progress* reached, Frame* frame) {
     applier_.BeginAttempt();
     RowStore::Reader reader(messages);
     for (const Stretch& one : batch) {
+      if (one.commit == 0) continue;
+      const SourceTransaction source{one.commit, one.commit == progress_.skip};
       for (size_t i = one.first_message; i < one.end_message; ++i) {
         if ((i + 1) % kMessagesBetweenYields == 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
         CO_ASSIGN_OR_RETURN(const Row* const message, reader.Get(i));
-        CO_RETURN_IF_ERROR(co_await applier_.Apply(frame, one.commit, message->front().text()));
+        CO_RETURN_IF_ERROR(co_await applier_.Apply(frame, source, &message->front().text()));
       }
+      CO_RETURN_IF_ERROR(co_await applier_.EndSource(frame));
     }
-    CO_RETURN_IF_ERROR(co_await applier_.Flush(frame));
     txn::Transaction* const transaction = &frame->transaction()->underlying();
     CO_ASSIGN_OR_RETURN(*reached, co_await LockProgress(following_.subscription.id, transaction));
     // SUB-ONCE: a commit whose outcome was unknown may have taken effect since.
@@ -192,7 +201,7 @@ class Follower {
     co_return PutProgress(following_.subscription.id, *reached, transaction);
   }
 
-  void Advance(std::span<const Stretch> batch, Progress* progress) const {
+  void Advance(const std::vector<Stretch>& batch, Progress* progress) const {
     for (const Stretch& one : batch) {
       progress->position = std::max(progress->position, one.end);
       if (progress->position > progress->conflict && one.current_as_of != Timestamp(0))
@@ -211,11 +220,7 @@ class Follower {
   Session& session_;
   Publisher& publisher_;
   StreamReader reader_;
-  TableApplier applier_;
-  runtime::Counter& missing_rows_ = following_.world().metrics().GetCounter(
-      "isochron_subscription_missing_rows_total",
-      "Updates and deletes of a subscription that found no row",
-      {{"subscription", following_.subscription.name}});
+  Applier& applier_;
   MemoryLimits limits_;
   Lsn conflict_ = 0;
   bool from_isochron_ = false;
@@ -228,12 +233,12 @@ class Follower {
 
 }  // namespace
 
-Task<absl::Status> Follow(const Following* following, SubscribedTables tables, Progress* progress,
+Task<absl::Status> Follow(const Following* following, Applier* applier, Progress* progress,
                           Lsn* conflict) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<Session> session, co_await following->OpenSession());
   CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher,
                       co_await Publisher::Connect(following->address));
-  Follower follower(following, std::move(tables), progress, session.get(), publisher.get());
+  Follower follower(following, applier, progress, session.get(), publisher.get());
   const absl::Status error = co_await follower.Run();
   *conflict = follower.conflict();
   co_return error;

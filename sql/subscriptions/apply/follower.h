@@ -10,15 +10,15 @@
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
-#include "sql/subscriptions/apply/following.h"
+#include "sql/subscriptions/apply/applier.h"
 #include "sql/subscriptions/subscription_rows.h"
 
 namespace sql::subscriptions {
 
-// All tables must have their copies. `progress` must be the stored one, and follows each commit.
+// The applier must be prepared. `progress` must be the stored one, and follows each commit.
 // It returns only with an error, and sets `conflict` if a transaction has caused that.
-runtime::Task<absl::Status> Follow(const Following* following, SubscribedTables tables,
-                                   Progress* progress, Lsn* conflict);
+runtime::Task<absl::Status> Follow(const Following* following, Applier* applier, Progress* progress,
+                                   Lsn* conflict);
 
 }  // namespace sql::subscriptions
 

@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/transact.h"
+#include "sql/subscriptions/subscription_rows.h"
 
 namespace sql::subscriptions {
 
@@ -18,7 +19,8 @@ Task<absl::Status> TryFenced(const Following* following, const Following::Work* 
   frame->transaction()->ExpectSeveral();
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
   const Object* const now = frame->catalog().Find(following->subscription.id);
-  if (now == nullptr || now->owner != following->subscription.owner)
+  if (following->subscription.id != kStandbyId &&
+      (now == nullptr || now->owner != following->subscription.owner))
     co_return absl::UnavailableError("the subscription has changed");
   CO_RETURN_IF_ERROR(co_await (*work)(frame));
   // This locks the job's row, and so comes last.
@@ -32,7 +34,19 @@ Task<absl::Status> TransactFenced(const Following* following, const Following::W
   co_return co_await Transact(base, std::move(step), /*writes=*/true, &unread);
 }
 
+Task<absl::Status> TryClearPassingError(ObjectId id, txn::Transaction* transaction) {
+  CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(id, transaction));
+  if (progress.error.empty() || !progress.error_may_pass) co_return absl::OkStatus();
+  progress.error.clear();
+  co_return PutProgress(id, progress, transaction);
+}
+
 }  // namespace
+
+Task<absl::Status> Following::ClearPassingError() const {
+  const txn::Gateway::Body clear = std::bind_front(TryClearPassingError, subscription.id);
+  co_return (co_await database->core().gateway().Run(clear)).status();
+}
 
 Task<absl::StatusOr<std::unique_ptr<Session>>> Following::OpenSession() const {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,

@@ -22,8 +22,8 @@
 #include "sql/catalog/privileges.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/print/names.h"
-#include "sql/subscriptions/apply/first_copy.h"
 #include "sql/subscriptions/apply/follower.h"
+#include "sql/subscriptions/apply/table_applier.h"
 #include "sql/subscriptions/stream_reader.h"
 #include "sql/types/unsigned_value.h"
 
@@ -56,8 +56,8 @@ std::string DescribeTrouble(const absl::Status& error, const std::string& name, 
 
 class SubscriptionRun {
  public:
-  SubscriptionRun(Database* database, JobRun* run, ObjectId id)
-      : database_(*database), run_(*run), id_(id) {}
+  SubscriptionRun(Database* database, JobRun* run, FollowerKind kind)
+      : database_(*database), run_(*run), kind_(std::move(kind)) {}
 
   // Returns OK if the subscription is gone, and otherwise only when the run must stop.
   Task<absl::Status> Run() {
@@ -94,28 +94,16 @@ class SubscriptionRun {
     conflict_ = 0;
     CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
                         co_await database_.NewestCatalog());
-    const auto* const subscription = ObjectAs<Subscription>(catalog->Find(id_));
-    if (subscription == nullptr) co_return absl::OkStatus();
+    const std::optional<Subscription> subscription = kind_.find(*catalog);
+    if (!subscription) co_return absl::OkStatus();
+    CO_RETURN_IF_ERROR(co_await LoadProgress());
     CO_RETURN_IF_ERROR(Adopt(*catalog, *subscription, host));
-    CO_ASSIGN_OR_RETURN(SubscribedTables tables, co_await ReadRows());
-    std::vector<TableId> waiting;
-    for (const auto& [id, table] : tables) {
-      if (table.state != SubscribedTable::State::kCopied && catalog->Find(id) != nullptr)
-        waiting.push_back(id);
-    }
-    if (!waiting.empty()) {
-      // The copy may take hours, and the error of an earlier try must not show meanwhile.
-      if (!progress_.error.empty() && was_passing_) CO_RETURN_IF_ERROR(co_await StoreError(""));
-      CO_RETURN_IF_ERROR(co_await CopyTables(&*following_, std::move(waiting)));
-      CO_ASSIGN_OR_RETURN(tables, co_await ReadRows());
-    }
-    std::erase_if(tables, [](const auto& one) {
-      return one.second.state != SubscribedTable::State::kCopied;
-    });
+    const std::unique_ptr<Applier> applier = kind_.make_applier(&*following_);
+    CO_RETURN_IF_ERROR(co_await applier->Prepare());
+    CO_RETURN_IF_ERROR(co_await LoadProgress());
     run_.progress().phase = "following";
     const runtime::Timestamp heard = progress_.heard;
-    const absl::Status error =
-        co_await Follow(&*following_, std::move(tables), &progress_, &conflict_);
+    const absl::Status error = co_await Follow(&*following_, applier.get(), &progress_, &conflict_);
     has_advanced_ = progress_.heard != heard;
     co_return error;
   }
@@ -140,11 +128,10 @@ class SubscriptionRun {
     return absl::OkStatus();
   }
 
-  // It sets `progress_` too.
-  Task<absl::StatusOr<SubscribedTables>> ReadRows() {
+  Task<absl::Status> LoadProgress() {
     const std::unique_ptr<txn::ReadOnly> snapshot = database_.core().gateway().BeginReadOnly({});
-    CO_ASSIGN_OR_RETURN(progress_, co_await ReadProgress(id_, snapshot.get()));
-    co_return co_await ReadTables(id_, snapshot.get());
+    CO_ASSIGN_OR_RETURN(progress_, co_await ReadProgress(kind_.id, snapshot.get()));
+    co_return absl::OkStatus();
   }
 
   void ShowLag() {
@@ -157,26 +144,23 @@ class SubscriptionRun {
     while ((co_await runtime::SleepFor(kShowLagEvery)).ok()) ShowLag();
   }
 
-  Task<absl::Status> TryStoreError(std::string text, txn::Transaction* transaction) {
-    CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(id_, transaction));
+  Task<absl::Status> TryStoreError(std::string text, bool may_pass, txn::Transaction* transaction) {
+    CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(kind_.id, transaction));
     CO_RETURN_IF_ERROR(co_await run_.Fence(transaction));
     progress.error = std::move(text);
+    progress.error_may_pass = may_pass;
     progress.process_id = 0;
     if (conflict_ != 0) progress.conflict = conflict_;
-    co_return PutProgress(id_, progress, transaction);
-  }
-
-  Task<absl::Status> StoreError(std::string text) {
-    const txn::Gateway::Body store = std::bind_front(&SubscriptionRun::TryStoreError, this, text);
-    co_return (co_await database_.core().gateway().Run(store)).status();
+    co_return PutProgress(kind_.id, progress, transaction);
   }
 
   // Tells the views, the metrics and the log, and carries out disable_on_error.
   Task<absl::Status> Tell(absl::Status error) {
     const Subscription& subscription = following_->subscription;
     const std::string text = DescribeTrouble(error, subscription.name, conflict_);
-    was_passing_ = IsPassing(error);
-    CO_RETURN_IF_ERROR(co_await StoreError(text));
+    const txn::Gateway::Body store =
+        std::bind_front(&SubscriptionRun::TryStoreError, this, text, IsPassing(error));
+    CO_RETURN_IF_ERROR((co_await database_.core().gateway().Run(store)).status());
     errors_->Add(1);
     // The log gets no values of rows, which a message or its detail may hold.
     if (text != progress_.error) {
@@ -185,7 +169,7 @@ class SubscriptionRun {
                                        {"sqlstate", ReportOf(error).sqlstate},
                                        {"conflict", LsnText(conflict_)}});
     }
-    if (!subscription.disable_on_error || was_passing_) co_return absl::OkStatus();
+    if (!subscription.disable_on_error || IsPassing(error)) co_return absl::OkStatus();
     CO_ASSIGN_OR_RETURN(const std::unique_ptr<Session> session, co_await following_->OpenSession());
     FirstValue unread;
     co_return co_await session->Run(
@@ -194,7 +178,7 @@ class SubscriptionRun {
 
   Database& database_;
   JobRun& run_;
-  const ObjectId id_;
+  const FollowerKind kind_;
   // Adopt() sets these three.
   std::optional<Following> following_;
   runtime::Gauge* lag_ = nullptr;
@@ -203,19 +187,33 @@ class SubscriptionRun {
   // How the last try has ended.
   Lsn conflict_ = 0;
   bool has_advanced_ = false;
-  bool was_passing_ = true;
 };
+
+std::optional<Subscription> CopyOfSubscription(ObjectId id, const Catalog& catalog) {
+  const auto* const found = ObjectAs<Subscription>(catalog.Find(id));
+  return found == nullptr ? std::nullopt : std::optional(*found);
+}
+
+std::unique_ptr<Applier> MakeTableApplier(const Following* following) {
+  return std::make_unique<TableApplier>(following);
+}
 
 Task<absl::StatusOr<std::string>> RunSubscriptionJob(Database* database, JobRun* run) {
   uint64_t id = 0;
   if (!absl::SimpleAtoi(run->spec().arguments, &id))
     co_return absl::DataLossError("the arguments of a job are damaged");
-  SubscriptionRun subscription(database, run, ObjectId(id));
-  CO_RETURN_IF_ERROR(co_await subscription.Run());
+  const FollowerKind kind{ObjectId(id), std::bind_front(CopyOfSubscription, ObjectId(id)),
+                          MakeTableApplier};
+  CO_RETURN_IF_ERROR(co_await KeepFollowing(database, run, kind));
   co_return std::string();
 }
 
 }  // namespace
+
+Task<absl::Status> KeepFollowing(Database* database, JobRun* run, FollowerKind kind) {
+  SubscriptionRun subscription(database, run, std::move(kind));
+  co_return co_await subscription.Run();
+}
 
 void RegisterSubscriptionJob(Database* database) {
   database->core().job_runner()->Register(kSubscriptionJob,

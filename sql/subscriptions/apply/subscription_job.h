@@ -3,9 +3,27 @@
 #ifndef SQL_SUBSCRIPTIONS_APPLY_SUBSCRIPTION_JOB_H_
 #define SQL_SUBSCRIPTIONS_APPLY_SUBSCRIPTION_JOB_H_
 
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
 #include "sql/session/database.h"
+#include "sql/subscriptions/apply/applier.h"
 
 namespace sql::subscriptions {
+
+// Each try begins with a call of `find` and of `make_applier`.
+struct FollowerKind {
+  ObjectId id;  // The progress is stored under it.
+  // Returns what to follow, or nullopt if the job should end.
+  std::function<std::optional<Subscription>(const Catalog&)> find;
+  std::function<std::unique_ptr<Applier>(const Following*)> make_applier;
+};
+
+// The body of such a job. It returns an error only when the run must stop.
+runtime::Task<absl::Status> KeepFollowing(Database* database, JobRun* run, FollowerKind kind);
 
 // `database` must be the node's primary one.
 void RegisterSubscriptionJob(Database* database);

@@ -1,12 +1,15 @@
 #include "sql/subscriptions/apply/table_applier.h"
 
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/experiments.h"
+#include "runtime/metrics.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/run_statement.h"
+#include "sql/subscriptions/apply/first_copy.h"
 #include "sql/types/error.h"
 
 namespace sql::subscriptions {
@@ -27,6 +30,39 @@ absl::Status InTable(const RowChanges& target, absl::Status error) {
 
 }  // namespace
 
+Task<absl::Status> TableApplier::LoadTables() {
+  const std::unique_ptr<txn::ReadOnly> snapshot =
+      following_.database->core().gateway().BeginReadOnly({});
+  CO_ASSIGN_OR_RETURN(tables_, co_await ReadTables(following_.subscription.id, snapshot.get()));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableApplier::Prepare() {
+  const auto lacks_copy = [](const auto& entry) {
+    return entry.second.state != SubscribedTable::State::kCopied;
+  };
+  CO_RETURN_IF_ERROR(co_await LoadTables());
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
+                      co_await following_.database->NewestCatalog());
+  std::vector<TableId> waiting;
+  for (const auto& entry : tables_) {
+    if (lacks_copy(entry) && catalog->Find(entry.first) != nullptr) waiting.push_back(entry.first);
+  }
+  if (!waiting.empty()) {
+    CO_RETURN_IF_ERROR(co_await CopyTables(&following_, std::move(waiting)));
+    CO_RETURN_IF_ERROR(co_await LoadTables());
+  }
+  std::erase_if(tables_, lacks_copy);  // These were dropped.
+  co_return absl::OkStatus();
+}
+
+std::string TableApplier::StreamOptions() const {
+  const Subscription& subscription = following_.subscription;
+  return absl::StrCat("proto_version '1', publication_names ",
+                      QuoteConstant(QuoteNames(subscription.publications)),
+                      subscription.binary ? ", binary 'true'" : "");
+}
+
 void TableApplier::BeginAttempt() {
   new_sources_.clear();
   open_.clear();
@@ -38,6 +74,13 @@ void TableApplier::BeginAttempt() {
 
 void TableApplier::Committed() {
   for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
+  if (missing_rows_ == 0) return;
+  following_.world()
+      .metrics()
+      .GetCounter("isochron_subscription_missing_rows_total",
+                  "Updates and deletes of a subscription that found no row",
+                  {{"subscription", following_.subscription.name}})
+      .Add(static_cast<double>(missing_rows_));
 }
 
 absl::Status TableApplier::Describe(MessageFields fields) {
@@ -57,22 +100,23 @@ absl::Status TableApplier::Describe(MessageFields fields) {
   return fields.status();
 }
 
-absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, Lsn commit, uint64_t oid) {
-  if (commit == skip_) return nullptr;
+absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransaction source,
+                                                     uint64_t oid) {
+  if (source.skipped) return nullptr;
   const Sources& sources = new_sources_.contains(oid) ? new_sources_ : sources_;
   const auto described = sources.find(oid);
   if (described == sources.end()) return UnexpectedMessage();
-  const SourceTable& source = *described->second;
-  ASSIGN_OR_RETURN(const Table* const table, FindTarget(frame->catalog(), source.name, {}));
+  const SourceTable& published = *described->second;
+  ASSIGN_OR_RETURN(const Table* const table, FindTarget(frame->catalog(), published.name, {}));
   const auto subscribed = tables_.find(table->id);
   if (subscribed == tables_.end()) return nullptr;
   // SUB-COPY: the table's copy has this transaction already.
-  if (commit < subscribed->second.copied_at) {
-    frame->session().database.world().experiments().Probe("sql.subscription_change_in_copy");
+  if (source.commit < subscribed->second.copied_at) {
+    following_.world().experiments().Probe("sql.subscription_change_in_copy");
     return nullptr;
   }
   if (!open_.contains(oid)) {
-    RETURN_IF_ERROR(FindTarget(frame->catalog(), source.name, source.columns).status());
+    RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, published.columns).status());
     frame->transaction()->Use(table->id);
   }
   return &open_.try_emplace(oid, described->second, *table).first->second;
@@ -109,12 +153,13 @@ Task<absl::Status> TableApplier::ChangeRow(Frame* frame, char action, const RowC
   co_return found.status();
 }
 
-Task<absl::Status> TableApplier::Truncate(Frame* frame, Lsn commit, MessageFields fields) {
+Task<absl::Status> TableApplier::Truncate(Frame* frame, SourceTransaction source,
+                                          MessageFields fields) {
   const uint64_t count = fields.Number(4);
   const bool restarts = (fields.Number(1) & kRestartsIdentity) != 0;
   std::vector<std::string> names;
   for (uint64_t i = 0; i < count && fields.ok(); ++i) {
-    CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, commit, fields.Number(4)));
+    CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
     if (target != nullptr) names.push_back(QuoteTable(target->source().name));
   }
   if (names.empty() || !fields.ok()) co_return fields.status();
@@ -126,18 +171,19 @@ Task<absl::Status> TableApplier::Truncate(Frame* frame, Lsn commit, MessageField
   co_return co_await frame->UseCatalogOfTransaction();
 }
 
-Task<absl::Status> TableApplier::Apply(Frame* frame, Lsn commit, absl::string_view message) {
-  MessageFields fields(message);
+Task<absl::Status> TableApplier::Apply(Frame* frame, SourceTransaction source,
+                                       const std::string* message) {
+  MessageFields fields(*message);
   const char action = fields.Letter();
   // Values are converted by the local types, and origins mean nothing here.
   if (action == 'Y' || action == 'O') co_return absl::OkStatus();
   if (action == 'R' || action == 'T') {
     CO_RETURN_IF_ERROR(co_await Flush(frame));
     if (action == 'R') co_return Describe(fields);
-    co_return co_await Truncate(frame, commit, fields);
+    co_return co_await Truncate(frame, source, fields);
   }
   if (action != 'I' && action != 'U' && action != 'D') co_return UnexpectedMessage();
-  CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, commit, fields.Number(4)));
+  CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
   if (target == nullptr) co_return absl::OkStatus();
   if (action != 'I' || target != inserting_ || insert_bytes_ > kHeldInsertBytesMax)
     CO_RETURN_IF_ERROR(co_await Flush(frame));
