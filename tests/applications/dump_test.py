@@ -153,6 +153,23 @@ class Dump(unittest.TestCase):
         for database in (source, there, back):
             self.assertEqual(shown(original), shown(database))
 
+    def test_keys_across_partitions_restore(self):
+        source, back = self.ours.create("across"), self.ours.create("across_back")
+        source.psql("""
+            CREATE TABLE p (k int, a int, b text, UNIQUE (a) WITH (across_partitions) DEFERRABLE)
+                PARTITION BY LIST (k);
+            CREATE UNIQUE INDEX ON p (lower(b)) WITH (across_partitions) WHERE a > 0;
+            CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+            CREATE TABLE rest PARTITION OF p DEFAULT PARTITION BY LIST (k);
+            CREATE TABLE p2 PARTITION OF rest DEFAULT;
+            INSERT INTO p VALUES (1, 1, 'a'), (2, 2, 'b');
+        """)
+        back.psql(dump(source))
+        self.assertEqual(dump(source), dump(back))
+        self.assertIn("INSERT 0 0", back.psql(
+            "\\set QUIET off\nINSERT INTO p VALUES (2, 3, 'A') ON CONFLICT (lower(b)) WHERE a > 0 "
+            "DO NOTHING"))
+
     def test_commit_timestamps_and_expiry_restore(self):
         source, back = self.ours.create("aging"), self.ours.create("aging_back")
         source.psql("""

@@ -93,6 +93,18 @@ class Flashback(unittest.TestCase):
             self.undo(self.commit(f"DROP TABLE {dropped}"), dropped)
             self.assertRaisesRegex(RuntimeError, "c_p_fkey", self.sql, "INSERT INTO c VALUES (7)")
 
+    def test_keys_across_partitions_hold(self):
+        self.sql(
+            """CREATE TABLE p (k int, v int, UNIQUE (v) WITH (across_partitions))
+                PARTITION BY LIST (k);
+            CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+            CREATE TABLE p2 PARTITION OF p DEFAULT; INSERT INTO p VALUES (1, 7)"""
+        )
+        move = self.commit("UPDATE p SET k = 2")
+        self.assertRaisesRegex(RuntimeError, "is duplicated", self.undo, move, "p1")
+        self.undo(move, "p")
+        self.assertEqual(["1|7"], self.sql("TABLE p"))
+
     def test_a_copy_has_the_old_definition(self):
         mistake = self.commit("CREATE SCHEMA rescue; ALTER TABLE t ALTER m TYPE text")
         self.assertRaisesRegex(RuntimeError, 'type of column "m"', self.undo, mistake)

@@ -46,6 +46,8 @@ class CutOffRegion : public testing::Test {
          "PARTITION BY LIST (region);"
          "CREATE TABLE users_eu PARTITION OF users FOR VALUES IN ('eu') WITH (zones = 'eu');"
          "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
+         "CREATE UNIQUE INDEX ON users (id) WITH (across_partitions) WHERE id > 99;"
+         "INSERT INTO users VALUES ('eu', 100);"
          "CREATE TABLE news (id int PRIMARY KEY);"
          "CREATE TABLE likes (id int PRIMARY KEY, news int REFERENCES news, stars int) "
          "WITH (zones = 'eu');"
@@ -88,6 +90,11 @@ class CutOffRegion : public testing::Test {
 };
 
 TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
+  // A key across partitions finds a row at home, but takes no new value.
+  ExpectNoTrip(4, {"SELECT * FROM users WHERE id = 100 AND id > 99"});
+  ExpectRefusedAtOnce({"SELECT * FROM users WHERE id = 101 AND id > 99"});
+  ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 101)"});
+  ExpectNoTrip(4, {"DELETE FROM users WHERE id = 100 AND id > 99"});
   for (const int node : {3, 4, 5}) {
     const std::string id = std::to_string(node);
     ExpectNoTrip(node, {"INSERT INTO visits (code) VALUES (twice(" + id + "))"});

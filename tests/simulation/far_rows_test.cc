@@ -66,6 +66,8 @@ class FarRows : public testing::Test {
 
   void ExpectPartitionsAskedAtOnce();
   void ExpectOnlyNeededPartitionsAsked();
+  void ExpectSearchesToEndAtHome();
+  void ExpectQuickFirstValues();
   void ExpectShortBlocks();
   void ExpectNoLostUpdate();
 
@@ -161,9 +163,64 @@ void FarRows::ExpectNoLostUpdate() {
   EXPECT_GT(std::stoi(cluster_.Ask(1, "SELECT count(*) FROM tickets")), tickets + 3);
 }
 
+void FarRows::ExpectSearchesToEndAtHome() {
+  Must(R"(CREATE UNIQUE INDEX by_id ON people (id) WITH (across_partitions);
+          CREATE UNIQUE INDEX by_email ON people (email) WITH (across_partitions))");
+  const std::pair<const char*, const char*> lookups[] = {
+      {"SELECT email FROM people WHERE id = 2", "2@shop in 0"},
+      {"SELECT cents FROM people WHERE email = '2@shop'", "0 in 0"},
+      {"SELECT email FROM people WHERE id = 3", "3@shop in 1"},
+      {"SELECT email FROM people WHERE id = 9", " in 1"},
+      {"SELECT id FROM people WHERE email = '3@shop' ORDER BY id LIMIT 1", "3 in 1"},
+      {"SELECT cents FROM people WHERE email = '3@shop'", "0 in 2"},
+      // The row at home is not the wanted one, as if a policy hid it.
+      {"SELECT email FROM people WHERE id = 2 AND cents > 0", " in 1"},
+  };
+  for (const auto& [text, expected] : lookups) {
+    EXPECT_EQ(Measure({text}), expected) << text;
+    for (const char* level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+      EXPECT_EQ(Measure({"SET isochron.isolation_levels = on",
+                         absl::StrCat("BEGIN ISOLATION LEVEL ", level), text, "COMMIT"},
+                        1),
+                expected)
+          << level << ": " << text;
+    }
+  }
+  EXPECT_EQ(Measure({"SET isochron.disabled_rewrites = home_first", lookups[0].first}, 1),
+            "2@shop in 1");
+  EXPECT_EQ(Measure({"UPDATE people SET cents = 0 WHERE email = '2@shop' RETURNING id"}), "2 in 0");
+  // One trip asks the other partitions for both keys.
+  EXPECT_EQ(Measure({"BEGIN", "INSERT INTO people VALUES ('eu', 7, '7@shop') RETURNING id"}, 1),
+            "7 in 1");
+  EXPECT_EQ(Measure({"INSERT INTO people VALUES ('eu', 8, '8@shop') RETURNING id"}, 1), "8 in 2");
+  Must("DELETE FROM people WHERE id = 8; DROP INDEX by_id, by_email");
+}
+
 TEST_F(FarRows, PartitionsAreAskedAtOnce) {
   ExpectPartitionsAskedAtOnce();
+  ExpectSearchesToEndAtHome();
   ExpectOnlyNeededPartitionsAsked();
+}
+
+// The counters are in us, and the client's node has never used them.
+void FarRows::ExpectQuickFirstValues() {
+  Must("CREATE TABLE ids (a serial, b serial, c serial) WITH (placement = 'us')");
+  Await("SELECT bool_and(met) FROM isochron.named_placements");
+  cluster_.universe().RunFor(5s);
+  EXPECT_EQ(Measure({"SELECT count(*) FROM ids"}), "0 in 1");
+  const auto first = [this](const std::string& column) {
+    const std::string next = absl::StrCat("SELECT nextval('ids_", column, "_seq')");
+    return Measure({"BEGIN", next, next, "COMMIT"}, 1);
+  };
+  EXPECT_EQ(first("a"), "2 in 1");
+  // A node beside the leader, and then one in a third region, holds values.
+  EXPECT_EQ(cluster_.Ask(1, "SELECT nextval('ids_b_seq')"), "1");
+  EXPECT_EQ(first("b"), "3 in 1");
+  EXPECT_EQ(cluster_.Ask(3, "SELECT nextval('ids_c_seq')"), "1");
+  EXPECT_EQ(first("c"), "3 in 2");
+  // setval() recalls a block that the leader has reserved for another node.
+  Must("SELECT setval('ids_a_seq', 100)");
+  EXPECT_EQ(first("a"), "102 in 1");
 }
 
 TEST_F(FarRows, WritesTakeTheRoundTripsOfTheManual) {
@@ -171,6 +228,7 @@ TEST_F(FarRows, WritesTakeTheRoundTripsOfTheManual) {
   Must("INSERT INTO tickets DEFAULT VALUES");
   EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES RETURNING id"}, 1), "2 in 1");
   EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES", "SELECT lastval()"}, 1), "3 in 1");
+  ExpectQuickFirstValues();
   ExpectShortBlocks();
   ExpectNoLostUpdate();
 }

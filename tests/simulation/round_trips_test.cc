@@ -170,21 +170,39 @@ TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
 }
 
 // Node 3 leads the first shard. A commit there takes one trip, and one more from another node.
-TEST_F(RoundTrips, AnAdvisoryLockTakesOneCommitAndItsReleaseAnother) {
+TEST_F(RoundTrips, AnAdvisoryLockAndItsReleaseWaitForOneCommit) {
   zones_.AwaitLeaders();
   const std::string lock = "SELECT pg_advisory_xact_lock(1)";
   for (const auto& [node, commit] : {std::pair(3, 1), std::pair(1, 2), std::pair(2, 2)}) {
     EXPECT_EQ(zones_.Run(node, {lock}).status, absl::OkStatus());  // The node takes its lease.
     zones_.universe().RunFor(12s);
-    EXPECT_EQ(zones_.TripsOf(zones_.Run(node, {lock})), 2 * commit) << "at node " << node;
+    EXPECT_EQ(zones_.TripsOf(zones_.Run(node, {lock})), commit) << "at node " << node;
     EXPECT_EQ(zones_.TripsOf(zones_.Run(node, {"BEGIN", lock})), commit) << "at node " << node;
     zones_.universe().RunFor(2s);
   }
   // Node 1 has just left the queue empty, so its next guess is wrong.
   Must(lock);
+  zones_.universe().RunFor(3 * kZoneTrip);
   zones_.KeepBusy(3, "SELECT pg_advisory_lock(1), pg_sleep(100)");
   zones_.universe().RunFor(2 * kZoneTrip);
   EXPECT_EQ(zones_.Ask(1, "SELECT pg_try_advisory_lock(1)"), "f");
+}
+
+// Node 3 reads the queue before node 1 can have stored its release (AL-LATE).
+TEST_F(RoundTrips, NobodySeesAnAdvisoryLockAfterItsRelease) {
+  zones_.AwaitLeaders();
+  const std::string attempt = "SELECT pg_try_advisory_xact_lock(1)";
+  const std::string listed = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'";
+  for (const int node : {3, 2, 1, 3}) {
+    for (const auto& [question, answer] : {std::pair(attempt, "t"), std::pair(listed, "0")}) {
+      Must("SELECT pg_advisory_xact_lock(1)");
+      EXPECT_EQ(zones_.Ask(node, question), answer) << "at node " << node;
+    }
+  }
+  // A waiter gets its turn although node 1 takes the lock again and again.
+  zones_.KeepBusy(1, "SELECT pg_advisory_xact_lock(1)");
+  zones_.universe().RunFor(1s);
+  EXPECT_EQ(zones_.Ask(2, "SET lock_timeout = '5s'; SELECT 1 FROM pg_advisory_xact_lock(1)"), "1");
 }
 
 // --- Reads for many rows (sql/exec/read_ahead.h) ---

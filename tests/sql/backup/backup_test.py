@@ -226,6 +226,11 @@ class Shared(Case):
             "linked": (f"({generated} REFERENCES linked (n), UNIQUE (n))", "references a row"),
             "parts": ("(n int) PARTITION BY LIST (f(n)); "
                       "CREATE TABLE part PARTITION OF parts FOR VALUES IN (1, 2)", "outside"),
+            "spread": ("(n int) PARTITION BY LIST (n); "
+                       "CREATE TABLE one PARTITION OF spread FOR VALUES IN (1); "
+                       "CREATE TABLE two PARTITION OF spread DEFAULT; "
+                       "CREATE UNIQUE INDEX ON spread (f(n)) WITH (across_partitions)",
+                       "could not create unique"),
             "typed": ("(n small)", "constraint of its domain"),
             "nested": ("(n int, ns small[] DEFAULT '{2}')", "constraint of its domain"),
         }

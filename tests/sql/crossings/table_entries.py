@@ -151,6 +151,11 @@ INDEXES = [
         "CREATE INDEX ON t2 (v)",
         needs="partitioned", probe=f"SELECT * FROM t2 WHERE v {_ANY_NUMBER}",
     ),
+    # PostgreSQL has no key across partitions. This one refuses only what the primary key does.
+    Entry(
+        "CREATE /*isochron UNIQUE*/ INDEX ON t ((-id)) /*isochron WITH (across_partitions)*/",
+        3, needs="keyed partitioned", probe="SELECT id, k, v, s FROM t WHERE -id = -8",
+    ),
     Entry(
         "CREATE INDEX folded ON t (fold(s))", 2, unless="folded", gives="folded",
         probe="SELECT id, s FROM t WHERE fold(s) IN (fold('Ab1'), fold('Ab6'), fold('b c2'))",

@@ -47,6 +47,7 @@ add_isochron_test(
     liveness_test.cc
     replay_recovery_test.cc
     replay_locks_test.cc
+    across_partitions_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test

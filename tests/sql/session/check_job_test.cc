@@ -145,6 +145,18 @@ TEST_F(CheckJobTest, FindsNothingInAHealthyClusterUnderWrites) {
   EXPECT_THAT(Sql("TABLE isochron.history_holds"), IsEmpty());
 }
 
+TEST_F(CheckJobTest, FindsAKeyInTwoPartitions) {
+  Sql(R"(CREATE TABLE p (k int PRIMARY KEY, a int, b int, UNIQUE (a) WITH (across_partitions),
+        UNIQUE (b) WITH (across_partitions) DEFERRABLE) PARTITION BY LIST (k);
+      CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1); CREATE TABLE p2 PARTITION OF p DEFAULT;
+      INSERT INTO p VALUES (1, 7, 7))");
+  Smuggle("p2", {Datum(int64_t{2}), Datum(int64_t{7}), Datum(int64_t{7})});
+  EXPECT_THAT(
+      Sql("SELECT object, key, problem FROM isochron.check('{p2}')"),
+      UnorderedElementsAre("index p2_a_key|(k)=(2)|two partitions have the same unique key",
+                           "index p2_b_key|(k)=(2)|two partitions have the same unique key"));
+}
+
 TEST_F(CheckJobTest, FindsMissingAndExtraEntriesInEveryKindOfIndex) {
   CreateEveryKindOfIndex();
   Sql(InsertOf(1, 1));

@@ -27,7 +27,8 @@ constexpr const char* kRewriteTables[] = {
        CREATE TABLE few (id int, mask int, n numeric, f float8, name citext);
        CREATE TABLE part (id int PRIMARY KEY, v int) PARTITION BY RANGE (id);
        CREATE TABLE part1 PARTITION OF part FOR VALUES FROM (0) TO (10);
-       CREATE TABLE part2 PARTITION OF part DEFAULT)",
+       CREATE TABLE part2 PARTITION OF part DEFAULT;
+       CREATE UNIQUE INDEX ON part ((id * 7 % 23)) WITH (across_partitions) WHERE v > 0)",
     R"(INSERT INTO big SELECT i, nullif(i % 70, 7), i % 3, round(i % 500, i % 2),
          CASE WHEN i % 2 = 0 THEN 'T' ELSE 't' END || i % 401 FROM generate_series(1, 1100) i)",
     R"(INSERT INTO mid SELECT i, nullif(i % 6, 5), round(i % 5, i % 3),
@@ -133,6 +134,8 @@ constexpr RewriteCase kRewriteCases[] = {
     {"extremes", "SELECT max(mid) FROM big"},
     {"extremes", "SELECT min(mid), max(mid), max(id) FROM big"},
     {"prune_partitions", "SELECT id FROM part WHERE NOT (id < 10 OR id IN (11, 12))"},
+    {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 6 AND v > 0 ORDER BY id"},
+    {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 7 AND v > 1"},
     {"at_shards", "SELECT n::int % 7, count(mid), sum(n), min(tag) FROM big GROUP BY 1"},
 };
 
