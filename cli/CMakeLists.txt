@@ -109,6 +109,7 @@ add_floor(
     debug/debug_views.cc
     debug/gather_debug.cc
     debug/tar_file.cc
+    commands/standby_command.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
          workload/checker workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

@@ -30,6 +30,7 @@ class Command {
 
 std::unique_ptr<Command> MakeBackupCommand();
 std::unique_ptr<Command> MakeRestoreCommand();
+std::unique_ptr<Command> MakeStandbyCommand();
 std::unique_ptr<Command> MakeBankCommand();
 std::unique_ptr<Command> MakeBenchCommand();
 std::unique_ptr<Command> MakeChangesCommand();

@@ -55,6 +55,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakeShardsCommand());
   commands.push_back(MakeBackupCommand());
   commands.push_back(MakeRestoreCommand());
+  commands.push_back(MakeStandbyCommand());
   commands.push_back(MakeFinalizeCommand());
   commands.push_back(MakeRecoverCommand());
   commands.push_back(MakeDebugCommand());

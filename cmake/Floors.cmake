@@ -10,7 +10,7 @@ set(ISOCHRON_FLOORS
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
-    sql/system sql/session sql/subscriptions/apply sql/wire
+    sql/standby sql/system sql/session sql/subscriptions/apply sql/wire
     sql/backup sql/flashback
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)
@@ -20,7 +20,7 @@ set(ISOCHRON_FLOORS
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
-      sql/liveness sql/history sql/jobs sql/audit sql/flashback
+      sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
       workload cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.

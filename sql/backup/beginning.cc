@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/inspection.h"
 #include "sql/backup/selection.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/catalog/versioned_catalog.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/types/error.h"
@@ -102,6 +103,7 @@ Task<absl::StatusOr<Beginning>> ChooseBeginning(const JobBase* base, Archive* ar
   CO_ASSIGN_OR_RETURN(const Predecessor last,
                       co_await ReadPredecessor(archive, order.known, base->cluster));
   CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await base->schema->catalogs().ReadNewest());
+  CO_RETURN_IF_ERROR(CheckNotCopying(*now.catalog));
   if (last.end > now.through + kAheadOfClockMax) {
     co_return SqlError(
         sqlstate::kNotInPrerequisiteState,

@@ -136,6 +136,10 @@ Task<absl::Status> RestoreJob::Open() {
   CO_ASSIGN_OR_RETURN(chain_, co_await ReadChain(&archive_, state_.backup()));
   CO_ASSIGN_OR_RETURN(const std::string versions, co_await archive_.ReadData(&chain_.catalog()));
   CO_ASSIGN_OR_RETURN(backup_, CatalogAt(versions, at(), base_.builtins));
+  if (backup_->standby_phase() == StandbyPhase::kCopying) {
+    co_return SqlError(sqlstate::kNotInPrerequisiteState,
+                       "at that time the backup's cluster was a standby without a complete copy");
+  }
   co_return absl::OkStatus();
 }
 

@@ -15,16 +15,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "runtime/cluster_level.h"
-#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/lsn.h"
 #include "sql/changes/slots.h"
 #include "sql/changes/standby.pb.h"
 #include "sql/changes/standby_keys.h"
-#include "sql/changes/stream_messages.h"
 #include "sql/frame/auditing.h"
-#include "sql/frame/settings/exact_time.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/range_reader.h"
 
@@ -143,7 +140,7 @@ class StandbyStream final : public MessageStream {
   void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
   Task<absl::Status> ReadPage(Window* window);
   void EndWindow(const Window& window);
-  void Queue(Timestamp end, std::string data);
+  void Queue(Lsn position, StandbyBatch batch);
 
   Frame& frame_;
   txn::Gateway& gateway_ = frame_.session().database.gateway();
@@ -203,14 +200,7 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
     if (version.value) write.set_value(*std::move(version.value));
   }
   if (batch.writes().empty()) co_return absl::OkStatus();
-  const Timestamp end = window->end;
-  if (window->bytes == 0) {
-    Queue(end, "B" + BigEndian<8>(LsnOfCommit(end)) + BigEndian<8>(ToTimestamptz(end)) +
-                   BigEndian<4>(XidOf(end)));
-  } else {
-    gateway_.experiments().Probe("standby.window_of_several_batches");
-  }
-  Queue(end, kStandbyBatchMark + SealBatch(frame_, std::move(batch)));
+  Queue(LsnAfter(read_), std::move(batch));
   window->bytes += queued_.back().data.size();
   co_return absl::OkStatus();
 }
@@ -218,18 +208,18 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
 void StandbyStream::EndWindow(const Window& window) {
   const Timestamp end = window.end;
   if (window.bytes > 0) {
-    Queue(end, "C" + BigEndian<1>(0) + BigEndian<8>(LsnOfCommit(end)) +
-                   BigEndian<8>(LsnAfter(end)) + BigEndian<8>(ToTimestamptz(end)));
-    queued_.back().lsn = LsnAfter(end);
+    StandbyBatch last;
+    last.set_ends_window(true);
+    Queue(LsnAfter(end), std::move(last));
   }
   const Duration length = end - std::exchange(read_, end);
   length_ = std::clamp(window.bytes > kStandbyWindowBytes ? length / 2 : 2 * length,
                        kStandbyWindowMin, kStandbyWindowMax);
 }
 
-void StandbyStream::Queue(Timestamp end, std::string data) {
-  queued_bytes_ += data.size();
-  queued_.push_back({LsnOfCommit(end), XidOf(end), std::move(data)});
+void StandbyStream::Queue(Lsn position, StandbyBatch batch) {
+  queued_.push_back({.lsn = position, .data = SealBatch(frame_, std::move(batch))});
+  queued_bytes_ += queued_.back().data.size();
 }
 
 absl::StatusOr<std::optional<StreamMessage>> StandbyStream::Next() {

@@ -18,8 +18,6 @@ namespace sql::changes {
 // The plugin of a standby's slot, and the replication command for its first copy.
 inline constexpr char kStandbyPlugin[] = "standby";
 inline constexpr char kStandbyCopyCommand[] = "COPY_FOR_STANDBY";
-// In the stream, this byte precedes each StandbyBatch.
-inline constexpr char kStandbyBatchMark = 'K';
 
 // Both lists are sorted and disjoint.
 std::vector<storage::KeyRange> StandbySystemRanges();

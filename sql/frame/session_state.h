@@ -64,11 +64,6 @@ struct SessionState {
   bool default_read_only() const { return settings.effects().read_only || on_standby; }
   // Sets `on_standby`, unless the session has seen a later catalog.
   void NoteStandby(const Catalog& catalog);
-  // Lets the session write on a standby. Only the job that follows the first cluster calls it.
-  void IgnoreStandby() {
-    on_standby = false;
-    standby_version = UINT64_MAX;
-  }
   // The options for a single query that only reads.
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();

@@ -22,6 +22,9 @@
 #include "sql/session/check_job.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_jobs.h"
+#include "sql/standby/lag_watch.h"
+#include "sql/standby/promotion.h"
+#include "sql/standby/standby_job.h"
 #include "sql/system/session_builtins.h"
 
 namespace sql {
@@ -106,8 +109,11 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
   if (JobRunner* const runner = core_->job_runner()) {
     RegisterStatementJobs(this, runner);
     RegisterCheckJob(this, runner);
+    standby::RegisterStandbyJob(core_.get());
+    standby::RegisterPromotionJob(core_.get());
   }
   if (options.primary != nullptr) return;
+  lag_watch_ = std::make_unique<standby::LagWatch>(core_.get());
   learned_locks_keeper_ =
       std::make_unique<LearnedLocksKeeper>(world, gateway, &core_->shared().learned_locks());
 }
@@ -123,6 +129,7 @@ Task<void> Database::Close() {
   part.sizes = nullptr;
   part.gateway = nullptr;
   if (learned_locks_keeper_ != nullptr) co_await learned_locks_keeper_->Close();
+  if (lag_watch_ != nullptr) co_await lag_watch_->Close();
   if (slot_keeper_ != nullptr) co_await slot_keeper_->Close();
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();

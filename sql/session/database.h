@@ -43,6 +43,10 @@ namespace changes {
 class SlotKeeper;
 }
 
+namespace standby {
+class LagWatch;
+}
+
 class Database {
  public:
   // `cluster` may be null.
@@ -89,6 +93,7 @@ class Database {
   const std::unique_ptr<LoopShared> core_;
   const std::unique_ptr<changes::SlotKeeper> slot_keeper_;    // Null unless it is the primary.
   std::unique_ptr<LearnedLocksKeeper> learned_locks_keeper_;  // Likewise.
+  std::unique_ptr<standby::LagWatch> lag_watch_;              // Likewise.
   std::vector<std::weak_ptr<const CountedLogin>> counted_logins_;
 };
 

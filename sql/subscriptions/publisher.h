@@ -49,6 +49,9 @@ class Publisher {
 
   // Values come as UTF-8 in ISO styles, and the search path is empty.
   static runtime::Task<absl::StatusOr<Pointer>> Connect(PublisherAddress address);
+  // The same for one of the hosts. A refusal keeps its SQLSTATE, which Connect() makes 08006.
+  static runtime::Task<absl::StatusOr<Pointer>> ConnectToHost(PublisherAddress address,
+                                                              size_t host);
 
   // Runs statements, and returns their rows. Each row must have `columns` values.
   runtime::Task<absl::StatusOr<std::vector<TextRow>>> Query(std::string text, size_t columns = 0);

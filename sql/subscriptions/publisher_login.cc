@@ -236,6 +236,12 @@ Task<absl::StatusOr<Publisher::Pointer>> LogInAt(const PublisherAddress* address
 
 }  // namespace
 
+Task<absl::StatusOr<Publisher::Pointer>> Publisher::ConnectToHost(PublisherAddress address,
+                                                                  size_t host) {
+  if (address.dial == nullptr) co_return absl::UnavailableError("this node cannot dial");
+  co_return co_await runtime::WithTimeout(address.target.connect_timeout, LogInAt(&address, host));
+}
+
 Task<absl::StatusOr<Publisher::Pointer>> Publisher::Connect(PublisherAddress address) {
   ErrorReport failure{sqlstate::kConnectionFailure, "could not connect to the publisher"};
   if (address.dial == nullptr) co_return RaisedError(failure);

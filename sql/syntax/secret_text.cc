@@ -23,13 +23,17 @@ bool StartsWithConstant(absl::string_view text) {
       [text](const char* start) { return absl::StartsWithIgnoreCase(text, start); });
 }
 
-// Returns the end of the keyword CONNECTION of a subscription, or else that of the text.
+// Returns the end of the keyword CONNECTION of a subscription, of the name of the function that
+// starts a standby, or else of the text.
 size_t BytesBeforeConnectionString(absl::string_view text) {
   constexpr absl::string_view kConnection = "connection";
+  constexpr absl::string_view kStartStandby = "start_standby";
   bool names_subscription = false;
   for (size_t i = 0; i < text.size(); ++i) {
-    if (absl::ascii_tolower(text[i]) != (names_subscription ? 'c' : 's')) continue;
+    const char first = absl::ascii_tolower(text[i]);
+    if (first != 's' && (first != 'c' || !names_subscription)) continue;
     const absl::string_view rest = text.substr(i);
+    if (absl::StartsWithIgnoreCase(rest, kStartStandby)) return i + kStartStandby.size();
     if (!names_subscription) {
       names_subscription = absl::StartsWithIgnoreCase(rest, "subscription");
     } else if (absl::StartsWithIgnoreCase(rest, kConnection) &&

@@ -22,9 +22,10 @@ add_floor(
     check_functions.cc
     audit_views.cc
     subscription_views.cc
+    standby_functions.cc
     usage_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
-         sql/subscriptions
+         sql/subscriptions sql/standby
          sql/migration
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)

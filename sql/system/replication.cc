@@ -41,9 +41,6 @@ Task<absl::StatusOr<Datum>> CurrentLsn(const Function*, Row, Frame* frame) {
   co_return LsnDatum(end);
 }
 
-// No node is a standby.
-Datum LsnOfStandby() { return Datum(); }
-
 // Returns the timestamp of a position, but at most the present. Null stands for the present.
 absl::StatusOr<Timestamp> LimitOf(const Datum& position, const Frame& frame) {
   ASSIGN_OR_RETURN(const Timestamp end, EndOfStream(frame));
@@ -262,8 +259,6 @@ constexpr FunctionEntry kReplicationFunctions[] = {
     {"pg_current_wal_lsn() pg_lsn", CurrentLsn, kRecorded},
     {"pg_current_wal_flush_lsn() pg_lsn", CurrentLsn, kRecorded},
     {"pg_current_wal_insert_lsn() pg_lsn", CurrentLsn, kRecorded},
-    {"pg_last_wal_receive_lsn() pg_lsn", Wrap<LsnOfStandby>, kStable},
-    {"pg_last_wal_replay_lsn() pg_lsn", Wrap<LsnOfStandby>, kStable},
     {"pg_logical_emit_message(bool, text, text) pg_lsn", EmitMessage, kEmitsMessage,
      runtime::Level::k3},
     {"pg_logical_emit_message(bool, text, bytea) pg_lsn", EmitMessage, kEmitsMessage,

@@ -24,6 +24,8 @@ const Builtins& SessionBuiltins() {
        {.subject = "Change streams",
         .entries = ReplicationFunctions(),
         .since = runtime::Level::k2},
+       {"Standby clusters", StandbyFunctions(), "isochron", {}, 0, runtime::Level::k3},
+       {"Standby clusters", RecoveryFunctions()},
        {"Triggers", TriggerFunctions()},
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = UsageFunctions(), .since = runtime::Level::k3},
@@ -33,7 +35,7 @@ const Builtins& SessionBuiltins() {
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews(), SubscriptionViews(), UsageViews()}));
+       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews()}));
   return *builtins;
 }
 

@@ -22,6 +22,8 @@ FunctionEntries TriggerFunctions();
 FunctionEntries SessionFactFunctions();
 FunctionEntries PasswordFunctions();
 FunctionEntries AuditFunctions();
+FunctionEntries StandbyFunctions();
+FunctionEntries RecoveryFunctions();
 FunctionEntries UsageFunctions();
 
 SystemViews SequenceViews();
@@ -36,6 +38,7 @@ SystemViews ActivityViews();
 SystemViews UsageViews();
 SystemViews ColumnStatisticsViews();
 SystemViews AuditViews();
+SystemViews StandbyViews();
 SystemViews SubscriptionViews();
 
 // The value of type void.

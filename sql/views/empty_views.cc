@@ -73,12 +73,6 @@ constexpr SystemView kEmptyViews[] = {
      "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
      "self_time float8",
      kAlwaysEmpty},
-    {12424, "pg_catalog", "pg_stat_wal_receiver",
-     "pid int4, status text, receive_start_lsn text, receive_start_tli int4, written_lsn text, "
-     "flushed_lsn text, received_tli int4, last_msg_send_time timestamptz, "
-     "last_msg_receipt_time timestamptz, latest_end_lsn text, latest_end_time timestamptz, "
-     "slot_name text, sender_host text, sender_port int4, conninfo text",
-     kAlwaysEmpty, 0, {}, runtime::Level::k2},
     {12425, "pg_catalog", "pg_stat_progress_vacuum",
      "pid int4, datid oid, datname name, relid oid, phase text, heap_blks_total int8, "
      "heap_blks_scanned int8, heap_blks_vacuumed int8, index_vacuum_count int8, "

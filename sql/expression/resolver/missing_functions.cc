@@ -21,7 +21,7 @@ constexpr char kMissingFunctions[] =
     // Transaction ids, the write-ahead log and replication.
     "pg_current_snapshot pg_xact_status "
     "txid_current_snapshot txid_status "
-    "pg_last_xact_replay_timestamp pg_switch_wal "
+    "pg_switch_wal "
     "pg_copy_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
     // The server and its sessions.
     "inet_server_addr inet_server_port "

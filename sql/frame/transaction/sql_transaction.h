@@ -128,8 +128,6 @@ class SqlTransaction final : public RowAccess {
 
   // Requires a read-write transaction, and an earlier call of Catalog().
   Migration& migration();
-  // For definitions that come complete from another cluster. It requires the same.
-  TransactionCatalog& own_catalog() { return core_.catalog; }
   TableChanges& changes() { return changes_; }
   PendingStamps& stamps() { return stamps_; }
   LockMarks& lock_marks() { return lock_marks_; }

@@ -1,0 +1,35 @@
+// Connections from a standby to its source, which is the first cluster.
+#ifndef SQL_STANDBY_SOURCE_H_
+#define SQL_STANDBY_SOURCE_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/subscriptions/publisher.h"
+
+namespace sql::standby {
+
+// Fills in the database, the user and the application's name, unless `connection` has them.
+absl::StatusOr<subscriptions::PublisherAddress> AddressOfSource(LoopShared* database,
+                                                                const std::string& connection);
+
+struct Source {
+  subscriptions::Publisher::Pointer connection;
+  std::string identifier;
+  runtime::Timestamp now;  // At or above each commit that the source had acknowledged.
+};
+// With `only_host`, an error of that host keeps its SQLSTATE.
+runtime::Task<absl::StatusOr<Source>> ConnectToSource(subscriptions::PublisherAddress address,
+                                                      std::optional<size_t> only_host = {});
+
+// Fails with 55000 unless `source` is the cluster with this identifier.
+absl::Status CheckSameSource(const Source& source, const std::string& identifier);
+
+}  // namespace sql::standby
+
+#endif  // SQL_STANDBY_SOURCE_H_
