@@ -27,12 +27,6 @@ bool MayHaveCommitted(const absl::Status& status) {
   return absl::IsUnknown(status) || absl::IsCancelled(status);
 }
 
-template <typename Page>
-void Take(Page* page, std::vector<txn::ScannedRow>* rows, txn::ScanQuery* query) {
-  for (txn::ScannedRow& row : page->rows) rows->push_back(std::move(row));
-  if (page->rest.has_value()) query->range = *page->rest;
-}
-
 txn::ScanQuery SomeScan(KeyRange range, runtime::Random* random) {
   txn::ScanQuery query{.range = std::move(range), .backward = random->Chance(0.3)};
   if (random->Chance(0.6)) query.rows_max = static_cast<size_t>(random->Uniform(1, 5));
@@ -45,6 +39,17 @@ txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<t
   txn::TransactionOptions options{.age = age, .spares_locks = spares_locks};
   if (client.timing.patient) options.patient_owner = [] { return std::string(); };
   return options;
+}
+
+// Returns all rows of the query, in ascending order.
+template <typename Source, typename... Mode>
+runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAscending(Source* source,
+                                                                          txn::ScanQuery query,
+                                                                          Mode... mode) {
+  txn::RangeReader reader(source, query, mode...);
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await reader.All());
+  if (query.backward) std::ranges::reverse(rows);
+  co_return rows;
 }
 
 }  // namespace
@@ -334,29 +339,13 @@ txn::ReadBound SomeBound(WorkloadClient* client, bool single) {
 
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(
     RecordedTransaction* transaction, KeyRange range, txn::LockMode mode, runtime::Random* random) {
-  std::vector<txn::ScannedRow> rows;
-  txn::ScanQuery query = SomeScan(std::move(range), random);
-  while (true) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->Scan(query, mode));
-    Take(&page, &rows, &query);
-    if (!page.rest.has_value()) break;
-  }
-  if (query.backward) std::reverse(rows.begin(), rows.end());
-  co_return rows;
+  return ScanAscending(transaction, SomeScan(std::move(range), random), mode);
 }
 
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(RecordedSnapshot* snapshot,
                                                                     KeyRange range,
                                                                     runtime::Random* random) {
-  std::vector<txn::ScannedRow> rows;
-  txn::ScanQuery query = SomeScan(std::move(range), random);
-  while (true) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await snapshot->Scan(query));
-    Take(&page, &rows, &query);
-    if (!page.rest.has_value()) break;
-  }
-  if (query.backward) std::reverse(rows.begin(), rows.end());
-  co_return rows;
+  return ScanAscending(snapshot, SomeScan(std::move(range), random));
 }
 
 }  // namespace workload
