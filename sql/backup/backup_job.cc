@@ -381,6 +381,7 @@ Task<absl::Status> BackupJob::TidyUp() {
   const absl::Status expired = co_await Expire(&manifest_);
   if (!IsErrorOfPlace(expired)) co_return expired;
   expiry_failed_ = true;
+  base_.failed_expiries->Add();
   Warn(absl::StrCat("old backups have not expired: ", expired.message()));
   co_return absl::OkStatus();
 }

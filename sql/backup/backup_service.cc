@@ -32,6 +32,9 @@ BackupService::BackupService(Database* primary, std::string cluster, Surveyor su
                         .last_backup = &primary_.world().metrics().GetGauge(
                             "isochron_last_backup_timestamp_seconds",
                             "The Unix time that the newest backup restores, or 0", {}),
+                        .failed_expiries = &primary_.world().metrics().GetCounter(
+                            "isochron_backup_expiries_failed_total",
+                            "Backups on this node that could not delete the old ones", {}),
                         .survey = std::move(survey),
                         .cluster = std::move(cluster)}) {}
 

@@ -32,6 +32,7 @@ struct JobBase {
   const BackupOptions* options;
   Worker* worker;
   runtime::Gauge* last_backup;
+  runtime::Counter* failed_expiries;
   Surveyor survey;
   std::string cluster;
   runtime::Network::Registration serving = {};  // The worker's.
