@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <memory>
 #include <optional>
 
@@ -14,6 +15,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/subscription.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -191,11 +193,27 @@ std::pair<const Object*, std::string> RestorePlan::FindNamesake(const Object& ob
   return {};
 }
 
+// A publication is known only by its id, so a table returns to it only in the same cluster.
+std::vector<Listing> RestorePlan::PresentListings(const Table& table) const {
+  std::vector<Listing> present;
+  if (time_.dropped == nullptr || !request_.into_schema().empty()) return present;
+  for (const Listing& listing : table.replication.listings) {
+    const Object* const publication = cluster_->Find(listing.publication);
+    if (publication != nullptr && !selected_.contains(listing.publication) &&
+        publication->database == time_.tables_database)
+      present.push_back(listing);
+  }
+  return present;
+}
+
 absl::Status RestorePlan::AddObject(const Object& original) {
   const std::shared_ptr<Object> object = CopyObject(original);
   Table* const table = object->As<Table>();
   if (table != nullptr) {
+    const std::vector<Listing> listings = PresentListings(*table);
     for (std::string& key : CutTies(selected_, table)) dropped_keys_.push_back(std::move(key));
+    std::ranges::copy(listings, std::back_inserter(table->replication.listings));
+    if (IsPublishable(*table)) table->replication.NoteTruncation();
     // A copy is made to rescue rows, and these may have expired.
     if (!request_.into_schema().empty()) table->expiry.reset();
   }

@@ -44,6 +44,8 @@ class RestorePlan {
 
   absl::Status AddDatabase(const DatabaseDefinition& database);
   absl::Status AddObject(const Object& original);
+  // Returns the table's entries in the publications that are not restored, but still exist.
+  std::vector<Listing> PresentListings(const Table& table) const;
   // An existing database or schema takes the backup's record, or the notes say that it does not.
   void AddExisting(const std::shared_ptr<Object>& object, ObjectId database);
   absl::Status CheckEnforcement();
