@@ -89,9 +89,13 @@ const Function* FunctionThatReadsRoles(const Expression& expression) {
 DefinitionSource SourceOf(const Editor& editor) {
   return {.catalog = &editor.catalog(),
           .session = &editor.session(),
-          .find_relation = [&editor](const syntax::Name& name) {
-            return Resolve(editor, syntax::ObjectKind::kTable, name);
-          }};
+          .find_relation =
+              [&editor](const syntax::Name& name) {
+                return Resolve(editor, syntax::ObjectKind::kTable, name);
+              },
+          .former_types = editor.context().level < SinceOf(TypeId::kPgLsn)
+                              ? DefinitionSource::FormerTypes::kIfPossible
+                              : DefinitionSource::FormerTypes::kNo};
 }
 
 bool StoredExpression::immutable() const { return VolatilityOf(*bound) == Volatility::kImmutable; }

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/routine.h"
 #include "sql/define/commands.h"
 #include "sql/define/constraints.h"
 #include "sql/define/definitions.h"
@@ -82,6 +83,15 @@ void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
   for (const Table* const table : tables) {
     if (define::ReferencesNarrowerType(*editor, *table))
       need.Add(runtime::feature::kNarrowForeignKeys);
+  }
+}
+
+void NoteNeedOfTypes(const Routine& routine, LevelNeed* need) {
+  std::vector<uint32_t> oids = {routine.result};
+  for (const Routine::Parameter& parameter : routine.parameters) oids.push_back(parameter.type);
+  for (const uint32_t oid : oids) {
+    const Type type = TypeOfOid(oid).value_or(kUnknownType);
+    need->Add(SinceOf(type.id), "the type " + TypeName(type));
   }
 }
 
@@ -160,6 +170,8 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   for (const auto& [id, object] : editor.result().changes) {
     if (object == nullptr) continue;
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
+    if (const auto* const routine = object->As<Routine>())
+      NoteNeedOfTypes(*routine, &editor.result().need);
     // One unreadable record would make the whole catalog unreadable.
     const std::string record = EncodeObject(*object);
     if (!DecodeObject(record).ok()) {

@@ -107,10 +107,25 @@ absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
                   absl::StrCat("relation \"", name.back(), "\" does not exist"));
 }
 
+// Returns the source for a first try with the former types, if there is to be one. `table` may be
+// getting a column of a new type, which its expressions must read as such.
+std::optional<DefinitionSource> WithFormerTypes(DefinitionSource source, const Table* table) {
+  const auto is_new = [](const Type& type) { return FormerTypeOf(type).has_value(); };
+  if (source.former_types != DefinitionSource::FormerTypes::kIfPossible ||
+      std::ranges::any_of(source.parameters, is_new) ||
+      (table != nullptr && std::ranges::any_of(table->columns, is_new, &Column::type)))
+    return std::nullopt;
+  source.former_types = DefinitionSource::FormerTypes::kOnly;
+  return source;
+}
+
 }  // namespace
 
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const std::string& text,
                                            const syntax::VariableFinder& finder) {
+  if (const std::optional<DefinitionSource> former = WithFormerTypes(source, nullptr)) {
+    if (auto query = ResolveQuery(*former, text, finder); query.ok()) return query;
+  }
   ASSIGN_OR_RETURN(syntax::Tree tree, ParseQuery(text, finder));
   return ResolveQuery(source, &tree);
 }
@@ -118,7 +133,7 @@ absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, const
 absl::StatusOr<ResolvedQuery> ResolveQuery(const DefinitionSource& source, syntax::Tree* tree) {
   if (std::ranges::any_of(tree->query->with, [](const auto& with) { return !with.select; }))
     return NotSupported("a data-modifying statement in a view or in CREATE TABLE AS");
-  Resolution resolution(tree, source.level);
+  Resolution resolution(tree, source);
   Binding binding(*source.catalog, source.parameters);
   if (source.session == nullptr) binding.ReadsOldText();
   binding.set_resolution(&resolution);
@@ -139,8 +154,11 @@ absl::StatusOr<std::string> CheckQuery(const Catalog& catalog, const Definition&
 absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
                                              const std::string& text, const Table* table,
                                              const Type& type) {
+  if (const std::optional<DefinitionSource> former = WithFormerTypes(source, table)) {
+    if (auto made = ResolveExpression(*former, text, table, type); made.ok()) return made;
+  }
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(*source.catalog, {.text = text}));
-  Resolution resolution(&tree);
+  Resolution resolution(&tree, source);
   Binding binding(*source.catalog, {});
   binding.set_resolution(&resolution);
   RETURN_IF_ERROR(BindOnColumns(&binding, *tree.expression, table, type).status());
@@ -154,8 +172,11 @@ absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
 
 absl::StatusOr<Definition> ResolvePolicy(const DefinitionSource& source, const std::string& text,
                                          const Table& table) {
+  if (const std::optional<DefinitionSource> former = WithFormerTypes(source, &table)) {
+    if (auto made = ResolvePolicy(*former, text, table); made.ok()) return made;
+  }
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(*source.catalog, {.text = text}));
-  Resolution resolution(&tree);
+  Resolution resolution(&tree, source);
   Binding binding(*source.catalog, {});
   binding.set_resolution(&resolution);
   RETURN_IF_ERROR(CheckPolicy(&binding, *tree.expression, table));

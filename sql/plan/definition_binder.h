@@ -5,6 +5,7 @@
 #ifndef SQL_PLAN_DEFINITION_BINDER_H_
 #define SQL_PLAN_DEFINITION_BINDER_H_
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -32,6 +33,10 @@ struct DefinitionSource {
   std::vector<Type> parameters = {};  // Only CREATE TABLE AS and a routine's body have any.
   // Nodes of this level must be able to run the query, so a star leaves out columns that they lack.
   runtime::Level level = runtime::kNewestLevel;
+  // Below level 3, functions and views have their former types (FormerTypeOf()) in each query,
+  // expression or policy that binds so. Then nodes of release 0.2.0 can run it.
+  enum class FormerTypes : uint8_t { kNo, kIfPossible, kOnly };
+  FormerTypes former_types = FormerTypes::kNo;
 };
 
 struct ResolvedQuery {

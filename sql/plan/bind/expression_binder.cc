@@ -78,9 +78,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& e
   }
   if (bound.ok() && *bound != nullptr)
     RETURN_IF_ERROR(UseSearchObject(&binding_, expression, *bound));
-  // A definition of release 0.2.0 keeps the types that its functions and views had there.
-  if (bound.ok() && *bound != nullptr && FormerTypeOf((*bound)->type) == expression.type)
-    bound = binding_.resolver().Cast(*bound, expression.type, CastContext::kImplicit, -1);
+  if (bound.ok() && *bound != nullptr) bound = WithTypeOfDefinition(expression, *std::move(bound));
   if (expression.serial != 0 && bound.ok() && binding_.resolution() != nullptr)
     bound = binding_.resolution()->NoteValue(expression, scope_, *bound);
   return bound;

@@ -107,6 +107,9 @@ class ExpressionBinder {
                                            const syntax::Expression& part, ExpressionPtr value);
 
  private:
+  // In a definition that is made below level 3, a pg_lsn or an xid8 has its former type.
+  absl::StatusOr<ExpressionPtr> WithTypeOfDefinition(const syntax::Expression& written,
+                                                     ExpressionPtr value);
   using Bound = absl::StatusOr<ExpressionPtr>;
 
   // Defined in expression_binder.cc.

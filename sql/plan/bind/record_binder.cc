@@ -1,7 +1,9 @@
 // Binds records and the parts of values: ROW(...), whole rows, fields and subscripts.
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -29,6 +31,22 @@ ExpressionPtr NullIfMissing(const Binding& binding, const Scope::TableEntry& ran
 
 }  // namespace
 
+absl::StatusOr<ExpressionPtr> ExpressionBinder::WithTypeOfDefinition(
+    const syntax::Expression& written, ExpressionPtr value) {
+  const std::optional<Type> former = FormerTypeOf(value->type);
+  const bool resolves =
+      binding_.resolution() != nullptr && binding_.resolution()->has_former_types();
+  if (!former || (!resolves && *former != written.type)) return value;
+  const Call* const call = As<Call>(value);
+  if (resolves &&
+      (std::holds_alternative<syntax::Cast>(written.node) || As<Constant>(value) != nullptr ||
+       (call != nullptr &&
+        (call->function->is_cast || call->function->since > runtime::Level::k2))))
+    return NotSupported("the type " + TypeName(value->type) + " below level 3", written.position);
+  return binding_.resolver().Cast(std::move(value), *former, CastContext::kImplicit,
+                                  written.position);
+}
+
 absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
                                         std::vector<NamedValue>* values) {
   const auto* const star = std::get_if<syntax::Star>(&item.node);
@@ -40,8 +58,11 @@ absl::Status ExpressionBinder::BindItem(const syntax::Expression& item,
     ASSIGN_OR_RETURN(const std::vector<Scope::Column> all, ExpandStar(*star, item.position));
     if (Resolution* const resolution = binding_.resolution())
       resolution->NoteStar(item, binding_, all);
-    for (const Scope::Column& column : all)
-      values->push_back({column.name, binding_.Ref(column.attribute)});
+    for (const Scope::Column& column : all) {
+      ASSIGN_OR_RETURN(ExpressionPtr value,
+                       WithTypeOfDefinition(item, binding_.Ref(column.attribute)));
+      values->push_back({column.name, std::move(value)});
+    }
     return absl::OkStatus();
   }
   const auto* const field = std::get_if<syntax::Field>(&item.node);

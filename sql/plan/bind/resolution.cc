@@ -351,7 +351,10 @@ void Resolution::Rewriter::Visit(syntax::Select* query) {
   std::ranges::for_each(query->distinct_on, number);
 }
 
-Resolution::Resolution(syntax::Tree* tree, runtime::Level level) : tree_(*tree), level_(level) {
+Resolution::Resolution(syntax::Tree* tree, const DefinitionSource& source)
+    : tree_(*tree),
+      level_(source.level),
+      has_former_types_(source.former_types == DefinitionSource::FormerTypes::kOnly) {
   NodeNumbering numbering;
   // The subqueries of a policy must not hide the columns of its table.
   if (tree->expression != nullptr) numbering.ranges = syntax::kOwnRange;
@@ -407,8 +410,9 @@ void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding
                           const std::vector<Scope::Column>& columns) {
   std::vector<ExpandedColumn>& expanded = values_[star.serial].star.emplace();
   for (const Scope::Column& column : columns) {
-    expanded.push_back(
-        {{column.key, std::string(column.name)}, binding.Info(column.attribute).type});
+    const Type& type = binding.Info(column.attribute).type;
+    expanded.push_back({{column.key, std::string(column.name)},
+                        has_former_types_ ? FormerTypeOf(type).value_or(type) : type});
   }
 }
 

@@ -28,10 +28,11 @@ class Binding;
 class Resolution {
  public:
   // Numbers the nodes of `tree`, which must outlive this object.
-  explicit Resolution(syntax::Tree* tree, runtime::Level level = runtime::kNewestLevel);
+  explicit Resolution(syntax::Tree* tree, const DefinitionSource& source = {});
 
   // See DefinitionSource::level.
   runtime::Level level() const { return level_; }
+  bool has_former_types() const { return has_former_types_; }
 
   // Records that `node` was bound in `scope`. Returns `value`, marked so that NoteCast() knows it.
   ExpressionPtr NoteValue(const syntax::Expression& node, const Scope& scope,
@@ -95,6 +96,7 @@ class Resolution {
 
   syntax::Tree& tree_;
   const runtime::Level level_;
+  const bool has_former_types_;
   std::vector<ValueNote> values_;  // By Expression::serial.
   std::vector<RangeNote> ranges_;  // By FromItem::range.
   std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.
