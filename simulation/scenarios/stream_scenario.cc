@@ -1,14 +1,16 @@
 // sql-stream: a subscriber copies a table and follows its changes, under all tolerated faults and
 // under splits, merges and moves.
 //
-// Writers move money, swap unique values, change keys, write large rows, and truncate and rewrite
-// the table. The subscriber changes its node often, also within a transaction, and in some runs
-// stays away for longer than old versions are kept. stream_subscriber.h checks each message. In the
-// end the copy equals the table, and each acknowledged commit came at its own timestamp.
+// Writers move money, swap unique values, change keys, write large rows, let rows pass, emit
+// messages, and truncate and rewrite the table. The subscriber changes its node often, also within
+// a transaction, and in some runs stays away for longer than old versions are kept.
+// stream_subscriber.h checks each message. In the end the copy equals the table, and each
+// acknowledged commit came at its own timestamp, with its events.
 #include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -144,9 +146,12 @@ class StreamWorkload {
     for (const auto& commit : acknowledged_) {
       const auto [token, committed] = commit;
       const Lsn lsn = sql::changes::LsnAfter(committed);
-      if (lsn <= start_ || subscriber_->HasApplied(token, lsn)) continue;
-      co_return absl::DataLossError("CS-WINDOW: the stream lacks the commit at " +
-                                    sql::ExactText(committed));
+      if (lsn <= start_) continue;
+      const std::string commit_name = "the commit at " + sql::ExactText(committed);
+      if (!subscriber_->HasApplied(token, lsn))
+        co_return absl::DataLossError("CS-WINDOW: the stream lacks " + commit_name);
+      if (with_events_.contains(token) && !subscriber_->HasEvents(token, lsn))
+        co_return absl::DataLossError("CS-EVENT: the stream lacks an event of " + commit_name);
     }
     co_return absl::OkStatus();
   }
@@ -180,6 +185,21 @@ class StreamWorkload {
     if (random_.Chance(0.2)) {
       return update(a, "place = 0") + update(b, absl::StrCat("place = ", a)) +
              update(0, absl::StrCat("place = ", b));
+    }
+    if (random_.Chance(0.15)) {
+      // The passing row borrows a's place. Row b is only updated before it is replaced.
+      with_events_.insert(token);
+      return update(a, "place = 0") +
+             absl::Substitute(
+                 "INSERT INTO streamed VALUES (1000 + $0, 0, $1, -$0);"
+                 "DELETE FROM streamed WHERE id = 1000 + $0;"
+                 "SELECT pg_logical_emit_message(true, 'token', '$0');",
+                 token, a) +
+             update(0, absl::StrCat("place = ", a)) + update(b, "note = 'updated'") +
+             absl::Substitute(
+                 "WITH gone AS (DELETE FROM streamed WHERE place = $0 "
+                 "RETURNING id, balance, place, token) INSERT INTO streamed TABLE gone",
+                 b);
     }
     const char* const between =
         random_.Chance(0.04) ? "ALTER TABLE streamed ALTER balance TYPE int USING balance + 0;"
@@ -242,6 +262,7 @@ class StreamWorkload {
   bool stopped_ = false;
   int64_t tokens_ = 0;
   std::map<int64_t, runtime::Timestamp> acknowledged_;
+  std::set<int64_t> with_events_;
 };
 
 Task<absl::Status> SubscribeAndFollow(StreamWorkload* stream, runtime::Duration away) {

@@ -48,6 +48,11 @@ absl::Status StreamSubscriber::Apply(const std::string& line) {
                      Account{row.at("balance"), row.at("place"), row.at("token")});
   };
   if (change.at("action") == "truncate") accounts_.clear();
+  if (change.at("action") == "message") {
+    const int64_t token = std::stol(change.at("content").get<std::string>());
+    if (!messages_.emplace(token, position_).second)
+      return absl::DataLossError("CS-EVENT: a message comes twice: " + line);
+  }
   if (change.contains("old")) {
     const auto [id, old] = row_of("old");
     const auto known = accounts_.extract(id);
@@ -56,6 +61,8 @@ absl::Status StreamSubscriber::Apply(const std::string& line) {
     }
   }
   if (!change.contains("new")) return absl::OkStatus();
+  if (change.at("new").at("note") == "updated")
+    return absl::DataLossError("CS-EVENT: an old row is sent as a passing one: " + line);
   const auto [id, account] = row_of("new");
   for (const auto& [other_id, other] : accounts_) {
     if (other_id != id && other.place != account.place) continue;

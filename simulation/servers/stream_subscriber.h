@@ -1,8 +1,10 @@
 // StreamSubscriber: a model of a subscriber, which applies the JSON stream of one table and checks
-// the rules CS-WINDOW, CS-ORDER and CS-POSITION.
+// the rules CS-WINDOW, CS-ORDER, CS-POSITION and CS-EVENT.
 //
 // The table has the columns id, balance, place and token. `place` is unique, the balances add up to
-// 0 after each transaction, and a transaction writes its own number into `token`.
+// 0 after each transaction, and a transaction writes its own number into `token`. A passing
+// row has the negated number, and a message has the number as its content. No row is ever inserted
+// with the note "updated".
 #ifndef SIMULATION_SERVERS_STREAM_SUBSCRIBER_H_
 #define SIMULATION_SERVERS_STREAM_SUBSCRIBER_H_
 
@@ -43,6 +45,10 @@ class StreamSubscriber {
   size_t transactions() const { return applied_.size(); }
   // Whether the transaction that ends at `end` has written this token.
   bool HasApplied(int64_t token, Lsn end) const { return tokens_.contains({token, end}); }
+  // Whether that transaction has had both a passing row and a message with this token.
+  bool HasEvents(int64_t token, Lsn end) const {
+    return HasApplied(-token, end) && messages_.contains({token, end});
+  }
 
  private:
   using Lines = std::vector<std::pair<Lsn, std::string>>;
@@ -55,6 +61,7 @@ class StreamSubscriber {
   Lines pending_;
   std::map<Lsn, Lines> applied_;
   std::set<std::pair<int64_t, Lsn>> tokens_;
+  std::set<std::pair<int64_t, Lsn>> messages_;
 };
 
 }  // namespace simulation
