@@ -82,6 +82,27 @@ class OneNode(unittest.TestCase):
         self.assertEqual(
             self.changes("--from", lines[0]["transaction"], "--until", lines[5]["lsn"]), lines[3:6])
 
+    def test_messages_without_a_transaction_end_a_run(self):
+        follow = ["--slot", "messages", "--until", "now"]
+        self.changes(*follow)
+        ask(self.db, "SELECT pg_logical_emit_message(false, 'p', 'one')")
+        ask(self.db, "SELECT pg_logical_emit_message(false, 'p', 'two')")
+        one, two = self.changes(*follow)
+        self.assertEqual((one["content"], two["content"]), ("one", "two"))
+        self.assertEqual(self.changes(*follow), [])
+        self.assertEqual(self.changes("--from", one["lsn"], "--until", two["lsn"]), [two])
+
+    def test_a_restored_table_returns_to_its_publication(self):
+        place = self.enterContext(tempfile.TemporaryDirectory())
+        scope = ["--database", self.db.name, "--table", "t", f"127.0.0.1:{self.db.port}"]
+        ask(self.db, "INSERT INTO t VALUES (1, 'a')")
+        self.db.run(ISOCHRON, "backup", "--to", place, *scope)
+        ask(self.db, "DROP TABLE t")
+        [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+        self.db.run(ISOCHRON, "restore", "--from", place, *scope)
+        lines = self.changes("--publication", "p", "--from", start, "--until", "now")
+        self.assertEqual([x["action"] for x in lines], ["begin", "truncate", "insert", "commit"])
+
     def test_large_transaction_and_large_last_row(self):
         [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
         self.changes("--until", "now")  # From here on, the shard remembers its written keys.
@@ -199,6 +220,15 @@ class Subscription(unittest.TestCase):
             UPDATE keyless SET v = 'new' WHERE id = 1; DELETE FROM keyless WHERE id = 2;
             UPDATE filtered SET v = 6 - v; UPDATE parted SET id = 20 WHERE id = 1;
             ALTER TABLE typed ALTER n TYPE numeric(8, 2) USING n * 2""")
+        compare()
+        # Passing rows borrow a key and a unique value.
+        source.psql("""BEGIN; DELETE FROM typed WHERE id = 1; UPDATE typed SET u = 0 WHERE id = 2;
+                       INSERT INTO typed VALUES (1, 11); INSERT INTO keyless VALUES (7);
+                       DELETE FROM typed WHERE id = 1; DELETE FROM keyless WHERE id = 7;
+                       UPDATE typed SET u = 11 WHERE id = 2; INSERT INTO typed VALUES (1); COMMIT""")
+        compare()
+        source.psql("DROP TABLE typed; SELECT isochron.recover_table('typed'); DELETE FROM typed "
+                    "WHERE id = 3")
         compare()
         target.psql("ALTER TABLE keyless ADD k int")
         source.psql("""ALTER TABLE keyless ADD k serial;

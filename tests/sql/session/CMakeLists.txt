@@ -48,6 +48,7 @@ add_isochron_test(
     replay_recovery_test.cc
     replay_locks_test.cc
     across_partitions_test.cc
+    stream_events_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test
