@@ -6,6 +6,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/write/constraints.h"
 
 namespace sql::changes {
 namespace {
@@ -50,7 +51,17 @@ std::optional<Row> UnpackRow(const Datum& row) {
 // Returns "" if the index has no entry for the row.
 absl::StatusOr<storage::Key> UniqueKeyOf(const PublishedTable::UniqueIndex& index, Row row) {
   ASSIGN_OR_RETURN(const bool included, index.rows.Complete(&row));
-  return included ? index.codec.KeyOf(row) : "";
+  if (!included) return "";
+  if (!index.shared) return index.codec.KeyOf(row);
+  const Row key = ValuesAt(row, KeyColumnsOf(*index.definition));
+  if (!index.definition->nulls_not_distinct && std::ranges::any_of(key, &Datum::is_null))
+    return index.codec.KeyOf(row);
+  return index.shared->WithPrefix(key).start;
+}
+
+// Two rows can meet in a unique key only if their tables have the same result.
+TableId KeySpaceOf(const PublishedTable& table) {
+  return table.shares_keys ? TableId() : table.stored->id;
 }
 
 // Returns the row's keys in all unique indexes. A row may have passed before an index was created,
@@ -121,7 +132,7 @@ absl::Status ChangeSorter::AddPassingRow(runtime::Timestamp committed, const std
     RETURN_IF_ERROR(
         changes_->Add(EntryOf(committed, kEvents, name + "2", {.table = &table, .before = row})));
   if (!inserts && !deletes) return absl::OkStatus();
-  passed_.insert(table.stored->id);
+  passed_.insert(KeySpaceOf(table));
   // The row frees its keys after all updates, whose keys start with a lower byte.
   Row freeing = WithoutChange(EntryOf(committed, kEvents, "\xff", {&table}));
   for (storage::Key& key : AllUniqueKeysOf(table, row)) {
@@ -140,7 +151,7 @@ absl::Status ChangeSorter::AddMessage(runtime::Timestamp committed, const std::s
 }
 
 absl::Status ChangeSorter::AddUpdate(Row entry, const RowChange& change) {
-  updated_.insert(change.table->stored->id);
+  updated_.insert(KeySpaceOf(*change.table));
   std::vector<storage::Key> freed;
   std::vector<storage::Key> taken;
   for (const PublishedTable::UniqueIndex& index : change.table->unique) {
@@ -174,10 +185,12 @@ absl::Status ChangeSorter::AddKeysOfUpdates(TablesAtTime tables_at) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     ASSIGN_OR_RETURN(Row entry, all->Take());
     RETURN_IF_ERROR(changes_->Add(entry));
+    if (entry[kTable].integer() <= kNoTable || entry[kBefore].is_null() || entry[kAfter].is_null())
+      continue;
     const TableId id(static_cast<uint64_t>(entry[kTable].integer()));
-    if (!passed_.contains(id) || entry[kBefore].is_null() || entry[kAfter].is_null()) continue;
     const PublishedTable& table =
         tables_at(runtime::Timestamp(entry[kCommitted].integer())).all().at(id);
+    if (!passed_.contains(KeySpaceOf(table))) continue;
     for (storage::Key& key : AllUniqueKeysOf(table, entry[kAfter].array().elements)) {
       entry[kUniqueKey] = Datum(std::move(key));
       RETURN_IF_ERROR(passing_keys_.Add(entry));

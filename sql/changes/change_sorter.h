@@ -60,7 +60,8 @@ class ChangeSorter {
   RowSorter unique_keys_;   // The unique keys that updates free and take.
   RowSorter passing_keys_;  // Those of passing rows, and of the updates that may meet them.
   std::set<TableId> updated_;
-  std::set<TableId> passed_;  // The tables with passing rows.
+  // The tables with passing rows. In both sets, 0 stands for all that have keys across partitions.
+  std::set<TableId> passed_;
   std::optional<Row> ahead_;
   RowStore current_{&budget_};
   size_t lone_messages_ = 0;

@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/error.h"
@@ -114,7 +115,12 @@ absl::Status PublishedTables::Add(const Table& table,
   for (const Index& index : table.indexes) {
     if (!index.unique || &index == &table.primary()) continue;
     ASSIGN_OR_RETURN(IndexRows rows, IndexRows::Make(catalog_, table, index, session));
-    if (!rows.waits()) published.unique.push_back({{catalog_, table, index}, std::move(rows)});
+    if (rows.waits()) continue;
+    published.unique.push_back({{catalog_, table, index}, std::move(rows), &index});
+    const std::vector<TableIndex> above = KeysAbove(catalog_, table, index);
+    if (above.empty()) continue;
+    published.unique.back().shared.emplace(catalog_, *above.back().table, *above.back().index);
+    published.shares_keys = true;
   }
   const PublishedTable& added = tables_.emplace(table.id, std::move(published)).first->second;
   by_prefix_[added.codec.All().start].push_back(&added);
