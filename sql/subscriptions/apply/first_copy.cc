@@ -14,13 +14,13 @@
 #include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/subscription_rows.h"
 #include "sql/types/unsigned_value.h"
+#include "txn/gateway/first_error.h"
 
 namespace sql::subscriptions {
 
@@ -30,21 +30,6 @@ namespace {
 
 constexpr size_t kTablesAtATime = 4;
 constexpr size_t kCopyChunkBytes = 256 << 10;
-
-Task<void> CancelAllOnError(Task<absl::Status> task, runtime::TaskScope* scope,
-                            absl::Status* first_error) {
-  first_error->Update(co_await std::move(task));
-  if (!first_error->ok()) scope->Cancel();
-}
-
-Task<absl::Status> AllOrFirstError(std::vector<Task<absl::Status>> tasks) {
-  absl::Status first_error;
-  runtime::TaskScope scope(runtime::Executor::Current(), co_await runtime::CurrentCancelScope());
-  for (Task<absl::Status>& task : tasks)
-    scope.Spawn(CancelAllOnError(std::move(task), &scope, &first_error));
-  co_await scope.Join();
-  co_return first_error;
-}
 
 // Plays the client of a COPY FROM STDIN. It sends `chunk`, and then what `rest` sends, if any.
 class CopyFeed final : public SinkWithoutCopy {
@@ -122,7 +107,7 @@ class TableCopy {
     tasks.push_back(ReadChunks());
     for (size_t writer = 0; writer < kCopyWritersMax; ++writer)
       tasks.push_back(WriteChunks(writer));
-    CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
     co_return co_await following_.Commit(session.get(), std::bind_front(&TableCopy::End, this));
   }
 
@@ -336,7 +321,7 @@ Task<absl::Status> CopyTables(const Following* following, std::vector<TableId> t
   std::vector<Task<absl::Status>> readers;
   while (readers.size() < std::min(kTablesAtATime, snapshot.waiting.size()))
     readers.push_back(CopyWaitingTables(following, &snapshot));
-  co_return co_await AllOrFirstError(std::move(readers));
+  co_return co_await txn::AllOrFirstError(std::move(readers));
 }
 
 }  // namespace sql::subscriptions

@@ -1,0 +1,264 @@
+"""Lets Isochron subscribe to PostgreSQL and to itself."""
+
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from pathlib import Path
+
+import psycopg2
+
+from databases import HAS_POSTGRESQL, Database, postgresql
+from node_process import Node, free_port, until
+
+ISOCHRON = sys.argv.pop(1)
+
+SCHEMA = """
+    CREATE EXTENSION citext;
+    CREATE TYPE mood AS ENUM ('low', 'high');
+    CREATE DOMAIN positive AS int CHECK (VALUE > 0);
+    CREATE TABLE typed (id positive PRIMARY KEY, m mood, n numeric(8, 2), a text[], at timestamptz,
+                        large text, twice int GENERATED ALWAYS AS (2 * id) STORED,
+                        number int GENERATED ALWAYS AS IDENTITY);
+    CREATE TABLE named (name citext PRIMARY KEY, id int REFERENCES typed ON UPDATE CASCADE);
+    CREATE TABLE keyless (id int, v text);
+    CREATE TABLE filtered (id int PRIMARY KEY, v int, secret text DEFAULT 'local');
+    CREATE TABLE parted (id int, v int) PARTITION BY RANGE (id);
+    CREATE TABLE low PARTITION OF parted FOR VALUES FROM (0) TO (3);
+    CREATE TABLE high PARTITION OF parted DEFAULT;
+    CREATE TABLE bulk (id int PRIMARY KEY, v text);"""
+PUBLISH = """
+    ALTER TABLE keyless REPLICA IDENTITY FULL; ALTER TABLE parted REPLICA IDENTITY FULL;
+    ALTER TABLE low REPLICA IDENTITY FULL; ALTER TABLE high REPLICA IDENTITY FULL;
+    CREATE PUBLICATION p FOR TABLE typed, named, keyless, filtered (id, v) WHERE (id > 2), parted,
+      bulk WITH (publish_via_partition_root);"""
+ROWS = r"""
+    INSERT INTO typed SELECT n, 'low', n / 3.0, '{{a,NULL}}', now(), E'\t\n\\' ||
+      (SELECT string_agg(md5(i::text), '') FROM generate_series(1, 300) i) FROM {0} n;
+    INSERT INTO named SELECT 'Name' || n, n FROM {0} n;
+    INSERT INTO keyless SELECT n / 2 FROM {0} n;
+    INSERT INTO filtered SELECT n, n, 'hidden' FROM {0} n;
+    INSERT INTO parted SELECT n, n FROM {0} n;
+    INSERT INTO bulk SELECT n * 1000 + i, repeat('x', 2000)
+      FROM {0} n, generate_series(1, 150) i;"""
+CHANGES = """
+    UPDATE typed SET m = 'high' WHERE id < 3; UPDATE typed SET id = id + 100 WHERE id > 6;
+    UPDATE typed SET number = DEFAULT WHERE id = 4;
+    UPDATE named SET id = 1 WHERE id = 2; DELETE FROM named WHERE id = 3;
+    UPDATE keyless SET v = 'new' WHERE id = 1; DELETE FROM keyless WHERE id = 2;
+    UPDATE filtered SET v = -v; UPDATE filtered SET id = -id WHERE id = 3;
+    UPDATE parted SET id = 20 WHERE id = 1; UPDATE parted SET v = 0 WHERE id = 5;
+    BEGIN; TRUNCATE bulk; INSERT INTO bulk VALUES (1, 'after'); COMMIT;"""
+
+
+def ask(database, text):
+    with database.cursor() as cursor:
+        cursor.execute(text)
+        return cursor.fetchall() if cursor.description else None
+
+
+def make_certificate(folder):
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1",
+         "-nodes", "-subj", "/CN=localhost", "-keyout", "key", "-out", "certificate"],
+        cwd=folder, check=True, capture_output=True)
+    if os.geteuid() == 0:
+        for path in (folder, folder / "key"):
+            shutil.chown(path, "postgres")
+
+
+@unittest.skipUnless(HAS_POSTGRESQL and shutil.which("openssl"), "needs PostgreSQL and openssl")
+class Subscribing(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        make_certificate(cls.folder)
+        (cls.folder / "hba").write_text("hostssl all scram all scram-sha-256\n"
+                                        "hostnossl all older all md5\n"
+                                        "host all postgres all trust\n")
+        cls.postgresql = cls.enterClassContext(postgresql(
+            "--wal_level=logical", f"--hba_file={cls.folder}/hba", "--ssl=on",
+            f"--ssl_cert_file={cls.folder}/certificate", f"--ssl_key_file={cls.folder}/key"))
+        cls.node = Node(ISOCHRON, str(cls.folder), 1, clock="fixed:100us")
+        cls.addClassCleanup(cls.node.end)
+        cls.node.start()
+        cls.isochron = Database(cls.node.sql_port)
+
+    def pair(self, server, both, source_only):
+        self.name = self._testMethodName[5:30]
+        self.source = server.create("from_" + self.name)
+        self.target = self.isochron.create(self.name)
+        self.source.psql(both + ";" + source_only)
+        self.target.psql(both)
+
+    def simple_pair(self):
+        self.pair(self.postgresql, "CREATE TABLE t (id int PRIMARY KEY, v int)",
+                  "CREATE PUBLICATION p FOR ALL TABLES")
+
+    def subscribe(self, options="", login="user=postgres"):
+        ask(self.target, f"""CREATE SUBSCRIPTION {self.name} CONNECTION 'host=127.0.0.1,localhost
+            port={free_port()},{self.source.port} dbname={self.source.name} {login}'
+            PUBLICATION p {options}""")
+
+    def alter(self, action):
+        ask(self.target, f"ALTER SUBSCRIPTION {self.name} {action}")
+
+    def shown(self, columns):
+        return ask(self.target,
+                   f"SELECT {columns} FROM isochron.subscriptions WHERE name = '{self.name}'")[0]
+
+    def catch_up(self):
+        [(end,)] = ask(self.source, "SELECT pg_current_wal_lsn()")
+        until("the subscriber",
+              lambda: self.shown(f"state = 'following' AND applied_lsn >= '{end}'")[0])
+
+    def drop(self):
+        ask(self.target, f"DROP SUBSCRIPTION {self.name}")
+        self.assertEqual(ask(self.source, "SELECT 1 FROM pg_replication_slots "
+                                          f"WHERE slot_name = '{self.name}'"), [])
+
+    def copy_and_follow(self, server, options=""):
+        def compare():
+            self.catch_up()
+            for table in ("typed", "named", "keyless", "low", "high", "bulk"):
+                query = f"SELECT md5(x::text) FROM {table} x ORDER BY 1"
+                self.assertEqual(ask(self.target, query), ask(self.source, query), table)
+            self.assertEqual(
+                ask(self.target, "SELECT * FROM filtered ORDER BY 1"),
+                ask(self.source, "SELECT id, v, 'local' FROM filtered WHERE id > 2 ORDER BY 1"))
+
+        self.pair(server, SCHEMA, PUBLISH + ROWS.format("generate_series(1, 4)"))
+        self.subscribe(options)
+        compare()
+        self.source.psql(ROWS.format("generate_series(5, 8)"))
+        compare()
+        self.source.psql(CHANGES)
+        compare()
+        self.assertEqual(ask(self.target, "SELECT DISTINCT srsubstate FROM pg_subscription_rel"),
+                         [("r",)])
+        self.drop()
+
+    def test_rows_from_postgresql(self):
+        self.copy_and_follow(self.postgresql)
+
+    def test_binary_rows_from_isochron(self):
+        self.copy_and_follow(self.isochron, "WITH (binary)")
+
+    def test_triggers_refresh_and_until(self):
+        self.simple_pair()
+        self.target.psql("""
+            CREATE TABLE fired (name text); CREATE TABLE later (j json);
+            CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+              INSERT INTO public.fired VALUES (TG_NAME); RETURN NULL; END $$;
+            CREATE TRIGGER never AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION note();
+            CREATE TRIGGER each AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION note();
+            CREATE TRIGGER whole AFTER INSERT ON t EXECUTE FUNCTION note();
+            ALTER TABLE t ENABLE REPLICA TRIGGER each, ENABLE ALWAYS TRIGGER whole;
+            INSERT INTO later VALUES ('"own"')""")
+        ask(self.source, "INSERT INTO t VALUES (1)")
+        self.subscribe()
+        self.catch_up()
+        self.source.psql("""
+            INSERT INTO t VALUES (2); CREATE TABLE later (j json);
+            ALTER TABLE later REPLICA IDENTITY FULL; INSERT INTO later VALUES ('1'), ('1')""")
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT * FROM fired ORDER BY 1"),
+                         [("each",), ("each",), ("whole",)])
+        self.alter("REFRESH PUBLICATION")
+        self.catch_up()
+        self.alter("SET (until_lsn = '0/1')")
+        ask(self.source, "DELETE FROM later WHERE ctid = '(0,1)'")
+        [(middle,)] = ask(self.source, "SELECT pg_current_wal_lsn()")
+        ask(self.source, "INSERT INTO t VALUES (3)")
+        self.alter(f"SET (until_lsn = '{middle}')")
+        until("the wait", lambda: ask(self.source, "SELECT 1 FROM pg_replication_slots "
+                                                   f"WHERE confirmed_flush_lsn = '{middle}'"))
+        self.assertEqual(ask(self.target, "SELECT j::text FROM later UNION ALL "
+                                          "SELECT max(id)::text FROM t ORDER BY 1"),
+                         [('"own"',), ("1",), ("2",)])
+        self.alter("SET (until_lsn = NONE)")
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT max(id) FROM t"), [(3,)])
+        self.drop()
+
+    def test_conflicts(self):
+        def conflict(key):
+            until("a conflict", lambda: f"Key (id)=({key})" in (self.shown("error")[0] or ""))
+            lsn, error = self.shown("conflict_lsn, error")
+            self.assertIn(f"SKIP (lsn = '{lsn}')", error)
+            return lsn
+
+        self.simple_pair()
+        ask(self.target, "INSERT INTO t VALUES (2, 0), (4, 0)")
+        self.subscribe("WITH (copy_data = false, enabled = false)")
+        self.source.psql("""INSERT INTO t VALUES (1, 1); INSERT INTO t VALUES (2, 1);
+                            INSERT INTO t VALUES (3, 1), (4, 1); INSERT INTO t VALUES (5, 1)""")
+        self.alter("ENABLE")
+        conflict(2)
+        self.assertEqual(self.shown("state"), ("failing",))
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.node.ports[2]}/metrics") as page:
+            self.assertRegex(page.read(), rb'_errors_total{subscription="conflicts"} [1-9]')
+        ask(self.target, "DELETE FROM t WHERE id = 2")
+        lsn = conflict(4)
+        self.alter("SET (disable_on_error)")
+        until("the end of the job", lambda: self.shown("state") == ("disabled",))
+        self.alter(f"SKIP (lsn = '{lsn}')")
+        self.alter("ENABLE")
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT * FROM t ORDER BY 1"),
+                         [(1, 1), (2, 1), (4, 0), (5, 1)])
+        self.assertEqual(self.shown("error, conflict_lsn"), (None, None))
+        with self.assertRaises(psycopg2.errors.DependentObjectsStillExist):
+            ask(self.target, f"SELECT isochron.cancel_job({self.shown('job')[0]})")
+        self.drop()
+
+    def test_logins_and_secrets(self):
+        self.simple_pair()
+        self.source.psql("""CREATE ROLE scram SUPERUSER LOGIN PASSWORD 'sesame';
+            SET password_encryption = md5; CREATE ROLE older SUPERUSER LOGIN PASSWORD 'sesame'""")
+        trusting = f"sslrootcert={self.folder}/certificate"
+        for login, complaint in {
+            "user=scram": "no password supplied",
+            "user=scram password=wrong": "password authentication failed",
+            "user=scram password=sesame sslmode=disable": "no pg_hba.conf entry",
+            "user=scram password=sesame sslrootcert=system": "certificate verify failed",
+            f"user=postgres host=127.0.0.1,127.0.0.1 sslmode=verify-full {trusting}": "mismatch",
+            "user=older password=sesame channel_binding=require": "channel binding is required",
+        }.items():
+            with self.subTest(login), self.assertRaisesRegex(psycopg2.OperationalError, complaint):
+                self.subscribe(login=login)
+        for login in ("user=older password=sesame",
+                      f"user=postgres host=127.0.0.1,127.0.0.1 sslmode=verify-ca {trusting}"):
+            self.subscribe("WITH (enabled = false)", login)
+            self.drop()
+        self.subscribe(login="user=scram password=sesame channel_binding=require "
+                             f"sslmode=verify-full {trusting}")
+        self.catch_up()
+        dump = self.target.run("pg_dump")
+        self.assertRegex(dump, "CREATE SUBSCRIPTION .*password=<hidden>.* PUBLICATION p WITH")
+        seen = self.target.psql("TABLE pg_stat_activity; TABLE isochron.jobs;"
+                                "TABLE isochron.audit_trail; TABLE isochron.statements")
+        self.assertNotIn("sesame", dump + seen + Path(self.node.log).read_text())
+        self.drop()
+
+    def test_a_restored_subscription_is_disabled(self):
+        self.simple_pair()
+        self.subscribe()
+        address, place = self.node.sql_address, f"{self.folder}/backups"
+        self.target.run(ISOCHRON, "backup", address, "--database", self.name, "--to", place)
+        self.target.run(ISOCHRON, "restore", address, "--from", place, "--database", self.name,
+                        "--into-database", "restored")
+        restored = Database(self.node.sql_port, "restored")
+        self.assertEqual(ask(restored, "SELECT subenabled, subslotname FROM pg_subscription s JOIN "
+                                       "pg_database d ON d.oid = subdbid AND datname = 'restored'"),
+                         [(False, None)])
+        ask(restored, f"DROP SUBSCRIPTION {self.name}")
+        self.catch_up()
+        self.drop()
+
+
+if __name__ == "__main__":
+    unittest.main()
