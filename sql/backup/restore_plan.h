@@ -49,7 +49,7 @@ class RestorePlan {
   // An existing database or schema takes the backup's record, or the notes say that it does not.
   void AddExisting(const std::shared_ptr<Object>& object, ObjectId database);
   absl::Status CheckEnforcement();
-  // Returns the existing object that has the name under which the relation would be restored.
+  // Returns the existing object that is the relation, or has the name that it would get.
   const Object* FindRelation(const Table& relation) const;
   absl::Status ShareRelation(const Table& relation);
   // Returns the existing object that has one of the names of `object`, and that name.
