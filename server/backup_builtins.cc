@@ -193,6 +193,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Backup() {
 
 Task<absl::Status> BackupCall::ClaimPlace(const backup::pb::BackupRequest* request,
                                           const backup::KnownPlace* known) {
+  archive_->DoubtUnreadableFiles();
   CO_ASSIGN_OR_RETURN(const backup::Predecessor last,
                       co_await backup::ReadPredecessor(&*archive_, known, service_.cluster()));
   if (last.manifest) {

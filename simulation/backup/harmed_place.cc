@@ -16,6 +16,8 @@
 namespace simulation {
 namespace {
 
+constexpr char kBadSector[] = "bad sector";  // The content of a file that cannot be read.
+
 class ViewOfPlace final : public runtime::ObjectStore {
  public:
   ViewOfPlace(HarmedPlace::Files* files, const HarmedPlace::Faults* faults)
@@ -28,6 +30,7 @@ class ViewOfPlace final : public runtime::ObjectStore {
   }
   absl::StatusOr<std::string> Get(const std::string& name) override {
     if (!files_.contains(name)) return absl::NotFoundError("there is no such file");
+    if (files_.at(name) == kBadSector) return absl::UnavailableError("Input/output error");
     return files_.at(name);
   }
   absl::Status Delete(const std::string& name) override {
@@ -85,6 +88,13 @@ bool HarmedPlace::FlipBit(runtime::Random* random) {
   const auto file = files_.find(DrawFile(random));
   if (file == files_.end()) return false;
   file->second[static_cast<size_t>(random->Uniform(0, std::ssize(file->second) - 1))] ^= 1;
+  return true;
+}
+
+bool HarmedPlace::SpoilSector(runtime::Random* random) {
+  const auto file = files_.find(FolderOfFile(DrawFile(random)) + "/MANIFEST");
+  if (file == files_.end()) return false;
+  file->second = kBadSector;
   return true;
 }
 

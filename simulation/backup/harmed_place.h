@@ -32,6 +32,8 @@ class HarmedPlace {
   bool DeleteBackup(runtime::Random* random);
   bool DeleteFile(runtime::Random* random);
   bool FlipBit(runtime::Random* random);
+  // Every later read of a manifest fails with an error that looks as if it may pass.
+  bool SpoilSector(runtime::Random* random);
   // No later harm strikes the chains that have begun so far.
   void SparePresentChains();
   // Whether a node has written to the directory on its own disk.

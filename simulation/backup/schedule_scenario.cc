@@ -92,6 +92,7 @@ class ScheduleOperator {
   size_t copies_ = 0;
   std::optional<Moment> before_drop_;
   std::optional<runtime::MonotonicTime> drop_backed_up_;
+  bool has_bad_sector_ = false;  // A verification would wait for that file.
   bool stopped_ = false;
 };
 
@@ -164,7 +165,9 @@ Task<absl::Status> ScheduleOperator::HarmPlace() {
   const int64_t harm = random_.Uniform(0, 6);
   if (harm == 0 && place_.DeleteBackup(&random_)) Probe("simulation.backup_deleted");
   if (harm == 1 && place_.DeleteFile(&random_)) Probe("simulation.backup_file_deleted");
-  if (harm == 2 && place_.FlipBit(&random_)) {
+  if (harm == 2 && !has_bad_sector_ && random_.Chance(0.3)) {
+    has_bad_sector_ = place_.SpoilSector(&random_);
+  } else if (harm == 2 && !has_bad_sector_ && place_.FlipBit(&random_)) {
     // Only a reading of all files is sure to find the bit.
     (co_await Ask("SELECT isochron.verify_backup('/b')")).IgnoreError();
   }

@@ -119,7 +119,16 @@ Task<absl::Status> Archive::WriteData(std::string plain, pb::File* file) {
 Task<absl::StatusOr<std::string>> Archive::Read(std::string name, std::string hash) {
   absl::StatusOr<std::string> sealed;
   const auto get = [&] { return (sealed = store_->Get(name)).status(); };
-  CO_RETURN_IF_ERROR(co_await Try("read backup file", name, get));
+  if (unreadable_.contains(name)) co_return unreadable_.at(name);
+  absl::Status read = co_await Try("read backup file", name, get);
+  if (doubts_ && IsMarkedAsPassing(read)) {
+    CO_RETURN_IF_ERROR((co_await List(name.substr(0, name.find('/')))).status());
+    // The store may have returned just now.
+    if (!(co_await runtime::RunBlocking(&world_->blocking(), get, runtime::Blocks::kLong)).ok())
+      co_return unreadable_[name] = SqlError(sqlstate::kIoError, read.message());
+    read = absl::OkStatus();
+  }
+  CO_RETURN_IF_ERROR(read);
   absl::StatusOr<std::string> plain = co_await runtime::RunBlocking(
       &world_->blocking(), [&] { return Unseal(*sealed, &place_); }, runtime::Blocks::kForClient);
   if (!plain.ok()) {

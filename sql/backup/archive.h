@@ -8,6 +8,7 @@
 #define SQL_BACKUP_ARCHIVE_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -43,6 +44,10 @@ class Archive {
   // Derives a key unless there is one. `unique` differs between places.
   runtime::Task<absl::Status> EnsureKey(std::string unique);
 
+  // From now on, a file that cannot be read for seconds has a lasting fault, if its folder can be
+  // listed meanwhile. A bad sector gives the same error as a disk that will return.
+  void DoubtUnreadableFiles() { doubts_ = true; }
+
   // The result is sorted.
   runtime::Task<absl::StatusOr<std::vector<std::string>>> List(std::string folder);
   runtime::Task<absl::Status> Delete(std::string name);
@@ -73,6 +78,8 @@ class Archive {
   runtime::World* world_;
   std::shared_ptr<runtime::ObjectStore> store_;
   pb::Place place_;
+  bool doubts_ = false;
+  std::map<std::string, absl::Status> unreadable_;
 };
 
 }  // namespace sql::backup

@@ -48,6 +48,8 @@ namespace {
 constexpr int64_t kLooksPerNodeMax = 6;
 // The nodes look for jobs at least this often.
 constexpr runtime::Duration kTurnOfNodes = std::chrono::seconds(3);
+// A bucket may throttle single files, so only a job that has waited long gives one up.
+constexpr int64_t kRunsBeforeDoubt = 10;
 // The listings of some stores lag behind their files.
 constexpr int kListingsMax = 5;
 constexpr runtime::Duration kFirstListingPause = std::chrono::milliseconds(200);
@@ -134,6 +136,7 @@ Task<absl::StatusOr<std::string>> BackupJob::Run() {
   CO_ASSIGN_OR_RETURN(known_,
                       co_await ReadKnownPlace(&base_.database->core().jobs(), request_.place()));
   CO_RETURN_IF_ERROR(co_await FindPlace());
+  if (in_directory() || run_.record().run > kRunsBeforeDoubt) archive_.DoubtUnreadableFiles();
   const absl::Status taken = co_await Take();
   // The schedule's old backups may be what fills the place.
   if (IsFaultOfFile(taken) && !head_.name().empty()) (co_await Expire(&head_)).IgnoreError();

@@ -186,6 +186,7 @@ Task<absl::StatusOr<pb::Manifest>> FindBackup(Archive* archive, std::optional<Ti
 }
 
 Task<absl::StatusOr<std::vector<std::vector<std::string>>>> ListPlace(Archive* archive) {
+  archive->DoubtUnreadableFiles();
   CO_ASSIGN_OR_RETURN(const std::vector<InspectedBackup> backups, co_await InspectBackups(archive));
   std::vector<std::vector<std::string>> rows;
   rows.reserve(backups.size());

@@ -1,7 +1,7 @@
 // Finds out which backups of a place can be restored (BK-WHOLE).
 //
 // A backup is whole if its manifest is intact, the store lists all its files, and its parent is
-// whole. Only a read shows damage within a file. Whoever finds it leaves a note beside the file,
+// whole. Only a read shows damage within a file. The reader then leaves a note beside the file,
 // and later inspections read that file again.
 #ifndef SQL_BACKUP_INSPECTION_H_
 #define SQL_BACKUP_INSPECTION_H_

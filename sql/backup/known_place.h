@@ -24,7 +24,7 @@
 namespace sql::backup {
 
 struct KnownPlace {
-  std::string name;  // That of its schedule and its hold, and in isochron.backups.
+  std::string name;  // Its schedule, its hold and isochron.backups use this name.
   std::string endpoint = {};
   std::vector<pb::Summary> backups = {};  // Oldest first.
   std::optional<pb::BackupRequest> schedule = {};

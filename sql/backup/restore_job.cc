@@ -113,7 +113,7 @@ class RestoreJob {
   pb::Manifest chain_;
   std::shared_ptr<const Catalog> backup_;
   CatalogChanges dropped_;  // See Timeline.
-  Notes left_out_;          // Of the backup's scope.
+  Notes left_out_;          // These name the missing parts of the backup's scope.
   Renumbering ids_;
   bool resumes_rebuild_ = false;
   StaleTables rebuilt_;
