@@ -80,8 +80,8 @@ class RowAccess {
   // Whether the transaction's last write of the key is a deletion.
   virtual absl::StatusOr<bool> HasDeleted(const txn::Key& /*key*/) const { return false; }
 
-  // For the rows that the transaction inserts and deletes (CS-EVENT). If RecordsPassingRows() holds,
-  // call RecordIfWritten() before each row of the table is deleted.
+  // For the rows that the transaction inserts and deletes (CS-EVENT). If RecordsPassingRows()
+  // holds, call RecordIfWritten() before each row of the table is deleted.
   virtual void NoteInsertion(TableId /*table*/) {}
   virtual bool RecordsPassingRows(const Table& /*table*/) const { return false; }
   virtual absl::Status RecordIfWritten(const Table& /*table*/, const txn::Key& /*key*/) {

@@ -225,7 +225,8 @@ class Subscription(unittest.TestCase):
         source.psql("""BEGIN; DELETE FROM typed WHERE id = 1; UPDATE typed SET u = 0 WHERE id = 2;
                        INSERT INTO typed VALUES (1, 11); INSERT INTO keyless VALUES (7);
                        DELETE FROM typed WHERE id = 1; DELETE FROM keyless WHERE id = 7;
-                       UPDATE typed SET u = 11 WHERE id = 2; INSERT INTO typed VALUES (1); COMMIT""")
+                       UPDATE typed SET u = 11 WHERE id = 2; INSERT INTO typed VALUES (1);
+                       COMMIT""")
         compare()
         source.psql("DROP TABLE typed; SELECT isochron.recover_table('typed'); DELETE FROM typed "
                     "WHERE id = 3")

@@ -168,7 +168,7 @@ class SqlTransaction final : public RowAccess {
   // These two serve RowAccess::NextMarkNumber() and RowAccess::HasDeleted().
   uint64_t TakeMarkNumber() { return ++mark_number_; }
   bool has_deletions() const { return has_deletions_; }
-  // The tables into which it has inserted rows, also those that it has rolled back (passing_rows.h).
+  // The tables into which it has inserted rows, even if it has rolled these back (passing_rows.h).
   struct Insertions {
     absl::InlinedVector<TableId, 4> tables;
     bool warned = false;  // The client knows that streams omit some of the rows.
