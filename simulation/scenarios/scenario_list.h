@@ -62,6 +62,7 @@ void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
 Scenario SqlBackupScenario();
+Scenario SqlStandbyScenario();
 Scenario SqlScheduleScenario();
 Scenario SqlCutOffScenario();
 Scenario SqlLocalReadsScenario();

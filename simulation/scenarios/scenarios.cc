@@ -199,6 +199,7 @@ std::vector<Scenario> SqlServiceScenarios() {
         "steered.sql.wait.sequence_commit"}},
       SqlBackupScenario(),
       SqlScheduleScenario(),
+      SqlStandbyScenario(),
       SqlUpgradeScenario(),
       SqlClocksScenario(),
       SqlLeaseScenario(),

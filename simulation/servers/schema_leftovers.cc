@@ -80,11 +80,11 @@ Task<void> ReportLeftovers(server::Node* node, std::shared_ptr<absl::Status> rep
 
 }  // namespace
 
-void DemandNoLeftovers(simulated::Universe* universe) {
+void DemandNoLeftovers(simulated::Universe* universe, runtime::NodeId asked) {
   const auto report = std::make_shared<absl::Status>(absl::UnavailableError("no answer"));
   for (int second = 0; second < kCleanUpSeconds; ++second) {
     if (report->ok() || !universe->violation().ok()) return;
-    ServerNode* const server = FindServerNode(universe->node(runtime::NodeId(1)));
+    ServerNode* const server = FindServerNode(universe->node(asked));
     if (server != nullptr && server->node() != nullptr) {
       server->SpawnWhileOpen(ReportLeftovers(server->node(), report));
     }

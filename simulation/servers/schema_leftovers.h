@@ -8,7 +8,7 @@ namespace simulation {
 
 // Runs a healed ServerCluster until no table has a claim, no removal is pending, and each key of a
 // table belongs to one of its indexes. Fails the run if that takes too long.
-void DemandNoLeftovers(simulated::Universe* universe);
+void DemandNoLeftovers(simulated::Universe* universe, runtime::NodeId asked = runtime::NodeId(1));
 
 }  // namespace simulation
 

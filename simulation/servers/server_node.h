@@ -30,6 +30,8 @@ struct ServerFounding {
   std::map<runtime::NodeId, runtime::NodeId> replaces;
   // The majority is lost: the survivor recovers its data into a new cluster, and runs that.
   bool recovered = false;
+  // Another cluster shares the universe. The invariants on locks watch only that one.
+  bool is_second = false;
   // For nodes that run another release than this build's.
   struct Releases {
     runtime::Release installed;  // The next start tries this one.
@@ -49,6 +51,7 @@ class ServerNode final : public HostProgram {
   void Reopen() override { reopen_ = true; }
   void Spawn(runtime::Task<void> task) override { scope_.Spawn(std::move(task)); }
 
+  const ServerFounding& founding() const { return founding_; }
   // Null unless the node is open.
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
   // Starts a task that may use node(), which must not be null. It is cancelled when that closes.

@@ -197,7 +197,8 @@ class SessionConnection final : public workload::SqlConnection {
 
 Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> SessionConnector::Connect() {
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(universe_.random().Exponential(kDelay)));
-  const auto place = static_cast<ptrdiff_t>(next_++ % universe_.nodes().size());
+  const auto place =
+      static_cast<ptrdiff_t>(first_ + next_++ % count_.value_or(universe_.nodes().size()));
   ServerNode* const node = FindServerNode(*std::next(universe_.nodes().begin(), place)->second);
   auto line = std::make_shared<SessionLine>();
   if (node == nullptr || !node->Connect(line))

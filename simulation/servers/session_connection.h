@@ -59,12 +59,19 @@ class SessionConnector final : public workload::SqlConnector {
   runtime::Task<absl::StatusOr<std::unique_ptr<workload::SqlConnection>>> Connect() override;
   // Later connections neither cancel statements at random nor break by themselves.
   void BeSteady() { steady_ = true; }
+  // Later connections go only to `count` nodes, from the one with the index `first` on.
+  void UseNodes(size_t first, size_t count) {
+    first_ = first;
+    count_ = count;
+  }
   // Later connections wait this much longer for an answer, before they give it up.
   void WaitLonger(runtime::Duration extra) { extra_patience_ = extra; }
 
  private:
   simulated::Universe& universe_;
   size_t next_;
+  size_t first_ = 0;
+  std::optional<size_t> count_;
   bool steady_ = false;
   runtime::Duration extra_patience_{};
 };

@@ -29,7 +29,7 @@ NodeHosts LookAtNode(const simulated::NodeWorld& node) {
   }
   const ServerNode* const program = FindServerNode(node);
   server::Node* const server = program == nullptr ? nullptr : program->node();
-  if (server == nullptr) return {};
+  if (server == nullptr || program->founding().is_second) return {};
   NodeHosts sight{.gateways = {&server->gateway().core()}};
   for (cluster::ShardLoop* const loop : server->loops().all()) {
     sight.hosts.push_back({loop->host(), &loop->shards()});
