@@ -40,6 +40,9 @@ constexpr size_t kJobsOfAllUsersMax = 64;
 // From this run on, every error is final.
 constexpr int64_t kRunsMax = 100;
 
+// Such a job runs until it is cancelled, so it neither waits for a place on its node nor takes one.
+bool IsEndless(const JobRecord& job) { return job.spec.kind == "subscription"; }
+
 Task<absl::StatusOr<bool>> NeedsRunner(Jobs* jobs, const JobRecord* job) {
   if (!job->attached && job->state == JobState::kPaused) co_return false;
   co_return co_await HasLeaseEnded(&jobs->gateway(), &jobs->truetime(), job->lease, kJobTerms);
@@ -206,11 +209,19 @@ Task<absl::Status> JobRunner::Poll() {
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> unfinished,
                       co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobs, DecodeJob));
   std::map<std::string, size_t> running_by_user;
-  for (const JobRecord& job : unfinished) running_by_user[job.spec.user] += running_.count(job.id);
+  size_t places = 0;
+  const auto count = [&](const JobRecord& job) {
+    if (IsEndless(job) || !running_.contains(job.id)) return;
+    ++places;
+    ++running_by_user[job.spec.user];
+  };
+  std::ranges::for_each(unfinished, count);
   for (const JobRecord& job : unfinished) {
-    if (scope_.closed() || running_.size() >= kJobsOfAllUsersMax) break;
-    size_t& of_user = running_by_user[job.spec.user];
-    if (running_.size() >= kJobsPerNodeMax && of_user >= kJobsForEveryUser) continue;
+    if (scope_.closed()) break;
+    const bool is_full =
+        places >= kJobsOfAllUsersMax ||
+        (places >= kJobsPerNodeMax && running_by_user[job.spec.user] >= kJobsForEveryUser);
+    if (is_full && !IsEndless(job)) continue;
     // The node that started a job has the first turn.
     const bool offered =
         job.run == 0 && job.schedule.empty() && jobs_.Now() < job.created + kJobLease;
@@ -220,7 +231,7 @@ Task<absl::Status> JobRunner::Poll() {
     CO_ASSIGN_OR_RETURN(const bool needed, co_await NeedsRunner(&jobs_, &job));
     if (!needed || scope_.closed()) continue;
     running_.insert(job.id);
-    ++of_user;
+    count(job);
     scope_.Spawn(Adopt(job.id));
   }
   co_return absl::OkStatus();

@@ -33,6 +33,7 @@ constexpr size_t kBatchBytesMax = 1 << 20;
 constexpr runtime::Duration kBatchWait = std::chrono::milliseconds(1);
 // Without transactions, the position and the lag are stored this often.
 constexpr runtime::Duration kIdleStoreEvery = std::chrono::milliseconds(350);
+constexpr runtime::Duration kStreamStartMax = std::chrono::seconds(60);
 constexpr size_t kMessagesBetweenYields = 128;
 
 // A whole transaction of the publisher, or a stretch of its stream that has none.
@@ -61,7 +62,7 @@ class Follower {
         applier_(*applier) {}
 
   Task<absl::Status> Run() {
-    CO_RETURN_IF_ERROR(co_await Start());
+    CO_RETURN_IF_ERROR(co_await runtime::WithTimeout(kStreamStartMax, Start()));
     runtime::TaskScope beside(runtime::Executor::Current());
     beside.Spawn(reader_.KeepConfirming());
     absl::Status status;
@@ -79,10 +80,25 @@ class Follower {
     CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> version,
                         co_await publisher_.Query("SELECT pg_catalog.version()", 1));
     from_isochron_ = !version.empty() && absl::StrContains(version[0][0].value_or(""), "Isochron");
+    if (!from_isochron_) CO_RETURN_IF_ERROR(co_await CheckLogReachesPosition());
     const std::string options = applier_.StreamOptions();
     co_return co_await publisher_.BeginCopy(absl::StrCat(
         "START_REPLICATION SLOT ", QuoteName(following_.subscription.slot), " LOGICAL ",
         LsnText(progress_.position), options.empty() ? "" : " (" + options + ")"));
+  }
+
+  // PostgreSQL would silently leave out its commits up to there. Isochron checks this itself.
+  Task<absl::Status> CheckLogReachesPosition() {
+    CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> system,
+                        co_await publisher_.Query("IDENTIFY_SYSTEM", 4));
+    if (system.empty()) co_return UnexpectedMessage();
+    CO_ASSIGN_OR_RETURN(const Lsn end, ParseLsn(system[0][2].value_or("")));
+    if (end >= progress_.position) co_return absl::OkStatus();
+    co_return SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("the publisher's log ends at ", LsnText(end),
+                                 ", before the applied position ", LsnText(progress_.position)),
+         .hint = "It is another server, or it was restored. Create the subscription anew."});
   }
 
   Task<absl::Status> FollowOneBatch() {
