@@ -64,7 +64,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
-        sql-subscription
+        sql-subscription sql-standby
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
@@ -100,6 +100,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario MATCHES "^(sql-regions|witnesses)$")  # Up to ten seconds for each seed.
     set(first 1-3 1-1)
     set(more 4-20 2-3)
+  elseif(scenario STREQUAL "sql-standby")  # Two clusters.
+    set(first 1-2 1-1)
+    set(more 3-20 2-3)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
     set(first 1-2 1-1)
     set(more 3-20 2-3)

@@ -8,6 +8,7 @@ add_subdirectory(crossings)
 add_subdirectory(logic)
 add_subdirectory(properties)
 add_subdirectory(rights)
+add_subdirectory(standby)
 
 foreach(folder types syntax catalog rows expression plan exec migration roles session wire)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)

@@ -1,0 +1,5 @@
+foreach(suite Manual Objects Troubles Large)
+  string(TOLOWER ${suite} name)
+  add_node_test(standby.${name} standby_test.py ${suite})
+endforeach()
+set_tests_properties(standby.troubles standby.large PROPERTIES LABELS "sql/standby;long")

@@ -1,0 +1,297 @@
+"""Real clusters follow each other. The suite Manual runs the commands of docs/standby.md.
+
+Usage: standby_test.py ISOCHRON [TEST...]
+"""
+
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+import urllib.request
+from pathlib import Path
+
+import psycopg2
+
+from node_process import LIMIT, Node, start_cluster, until
+
+ISOCHRON = os.path.abspath(sys.argv.pop(1))
+HERE = Path(__file__).resolve().parent
+PAGE = (HERE.parents[2] / "docs/standby.md").read_text(encoding="utf-8")
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.numbers = 0
+
+    def cluster(self, count=1, *flags):
+        nodes = [Node(ISOCHRON, self.folder, self.numbers + n + 1, clock="fixed:100us")
+                 for n in range(count)]
+        self.numbers += count
+        for node in nodes:
+            self.addCleanup(node.end)
+        if count == 1:
+            nodes[0].start(*flags)
+        else:
+            start_cluster(nodes, *flags)
+        return nodes
+
+    def call(self, *command, status=0, **variables):
+        env = {**os.environ, "PATH": f"{os.path.dirname(ISOCHRON)}:{os.environ['PATH']}",
+               "PGUSER": "isochron", **variables}
+        done = subprocess.run(command, env=env, text=True, capture_output=True, timeout=LIMIT,
+                              check=False)
+        self.assertEqual(status, done.returncode, done.stderr + done.stdout)
+        return (done.stderr if status else done.stdout).strip()
+
+    def connect(self, *nodes, **options):
+        connection = psycopg2.connect(place(*nodes), **options)
+        connection.autocommit = True
+        self.addCleanup(connection.close)
+        return connection.cursor()
+
+    def standby(self, action, node, *flags, status=0):
+        return self.call(ISOCHRON, "standby", action, *flags, node.sql_address, status=status)
+
+    def catch_up(self, first, second):
+        position = ask(first, "SELECT pg_current_wal_lsn()")
+        until("the standby", lambda: ask(second, f"SELECT pg_last_wal_replay_lsn() >= '{position}'"))
+
+    def refuses(self, cursor, code, text):
+        with self.assertRaises(psycopg2.Error, msg=text) as caught:
+            cursor.execute(text)
+        self.assertEqual(code, caught.exception.pgcode, f"{text}: {caught.exception}")
+        cursor.execute("ROLLBACK")
+
+
+def place(*nodes):
+    hosts = ",".join(node.host for node in nodes)
+    ports = ",".join(str(node.sql_port) for node in nodes)
+    return f"host={hosts} port={ports} user=isochron"
+
+
+def ask(cursor, text):
+    """Returns the first value of the last result, if there is one."""
+    cursor.execute(text)
+    row = cursor.fetchone() if cursor.description else None
+    return row[0] if row else None
+
+
+class Manual(Case):
+    def follow(self, heading, first, standby):
+        section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+        script = "".join(re.findall(r"(?s)```sh\n(.*?)```", section))
+        self.assertIn("isochron", script)
+        return self.call("sh", "-euc", script, FIRST=place(*first), STANDBY=standby.sql_address)
+
+    def test_a_standby_takes_over_the_bank(self):
+        first, (standby,) = self.cluster(3), self.cluster()
+        bank = subprocess.Popen(
+            [ISOCHRON, "bank", "--at", ",".join(node.sql_address for node in first),
+             "--accounts", "40", "--shards", "2", "--clients", "2", "--auditors", "0",
+             "--duration", "10m"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(bank.wait)
+        self.addCleanup(bank.kill)
+        source, reader = self.connect(first[0]), self.connect(standby)
+        until("the bank", lambda: ask(source, "SELECT to_regclass('bank_transfers')")
+              and ask(source, "SELECT count(*) FROM bank_transfers"))
+
+        def transfers():
+            reader.execute("""
+                SELECT sum(balance), (SELECT count(*) FROM bank_transfers), bool_and(balance =
+                  1000 + (SELECT coalesce(sum(amount), 0) FROM bank_transfers WHERE to_account = id)
+                  - (SELECT coalesce(sum(amount), 0) FROM bank_transfers WHERE from_account = id))
+                FROM bank_accounts""")
+            total, count, matches = reader.fetchone()
+            self.assertEqual((40_000, True), (total, matches))
+            return count
+
+        self.follow("Start a standby", first, standby)
+        copied = transfers()
+        until("more transfers", lambda: transfers() > copied + 20)
+        self.assertRegex(self.follow("Watch the lag", first, standby), "^following: .* s behind$")
+        for attributes, node in [("primary", first[0]), ("standby", standby)]:
+            found = self.connect(standby, first[0], target_session_attrs=attributes)
+            self.assertEqual(node.sql_port, found.connection.info.port)
+
+        seen = transfers()
+        for node in first:
+            node.process.send_signal(signal.SIGKILL)
+        bank.kill()
+        self.assertRegex(self.follow("Promote it", first, standby), "as of 2.*out of reach")
+        self.assertLessEqual(seen, transfers())
+        self.assertFalse(ask(reader, "SELECT pg_is_in_recovery()"))
+        self.assertEqual("off", reader.connection.get_parameter_status("in_hot_standby"))
+        reader.execute("UPDATE bank_accounts SET balance = balance + 1")
+        self.assertEqual(40_040, ask(reader, "SELECT sum(balance) FROM bank_accounts"))
+
+
+class Objects(Case):
+    def load(self, node, database):
+        self.call("psql", "-Xq", "-vON_ERROR_STOP=1", f"{place(node)} dbname={database}",
+                  f"--file={HERE.parent}/backup/objects.sql")
+
+    def dump(self, node):
+        # A sequence's stored counter may be ahead of the last value that was drawn.
+        lines = self.call("pg_dumpall", "--dbname", place(node)).splitlines()
+        return [line for line in lines if not re.search("restrict|setval", line)]
+
+    def test_everything_follows_and_nothing_is_lost(self):
+        (first,), (standby,) = self.cluster(), self.cluster()
+        source, reader = self.connect(first), self.connect(standby)
+        self.refuses(reader, "55000", "SELECT pg_promote()")
+        self.refuses(reader, "22023", f"SELECT isochron.start_standby('{place(standby)}')")
+        source.execute("CREATE ROLE ada LOGIN PASSWORD 'pencil'")
+        self.load(first, "isochron")
+        self.refuses(source, "55000", f"SELECT isochron.start_standby('{place(standby)}')")
+        reader.execute("CREATE ROLE local")
+        said = self.standby("start", standby, "--from", place(first) + " password=hush")
+        reader = self.connect(standby)
+        self.catch_up(source, reader)
+
+        source.execute("CREATE DATABASE later")
+        self.load(first, "later")
+        source.execute("""
+            DROP MATERIALIZED VIEW kept; TRUNCATE app.notes; ALTER TABLE app.notes RENAME TO memos;
+            ALTER TABLE visits ALTER id TYPE text; REVOKE SELECT ON orders FROM ada;
+            ALTER DATABASE isochron SET work_mem = '9MB'; SELECT lo_put(4711, 5, 'r');
+            CREATE TABLE empty (id int PRIMARY KEY) WITH (split_at = '(5)')""")
+        before = ask(source, "SELECT now()")
+        source.execute("CREATE TEMP TABLE scratch AS SELECT 1")
+        self.catch_up(source, reader)
+        self.assertEqual(self.dump(first), self.dump(standby))
+        self.assertLess(before, ask(reader, "SELECT pg_last_xact_replay_timestamp()"))
+        self.check_refusals(reader, standby)
+        for view in ["isochron.standby", "isochron.jobs", "pg_stat_wal_receiver",
+                     "isochron.audit_trail", "pg_stat_statements"]:
+            said += ask(reader, f"SELECT coalesce(string_agg(v::text, ''), '') FROM {view} v")
+        self.assertNotIn("hush", said + Path(standby.log).read_text(encoding="utf-8"))
+        self.assertEqual("streaming", ask(reader, "SELECT status FROM pg_stat_wal_receiver"))
+        self.assertEqual(0, ask(reader, "SELECT count(*) FROM isochron.schedules"))
+
+        last = ask(source, "INSERT INTO orders (name) VALUES ('c') RETURNING id")
+        self.assertTrue(ask(reader, "SELECT pg_promote()"))
+        self.assertEqual("C", ask(reader, f"SELECT name FROM orders WHERE id = {last}"))
+        self.assertLess(last, ask(reader, "INSERT INTO orders (name) VALUES ('d') RETURNING id"))
+        reader.execute("INSERT INTO empty VALUES (1), (9); CREATE TABLE new (id serial); "
+                       "CREATE TABLE apart (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        self.assertEqual(2, ask(reader, "SELECT count(*) FROM isochron.schedules"))
+        self.assertEqual(0, ask(reader, "SELECT count(*) FROM isochron.check(cluster => true)"))
+        self.assertEqual(0, ask(source, "SELECT count(*) FROM pg_replication_slots"))
+        self.assertRegex(self.standby("status", standby), "^promoted at")
+        self.assertIn("promoted", self.standby("start", standby, "--from", place(first), status=1))
+
+    def check_refusals(self, reader, standby):
+        for text in ["DELETE FROM visits", "SELECT nextval('tickets')", "SELECT lo_create(0)",
+                     "SELECT setval('tickets', 1)", "CREATE TEMP TABLE t ()", "CREATE ROLE ben",
+                     "SELECT * FROM orders FOR UPDATE", "LISTEN news", "NOTIFY news",
+                     "BEGIN; LOCK orders", "REINDEX TABLE orders", "CALL note(NULL)",
+                     "SET default_transaction_read_only = off; TRUNCATE visits",
+                     "SELECT isochron.start_job('DROP TABLE visits')"]:
+            self.refuses(reader, "25006", text)
+        self.refuses(reader, "0A000", "BEGIN READ WRITE")
+        self.refuses(reader, "0A000", "SELECT pg_create_logical_replication_slot('s', 'standby')")
+        ada = self.connect(standby, user="ada")
+        self.assertEqual("9MB", ask(ada, "SHOW work_mem"))
+        for text in ["TABLE orders", "SELECT pg_promote()", "SELECT isochron.promote_standby()"]:
+            self.refuses(ada, "42501", text)
+
+
+class Troubles(Case):
+    def start(self):
+        (self.first,), (self.second,) = self.cluster(), self.cluster()
+        self.source = self.connect(self.first)
+        self.source.execute("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
+        self.standby("start", self.second, "--from", place(self.first))
+        self.reader = self.connect(self.second)
+        self.catch_up(self.source, self.reader)
+        self.job = ask(self.reader, "SELECT job FROM isochron.standby")
+
+    def lag(self):
+        url = f"http://{self.second.host}:{self.second.ports[2]}/metrics"
+        with urllib.request.urlopen(url, timeout=LIMIT) as page:
+            return float(re.search(r"(?m)^isochron_standby_lag_seconds\S* (\S+)",
+                                   page.read().decode())[1])
+
+    def test_a_slot_that_has_moved_stops_the_standby(self):
+        self.start()
+        self.reader.execute(f"SELECT isochron.pause_job({self.job})")
+        until("a free slot", lambda: not ask(self.source, "SELECT active FROM pg_replication_slots"))
+        self.source.execute("INSERT INTO t VALUES (2)")
+        self.source.execute("SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) "
+                            "FROM pg_replication_slots")
+        self.source.execute("INSERT INTO t VALUES (3)")
+        self.reader.execute(f"SELECT isochron.resume_job({self.job})")
+        until("the error", lambda: "moved past" in self.standby("status", self.second))
+        until("the metric", lambda: self.lag() > 3)
+        self.assertIn("moved past", self.standby("promote", self.second, status=1))
+        self.assertIn("drop its slot", self.standby("promote", self.second, "--force"))
+        self.assertEqual([1], ask(self.reader, "SELECT array_agg(id) FROM t"))
+        until("no lag", lambda: self.lag() == 0)
+
+    def test_both_clusters_restart_and_the_job_is_replaced(self):
+        self.start()
+        self.reader.execute(f"SELECT isochron.cancel_job({self.job})")
+        self.source.execute("INSERT INTO t VALUES (2)")
+        self.assertIn("job has ended", self.standby("status", self.second))
+        (other,) = self.cluster()
+        self.assertIn("another cluster",
+                      self.standby("start", self.second, "--from", place(other), status=1))
+        self.standby("start", self.second, "--from", place(self.first))
+        for node in [self.first, self.second]:
+            node.end()
+            node.start()
+        source, reader = self.connect(self.first), self.connect(self.second)
+        self.refuses(reader, "25006", "DELETE FROM t")
+        source.execute("INSERT INTO t VALUES (3)")
+        self.catch_up(source, reader)
+        self.assertEqual([1, 2, 3], ask(reader, "SELECT array_agg(id ORDER BY id) FROM t"))
+
+    def test_a_backup_of_a_standby_restores_as_an_ordinary_cluster(self):
+        self.start()
+        self.reader.execute(f"SELECT isochron.backup('{self.folder}/backups')")
+        restored = self.connect(*self.cluster())
+        restored.execute(f"SELECT isochron.restore('{self.folder}/backups')")
+        self.assertEqual(2, ask(restored, "INSERT INTO t SELECT id + 1 FROM t RETURNING id"))
+
+    def test_only_a_superuser_feeds_a_standby(self):
+        (first,), (second,) = self.cluster(), self.cluster()
+        first.sql("CREATE ROLE ada LOGIN REPLICATION NOSUPERUSER")
+        said = self.standby("start", second, "--from", place(first) + " user=ada", status=1)
+        self.assertIn("superuser", said)
+        self.assertEqual("not a standby", self.standby("status", second))
+        (strict,) = self.cluster(1, "--enforce-rights")
+        said = self.standby("start", strict, "--from", place(second), status=1)
+        self.assertIn("enforces rights", said)
+
+
+class Large(Case):
+    def test_a_large_transaction_and_an_unfinished_build(self):
+        (first,), (second,) = self.cluster(), self.cluster()
+        source, builder = self.connect(first), self.connect(first)
+        source.execute("CREATE TABLE t (id int PRIMARY KEY, filler text)")
+        source.execute("INSERT INTO t SELECT n, repeat(md5(n::text), 30) "
+                       "FROM generate_series(1, 20000) n")
+        self.standby("start", second, "--from", place(first))
+        reader = self.connect(second)
+        self.catch_up(source, reader)
+        source.execute("UPDATE t SET filler = 'x' || filler")
+
+        def changed():
+            count = ask(reader, "SELECT count(*) FROM t WHERE filler LIKE 'x%'")
+            self.assertIn(count, [0, 20000])
+            return count
+
+        until("the update", changed)
+        builder.execute("BEGIN; CREATE INDEX unfinished ON t (md5(filler))")
+        self.assertIn("all its commits", self.standby("promote", second))
+        self.assertIsNone(ask(reader, "SELECT to_regclass('unfinished')"))
+        reader.execute("DELETE FROM t WHERE id = 1; CREATE INDEX again ON t (md5(filler))")
+        self.assertEqual(0, ask(reader, "SELECT count(*) FROM isochron.check(cluster => true)"))
+
+
+if __name__ == "__main__":
+    unittest.main()
