@@ -10,7 +10,7 @@ set(ISOCHRON_FLOORS
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
-    sql/standby sql/system sql/session sql/subscriptions/apply sql/wire
+    sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
     sql/backup sql/flashback
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation cli)

@@ -16,7 +16,7 @@ add_floor(
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
          sql/backup
-         sql/flashback sql/subscriptions/apply
+         sql/flashback sql/subscriptions/apply sql/standby/apply
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

@@ -8,6 +8,7 @@
 #include "runtime/json_text.h"
 #include "runtime/world.h"
 #include "server/http/node_pages.h"
+#include "sql/standby/apply/standby_job.h"
 #include "sql/subscriptions/apply/subscription_job.h"
 
 namespace server {
@@ -64,6 +65,7 @@ Front::Front(FrontBase base, FrontOptions options)
   own_views_.SetDatabase(&database_);
   services_.backups = &backups_;
   sql::subscriptions::RegisterSubscriptionJob(&database_);
+  sql::standby::RegisterStandbyJob(&database_);
   own_views_.SetRegions(&regions_);
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();

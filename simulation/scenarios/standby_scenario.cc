@@ -310,8 +310,7 @@ Scenario SqlStandbyScenario() {
   return {"sql-standby",
           "a standby shows only states of the first cluster, and takes over from it",
           RunSqlStandby,
-          {"standby.copy_resumed", "standby.stream_broken", "standby.schema_changed",
-           "simulation.first_cluster_lost"}};
+          {"standby.copy_resumed", "standby.schema_changed", "simulation.first_cluster_lost"}};
 }
 
 }  // namespace simulation

@@ -21,7 +21,9 @@
 #include "sql/changes/slots.h"
 #include "sql/changes/standby.pb.h"
 #include "sql/changes/standby_keys.h"
+#include "sql/changes/stream_messages.h"
 #include "sql/frame/auditing.h"
+#include "sql/frame/settings/exact_time.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/range_reader.h"
 
@@ -140,7 +142,7 @@ class StandbyStream final : public MessageStream {
   void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
   Task<absl::Status> ReadPage(Window* window);
   void EndWindow(const Window& window);
-  void Queue(Lsn position, StandbyBatch batch);
+  void Queue(Lsn position, std::string data);
 
   Frame& frame_;
   txn::Gateway& gateway_ = frame_.session().database.gateway();
@@ -200,7 +202,13 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
     if (version.value) write.set_value(*std::move(version.value));
   }
   if (batch.writes().empty()) co_return absl::OkStatus();
-  Queue(LsnAfter(read_), std::move(batch));
+  const Timestamp end = window->end;
+  if (window->bytes == 0) {
+    Queue(LsnOfCommit(end), "B" + BigEndian<8>(LsnOfCommit(end)) +
+                                BigEndian<8>(ToTimestamptz(end)) + BigEndian<4>(XidOf(end)));
+  }
+  // No batch starts like a Commit: the byte of C is no tag of its fields.
+  Queue(LsnOfCommit(end), SealBatch(frame_, std::move(batch)));
   window->bytes += queued_.back().data.size();
   co_return absl::OkStatus();
 }
@@ -208,17 +216,16 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
 void StandbyStream::EndWindow(const Window& window) {
   const Timestamp end = window.end;
   if (window.bytes > 0) {
-    StandbyBatch last;
-    last.set_ends_window(true);
-    Queue(LsnAfter(end), std::move(last));
+    Queue(LsnAfter(end), "C" + BigEndian<1>(0) + BigEndian<8>(LsnOfCommit(end)) +
+                             BigEndian<8>(LsnAfter(end)) + BigEndian<8>(ToTimestamptz(end)));
   }
   const Duration length = end - std::exchange(read_, end);
   length_ = std::clamp(window.bytes > kStandbyWindowBytes ? length / 2 : 2 * length,
                        kStandbyWindowMin, kStandbyWindowMax);
 }
 
-void StandbyStream::Queue(Lsn position, StandbyBatch batch) {
-  queued_.push_back({.lsn = position, .data = SealBatch(frame_, std::move(batch))});
+void StandbyStream::Queue(Lsn position, std::string data) {
+  queued_.push_back({.lsn = position, .data = std::move(data)});
   queued_bytes_ += queued_.back().data.size();
 }
 

@@ -14,6 +14,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/record_level.h"
 #include "sql/catalog/standby_errors.h"
+#include "sql/catalog/standby_id.h"
 #include "sql/define/dependencies.h"
 #include "sql/migration/expiry_schedules.h"
 #include "txn/gateway/write_buffer.h"
@@ -290,7 +291,8 @@ Task<absl::Status> TransactionCatalog::DoCommitWork(CommitStage, CommitContext* 
 // SB-READ-ONLY. A session refuses such a transaction earlier, unless its node was out of touch.
 absl::Status TransactionCatalog::CheckStandby() const {
   if (allowed_on_standby_ || committed_ == nullptr || !committed_->is_standby() ||
-      (!has_changes() && std::ranges::none_of(uses_, &Usage::written))) {
+      (!has_changes() && std::ranges::none_of(uses_, &Usage::written)) ||
+      std::ranges::binary_search(uses_, kStandbyId, {}, &Usage::id)) {
     return absl::OkStatus();
   }
   return RefusedOnStandby("COMMIT");

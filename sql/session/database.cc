@@ -24,7 +24,6 @@
 #include "sql/session/statement_jobs.h"
 #include "sql/standby/lag_watch.h"
 #include "sql/standby/promotion.h"
-#include "sql/standby/standby_job.h"
 #include "sql/system/session_builtins.h"
 
 namespace sql {
@@ -109,7 +108,6 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
   if (JobRunner* const runner = core_->job_runner()) {
     RegisterStatementJobs(this, runner);
     RegisterCheckJob(this, runner);
-    standby::RegisterStandbyJob(core_.get());
     standby::RegisterPromotionJob(core_.get());
   }
   if (options.primary != nullptr) return;

@@ -1,7 +1,6 @@
 add_floor(
   sql/standby
-  SOURCES first_copy.cc key_writer.cc lag_watch.cc promotion.cc source.cc standby_job.cc
-          standby_rows.cc start.cc
+  SOURCES lag_watch.cc promotion.cc source.cc standby_rows.cc start.cc
   PROTOS standby_record.proto
   FLOORS runtime storage txn sql/types sql/catalog sql/jobs sql/migration sql/frame
          sql/subscriptions sql/changes

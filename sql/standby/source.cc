@@ -10,14 +10,8 @@ namespace sql::standby {
 
 absl::StatusOr<subscriptions::PublisherAddress> AddressOfSource(LoopShared* database,
                                                                 const std::string& connection) {
-  ASSIGN_OR_RETURN(subscriptions::ConnectionString target,
-                   subscriptions::ConnectionString::Parse(connection));
-  // The slot belongs to the database of the connection, and nobody can drop this one.
-  if (target.database.empty()) target.database = "isochron";
-  if (target.user.empty()) target.user = std::string(kBootstrapRole);
-  if (target.application_name.empty()) target.application_name = "standby";
-  return subscriptions::PublisherAddress{&database->world(), database->options().dial,
-                                         std::move(target)};
+  return subscriptions::AddressOf(&database->world(), database->options().dial, connection,
+                                  std::string(kBootstrapRole), kStandbyName);
 }
 
 runtime::Task<absl::StatusOr<Source>> ConnectToSource(subscriptions::PublisherAddress address,

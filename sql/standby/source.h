@@ -14,6 +14,9 @@
 
 namespace sql::standby {
 
+// The name of a standby's subscription, in metrics and in the first cluster's views.
+inline constexpr char kStandbyName[] = "standby";
+
 // Fills in the database, the user and the application's name, unless `connection` has them.
 absl::StatusOr<subscriptions::PublisherAddress> AddressOfSource(LoopShared* database,
                                                                 const std::string& connection);

@@ -1,7 +1,7 @@
 // The system rows of a standby (docs/formats.md, "Standby clusters").
 //
 // Its position, its job and its last error are the Progress of the subscription kStandbyId, which
-// no catalog has. A transaction locks that progress before the record.
+// no catalog has.
 #ifndef SQL_STANDBY_STANDBY_ROWS_H_
 #define SQL_STANDBY_STANDBY_ROWS_H_
 
@@ -15,15 +15,13 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/standby_id.h"
 #include "sql/jobs/jobs.h"
 #include "sql/subscriptions/subscription_rows.h"
 #include "storage/key_range.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql::standby {
-
-// No object has this id.
-inline constexpr ObjectId kStandbyId = ObjectId(1);
 
 // The kind of the job that follows the first cluster.
 inline constexpr char kStandbyJob[] = "standby";

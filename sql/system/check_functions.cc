@@ -12,6 +12,7 @@
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/check/problems.h"
 #include "sql/frame/frame.h"
 #include "sql/jobs/jobs.h"
@@ -64,6 +65,7 @@ absl::StatusOr<JobSpec> MakeCheckJob(const Row& arguments, const Frame& frame) {
 Task<absl::StatusOr<Datum>> StartCheck(const Function* self, Row arguments, Frame* frame) {
   LoopShared& node = frame->session().database;
   CO_RETURN_IF_ERROR(co_await node.world().level().Require(runtime::feature::kCheckJob));
+  CO_RETURN_IF_ERROR(CheckNotCopying(frame->catalog()));
   // The job would not see the block's changes.
   if (frame->block().is_explicit()) {
     co_return SqlError(sqlstate::kActiveTransaction,

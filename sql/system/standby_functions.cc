@@ -139,15 +139,14 @@ Task<absl::Status> FillWalReceiver(Frame* frame, ViewRows* rows) {
   if (!trouble.empty()) co_return absl::OkStatus();
   const subscriptions::Progress& progress = state->progress;
   rows->AddNulls();
-  // No session receives the stream, so the job stands for the process.
-  rows->Amend({{"pid", Number(progress.job)}});
+  rows->Amend({{"pid", Number(progress.process_id)}});
   if (!Rights(frame->catalog()).HasRightsOf(kReadAllStatsRole)) co_return absl::OkStatus();
   const auto once_heard = [](Timestamp time) {
     return time == Timestamp(0) ? Datum() : TimestamptzValue(time);
   };
-  const Datum position = Text(changes::LsnText(progress.position));
+  const Datum position = PositionOf(*state);
   rows->Amend({{"status", Text("streaming")},
-               {"receive_start_lsn", Text(changes::LsnText(state->record.copied_at))},
+               {"receive_start_lsn", changes::LsnDatum(state->record.copied_at)},
                {"receive_start_tli", Number(1)},
                {"written_lsn", position},
                {"flushed_lsn", position},
@@ -184,9 +183,9 @@ constexpr SystemView kStandbyViews[] = {
      "source text, slot text, job int8, promoted timestamptz",
      FillStandby, 0, {}, runtime::Level::k3},
     {12424, "pg_catalog", "pg_stat_wal_receiver",
-     "pid int4, status text, receive_start_lsn text, receive_start_tli int4, written_lsn text, "
-     "flushed_lsn text, received_tli int4, last_msg_send_time timestamptz, "
-     "last_msg_receipt_time timestamptz, latest_end_lsn text, latest_end_time timestamptz, "
+     "pid int4, status text, receive_start_lsn pg_lsn, receive_start_tli int4, "
+     "written_lsn pg_lsn, flushed_lsn pg_lsn, received_tli int4, last_msg_send_time timestamptz, "
+     "last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, latest_end_time timestamptz, "
      "slot_name text, sender_host text, sender_port int4, conninfo text",
      FillWalReceiver, 0, {}, runtime::Level::k2},
 };

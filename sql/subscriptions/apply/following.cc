@@ -1,9 +1,11 @@
 #include "sql/subscriptions/apply/following.h"
 
+#include <cstdint>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/standby_id.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/transact.h"
 #include "sql/subscriptions/subscription_rows.h"
@@ -29,6 +31,11 @@ Task<absl::Status> TryFenced(const Following* following, const Following::Work* 
 
 Task<absl::Status> TransactFenced(const Following* following, const Following::Work* work,
                                   Frame* base) {
+  if (following->subscription.id == kStandbyId) {
+    // No catalog makes this session read-only again.
+    base->session().on_standby = false;
+    base->session().standby_version = UINT64_MAX;
+  }
   FirstValue unread;
   BlockStep step{.work = std::bind_front(TryFenced, following, work)};
   co_return co_await Transact(base, std::move(step), /*writes=*/true, &unread);

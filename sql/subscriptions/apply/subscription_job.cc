@@ -20,6 +20,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/standby_id.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/print/names.h"
 #include "sql/subscriptions/apply/follower.h"
@@ -157,7 +158,9 @@ class SubscriptionRun {
   // Tells the views, the metrics and the log, and carries out disable_on_error.
   Task<absl::Status> Tell(absl::Status error) {
     const Subscription& subscription = following_->subscription;
-    const std::string text = DescribeTrouble(error, subscription.name, conflict_);
+    // A standby cannot skip a transaction.
+    const std::string text =
+        DescribeTrouble(error, subscription.name, kind_.id == kStandbyId ? 0 : conflict_);
     const txn::Gateway::Body store =
         std::bind_front(&SubscriptionRun::TryStoreError, this, text, IsPassing(error));
     CO_RETURN_IF_ERROR((co_await database_.core().gateway().Run(store)).status());

@@ -5,8 +5,8 @@
 //
 // Lifetime:    one attempt of a transaction.
 // Concurrency: one loop, one call at a time.
-#ifndef SQL_STANDBY_KEY_WRITER_H_
-#define SQL_STANDBY_KEY_WRITER_H_
+#ifndef SQL_STANDBY_APPLY_KEY_WRITER_H_
+#define SQL_STANDBY_APPLY_KEY_WRITER_H_
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -15,7 +15,6 @@
 #include "sql/catalog/catalog.h"
 #include "sql/changes/standby.pb.h"
 #include "sql/frame/shared/loop_shared.h"
-#include "sql/migration/transaction_catalog.h"
 #include "txn/gateway/transaction.h"
 
 namespace sql::standby {
@@ -34,8 +33,8 @@ class KeyWriter {
   bool has_definitions() const { return !definitions_.empty(); }
   // Declares that the batches had all definitions, so that the other objects of `own` go.
   void ReplaceAllOf(const Catalog& own);
-  // Moves the definitions into `catalog`, which must have a version.
-  void ChangeCatalog(TransactionCatalog* catalog);
+  // Returns what the definitions so far change in `own`, and forgets them.
+  CatalogChanges TakeDefinitions(const Catalog& own);
 
  private:
   runtime::Task<absl::Status> FoundShardOf(TableId table);
@@ -46,4 +45,4 @@ class KeyWriter {
 
 }  // namespace sql::standby
 
-#endif  // SQL_STANDBY_KEY_WRITER_H_
+#endif  // SQL_STANDBY_APPLY_KEY_WRITER_H_

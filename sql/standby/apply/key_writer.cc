@@ -1,4 +1,4 @@
-#include "sql/standby/key_writer.h"
+#include "sql/standby/apply/key_writer.h"
 
 #include <cstdint>
 #include <memory>
@@ -84,20 +84,18 @@ void KeyWriter::ReplaceAllOf(const Catalog& own) {
   for (const Object* object : own.objects().Listed()) definitions_.try_emplace(object->id);
 }
 
-void KeyWriter::ChangeCatalog(TransactionCatalog* catalog) {
+CatalogChanges KeyWriter::TakeDefinitions(const Catalog& own) {
   if (const auto initial = definitions_.find(kInitialDatabase); initial != definitions_.end()) {
     const Catalog built_in(0, ObjectSet());
     const DatabaseDefinition* const theirs = ObjectAs<DatabaseDefinition>(initial->second.get());
-    const DatabaseDefinition& own = *catalog->current()->FindDatabase(kInitialDatabase);
     const auto merged = std::make_shared<DatabaseDefinition>(
         theirs != nullptr ? *theirs : *built_in.FindDatabase(kInitialDatabase));
-    merged->standby = own.standby;
+    merged->standby = own.standby_phase();
     // The first cluster's placements name regions that this one may lack.
-    merged->placements = own.placements;
+    merged->placements = own.FindDatabase(kInitialDatabase)->placements;
     initial->second = merged;
   }
-  catalog->AllowOnStandby();
-  catalog->Change(std::exchange(definitions_, {}));
+  return std::exchange(definitions_, {});
 }
 
 }  // namespace sql::standby

@@ -1,4 +1,4 @@
-#include "sql/standby/first_copy.h"
+#include "sql/standby/apply/first_copy.h"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,8 @@
 #include "sql/changes/lsn.h"
 #include "sql/changes/standby_keys.h"
 #include "sql/migration/commits.h"
-#include "sql/standby/key_writer.h"
+#include "sql/migration/transaction_catalog.h"
+#include "sql/standby/apply/key_writer.h"
 #include "sql/standby/source.h"
 #include "sql/standby/standby_rows.h"
 #include "sql/types/error.h"
@@ -35,18 +36,9 @@ absl::Status CopyOvertaken() {
   return absl::UnavailableError("another run of the job has gone on with the copy");
 }
 
-// The copy may take hours, and the error of an earlier try must not show meanwhile.
-Task<absl::Status> ClearStoredError(txn::Transaction* transaction) {
-  CO_ASSIGN_OR_RETURN(subscriptions::Progress progress,
-                      co_await subscriptions::LockProgress(kStandbyId, transaction));
-  if (std::exchange(progress.error, "").empty()) co_return absl::OkStatus();
-  co_return subscriptions::PutProgress(kStandbyId, progress, transaction);
-}
-
 class FirstCopy {
  public:
-  FirstCopy(LoopShared* database, JobRun* run, subscriptions::PublisherAddress address)
-      : database_(*database), run_(*run), address_(std::move(address)) {}
+  explicit FirstCopy(const subscriptions::Following* following) : following_(*following) {}
 
   Task<absl::Status> Complete();
 
@@ -67,10 +59,10 @@ class FirstCopy {
                                txn::Transaction* transaction);
   Task<absl::Status> StoreEnd(TransactionCatalog* catalog, txn::Transaction* transaction);
 
-  LoopShared& database_;
+  const subscriptions::Following& following_;
+  LoopShared& database_ = following_.database->core();
   txn::Gateway& gateway_ = database_.gateway();
-  JobRun& run_;
-  const subscriptions::PublisherAddress address_;
+  JobRun& run_ = *following_.run;
   StandbyState state_;  // Its pieces are those that no connection has taken.
 };
 
@@ -103,7 +95,7 @@ Task<absl::Status> FirstCopy::ReadState() {
 }
 
 Task<absl::StatusOr<subscriptions::Publisher::Pointer>> FirstCopy::Connect(size_t number) const {
-  subscriptions::PublisherAddress address = address_;
+  subscriptions::PublisherAddress address = following_.address;
   address.first_host += number;
   CO_ASSIGN_OR_RETURN(Source source, co_await ConnectToSource(std::move(address)));
   CO_RETURN_IF_ERROR(CheckSameSource(source, state_.record.source));
@@ -141,7 +133,8 @@ Task<absl::Status> FirstCopy::StoreSystemRows(const std::vector<Batch>* batches,
   CO_RETURN_IF_ERROR(PutStandby(record, transaction));
   CO_RETURN_IF_ERROR(co_await catalog->Refresh());
   writer.ReplaceAllOf(*catalog->current());
-  writer.ChangeCatalog(catalog);
+  catalog->AllowOnStandby();
+  catalog->Change(writer.TakeDefinitions(*catalog->current()));
   co_return (co_await catalog->PrepareCommit(transaction)).status();
 }
 
@@ -167,7 +160,7 @@ Task<absl::Status> FirstCopy::CopyPiece(subscriptions::Publisher* source, storag
     CO_RETURN_IF_ERROR(co_await RunExactlyOnce(
         &gateway_, std::bind_front(&FirstCopy::StorePage, this, &piece, &page)));
     if (!std::exchange(state_.progress.error, "").empty())
-      CO_RETURN_IF_ERROR((co_await gateway_.Run(ClearStoredError)).status());
+      CO_RETURN_IF_ERROR(co_await following_.ClearPassingError());
     piece.start = page.next();
   }
 }
@@ -205,9 +198,8 @@ Task<absl::Status> FirstCopy::StoreEnd(TransactionCatalog* catalog, txn::Transac
 
 }  // namespace
 
-Task<absl::Status> CompleteFirstCopy(LoopShared* database, JobRun* run,
-                                     subscriptions::PublisherAddress address) {
-  FirstCopy copy(database, run, std::move(address));
+Task<absl::Status> CompleteFirstCopy(const subscriptions::Following* following) {
+  FirstCopy copy(following);
   co_return co_await copy.Complete();
 }
 

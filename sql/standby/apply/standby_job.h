@@ -1,0 +1,17 @@
+// The job of a standby. It is that of a subscription (subscription_job.h), with another Applier.
+//
+// The applier first completes the copy. In the stream, each transaction is a whole window of the
+// first cluster's time, so the standby commits only states that this cluster had (SB-WINDOW).
+#ifndef SQL_STANDBY_APPLY_STANDBY_JOB_H_
+#define SQL_STANDBY_APPLY_STANDBY_JOB_H_
+
+#include "sql/session/database.h"
+
+namespace sql::standby {
+
+// `database` must be the node's primary one.
+void RegisterStandbyJob(Database* database);
+
+}  // namespace sql::standby
+
+#endif  // SQL_STANDBY_APPLY_STANDBY_JOB_H_
