@@ -92,7 +92,10 @@ absl::Status AddIndex(Index index, bool primary, Table* table, Editor* editor) {
   }
   RETURN_IF_ERROR(CheckMethodAllows(index));
   RETURN_IF_ERROR(ChooseClasses(*editor, *table, &index));
-  RETURN_IF_ERROR(CheckCoversPartitionKey(*table, index, primary));
+  // A new table gets the partitions of its interleaving parent last, and its keys are checked then.
+  const bool follows_later = table->interleave_in && !table->partition && !table->partitioning &&
+                             editor->Find(*table->interleave_in)->partitioning;
+  if (!follows_later) RETURN_IF_ERROR(CheckCoversPartitionKey(*table, index, primary));
   if (index.name.empty()) index.name = MakeIndexName(*editor, *table, index, primary);
   RETURN_IF_ERROR(CheckRelationNameFree(*editor, table->schema, index.name));
   if (index.constraint) RETURN_IF_ERROR(CheckConstraintNameFree(*table, index.name));

@@ -79,9 +79,9 @@ TEST(AcrossPartitions, OneOfTwoWritersGetsAValueAtEachLevel) {
                   name);
       }
       for (int round = 0; round < 6; ++round, ++value) {
-        outcomes.insert(race.Race(absl::Substitute("INSERT INTO p VALUES (1, $0, $0)", value),
-                                  absl::Substitute("INSERT INTO p2 VALUES (2, $0, $0)", value),
-                                  /*pause_max=*/20));
+        const std::string rest = absl::Substitute(", $0, $0); SELECT pg_sleep(0.05)", value);
+        outcomes.insert(race.Race("INSERT INTO p VALUES (1" + rest,
+                                  "INSERT INTO p2 VALUES (2" + rest, /*pause_max=*/200));
       }
     }
     EXPECT_THAT(outcomes, ElementsAre("first", "second")) << timing;
