@@ -10,6 +10,16 @@ groups:
         annotations:
           summary: Prometheus cannot reach {{ $labels.instance }}.
 
+      - alert: IsochronNotReady
+        expr: max without (state) (isochron_readiness{state!="ready"}) == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is not ready:
+            {{ range printf "isochron_readiness{instance=%q} == 1" $labels.instance | query }}
+            {{- .Labels.state }}{{ end }}.
+
       - alert: IsochronShardsWithoutLeader
         expr: max without (instance) (isochron_shards_without_leader) > 0
         for: 1m
@@ -40,12 +50,32 @@ groups:
         annotations:
           summary: The disk of {{ $labels.instance }} will be full within four hours.
 
+      # A full node takes writes again whenever a compaction has freed a little.
+      - alert: IsochronDiskFull
+        expr: max_over_time(isochron_store_state{state="full"}[5m]) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: The disk of {{ $labels.instance }} is full.
+
       - alert: IsochronDiskFailing
         expr: isochron_log_state{state=~"full|stalled|damaged"} == 1
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: The log of {{ $labels.instance }} is {{ $labels.state }}.
+
+      - alert: IsochronStoreFailing
+        expr: isochron_store_state{state=~"failing|damaged"} == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: The store of {{ $labels.instance }} is {{ $labels.state }}.
+
+      - alert: IsochronDataDamaged
+        expr: increase(isochron_sql_errors_total{sqlstate="XX001"}[1h]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: A statement on {{ $labels.instance }} met damaged data.
 
       - alert: IsochronMemoryHigh
         expr: isochron_memory_resident_bytes / isochron_memory_limit_bytes > 0.9
@@ -109,12 +139,55 @@ groups:
         annotations:
           summary: The cluster has no backup of the last 26 hours.
 
+      - alert: IsochronJobFailed
+        expr: sum without (instance) (increase(isochron_jobs_failed_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A job of the kind {{ $labels.kind }} has failed.
+
+      - alert: IsochronScheduleLate
+        expr: >-
+          time() - max without (instance) (isochron_schedule_last_success_timestamp_seconds)
+          > 1.5 * max without (instance) (isochron_schedule_period_seconds) + 600
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            The schedule {{ $labels.schedule }} last succeeded {{ $value | humanizeDuration }} ago.
+
+      - alert: IsochronBackupsDoNotExpire
+        expr: sum without (instance) (increase(isochron_backup_expiries_failed_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: A backup could not delete the old ones.
+
       - alert: IsochronStreamLags
         expr: max without (instance) (isochron_stream_lag_seconds) > 300
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: A change stream is over five minutes behind.
+
+      - alert: IsochronSubscriptionLags
+        expr: max without (instance) (isochron_subscription_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The subscription {{ $labels.subscription }} is over five minutes behind.
+
+      - alert: IsochronSubscriptionFails
+        expr: sum without (instance) (increase(isochron_subscription_errors_total[3m])) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: The subscription {{ $labels.subscription }} keeps failing.
+
+      - alert: IsochronStandbyLags
+        expr: min without (instance) (isochron_standby_lag_seconds) > 60
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: The standby is over a minute behind.
 
       - alert: IsochronHoldNearLimit
         expr: >-

@@ -13,5 +13,6 @@ add_isochron_test(
     roles_test.cc
     passing_faults_test.cc
     support_test.cc
+    idle_test.cc
   LINK paxos runtime_simulated)
 add_subdirectory(kernel)

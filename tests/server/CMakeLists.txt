@@ -13,5 +13,7 @@ add_isochron_test(
     shard_loops_test.cc
     transaction_rows_test.cc
     redaction_test.cc
+    node_sql.cc
+    upkeep_test.cc
   LINK large_cluster loop_load server runtime_simulated)
 add_subdirectory(http)

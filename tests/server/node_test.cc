@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "shardmaster/functions.h"
 #include "sql/session/session.h"
+#include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"
 
 namespace server {
@@ -91,46 +92,6 @@ TEST(NodeTest, ShardsSpreadOverNodesThatJoin) {
   universe.node(NodeId(1)).Restart();
   ASSERT_TRUE(universe.RunUntil([&] { return Open(&universe, NodeId(1)); }, kLimit));
   ExpectServes(&universe, NodeId(1));
-}
-
-// Collects the first column of each result row as text.
-class Lines final : public sql::ResultSink {
- public:
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn>) override { return Done(); }
-  Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
-    for (const sql::Row& row : rows) lines.push_back(row[0].text());
-    co_return absl::OkStatus();
-  }
-  Task<absl::Status> Complete(std::string) override { return Done(); }
-  Task<absl::Status> BeginCopyIn(CopyFormat) override { return Done(); }
-  Task<absl::StatusOr<std::optional<std::string>>> CopyData() override { co_return std::nullopt; }
-  Task<absl::Status> BeginCopyOut(CopyFormat) override { return Done(); }
-  Task<absl::Status> PutCopyData(std::string) override { return Done(); }
-  Task<absl::Status> EndCopyOut() override { return Done(); }
-
-  std::vector<std::string> lines;
-
- private:
-  static Task<absl::Status> Done() { co_return absl::OkStatus(); }
-};
-
-Task<void> RunSql(Node* node, std::string text, std::vector<std::string>* lines, bool* done) {
-  {
-    sql::Session session(&node->front().database(), {});
-    Lines sink;
-    const absl::Status ran = co_await session.Run(std::move(text), &sink);
-    *lines = ran.ok() ? std::move(sink.lines) : std::vector{std::string(ran.message())};
-  }
-  *done = true;
-}
-
-std::vector<std::string> RunSql(Universe* universe, NodeId node, std::string text) {
-  std::vector<std::string> lines;
-  bool done = false;
-  SimulatedNode* const program = FindNode(universe, node);
-  program->Spawn(RunSql(program->node(), std::move(text), &lines, &done));
-  EXPECT_TRUE(universe->RunUntil([&] { return done; }, kLimit));
-  return lines;
 }
 
 TEST(NodeTest, ThePlannerKnowsTheSizesOfTablesOnAnyNode) {

@@ -16,11 +16,12 @@ using runtime::Task;
 using namespace std::chrono_literals;
 
 SimulatedNode::SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards,
-                             runtime::Release release)
+                             runtime::Release release, AdjustNode adjust)
     : universe_(*universe),
       world_(*world),
       shards_(shards),
       release_(std::move(release)),
+      adjust_(std::move(adjust)),
       scope_(world->loop(0)) {
   scope_.Spawn(Main());
 }
@@ -49,6 +50,7 @@ Task<absl::Status> SimulatedNode::Begin() {
   options.self.zone = absl::StrCat("zone ", identity.node.value() % 3);
   // Much shorter than the default, which gives real machines time to return.
   options.master.replace_after = 30s;
+  if (adjust_) adjust_(&world_, &options);
   node_ =
       std::make_unique<Node>(&world_, std::make_unique<txn::WideSource>(&universe_, &world_, 1ms),
                              std::move(data), options);
@@ -56,14 +58,15 @@ Task<absl::Status> SimulatedNode::Begin() {
 }
 
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, NodeId node, int shards,
-                                 const runtime::Release* release, int shard_loops) {
+                                 const runtime::Release* release, int shard_loops,
+                                 const AdjustNode& adjust) {
   universe->wire().GiveAddress(runtime::PlaceholderNode(0), NodeId(1));
   simulated::NodeOptions options;
   options.loops = shard_loops;
-  options.program = [universe, shards, release](runtime::World& world) {
-    return std::make_unique<SimulatedNode>(universe, static_cast<simulated::NodeWorld*>(&world),
-                                           shards,
-                                           release != nullptr ? *release : runtime::ThisRelease());
+  options.program = [universe, shards, release, adjust](runtime::World& world) {
+    return std::make_unique<SimulatedNode>(
+        universe, static_cast<simulated::NodeWorld*>(&world), shards,
+        release != nullptr ? *release : runtime::ThisRelease(), adjust);
   };
   return universe->AddNode(node, options);
 }

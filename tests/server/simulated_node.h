@@ -3,6 +3,7 @@
 #ifndef TESTS_SERVER_SIMULATED_NODE_H_
 #define TESTS_SERVER_SIMULATED_NODE_H_
 
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -13,10 +14,13 @@
 
 namespace server {
 
+// Changes a node's options at each start.
+using AdjustNode = std::function<void(simulated::NodeWorld*, NodeOptions*)>;
+
 class SimulatedNode final : public simulated::NodeProgram {
  public:
   SimulatedNode(simulated::Universe* universe, simulated::NodeWorld* world, int shards,
-                runtime::Release release);
+                runtime::Release release, AdjustNode adjust = nullptr);
 
   // Null until the node has been created.
   Node* node() { return node_.get(); }
@@ -33,6 +37,7 @@ class SimulatedNode final : public simulated::NodeProgram {
   simulated::NodeWorld& world_;
   const int shards_;
   const runtime::Release release_;
+  const AdjustNode adjust_;
   std::unique_ptr<Node> node_;
   bool open_ = false;
   absl::Status status_;
@@ -42,7 +47,8 @@ class SimulatedNode final : public simulated::NodeProgram {
 // Adds a machine. All but the first join through node 1. Let each join before adding the next, so
 // that node numbers match machine numbers. At each start the node runs `*release`, or this build's.
 simulated::NodeWorld& AddMachine(simulated::Universe* universe, runtime::NodeId node, int shards,
-                                 const runtime::Release* release = nullptr, int shard_loops = 1);
+                                 const runtime::Release* release = nullptr, int shard_loops = 1,
+                                 const AdjustNode& adjust = nullptr);
 // Null while the machine is down.
 SimulatedNode* FindNode(simulated::Universe* universe, runtime::NodeId node);
 

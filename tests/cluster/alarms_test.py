@@ -1,0 +1,198 @@
+"""Real troubles raise their alerts, and a full disk is freed as docs/recovery.md says.
+
+Each case scrapes a node before and during a trouble, and gives both readings to promtool.
+
+Usage: alarms_test.py ISOCHRON [TEST...]
+"""
+
+import json
+import os
+import random
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from pathlib import Path
+
+from disks_test import ISOCHRON, flip_bit, get, psql, readyz
+from node_process import LIMIT, Node, start_cluster, until
+
+PROMTOOL = shutil.which("promtool") or sys.exit(77)
+RULES = Path(__file__).resolve().parents[2] / "packaging/alerts.yml"
+# The other alerts depend on the machine, or on a trend that two readings do not show.
+WATCHED = ("Isochron(NotReady|DiskFull|DiskFailing|StoreFailing|DataDamaged|JobFailed|ScheduleLate"
+           "|BackupsDoNotExpire)")
+
+
+def scrape(node):
+    lines = re.findall(r"(?m)^(isochron_\w+(?:\{.*\})?) (\S+)$", get(node, "metrics")[1])
+    return {series: float(value) for series, value in lines if "_bucket{" not in series}
+
+
+def scrape_when(node, series, condition):
+    until(series, lambda: condition(scrape(node).get(series, 0)))
+    return scrape(node)
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def new_node(self, number=1):
+        node = Node(ISOCHRON, self.folder, number)
+        self.addCleanup(node.end)
+        return node
+
+    def expect_alerts(self, before, during, alerts):
+        """Lets the second reading last 20 minutes. A time that has advanced keeps advancing."""
+        inputs = []
+        for series, value in during.items():
+            values = f"{before.get(series, '_')} {value}+0x20"
+            if "_timestamp_seconds" in series:
+                values = f"0+{60 if value > before.get(series, value) else 0}x21"
+            inputs.append({"series": series, "values": values})
+        check = {
+            "expr": f'count by (alertname) (ALERTS{{alertstate="firing",alertname=~"{WATCHED}"}})',
+            "eval_time": "20m",
+            "exp_samples": [{"labels": f'{{alertname="Isochron{one}"}}', "value": 1}
+                            for one in alerts],
+        }
+        test = {"interval": "1m", "input_series": inputs, "promql_expr_test": [check]}
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "rules.json")
+        path.write_text(json.dumps({"rule_files": [str(RULES)], "tests": [test]}))
+        done = subprocess.run([PROMTOOL, "test", "rules", path], capture_output=True, text=True,
+                              timeout=LIMIT, check=False)
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+
+    def backup(self, node, place, *flags):
+        command = [ISOCHRON, "backup", "--to", place, *flags, node.sql_address]
+        subprocess.run(command, capture_output=True, timeout=LIMIT, check=True)
+
+
+class Troubles(Case):
+    def test_the_only_copy_is_damaged(self):
+        node = self.new_node()
+        node.start("--shards", "1", "--write-buffer", "1")
+        node.sql("CREATE TABLE t (id int PRIMARY KEY, pad text)")
+        before = scrape_when(node, 'isochron_readiness{state="ready"}', bool)
+        self.expect_alerts(before, before, [])
+        # The log keeps 16 MB, and so cannot restore the first rows.
+        draw = random.Random(1)
+        for first in range(0, 2400, 150):
+            rows = "".join(f"{first + i}\t{draw.randbytes(5000).hex()}\n" for i in range(150))
+            self.assertEqual("", psql(node, "COPY t FROM STDIN", rows))
+        scrape_when(node, "isochron_log_live_bytes", lambda live: live < 20e6)
+        node.stop()
+        for table in Path(node.data).rglob("*.ldb"):
+            flip_bit(table)
+        node.start()
+        until("the refusal", lambda: "XX001" in psql(node, "SELECT count(pad) FROM t"))
+        during = scrape_when(node, 'isochron_store_state{state="damaged"}', bool)
+        self.assertEqual(1, during['isochron_readiness{state="damaged"}'])
+        self.expect_alerts(before, during, ["NotReady", "StoreFailing", "DataDamaged"])
+
+    def test_one_schedule_fails_while_another_succeeds(self):
+        node = self.new_node()
+        node.start("--shards", "1")
+        node.sql("CREATE TABLE t AS SELECT 1 AS n")
+        good, bad = self.folder / "good", self.folder / "bad"
+        name = 'isochron_schedule_{}_seconds{{kind="backup",schedule="{}"}}'.format
+        self.backup(node, bad, "--every=1s")
+        until("a backup", lambda: node.sql("SELECT 1 FROM isochron.backups"))
+        healthy = scrape(node)
+        # A file takes the place of the folder.
+        while not bad.is_file():
+            shutil.rmtree(bad, ignore_errors=True)
+            subprocess.run(["touch", bad], check=True)
+        self.backup(node, good, "--every=1s")
+        scrape_when(node, 'isochron_jobs_failed_total{kind="backup"}', bool)
+        before = scrape_when(node, name("last_success_timestamp", good), bool)
+        last = before[name("last_success_timestamp", good)]
+        during = scrape_when(node, name("last_success_timestamp", good), lambda now: now > last)
+        self.assertEqual(1, during[name("period", bad)])
+        counters = {series: value for series, value in healthy.items() if "_total" in series}
+        self.expect_alerts(before | counters, during, ["JobFailed", "ScheduleLate"])
+        node.sql(f"SELECT isochron.drop_schedule('{bad}')")
+        until("the end of the gauges", lambda: name("period", bad) not in scrape(node))
+
+    def test_old_backups_do_not_expire(self):
+        node = self.new_node()
+        node.start("--shards", "1")
+        node.sql("CREATE TABLE t AS SELECT 1 AS n")
+        place = self.folder / "place"
+        for _ in range(2):
+            self.backup(node, place)
+        time.sleep(1)
+        flip_bit(next(max(place.glob("*/MANIFEST")).parent.glob("*.data")))
+        before = scrape(node)
+        self.backup(node, place, "--every=1h", "--keep=1s", "--full-every=1s")
+        during = scrape_when(node, "isochron_backup_expiries_failed_total", bool)
+        self.expect_alerts(before, during, ["BackupsDoNotExpire"])
+
+    def test_the_majority_is_lost(self):
+        nodes = [self.new_node(number) for number in (1, 2, 3)]
+        start_cluster(nodes, "--shards", "1")
+        before = scrape(nodes[0])
+        for node in nodes[1:]:
+            node.end()
+        during = scrape_when(nodes[0], 'isochron_readiness{state="no_majority"}', bool)
+        self.expect_alerts(before, during, ["NotReady"])
+
+
+@unittest.skipUnless(os.geteuid() == 0 and shutil.which("mount"), "only root can mount")
+class FullDisk(Case):
+    def fill(self, node):
+        """Inserts rows until the disk stays full. Returns how many MB it took."""
+        draw = random.Random(1)
+        rows = "".join(f"{draw.randbytes(5000).hex()}\n" for _ in range(200))
+        written, refused_since = 0, None
+        while refused_since is None or time.monotonic() < refused_since + 12:
+            if said := psql(node, "COPY big (pad) FROM STDIN", rows):
+                self.assertRegex(said, "53100|40003")
+                refused_since = refused_since or time.monotonic()
+                time.sleep(0.5)
+            else:
+                written, refused_since = written + 2, None
+        return written
+
+    def test_a_backup_and_a_drop_need_no_more_disk(self):
+        disk = self.folder / "disk"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "isochron-test", disk],
+                       check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
+        node = Node(ISOCHRON, disk, 1)
+        node.log = self.folder / "log"
+        self.addCleanup(node.end)
+        node.start("--shards", "1")
+        node.sql("CREATE TABLE big (pad text); CREATE TABLE small AS SELECT 1 AS n")
+        node.sql("SELECT pg_create_logical_replication_slot('s', 'json')")
+        before = scrape(node)
+        written = self.fill(node)
+        during = scrape(node)
+        self.assertEqual(1, during['isochron_readiness{state="disk_full"}'])
+        self.expect_alerts(before, during, ["NotReady", "DiskFull"])
+
+        self.backup(node, self.folder / "place", "--table=small")
+        node.sql("SELECT pg_drop_replication_slot('s')")
+        node.sql("DROP TABLE big")
+        self.assertIn("53100", psql(node, "INSERT INTO small VALUES (2)"))
+        node.sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'")
+        until("writes again", lambda: psql(node, "INSERT INTO small VALUES (2)") == "", every=0.5)
+        self.assertEqual(200, readyz(node)[0])
+        tables = Path(node.data).rglob
+        until("the space", lambda: sum(map(size_of, tables("*.ldb"))) < written * 1e6 / 10)
+
+
+def size_of(path):
+    try:
+        return path.stat().st_size
+    except FileNotFoundError:
+        return 0
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,218 @@
+// Tests whole nodes in the simulator: full disks, idle disks, and the usage counts of a cluster.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/simulated/simulated_disk.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "storage/work_reserve.h"
+#include "tests/server/node_sql.h"
+#include "tests/server/simulated_node.h"
+#include "tests/walk_seeds.h"
+
+namespace server {
+namespace {
+
+using runtime::NodeId;
+using namespace std::chrono_literals;
+
+// Three nodes with one shard.
+class Trio {
+ public:
+  Trio(uint64_t seed, const AdjustNode& adjust) : universe_(seed, {.buggify = false}) {
+    for (uint32_t node = 1; node <= 3; ++node) {
+      AddMachine(&universe_, NodeId(node), /*shards=*/1, nullptr, /*shard_loops=*/1, adjust);
+      AwaitOpen(node);
+    }
+    const auto has_three_voters = [this] {
+      const auto& shards = FindNode(&universe_, NodeId(1))->node()->directory().known().shards();
+      return shards.begin()->second.configuration.voters() == 3;
+    };
+    EXPECT_TRUE(universe_.RunUntil(has_three_voters, 120s));
+  }
+
+  simulated::Universe& universe() { return universe_; }
+  simulated::SimulatedDisk& disk(uint32_t node) { return universe_.node(NodeId(node)).disk(); }
+  std::string Sql(std::string text, uint32_t node = 1) {
+    return absl::StrJoin(RunSql(&universe_, NodeId(node), std::move(text)), "\n");
+  }
+  void Restart(uint32_t node) {
+    universe_.node(NodeId(node)).Crash();
+    universe_.RunFor(100ms);
+    universe_.node(NodeId(node)).Restart();
+    AwaitOpen(node);
+  }
+  uint64_t BytesInFiles(uint32_t node, absl::string_view suffix) {
+    uint64_t bytes = 0;
+    for (const std::string& path : disk(node).Paths()) {
+      simulated::SimulatedDisk::FilePtr file;
+      if (absl::EndsWith(path, suffix) && disk(node).Open(path, &file).ok())
+        bytes += file->data.size();
+    }
+    return bytes;
+  }
+
+ private:
+  void AwaitOpen(uint32_t node) {
+    const auto is_open = [&] {
+      const SimulatedNode* const program = FindNode(&universe_, NodeId(node));
+      return program != nullptr && program->open();
+    };
+    EXPECT_TRUE(universe_.RunUntil(is_open, 120s)) << "node " << node;
+  }
+
+  simulated::Universe universe_;
+};
+
+// --- Full disks ---
+
+constexpr uint64_t kSmallDisk = 4 << 20;
+constexpr uint64_t kLeastReserve = 512 << 10;
+
+uint64_t FreeOn(const simulated::SimulatedDisk& disk) {
+  return kSmallDisk - std::min(kSmallDisk, disk.used_bytes());
+}
+
+// The simulator has only LevelDB's own compactions, so the memtables are small.
+void UseSmallDisk(simulated::NodeWorld* world, NodeOptions* options) {
+  world->disk().SetCapacity(kSmallDisk);
+  paxos::HostOptions& host = options->host;
+  host.store.write_buffer_bytes = 64 << 10;
+  host.log.segment_bytes = 64 << 10;
+  host.log_retained_bytes = 64 << 10;
+  host.log_idle_bytes = 16 << 10;
+  host.work_reserve = std::make_shared<storage::WorkReserve>(
+      storage::WorkReserveOptions{.directory = "data",
+                                  .bytes_min = kLeastReserve,
+                                  .bytes_max = kSmallDisk / 2,
+                                  .free_bytes = [world] { return FreeOn(world->disk()); }});
+}
+
+bool SaysDiskFull(const std::string& answer) { return absl::StrContains(answer, "disk is full"); }
+
+// Rows that do not compress.
+constexpr char kMoreRows[] =
+    "INSERT INTO big SELECT sha512(x) || sha512(x || x) || sha512(x || x || x) "
+    "FROM (SELECT random()::text::bytea AS x FROM generate_series(1, 150)) AS seeds";
+
+// Returns false if the disks do not stay full.
+bool FillDisks(Trio* trio) {
+  EXPECT_EQ(trio->Sql("CREATE TABLE big (pad bytea); CREATE TABLE small AS SELECT 1 AS n"), "");
+  EXPECT_EQ(trio->Sql("SELECT 'made' FROM pg_create_logical_replication_slot('s', 'json')"),
+            "made");
+  for (int tries = 0, refusals = 0; tries < 500; ++tries) {
+    refusals = SaysDiskFull(trio->Sql(kMoreRows)) ? refusals + 1 : 0;
+    trio->universe().RunFor(refusals > 0 ? 3s : 250ms);
+    if (refusals == 5) return true;
+  }
+  return false;
+}
+
+// PX-DISK-FULL
+std::string WalkFullDisks(uint64_t seed) {
+  Trio trio(seed, UseSmallDisk);
+  if (!FillDisks(&trio)) return "the disks never stay full";
+  const uint64_t full = trio.BytesInFiles(1, ".ldb");
+  if (FreeOn(trio.disk(1)) < 2 * kLeastReserve) return "rows have used the reserve";
+  trio.Restart(2 + seed % 2);
+  for (const char* text : {"DELETE FROM small", "TRUNCATE small RESTART IDENTITY",
+                           "DO $$ BEGIN PERFORM pg_drop_replication_slot('s'); END $$",
+                           seed % 2 == 1 ? "DROP TABLE big" : "TRUNCATE big"}) {
+    if (const std::string error = trio.Sql(text); !error.empty()) {
+      return absl::StrCat(text, " fails on a full disk: ", error);
+    }
+  }
+  // The retention still keeps the rows.
+  trio.universe().RunFor(10s);
+  constexpr char kInsert[] = "INSERT INTO small VALUES (2)";
+  if (!SaysDiskFull(trio.Sql(kInsert))) return "rows have used the reserve";
+  EXPECT_EQ(trio.Sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'"), "");
+  for (int seconds = 0; !trio.Sql(kInsert).empty(); ++seconds) {
+    if (seconds == 120) return "writes never resume";
+    trio.universe().RunFor(1s);
+  }
+  trio.universe().RunFor(5s);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    if (trio.BytesInFiles(node, ".ldb") > full / 2) return "the rows keep their space";
+    EXPECT_EQ(trio.Sql("SELECT n::text FROM small", node), "2");
+  }
+  return trio.universe().violation();
+}
+
+TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(1, WalkFullDisks); }
+
+TEST(FullDiskTest, RecordsLeaveRoomForVotes) {
+  Trio trio(1, UseSmallDisk);
+  ASSERT_TRUE(FillDisks(&trio));
+  constexpr char kComment[] =
+      "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE small IS %L', "
+      "(SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 200))); END $$";
+  int comments = 0;
+  for (; comments < 1000 && !SaysDiskFull(trio.Sql(kComment)); ++comments) {
+    trio.universe().RunFor(250ms);
+  }
+  EXPECT_GT(comments, 10);
+  EXPECT_LT(comments, 1000);
+  EXPECT_TRUE(SaysDiskFull(trio.Sql("DELETE FROM small")));
+  // Two minutes of votes take more than is left, so the log must reuse its space.
+  trio.universe().RunFor(120s);
+  EXPECT_EQ(trio.Sql("SELECT n::text FROM small", 2), "1");
+}
+
+// --- Idle disks ---
+
+TEST(IdleNodeTest, WritesOnlyItsVotes) {
+  Trio trio(1, [](simulated::NodeWorld*, NodeOptions* options) {
+    options->front.database.idle_after = 10s;
+  });
+  EXPECT_EQ(trio.Sql("CREATE TABLE t AS SELECT 1 AS n"), "");
+  trio.universe().RunFor(30s);
+  std::vector<uint64_t> syncs;
+  std::vector<uint64_t> used;
+  std::vector<uint64_t> in_store;
+  for (uint32_t node = 1; node <= 3; ++node) {
+    syncs.push_back(trio.disk(node).counts().syncs);
+    used.push_back(trio.disk(node).used_bytes());
+    in_store.push_back(trio.BytesInFiles(node, ".log"));
+  }
+  trio.universe().RunFor(30s);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    EXPECT_LE(trio.disk(node).counts().syncs - syncs[node - 1], 31u) << node;
+    EXPECT_LE(trio.disk(node).used_bytes() - used[node - 1], 31u * 4400) << node;
+    EXPECT_EQ(trio.BytesInFiles(node, ".log"), in_store[node - 1]) << node;
+  }
+  // A node without a lease sees a change at once, and takes a lease again.
+  EXPECT_EQ(trio.Sql("ALTER TABLE t ADD m text DEFAULT 'new'"), "");
+  EXPECT_EQ(trio.Sql("SELECT m FROM t", 2), "new");
+  trio.universe().RunFor(1s);
+  Node* const second = FindNode(&trio.universe(), NodeId(2))->node();
+  EXPECT_TRUE(second->front().database().core().schema_lease()->TrustedVersion().has_value());
+}
+
+// --- Usage counts ---
+
+TEST(UsageCountsTest, AreSummedAndResetOverAllNodes) {
+  Trio trio(1, nullptr);
+  EXPECT_EQ(trio.Sql("CREATE TABLE t (id int PRIMARY KEY)"), "");
+  for (uint32_t node = 1; node <= 3; ++node) {
+    EXPECT_EQ(trio.Sql(absl::StrCat("INSERT INTO t VALUES (", node, ")"), node), "");
+    EXPECT_EQ(trio.Sql("SELECT id::text FROM t WHERE id = 1", node), "1");
+  }
+  constexpr char kCounts[] = "SELECT concat(n_tup_ins, ' ', idx_scan) FROM pg_stat_user_tables";
+  EXPECT_EQ(trio.Sql(kCounts, 2), "3 3");
+  trio.universe().node(NodeId(3)).Crash();
+  EXPECT_EQ(trio.Sql(kCounts, 2), "2 2");
+  EXPECT_EQ(trio.Sql("SELECT pg_stat_reset()", 1), "");
+  EXPECT_EQ(trio.Sql(kCounts, 2), "0 0");
+}
+
+}  // namespace
+}  // namespace server
