@@ -5,21 +5,25 @@
 #include <algorithm>
 #include <memory>
 
+#include "absl/status/status.h"
+#include "runtime/status_macros.h"
+#include "storage/log/log_segment.h"
+
 namespace storage {
 namespace {
 
 // The real Env allocates the space of a "*.spare" file, and does not write the zeros.
-void ExtendSpare(leveldb::Env* files, const std::string& path, uint64_t bytes) {
+absl::Status ExtendSpare(leveldb::Env* files, const std::string& path, uint64_t bytes) {
   leveldb::WritableFile* opened = nullptr;
-  if (!files->NewAppendableFile(path, &opened).ok()) return;
+  RETURN_IF_ERROR(FromFiles(files->NewAppendableFile(path, &opened)));
   const std::unique_ptr<leveldb::WritableFile> file(opened);
   const std::string zeros(std::min<uint64_t>(bytes, 1 << 20), '\0');
   while (bytes > 0) {
     const size_t step = std::min<uint64_t>(bytes, zeros.size());
-    if (!file->Append({zeros.data(), step}).ok()) break;  // The next update adds the rest.
+    RETURN_IF_ERROR(FromFiles(file->Append({zeros.data(), step})));
     bytes -= step;
   }
-  file->Close();
+  return FromFiles(file->Close());
 }
 
 }  // namespace
@@ -47,10 +51,12 @@ Room WorkReserve::Adjust(leveldb::Env* files, uint64_t free, bool ran_out) const
   // To resume takes more space than to go on, so that the state does not change with each write.
   const uint64_t margin = held > 0 ? wanted / 4 : wanted / 2;
   if (!ran_out && free + std::min(held, wanted) >= wanted + margin) {
-    if (held < wanted) ExtendSpare(files, path, wanted - held);
-    return Room::kAll;
+    // A quota can refuse space that the disk has. The next update repeats any other failure.
+    if (held >= wanted || !absl::IsResourceExhausted(ExtendSpare(files, path, wanted - held))) {
+      return Room::kAll;
+    }
   }
-  if (held > 0 && files->RemoveFile(path).ok()) free += held;
+  if (files->FileExists(path) && files->RemoveFile(path).ok()) free += held;
   if (free >= wanted / 2) return Room::kDeletions;
   return free >= options_.bytes_min / 4 ? Room::kRecords : Room::kNone;
 }

@@ -119,6 +119,9 @@ Task<absl::Status> Store::CompactSlice(KeyRange stored) {
 
 Task<absl::Status> Store::Flush() {
   if (options_.compact_period == Duration(0) || state_ != StoreState::kOpen) co_return status_;
+  if (!database_->HasRoomFor(options_.write_buffer_bytes)) {
+    co_return absl::UnavailableError("a new memtable would hold the writers up");
+  }
   // LevelDB begins every compaction with a flush. No table overlaps the empty key.
   CO_RETURN_IF_ERROR(co_await CompactSlice(KeyRange()));
   co_return status_;
