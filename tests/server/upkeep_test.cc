@@ -105,7 +105,8 @@ constexpr char kMoreRows[] =
 
 // Returns false if the disks do not stay full.
 bool FillDisks(Trio* trio) {
-  EXPECT_EQ(trio->Sql("CREATE TABLE big (pad bytea); CREATE TABLE small AS SELECT 1 AS n"), "");
+  EXPECT_EQ(trio->Sql("CREATE TABLE big (pad bytea); CREATE TABLE small (n int, id serial)"), "");
+  EXPECT_EQ(trio->Sql("INSERT INTO small VALUES (1)"), "");
   EXPECT_EQ(trio->Sql("SELECT 'made' FROM pg_create_logical_replication_slot('s', 'json')"),
             "made");
   for (int tries = 0, refusals = 0; tries < 500; ++tries) {
