@@ -145,7 +145,7 @@ std::string WalkFullDisks(uint64_t seed) {
     if (trio.BytesInFiles(node, ".ldb") > full / 2) return "the rows keep their space";
     EXPECT_EQ(trio.Sql("SELECT n::text FROM small", node), "2");
   }
-  return trio.universe().violation();
+  return std::string(trio.universe().violation().message());
 }
 
 TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(1, WalkFullDisks); }
