@@ -41,7 +41,9 @@ constexpr size_t kJobsOfAllUsersMax = 64;
 constexpr int64_t kRunsMax = 100;
 
 // Such a job runs until it is cancelled, so it neither waits for a place on its node nor takes one.
-bool IsEndless(const JobRecord& job) { return job.spec.kind == "subscription"; }
+bool IsEndless(const JobRecord& job) {
+  return job.spec.kind == "subscription" || job.spec.kind == "standby";
+}
 
 Task<absl::StatusOr<bool>> NeedsRunner(Jobs* jobs, const JobRecord* job) {
   if (!job->attached && job->state == JobState::kPaused) co_return false;

@@ -129,7 +129,9 @@ Task<absl::StatusOr<std::string>> StartStandby(LoopShared* database, std::string
   }
   record.connection = connection;
   const std::string shown = subscriptions::WithoutPassword(connection);
-  JobRecord job{.spec = {kStandbyJob, shown, std::move(user)}, .created = database->Now()};
+  JobRecord job{.spec = {kStandbyJob, shown, std::move(user)},
+                .created = database->Now(),
+                .node = database->world().node()};
   CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&gateway, &database->catalogs(),
                                                    std::bind_front(StoreStart, &record, &job)));
   database->jobs().Wake();

@@ -73,7 +73,9 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
 // The shard master then splits the shard at the table's points.
 Task<absl::Status> KeyWriter::FoundShardOf(TableId table) {
   storage::KeyRange range = TableRange(table);
-  if (database_.gateway().map().Find(range.start)) co_return absl::OkStatus();
+  // For a key that no known shard has, the map names the shard before it.
+  const std::optional<txn::ShardLocation> known = database_.gateway().map().Find(range.start);
+  if (known && known->range.Contains(range.start)) co_return absl::OkStatus();
   TableShards* const shards = database_.schema().shards();
   if (shards == nullptr) co_return NotSupported("split_at");
   database_.world().experiments().Probe("standby.shard_founded");
