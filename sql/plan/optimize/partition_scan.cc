@@ -86,9 +86,12 @@ bool FindsOneRow(const Catalog& catalog, const TableColumns& table, const Condit
   });
 }
 
-// Adds what the bounds of a leaf say about the columns of its primary key. A lookup by the other
-// columns then needs no secondary index, and so no second read.
-absl::Status AddValuesOfBounds(const Table& leaf, Binding* binding, Conditions* conditions) {
+// Adds what the bounds of a leaf say about its primary key, if that completes the key. The lookup
+// then needs no secondary index, and so no second read.
+absl::Status AddValuesOfBounds(const TableColumns& columns, Binding* binding,
+                               Conditions* conditions) {
+  const Table& leaf = *columns.table;
+  Conditions all = *conditions;
   const Catalog& catalog = binding->catalog();
   for (const Table* table = &leaf; table->partition; table = catalog.ParentOf(*table)) {
     const Row& listed = table->partition->values;
@@ -97,10 +100,12 @@ absl::Status AddValuesOfBounds(const Table& leaf, Binding* binding, Conditions* 
     const Column& key = parent.columns[PartitionKeyColumns(parent).front()];
     const std::optional<size_t> column = key.hidden ? std::nullopt : leaf.FindColumn(key.name);
     if (!column || std::ranges::count(leaf.IdentifyingColumns(), *column) == 0) continue;
-    ASSIGN_OR_RETURN(conditions->emplace_back(),
+    ASSIGN_OR_RETURN(all.emplace_back(),
                      binding->resolver().MakeOperator(
                          "=", {binding->Ref(*column), MakeConstant(key.type, listed.front())}, -1));
   }
+  if (FixesUniqueKey({.table = columns, .conditions = all}, leaf.primary()))
+    *conditions = std::move(all);
   return absl::OkStatus();
 }
 
@@ -172,11 +177,15 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   Conditions conditions;
   for (const ExpressionPtr& condition : request_.conditions)
     conditions.push_back(tree().OnLeaf(condition, leaf));
-  if (finds_one_row()) RETURN_IF_ERROR(AddValuesOfBounds(*table, &binding, &conditions));
+  if (finds_one_row()) RETURN_IF_ERROR(AddValuesOfBounds(scan.table, &binding, &conditions));
 
-  Wanted wanted{.attributes = {}, .rows = request_.rows_wanted, .first = whole.limit};
-  for (const OrderColumn& column : order())
-    wanted.order.push_back({positions[column.attribute], column.order});
+  Wanted wanted{.attributes = {}};
+  if (!finds_one_row()) {  // A single row is in any order.
+    wanted.rows = request_.rows_wanted;
+    wanted.first = whole.limit;
+    for (const OrderColumn& column : order())
+      wanted.order.push_back({positions[column.attribute], column.order});
+  }
   LeafScan result{.table = table};
   for (const size_t column : whole.columns) {
     result.sources.push_back(positions[column]);
