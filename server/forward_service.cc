@@ -1,12 +1,14 @@
 #include "server/forward_service.h"
 
 #include <chrono>
+#include <set>
 #include <utility>
 
 #include "runtime/deadline.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "sql/session/guests.h"
+#include "txn/gateway/gateway.h"
 
 namespace server {
 
@@ -21,6 +23,11 @@ constexpr runtime::Duration kRegionsLookEvery = std::chrono::milliseconds(500);
 
 Task<bool> ShowRegions(sql::Database* database, sql::Forwarder::RegionsOfNodes regions) {
   database->core().forwarder().SetRegions(std::move(regions));
+  co_return true;
+}
+
+Task<bool> ShowDistantNodes(txn::Gateway* gateway, std::set<NodeId> nodes) {
+  gateway->SetDistant(std::move(nodes));
   co_return true;
 }
 
@@ -104,6 +111,14 @@ Task<void> ForwardService::FollowRegions() {
     shown = std::move(regions);
     for (const Loop& loop : loops_)
       co_await RunOn(loop.database->loop(), ShowRegions(loop.database, shown));
+    // The primary loop forwards no statement, but asks distant leaders for values of sequences.
+    sql::Database* const primary = loops_.front().database->core().options().primary;
+    if (primary == nullptr) continue;
+    std::set<NodeId> distant;
+    for (const auto& [node, region] : shown) {
+      if (region != regions_.own()) distant.insert(node);
+    }
+    co_await RunOn(primary->loop(), ShowDistantNodes(&primary->core().gateway(), distant));
   } while ((co_await runtime::SleepFor(kRegionsLookEvery)).ok());
 }
 

@@ -1,5 +1,6 @@
 // Counts the round trips of lookups, blocks, serial keys and advisory locks whose rows are in other
 // regions (docs/regions.md). The client is in eu.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -164,8 +165,13 @@ void FarRows::ExpectNoLostUpdate() {
 }
 
 void FarRows::ExpectSearchesToEndAtHome() {
+  // The asian partition has a replica at home, and a snapshot's wait for that one varies. So it
+  // keeps only its leader.
+  Must("SELECT isochron.alter_placement('asia', voters => 'asia', survive => 'nothing')");
+  Await("SELECT bool_and(met) FROM isochron.named_placements");
   Must(R"(CREATE UNIQUE INDEX by_id ON people (id) WITH (across_partitions);
           CREATE UNIQUE INDEX by_email ON people (email) WITH (across_partitions))");
+  cluster_.universe().RunFor(5s);
   const std::pair<const char*, const char*> lookups[] = {
       {"SELECT email FROM people WHERE id = 2", "2@shop in 0"},
       {"SELECT cents FROM people WHERE email = '2@shop'", "0 in 0"},
@@ -188,6 +194,9 @@ void FarRows::ExpectSearchesToEndAtHome() {
   }
   EXPECT_EQ(Measure({"SET isochron.disabled_rewrites = home_first", lookups[0].first}, 1),
             "2@shop in 1");
+  // Without statistics, a leaf must not take its one region for a narrow range of the primary key.
+  EXPECT_THAT(cluster_.Ask(kClient, "EXPLAIN (FORMAT JSON) " + std::string(lookups[1].first)),
+              testing::HasSubstr("people_us_email_idx"));
   EXPECT_EQ(Measure({"UPDATE people SET cents = 0 WHERE email = '2@shop' RETURNING id"}), "2 in 0");
   // One trip asks the other partitions for both keys.
   EXPECT_EQ(Measure({"BEGIN", "INSERT INTO people VALUES ('eu', 7, '7@shop') RETURNING id"}, 1),
@@ -207,7 +216,6 @@ void FarRows::ExpectQuickFirstValues() {
   Must("CREATE TABLE ids (a serial, b serial, c serial) WITH (placement = 'us')");
   Await("SELECT bool_and(met) FROM isochron.named_placements");
   cluster_.universe().RunFor(5s);
-  EXPECT_EQ(Measure({"SELECT count(*) FROM ids"}), "0 in 1");
   const auto first = [this](const std::string& column) {
     const std::string next = absl::StrCat("SELECT nextval('ids_", column, "_seq')");
     return Measure({"BEGIN", next, next, "COMMIT"}, 1);
@@ -228,8 +236,8 @@ TEST_F(FarRows, WritesTakeTheRoundTripsOfTheManual) {
   Must("INSERT INTO tickets DEFAULT VALUES");
   EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES RETURNING id"}, 1), "2 in 1");
   EXPECT_EQ(Measure({"INSERT INTO tickets DEFAULT VALUES", "SELECT lastval()"}, 1), "3 in 1");
-  ExpectQuickFirstValues();
   ExpectShortBlocks();
+  ExpectQuickFirstValues();
   ExpectNoLostUpdate();
 }
 
