@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
 #include "sql/changes/rewrite_changes.h"
 #include "txn/gateway/range_reader.h"
@@ -26,6 +27,19 @@ bool DiffersForStream(const Catalog& before, const Catalog& after, ObjectId data
     return object->id == database || (object->database == database && !object->temporary());
   };
   return std::ranges::any_of(after.objects().ChangesSince(before.objects()), matters);
+}
+
+// Returns the catalog at a timestamp, and reads only what has changed since `earlier`. The node
+// keeps few versions, and would read each other one whole.
+Task<absl::StatusOr<std::shared_ptr<const Catalog>>> AdvanceCatalog(
+    txn::Gateway* gateway, std::shared_ptr<const Catalog> earlier, Timestamp to) {
+  const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(to));
+  CO_ASSIGN_OR_RETURN(const CatalogVersion version, co_await ReadVersion(reads.get()));
+  const Builtins* const builtins = &earlier->builtins();
+  CO_ASSIGN_OR_RETURN(const auto read,
+                      co_await ReadCatalog(reads.get(), version.version, earlier, builtins));
+  co_return std::make_shared<const Catalog>(version.version,
+                                            read->objects().WithBuiltins(builtins));
 }
 
 }  // namespace
@@ -83,9 +97,15 @@ Task<absl::StatusOr<Timestamp>> ChangeReader::ReadCatalogs(Timestamp through) {
   CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await database.catalogs().Newest());
   const ObjectId own = frame_.session().scope.database();
   CO_RETURN_IF_ERROR(CheckPublicationsExist(Catalog(*newest.catalog, {.database = own})));
+  std::shared_ptr<const Catalog> catalog;
   for (const Timestamp start : starts) {
-    CO_ASSIGN_OR_RETURN(const auto catalog, co_await database.catalogs().At(start));
-    if (!eras_.empty() && !DiffersForStream(TablesAt(start)->catalog(), *catalog, own)) continue;
+    const std::shared_ptr<const Catalog> earlier = catalog;
+    auto read = earlier ? AdvanceCatalog(&database.gateway(), earlier, start)
+                        : database.catalogs().At(start);
+    CO_ASSIGN_OR_RETURN(catalog, co_await std::move(read));
+    if (!eras_.empty() &&
+        !DiffersForStream(earlier ? *earlier : TablesAt(start)->catalog(), *catalog, own))
+      continue;
     CO_ASSIGN_OR_RETURN(TablesPtr tables,
                         PublishedTables::Make(*catalog, own, publications_, &frame_));
     eras_[start] = std::move(tables);
