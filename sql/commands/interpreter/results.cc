@@ -1,16 +1,23 @@
 #include "sql/commands/interpreter/results.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/conversion.h"
+#include "sql/types/format.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::plpgsql {
 namespace {
+
+bool IsFormerType(const Type& type, const Type& of) {
+  const std::optional<Type> former = FormerTypeOf(of);
+  return former && OidOf(*former) == OidOf(type);
+}
 
 absl::Status CheckFields(const std::vector<RecordField>& returned,
                          const std::vector<RecordField>& expected, const char* message) {
@@ -20,6 +27,7 @@ absl::Status CheckFields(const std::vector<RecordField>& returned,
     const Type& want = expected[i].type;
     if (OidOf(have) == OidOf(want) && (want.modifier < 0 || have.modifier == want.modifier))
       continue;
+    if (IsFormerType(want, have)) continue;
     detail = absl::StrCat("Returned type ", TypeName(have), " does not match expected type ",
                           TypeName(want), " in column ", i + 1, ".");
   }
@@ -29,6 +37,17 @@ absl::Status CheckFields(const std::vector<RecordField>& returned,
   }
   if (detail.empty()) return absl::OkStatus();
   return SqlError({.sqlstate = sqlstate::kDatatypeMismatch, .message = message, .detail = detail});
+}
+
+// Converts each pg_lsn and xid8 for which CheckFields() has accepted its former type.
+absl::Status ConvertToFormerTypes(const std::vector<RecordField>& returned,
+                                  const std::vector<RecordField>& expected, Row* row) {
+  for (size_t i = 0; i < row->size(); ++i) {
+    Datum& value = (*row)[i];
+    if (value.is_null() || !IsFormerType(expected[i].type, returned[i].type)) continue;
+    ASSIGN_OR_RETURN(value, FromText(expected[i].type, ToText(returned[i].type, value, {}), {}));
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -63,7 +82,9 @@ absl::Status Results::Make() {
           CheckFields(FieldsOf(value.record().type), FieldsOf(base),
                       returns_set_ ? "wrong record type supplied in RETURN NEXT"
                                    : "returned record type does not match expected record type"));
-      value = Datum(Record{base, value.record().fields});
+      Row fields = value.record().fields;
+      RETURN_IF_ERROR(ConvertToFormerTypes(FieldsOf(value.record().type), FieldsOf(base), &fields));
+      value = Datum(Record{base, std::move(fields)});
     }
   }
   return variables_.Assign(program_.result, std::move(value), variables_.type(from));
@@ -73,15 +94,24 @@ absl::Status Results::CheckColumns(const std::vector<OutputColumn>& columns) {
   std::vector<RecordField> fields;
   fields.reserve(columns.size());
   for (const OutputColumn& column : columns) fields.push_back({column.name, column.type});
-  query_row_ = BaseTypeOf(type_);
-  if (type_ == kRecordType) query_row_ = AnonymousRecordType(fields);
+  query_row_ = AnonymousRecordType(fields);
+  if (type_ == kRecordType) return absl::OkStatus();
   return CheckFields(
-      fields, IsRowType(type_) ? FieldsOf(query_row_) : std::vector<RecordField>{{"", type_}},
+      fields,
+      IsRowType(type_) ? FieldsOf(BaseTypeOf(type_)) : std::vector<RecordField>{{"", type_}},
       "structure of query does not match function result type");
 }
 
 absl::Status Results::AddRow(Row row) {
-  return Add(IsRowType(type_) ? Datum(Record{query_row_, std::move(row)}) : std::move(row.front()));
+  const std::vector<RecordField>& returned = FieldsOf(query_row_);
+  if (!IsRowType(type_)) {
+    if (returned.front().type != type_)
+      RETURN_IF_ERROR(ConvertToFormerTypes(returned, {{"", type_}}, &row));
+    return Add(std::move(row.front()));
+  }
+  Type type = type_ == kRecordType ? query_row_ : BaseTypeOf(type_);
+  RETURN_IF_ERROR(ConvertToFormerTypes(returned, FieldsOf(type), &row));
+  return Add(Datum(Record{std::move(type), std::move(row)}));
 }
 
 absl::Status Results::Add(Datum value) {
