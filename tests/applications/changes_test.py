@@ -103,6 +103,28 @@ class OneNode(unittest.TestCase):
         lines = self.changes("--publication", "p", "--from", start, "--until", "now")
         self.assertEqual([x["action"] for x in lines], ["begin", "truncate", "insert", "commit"])
 
+    def test_a_recovered_table_returns_to_its_publications(self):
+        ask(self.db, """INSERT INTO t VALUES (1, 'a'), (2, 'b'); CREATE SCHEMA copies;
+                        CREATE PUBLICATION part FOR TABLE t (id) WHERE (id > 1)""")
+        ask(self.db, "DROP TABLE t; DROP PUBLICATION p")
+        [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+        ask(self.db, "SELECT isochron.recover_table('t', into_schema => 'copies')")
+        ask(self.db, "SELECT isochron.recover_table('t')")
+        lines = self.changes("--publication", "part", "--from", start, "--until", "now")
+        self.assertEqual([(x["action"], x.get("new")) for x in lines[1:-1]],
+                         [("truncate", None), ("insert", {"id": 2})])
+
+    def test_events_of_a_transaction_that_is_staged(self):
+        [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+        ask(self.db, """INSERT INTO t SELECT n, repeat('x', 5000) FROM generate_series(1, 1000) n;
+                        DELETE FROM t WHERE id <= 500; TRUNCATE t;
+                        SELECT pg_logical_emit_message(true, 'p', repeat('y', 4000000))""")
+        _, truncate, *rows, message, _ = self.changes("--from", start, "--until", "now")
+        self.assertEqual((truncate["action"], message["content"]), ("truncate", "y" * 4000000))
+        expected = [{"id": n, "v": "x" * 5000} for n in range(1, 1001)]
+        self.assertEqual([x["new"] for x in rows[::2]], expected)
+        self.assertEqual([x["old"] for x in rows[1::2]], expected)
+
     def test_large_transaction_and_large_last_row(self):
         [(start,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
         self.changes("--until", "now")  # From here on, the shard remembers its written keys.

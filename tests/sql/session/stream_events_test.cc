@@ -1,5 +1,4 @@
-// Tests what logic/stream_events.slt cannot show: replays, large transactions, levels, warnings and
-// costs (CS-EVENT).
+// Tests what logic/stream_events.slt cannot show: replays, levels, warnings and costs (CS-EVENT).
 #include "sql/exec/stream_events.h"
 
 #include <gmock/gmock.h>
@@ -78,16 +77,6 @@ TEST_F(StreamEvents, PassAtTheWeakerLevels) {
               "COMMIT");
     EXPECT_EQ(Sent(), "begin insert delete commit") << level;
   }
-}
-
-// Both the rows and their marks are spilled and staged.
-TEST_F(StreamEvents, PassInALargeTransaction) {
-  EXPECT_EQ(Ada("ALTER TABLE t ADD filler text"), "ALTER TABLE");
-  EXPECT_EQ(Ada("INSERT INTO t SELECT n, n, repeat('x', 50000) FROM generate_series(10, 109) n;"
-                "DELETE FROM t WHERE id BETWEEN 10 AND 59; TRUNCATE t"),
-            "TRUNCATE TABLE");
-  EXPECT_EQ(Sent("count(line->'new'), count(line->'old'), sum(length(line->'new'->>'filler'))"),
-            "100|100|5000000");
 }
 
 TEST_F(StreamEvents, LeaveOnlyDeletionsAndOnlyForPublishedTables) {
