@@ -231,7 +231,11 @@ Task<absl::StatusOr<Publisher::Pointer>> LogInAt(const PublisherAddress* address
     co_return publisher;
   }
   PublisherLogin second(address, host);
-  co_return co_await second.Run(demand == Demand::kAllow);
+  absl::StatusOr<Publisher::Pointer> other = co_await second.Run(demand == Demand::kAllow);
+  if (other.ok() || other.status() == publisher.status()) co_return other;
+  co_return LoginRefused(absl::StrCat(publisher.status().message(),
+                                      demand == Demand::kAllow ? "; with" : "; without",
+                                      " TLS: ", other.status().message()));
 }
 
 }  // namespace

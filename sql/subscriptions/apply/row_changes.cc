@@ -84,9 +84,8 @@ RowChanges::RowChanges(std::shared_ptr<const SourceTable> source, const Table& t
       others_.push_back(QuoteName(column.name));
     }
   }
-  if (!key_.empty()) return;
-  key_ = source_->identity;
-  for (const size_t i : table.IdentifyingColumns()) row_key_.push_back(table.columns[i].name);
+  key_is_unique_ = !key_.empty();
+  if (!key_is_unique_) key_ = source_->identity;
 }
 
 absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields,
@@ -155,11 +154,10 @@ absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* stat
     tests.push_back(
         absl::StrCat(target.name, cast, " = ", statement->Parameter(target, *old[i]), cast));
   }
-  const std::string condition = tests.empty() ? "true" : absl::StrJoin(tests, " AND ");
-  if (row_key_.empty()) return condition;
-  const std::string key = QuoteNames(row_key_);
-  return absl::StrCat(condition, " AND (", key, ") = (SELECT ", key, " FROM ", name_, " WHERE ",
-                      condition, " LIMIT 1)");
+  std::string condition = tests.empty() ? "true" : absl::StrJoin(tests, " AND ");
+  if (key_is_unique_) return condition;
+  return absl::StrCat(condition, " AND ctid = (SELECT ctid FROM ", name_, " WHERE ", condition,
+                      " LIMIT 1)");
 }
 
 Task<absl::StatusOr<bool>> RowChanges::Update(Frame* frame, const Tuple* old,

@@ -68,8 +68,7 @@ class RowChanges {
   std::vector<Target> targets_;      // Parallel to the source's columns.
   std::vector<std::string> others_;  // The local columns that the source lacks, unless generated.
   std::vector<size_t> key_;          // The source's columns by which a row is searched.
-  // The local columns that tell rows apart. Empty if `key_` does.
-  std::vector<std::string> row_key_;
+  bool key_is_unique_ = false;
 };
 
 }  // namespace sql::subscriptions
