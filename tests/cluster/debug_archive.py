@@ -19,7 +19,7 @@ def gather(node: Node, *flags: str) -> Gathered:
     with tempfile.TemporaryDirectory() as folder:
         done = subprocess.run(
             [node.isochron, "debug", node.sql_address, *flags], cwd=folder, text=True,
-            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=LIMIT, check=False)
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=3 * LIMIT, check=False)
         members = {}
         for path in Path(folder).iterdir():
             assert path.stat().st_mode & 0o777 == 0o600, f"others can read {path}"

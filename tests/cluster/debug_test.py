@@ -1,10 +1,9 @@
-"""`isochron debug` on three nodes, of which first one and then two do not answer.
+"""`isochron debug` on three nodes, of which one or two do not answer.
 
 tests/sql/rights/marked_values_test.py searches the archive for rows and secrets.
 """
 
 import csv
-import signal
 import sys
 import tempfile
 import unittest
@@ -22,15 +21,35 @@ def nodes_in(gathered):
     return sorted({name.split("/")[1] for name in gathered.members if name.startswith("nodes/")})
 
 
-class Debug(unittest.TestCase):
-    def test_gathers_what_is_in_reach(self):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
-        nodes = [Node(ISOCHRON, folder, number) for number in (1, 2, 3)]
-        for node in nodes:
+class ThreeNodes(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.nodes = [Node(ISOCHRON, self.folder, number) for number in (1, 2, 3)]
+        for node in self.nodes:
             self.addCleanup(node.end)
+
+
+class WithoutMajority(ThreeNodes):
+    def test_a_lone_node_gives_what_needs_no_shard(self):
+        lone = self.nodes[0]
+        start_cluster(self.nodes, *FLAGS)
+        for node in self.nodes:
+            node.end()
+        lone.start(*FLAGS)
+        gathered = gather(lone, "--timeout", "1500ms")
+        self.assertEqual((1, ["1"]), (gathered.status, nodes_in(gathered)), gathered.output)
+        for missing in "node 2", "node 3", "view jobs":
+            self.assertIn(f"{missing} is missing", gathered.output)
+        self.assertIn("views/shards.csv", gathered.members)
+        self.assertEqual(2, gathered.members["nodes/1/log.txt"].count("server.resources"))
+
+
+class WithMajority(ThreeNodes):
+    def test_gathers_what_is_in_reach(self):
+        nodes = self.nodes
         Path(nodes[2].log).write_text(
             f"2020-01-01T00:00:00.000000Z error paxos.disk_full\n--join-secret {JOIN_SECRET}\n")
-        config = Path(folder, "node.toml")
+        config = Path(self.folder, "node.toml")
         config.write_text("keep-versions = 1234\n")
         start_cluster(nodes, *FLAGS, "--config", str(config))
         nodes[0].sql("CREATE ROLE plain LOGIN; CREATE ROLE watcher LOGIN IN ROLE pg_monitor;"
@@ -45,13 +64,6 @@ class Debug(unittest.TestCase):
         self.assertEqual((1, ["1", "2"]), (gathered.status, nodes_in(gathered)), gathered.output)
         for text in gathered.output, gathered.members["summary.txt"]:
             self.assertIn("node 3 is missing: it does not answer", text)
-
-        nodes[1].stop(signal.SIGKILL)
-        gathered = gather(nodes[0], "--timeout", "1200ms")
-        self.assertEqual((1, ["1"]), (gathered.status, nodes_in(gathered)), gathered.output)
-        self.assertIn("node 2 is missing", gathered.output)
-        self.assertIn("view jobs is missing", gathered.output)
-        self.assertIn("views/shards.csv", gathered.members)
 
     def check_whole_cluster(self, node):
         gathered = gather(node, "-U", "watcher")
