@@ -63,6 +63,21 @@ Task<absl::Status> DeleteSummaries(const std::vector<pb::Summary>* summaries,
   co_return absl::OkStatus();
 }
 
+// Below level 3, the next backup would know a renamed object only by its old name.
+absl::Status RefuseRenamed(const ScopeFollower& followed, const Catalog& catalog) {
+  ScopeFollower by_names(followed.scope(), {});
+  by_names.Advance(catalog);
+  const std::set<std::string> unused = by_names.Names(catalog, /*existing=*/false);
+  for (const std::string& name : followed.Names(catalog, /*existing=*/true)) {
+    if (!unused.contains(name)) continue;
+    return SqlError(sqlstate::kNotInPrerequisiteState,
+                    absl::StrCat(MentionName(followed.scope(), name),
+                                 " has another name now, and a backup needs level 3 to follow it: "
+                                 "run isochron finalize, or give it its name back"));
+  }
+  return absl::OkStatus();
+}
+
 bool IsErrorOfPlace(const absl::Status& error) {
   return IsFaultOfFile(error) || IsMarkedAsPassing(error) ||
          HasState(error, sqlstate::kInvalidParameter);
@@ -271,6 +286,7 @@ Task<absl::Status> BackupJob::Plan() {
   ScopeFollower scope(head_);
   CO_ASSIGN_OR_RETURN(CatalogHistory catalog,
                       co_await ReadCatalogHistory(&gateway_, base_.builtins, &head_, &scope));
+  if (!FollowsObjects(head_)) CO_RETURN_IF_ERROR(RefuseRenamed(scope, *catalog.last));
   manifest_ = head_;
   manifest_.clear_catalog();
   if (!head_.reaches().empty()) PlanScope(scope, catalog);

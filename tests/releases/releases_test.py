@@ -243,7 +243,14 @@ class Releases(unittest.TestCase):
             [node] = self.unpack(path, 1, "killed")
             self.start([node])
             with connect(node) as app:
+                words = (f"SELECT isochron.backup('{PLACES}/words', tables => '{{words}}', "
+                         "incremental => true)")
+                app.ask(words)
+                app.ask("ALTER TABLE words RENAME TO terms")
+                self.assertIn("needs level 3", app.run(words).message)
                 app.ask("SELECT isochron.finalize()")
+                for _ in range(2):
+                    self.assertIn("-incremental of tables terms", app.ask(words)[0])
                 app.ask("INSERT INTO fed VALUES (3, 'new')")
                 app.ask(f"SELECT isochron.backup('{PLACES}/chain', incremental => true)")
                 self.assertEqual(["full", "incremental", "incremental"], app.ask(
