@@ -25,7 +25,8 @@ def is_calm(server: Isochron) -> bool:
 def measure_increments(server: Isochron, folder: str, rows: int) -> None:
     """Takes empty increments of a database with `rows`, and of one with a tenth of them.
 
-    They take turns, because each backup also looks at the records of those before it.
+    They take turns, because each backup also looks at the records of those before it. Each
+    also checks a sample of its chain, which grows with the data until it is one file of 8 MB.
     """
 
     def back_up(size: int) -> None:
@@ -36,7 +37,7 @@ def measure_increments(server: Isochron, folder: str, rows: int) -> None:
     for size in sizes:
         ask(server, f"CREATE DATABASE of{size}")
         for text in ("CREATE TABLE t (id int PRIMARY KEY, filler text)",
-                     f"INSERT INTO t SELECT generate_series(1, {size}), repeat('x', 80)",
+                     f"INSERT INTO t SELECT generate_series(1, {size}), repeat('x', 400)",
                      "ANALYZE t"):
             ask(server, text, f"of{size}")
         back_up(size)
