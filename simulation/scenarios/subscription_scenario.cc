@@ -50,7 +50,8 @@ class SubscriptionWorkload {
   void Stop() { stopped_ = true; }
   size_t checks() const { return checks_; }
 
-  // The rows of `bulk` fill several chunks of a copy.
+  // The rows of `bulk` fill several chunks of a copy. The last one fails until Mend(), so that
+  // the copy has to be undone.
   Task<absl::Status> Open() {
     const std::string tables =
         "DROP TABLE IF EXISTS accounts, transfers, bulk;"
@@ -59,12 +60,14 @@ class SubscriptionWorkload {
         "CREATE TABLE bulk (id int, filler text);";
     const std::string rows = absl::Substitute(
         "INSERT INTO accounts SELECT n, 0 FROM generate_series(1, $0) n;"
-        "INSERT INTO bulk SELECT n, repeat('x', 70000) FROM generate_series(1, 20) n;"
+        "INSERT INTO bulk SELECT n, repeat('x', 200) FROM generate_series(1, 40) n;"
         "DROP PUBLICATION IF EXISTS bank; CREATE PUBLICATION bank FOR TABLE accounts, transfers, "
         "bulk",
         kAccounts);
     CO_RETURN_IF_ERROR((co_await Ask("isochron", tables + rows)).status());
-    CO_RETURN_IF_ERROR((co_await Ask("postgres", tables)).status());
+    CO_RETURN_IF_ERROR(
+        (co_await Ask("postgres", tables + "ALTER TABLE bulk ADD CONSTRAINT low CHECK (id < 40)"))
+            .status());
     // It starts disabled, so that the copy meets the faults.
     co_return (
         co_await Ask("postgres", absl::StrCat("CREATE SUBSCRIPTION bank CONNECTION '", place_,
@@ -95,11 +98,15 @@ class SubscriptionWorkload {
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(1s)));
       CO_ASSIGN_OR_RETURN(const bool ready, co_await Holds("tables_ready = 3"));
       if (ready) CO_RETURN_IF_ERROR(co_await CheckBalances());
+      if (mended_) continue;
+      CO_ASSIGN_OR_RETURN(mended_, co_await Holds("state = 'failing'"));
+      if (mended_) CO_RETURN_IF_ERROR(co_await Mend());
     }
     co_return absl::OkStatus();
   }
 
   Task<absl::Status> Close() {
+    CO_RETURN_IF_ERROR(co_await Mend());
     CO_ASSIGN_OR_RETURN(const std::string end,
                         co_await Ask("isochron", "SELECT pg_current_wal_lsn()"));
     for (bool reached = false; !reached;) {
@@ -159,6 +166,10 @@ class SubscriptionWorkload {
     co_return answer == "true";
   }
 
+  Task<absl::Status> Mend() {
+    co_return (co_await Ask("postgres", "ALTER TABLE bulk DROP CONSTRAINT IF EXISTS low")).status();
+  }
+
   Task<absl::Status> CheckBalances() {
     CO_ASSIGN_OR_RETURN(
         const std::string right,
@@ -180,6 +191,7 @@ class SubscriptionWorkload {
   runtime::Random random_;
   std::string place_;
   bool stopped_ = false;
+  bool mended_ = false;
   int64_t tokens_ = 0;
   size_t asked_ = 0;
   size_t checks_ = 0;
@@ -191,6 +203,8 @@ void RunSqlSubscriptionScenario(simulated::Universe* universe) {
   double breaks = 0;
   ServerCluster cluster(universe);
   cluster.node_options().front.database.dial = SimulatedDialer(universe, &breaks);
+  cluster.node_options().gateway.write_bytes_max = 2000;  // It makes the chunks of a copy small.
+  cluster.node_options().gateway.part_bytes = 2000;
   SessionConnector connector(universe);
   runtime::Random& random = universe->random();
   SubscriptionWorkload bank(universe, &connector, cluster.nodes());

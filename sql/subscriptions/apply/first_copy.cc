@@ -198,12 +198,15 @@ class TableCopy {
 
   // The publisher sends each row as one message, so a chunk has whole rows.
   Task<absl::Status> ReadChunks() {
+    // The commit of such a chunk seldom has to be staged.
+    const size_t chunk_bytes = std::min(
+        kCopyChunkBytes, following_.database->core().gateway().options().write_bytes_max / 2);
     std::string chunk;
     for (bool more = true; more;) {
       CO_ASSIGN_OR_RETURN(const std::optional<std::string> row, co_await reader_.ReceiveCopyData());
       more = row.has_value();
       if (more) chunk += *row;
-      if (chunk.size() >= (more ? kCopyChunkBytes : 1))
+      if (chunk.size() >= (more ? chunk_bytes : 1))
         CO_RETURN_IF_ERROR(co_await chunks_.Send(std::exchange(chunk, {})));
     }
     chunks_.Close();
