@@ -17,6 +17,7 @@
 #include "server/certificate_watch.h"
 #include "server/local_cluster.h"
 #include "sql/jobs/job_metrics.h"
+#include "sql/subscriptions/apply/subscription_metrics.h"
 
 namespace cli {
 namespace {
@@ -26,6 +27,7 @@ Each node serves its metrics at `/metrics` of its [HTTP port](../operations.md#m
 text format of Prometheus. Counters start at zero with the node. A histogram `NAME` also has the
 gauge `NAME_quantile`, with the quantiles 0.5, 0.99 and 0.999 since the node started. The expiry of
 a certificate appears only on a node that has one, and the gauges of a schedule while it exists.
+The metrics of a subscription appear on the nodes that have run its job.
 )";
 
 struct MetricFamily {
@@ -45,6 +47,7 @@ absl::StatusOr<std::string> MetricsOfNewNode(const std::string& scratch) {
   runtime::Metrics& metrics = cluster->nodes().front()->world().metrics();
   server::CertificateExpiry(&metrics);
   sql::JobMetrics(&metrics).Show({sql::JobSchedule()}, runtime::Timestamp());
+  sql::subscriptions::MetricsOfSubscription(&metrics, "");
   return metrics.PrometheusText();
 }
 

@@ -24,6 +24,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/print/names.h"
 #include "sql/subscriptions/apply/follower.h"
+#include "sql/subscriptions/apply/subscription_metrics.h"
 #include "sql/subscriptions/apply/table_applier.h"
 #include "sql/subscriptions/stream_reader.h"
 #include "sql/types/unsigned_value.h"
@@ -119,12 +120,9 @@ class SubscriptionRun {
     address.first_host = host;
     following_ = Following{&database_, &run_, subscription, std::move(owner), std::move(address)};
     if (lag_ != nullptr) lag_->Set(0);
-    const runtime::MetricLabels labels = {{"subscription", subscription.name}};
-    lag_ = &world.metrics().GetGauge(
-        "isochron_subscription_lag_seconds",
-        "The age of the publisher's state that a subscription has reached", labels);
-    errors_ = &world.metrics().GetCounter("isochron_subscription_errors_total",
-                                          "Errors that have held up a subscription", labels);
+    const SubscriptionMetrics metrics = MetricsOfSubscription(&world.metrics(), subscription.name);
+    lag_ = metrics.lag;
+    errors_ = metrics.errors;
     ShowLag();
     return absl::OkStatus();
   }

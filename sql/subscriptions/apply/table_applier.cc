@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/experiments.h"
-#include "runtime/metrics.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/run_statement.h"
 #include "sql/subscriptions/apply/first_copy.h"
+#include "sql/subscriptions/apply/subscription_metrics.h"
 #include "sql/types/error.h"
 
 namespace sql::subscriptions {
@@ -75,12 +75,8 @@ void TableApplier::BeginAttempt() {
 void TableApplier::Committed() {
   for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
   if (missing_rows_ == 0) return;
-  following_.world()
-      .metrics()
-      .GetCounter("isochron_subscription_missing_rows_total",
-                  "Updates and deletes of a subscription that found no row",
-                  {{"subscription", following_.subscription.name}})
-      .Add(static_cast<double>(missing_rows_));
+  MetricsOfSubscription(&following_.world().metrics(), following_.subscription.name)
+      .missing_rows->Add(static_cast<double>(missing_rows_));
 }
 
 absl::Status TableApplier::Describe(MessageFields fields) {
