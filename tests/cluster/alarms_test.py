@@ -87,7 +87,8 @@ class Troubles(Case):
         scrape_when(node, "isochron_log_live_bytes", lambda live: live < 20e6)
         node.stop()
         for table in Path(node.data).rglob("*.ldb"):
-            flip_bit(table)
+            if size_of(table) > 0:  # The stop may have cut a compaction off.
+                flip_bit(table)
         node.start()
         until("the refusal", lambda: "XX001" in psql(node, "SELECT count(pad) FROM t"))
         during = scrape_when(node, 'isochron_store_state{state="damaged"}', bool)
