@@ -73,8 +73,10 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
 // The shard master then splits the shard at the table's points.
 Task<absl::Status> KeyWriter::FoundShardOf(TableId table) {
   storage::KeyRange range = TableRange(table);
-  // For a key that no known shard has, the map names the shard before it.
-  const std::optional<txn::ShardLocation> known = database_.gateway().map().Find(range.start);
+  // Find() stretches a shard over the gap behind it. Only FindGroup() has its true range.
+  const txn::ShardMap& map = database_.gateway().map();
+  std::optional<txn::ShardLocation> known = map.Find(range.start);
+  if (known) known = map.FindGroup(known->group);
   if (known && known->range.Contains(range.start)) co_return absl::OkStatus();
   TableShards* const shards = database_.schema().shards();
   if (shards == nullptr) co_return NotSupported("split_at");
