@@ -137,19 +137,22 @@ TEST_F(StreamEvents, PublishingAnIdentityWithoutEqualityWarnsOnce) {
 }
 
 TEST_F(StreamEvents, ATemporaryTableCostsNoWorkForThePublishedTables) {
-  constexpr int kTemporaryTables = 10;
   std::string tables;
   for (int i = 0; i < 200; ++i) absl::StrAppend(&tables, "CREATE TABLE other", i, " (n int);");
   EXPECT_EQ(Ada(tables + "ALTER PUBLICATION p SET TABLES IN SCHEMA public"), "ALTER PUBLICATION");
-  const auto cost_of_stream = [this] {
+  int made = 0;
+  const auto cost_after = [&](int temporary_tables) {
+    for (int i = 0; i < temporary_tables; ++i)
+      EXPECT_EQ(Ada(absl::StrCat("CREATE TEMP TABLE own", ++made, " ()")), "CREATE TABLE");
     const WorkMeter meter;
     EXPECT_EQ(Sent("count(*)"), "0");
     return meter.work().allocated_bytes;
   };
-  cost_of_stream();
-  const uint64_t idle = cost_of_stream();
-  for (int i = 0; i < kTemporaryTables; ++i) Ada(absl::StrCat("CREATE TEMP TABLE own", i, " ()"));
-  EXPECT_LT(cost_of_stream(), 2 * idle);
+  cost_after(0);
+  // Each call lists the published tables once. One that lags also reads the whole catalog once.
+  const uint64_t idle = cost_after(0);
+  const uint64_t lagging = cost_after(10);
+  EXPECT_LT(cost_after(20), lagging + 3 * idle);
 }
 
 TEST(UnsignedTypes, HaveEightBytesInBinary) {
