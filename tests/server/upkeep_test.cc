@@ -140,9 +140,13 @@ std::string WalkFullDisks(uint64_t seed) {
     if (seconds == 120) return "writes never resume";
     trio.universe().RunFor(1s);
   }
-  trio.universe().RunFor(5s);
   for (uint32_t node = 1; node <= 3; ++node) {
-    if (trio.BytesInFiles(node, ".ldb") > full / 2) return "the rows keep their space";
+    // LevelDB compacts only after further writes, so these go on.
+    for (int seconds = 0; trio.BytesInFiles(node, ".ldb") > full / 2; ++seconds) {
+      if (seconds == 120) return "the rows keep their space";
+      trio.Sql("COMMENT ON TABLE small IS '" + std::string(20'000, 'x') + "'");
+      trio.universe().RunFor(1s);
+    }
     EXPECT_EQ(trio.Sql("SELECT n::text FROM small", node), "2");
   }
   return std::string(trio.universe().violation().message());
