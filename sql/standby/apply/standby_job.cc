@@ -57,9 +57,9 @@ Task<absl::Status> WindowApplier::EndSource(Frame* frame) {
   if (writer_->has_definitions()) {
     following_.world().experiments().Probe("standby.schema_changed");
     CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> own, co_await transaction.Catalog());
-    transaction.Use(kStandbyId);
-    transaction.migration().Apply(
-        {.before = own, .edit = {}, .changes = writer_->TakeDefinitions(*own)});
+    SchemaStep step{.before = own, .edit = {}, .changes = writer_->TakeDefinitions(*own)};
+    step.changes[kStandbyId] = nullptr;  // This changes nothing, but counts as a use.
+    transaction.migration().Apply(step);
   }
   CO_ASSIGN_OR_RETURN(StandbyRecord record, co_await LockUnpromoted(&transaction.underlying()));
   record.last_commit = last_commit_;
