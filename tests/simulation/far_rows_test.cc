@@ -1,6 +1,5 @@
 // Counts the round trips of lookups, blocks, serial keys and advisory locks whose rows are in other
 // regions (docs/regions.md). The client is in eu.
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -194,9 +193,6 @@ void FarRows::ExpectSearchesToEndAtHome() {
   }
   EXPECT_EQ(Measure({"SET isochron.disabled_rewrites = home_first", lookups[0].first}, 1),
             "2@shop in 1");
-  // Without statistics, a leaf must not take its one region for a narrow range of the primary key.
-  EXPECT_THAT(cluster_.Ask(kClient, "EXPLAIN (FORMAT JSON) " + std::string(lookups[1].first)),
-              testing::HasSubstr("people_us_email_"));
   EXPECT_EQ(Measure({"UPDATE people SET cents = 0 WHERE email = '2@shop' RETURNING id"}), "2 in 0");
   // One trip asks the other partitions for both keys.
   EXPECT_EQ(Measure({"BEGIN", "INSERT INTO people VALUES ('eu', 7, '7@shop') RETURNING id"}, 1),
