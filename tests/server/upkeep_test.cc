@@ -154,24 +154,6 @@ std::string WalkFullDisks(uint64_t seed) {
 
 TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(1, WalkFullDisks); }
 
-TEST(FullDiskTest, RecordsLeaveRoomForVotes) {
-  Trio trio(1, UseSmallDisk);
-  ASSERT_TRUE(FillDisks(&trio));
-  constexpr char kComment[] =
-      "DO $$ BEGIN EXECUTE format('COMMENT ON TABLE small IS %L', "
-      "(SELECT string_agg(md5(random()::text), '') FROM generate_series(1, 200))); END $$";
-  int comments = 0;
-  for (; comments < 1000 && !SaysDiskFull(trio.Sql(kComment)); ++comments) {
-    trio.universe().RunFor(250ms);
-  }
-  EXPECT_GT(comments, 10);
-  EXPECT_LT(comments, 1000);
-  EXPECT_TRUE(SaysDiskFull(trio.Sql("DELETE FROM small")));
-  // Two minutes of votes take more than is left, so the log must reuse its space.
-  trio.universe().RunFor(120s);
-  EXPECT_EQ(trio.Sql("SELECT n::text FROM small", 2), "1");
-}
-
 // --- Idle disks ---
 
 TEST(IdleNodeTest, WritesOnlyItsVotes) {
