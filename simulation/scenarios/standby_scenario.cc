@@ -125,7 +125,8 @@ Task<absl::Status> StandbyBank::Open() {
   const std::string text = absl::Substitute(
       "DROP TABLE IF EXISTS accounts, transfers, counter, bulk;"
       "CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (split_at = '(6)');"
-      "CREATE TABLE transfers (id serial PRIMARY KEY, ticket int, source int, target int);"
+      "CREATE SEQUENCE IF NOT EXISTS transfers_id_seq; CREATE TABLE transfers (id int PRIMARY KEY "
+      "DEFAULT nextval('transfers_id_seq'), ticket int, source int, target int);"
       "CREATE TABLE counter AS SELECT 0 AS last; CREATE TABLE bulk (id int, filler text);"
       "INSERT INTO accounts SELECT n, 0 FROM generate_series(1, $0) n;"
       "INSERT INTO bulk SELECT n, 'x' FROM generate_series(1, $1) n",
