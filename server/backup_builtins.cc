@@ -80,6 +80,11 @@ class BackupCall {
   // Any node may run the job, so all must understand its place.
   Task<absl::Status> RequireLevelOfPlace();
   Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
+  // Also adds the warning to `warnings_`, because the command prints only the result.
+  void WarnOfSchedule(const std::string& warning) {
+    frame_.Warn(sql::sqlstate::kWarning, warning);
+    absl::StrAppend(&warnings_, backup::kWarningInResult, warning);
+  }
   // Records the request. The job records its own end.
   Task<absl::Status> Audit(sql::JobSpec spec) const {
     return sql::AuditRequest(&frame_, {.event = spec.kind == "restore" ? "restore" : "backup",
@@ -95,6 +100,7 @@ class BackupCall {
   const backup::BackupService& service_ = *NodeServices::Of(frame_).backups;
   std::optional<backup::Archive> archive_;
   backup::pb::Scope scope_;
+  std::string warnings_;
 };
 
 Datum BackupCall::Get(absl::string_view name) const {
@@ -200,8 +206,13 @@ Task<absl::Status> BackupCall::ClaimPlace(const backup::pb::BackupRequest* reque
     CO_RETURN_IF_ERROR(
         backup::CheckSameScope(*archive_, *last.manifest, *request, frame_.catalog()));
   }
-  if (!last.obstacle.empty())
-    frame_.Warn(sql::sqlstate::kWarning, "the next backup is a full one: " + last.obstacle);
+  if (!last.obstacle.empty()) WarnOfSchedule("the next backup is a full one: " + last.obstacle);
+  if (last.manifest && known->name != place() && known->backups.empty()) {
+    WarnOfSchedule(
+        absl::StrCat("the place has backups that were taken through another endpoint, so drop "
+                     "the schedule and release the hold \"",
+                     place(), "\" if both reach one store"));
+  }
   CO_RETURN_IF_ERROR(co_await archive_->EnsureKey(
       absl::StrCat(service_.cluster(), known->name, request->marked())));
   co_return co_await backup::MarkPlace(&*archive_, request->marked());
@@ -236,7 +247,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
                                  ? ""
                                  : "; they will fail once the session token expires, so give the "
                                    "nodes AWS_SHARED_CREDENTIALS_FILE instead";
-  co_return Datum("scheduled backups of " + spec.description + remark);
+  co_return Datum("scheduled backups of " + spec.description + remark + warnings_);
 }
 
 absl::StatusOr<backup::pb::RestoreRequest> BackupCall::MakeRestoreRequest() const {

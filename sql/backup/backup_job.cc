@@ -95,6 +95,8 @@ class BackupJob {
  private:
   // Deletes the files, unless some run may have written the manifest.
   Task<absl::Status> Discard(pb::Manifest head);
+  // Sets `known_`. A backup by hand may reach the store of a schedule through another endpoint.
+  Task<absl::Status> RecognizePlace();
   // Fails if this node does not see the place. Another node then gets the job.
   Task<absl::Status> FindPlace();
   // Writes the backup. It begins again with a full one if the chain or the history fails it.
@@ -148,8 +150,7 @@ Task<absl::StatusOr<std::unique_ptr<BackupJob>>> BackupJob::Open(const JobBase* 
 
 Task<absl::StatusOr<std::string>> BackupJob::Run() {
   warnings_.assign(head_.warnings().begin(), head_.warnings().end());
-  CO_ASSIGN_OR_RETURN(known_,
-                      co_await ReadKnownPlace(&base_.database->core().jobs(), request_.place()));
+  CO_RETURN_IF_ERROR(co_await RecognizePlace());
   CO_RETURN_IF_ERROR(co_await FindPlace());
   if (in_directory() || run_.record().run > kRunsBeforeDoubt) archive_.DoubtUnreadableFiles();
   const absl::Status taken = co_await Take();
@@ -169,6 +170,24 @@ void BackupJob::Warn(const std::string& warning) {
   base_.world->log().Write(
       runtime::Severity::kWarning, "backup.warning",
       {{"job", absl::StrCat(run_.id())}, {"place", known_.name}, {"why", warning}});
+}
+
+Task<absl::Status> BackupJob::RecognizePlace() {
+  Jobs* const jobs = &base_.database->core().jobs();
+  CO_ASSIGN_OR_RETURN(known_, co_await ReadKnownPlace(jobs, request_.place()));
+  const std::string short_name = NameOfPlace(request_.place());
+  if (known_.name == short_name || known_.schedule || is_scheduled()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs->Schedules());
+  const auto schedule = std::ranges::find(schedules, short_name, &JobSchedule::name);
+  if (schedule == schedules.end()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const auto request,
+                      ParseMessage<pb::BackupRequest>(schedule->spec.arguments));
+  CO_ASSIGN_OR_RETURN(KnownPlace scheduled, co_await ReadKnownPlace(jobs, request.place()));
+  if (scheduled.backups.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(&archive_));
+  if (std::ranges::count(names, scheduled.backups.back().name(), &BackupName::text) > 0)
+    known_ = std::move(scheduled);
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> BackupJob::FindPlace() {

@@ -286,6 +286,18 @@ class Buckets(ScheduleCase):
                 f"SELECT name FROM isochron.{view} WHERE name LIKE 's3%' ORDER BY 1").split())
         self.assertIn(" through ", self.listed())
 
+    def test_a_backup_by_hand_finds_its_schedule_through_another_endpoint(self):
+        self.new_store()
+        self.schedule(*TABLES)
+        inserted = self.commit("INSERT INTO a VALUES (4)")
+        self.place = self.place.replace("127.0.0.1", "localhost")
+        self.backup(*TABLES)
+        self.assertEqual({"a": 1, "b": 2}, self.restored("--before", inserted))
+        self.backup(*TABLES, "--incremental")
+        self.assertEqual("s3://bucket/x", self.sql(
+            "SELECT name FROM isochron.history_holds WHERE name LIKE 's3%'"))
+        self.assertIn("through another endpoint", self.backup(*TABLES, "--every=1h"))
+
     def test_expiry_warns_if_it_may_not_delete_and_makes_room_in_a_full_store(self):
         store = self.new_store()
         store.deletes = False
