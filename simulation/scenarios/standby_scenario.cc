@@ -1,11 +1,12 @@
 // sql-standby: a second cluster copies a bank and follows it, under all tolerated faults in both
-// clusters and broken connections. It is then promoted, in half of the runs with the first one dead.
+// clusters and broken connections. It is then promoted, in half of the runs with the first one
+// dead.
 //
 // Each transfer takes the next ticket, so a state that the first cluster had holds the tickets from
 // 1 on without a gap, and the balances of exactly these. The standby must never show another
-// (SB-COPY, SB-WINDOW), and never take a write (SB-READ-ONLY). Meanwhile indexes and tables come and
-// go. After the promotion it has the first cluster's state at the time that it names, repeats no
-// value of a sequence, and has nothing left of unfinished builds (SB-PROMOTE).
+// (SB-COPY, SB-WINDOW), and never take a write (SB-READ-ONLY). Meanwhile indexes and tables come
+// and go. After the promotion it has the first cluster's state at the time that it names, repeats
+// no value of a sequence, and has nothing left of unfinished builds (SB-PROMOTE).
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -277,12 +278,14 @@ void RunSqlStandby(simulated::Universe* universe) {
   standby.frame().Open();
   finish(bank.Open(), "the bank cannot be made although nothing has happened");
   finish(bank.Start(), "the standby cannot be started although nothing has happened");
-  breaks = OneOf<double>(&random, {0.005, 0.02});
+  breaks = 0.05;  // The first copy is short, and must meet broken connections.
   for (int i = 0; i < 2; ++i) cluster.Begin(bank.Transfer());
   cluster.Begin(bank.ChangeSchema());
   cluster.Begin(meddler.Work());
   cluster.Begin(bank.Watch());
-  universe->RunFor(OneOf<runtime::Duration>(&random, {0s, 5s, 5s}));
+  universe->RunFor(1s);
+  breaks = OneOf<double>(&random, {0.005, 0.02});
+  universe->RunFor(OneOf<runtime::Duration>(&random, {0s, 4s, 4s}));
   cluster.Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
                        DiskHarms(universe), LeadHarms(universe)}),
                 10s);

@@ -112,7 +112,8 @@ absl::StatusOr<std::optional<storage::KeyRange>> TakeCopiedRange(CommandWords* w
 
 // --- The stream ---
 
-// The standby commits a window at once. While it catches up, the windows' length follows their size.
+// The standby commits a window at once. While it catches up, the windows' length follows their
+// size.
 constexpr Duration kStandbyWindowMin = std::chrono::seconds(1);
 constexpr Duration kStandbyWindowMax = std::chrono::minutes(1);
 constexpr size_t kStandbyWindowBytes = 4 << 20;

@@ -58,7 +58,8 @@ class Case(unittest.TestCase):
 
     def catch_up(self, first, second):
         position = ask(first, "SELECT pg_current_wal_lsn()")
-        until("the standby", lambda: ask(second, f"SELECT pg_last_wal_replay_lsn() >= '{position}'"))
+        until("the standby",
+              lambda: ask(second, f"SELECT pg_last_wal_replay_lsn() >= '{position}'"))
 
     def refuses(self, cursor, code, text):
         with self.assertRaises(psycopg2.Error, msg=text) as caught:
@@ -219,7 +220,8 @@ class Troubles(Case):
     def test_a_slot_that_has_moved_stops_the_standby(self):
         self.start()
         self.reader.execute(f"SELECT isochron.pause_job({self.job})")
-        until("a free slot", lambda: not ask(self.source, "SELECT active FROM pg_replication_slots"))
+        until("a free slot",
+              lambda: not ask(self.source, "SELECT active FROM pg_replication_slots"))
         self.source.execute("INSERT INTO t VALUES (2)")
         self.source.execute("SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) "
                             "FROM pg_replication_slots")
