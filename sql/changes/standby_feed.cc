@@ -6,6 +6,7 @@
 #include <deque>
 #include <iterator>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +17,8 @@
 #include "absl/strings/escaping.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/lsn.h"
 #include "sql/changes/slots.h"
@@ -24,6 +27,7 @@
 #include "sql/changes/stream_messages.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/settings/exact_time.h"
+#include "storage/key_encoding.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/range_reader.h"
 
@@ -44,6 +48,19 @@ std::string SealBatch(const Frame& frame, StandbyBatch batch) {
   return batch.SerializeAsString();
 }
 
+// If the row defines a sequence with its counters in a table's own shards, returns their prefix.
+// They stay there after the table's drop.
+absl::StatusOr<std::optional<storage::Key>> CountersInOwnShards(const storage::Key& key,
+                                                                const std::string& value) {
+  if (!key.starts_with(SystemPrefix(SystemRows::kTables))) return std::nullopt;
+  ASSIGN_OR_RETURN(const std::shared_ptr<Object> object, DecodeObject(value));
+  const Table* const table = object->As<Table>();
+  if (table == nullptr || !table->sequence) return std::nullopt;
+  const std::optional<TableId> home = table->sequence->home;
+  if (!home || !HasOwnShards(*home)) return std::nullopt;
+  return CounterPrefix(table->id, home);
+}
+
 // Sends a batch for each page, unless `sink` is null. Adds the tables with their own shards.
 Task<absl::Status> CopyRangeForStandby(Frame* frame, txn::ReadOnly* snapshot,
                                        storage::KeyRange range, std::set<TableId>* with_own_shards,
@@ -56,6 +73,8 @@ Task<absl::Status> CopyRangeForStandby(Frame* frame, txn::ReadOnly* snapshot,
     for (txn::ScannedRow& row : page) {
       if (IsLocalToCluster(row.key)) continue;
       if (const auto table = OwnShardsTableOf(row.key)) with_own_shards->insert(*table);
+      CO_ASSIGN_OR_RETURN(const auto counters, CountersInOwnShards(row.key, row.value));
+      if (counters) with_own_shards->insert(TableOfKey(*counters));
       StandbyBatch::Write& write = *batch.add_writes();
       write.set_key(std::move(row.key));
       write.set_value(std::move(row.value));
@@ -142,6 +161,7 @@ class StandbyStream final : public MessageStream {
 
   void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
   Task<absl::Status> ReadPage(Window* window);
+  Task<absl::Status> AddEarlyCounters(const Window* window, StandbyBatch* batch);
   void EndWindow(const Window& window);
   void Queue(Lsn position, std::string data);
 
@@ -203,6 +223,7 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
     if (version.value) write.set_value(*std::move(version.value));
   }
   if (batch.writes().empty()) co_return absl::OkStatus();
+  if (!window->has_system_rows) CO_RETURN_IF_ERROR(co_await AddEarlyCounters(window, &batch));
   const Timestamp end = window->end;
   if (window->bytes == 0) {
     Queue(LsnOfCommit(end), "B" + BigEndian<8>(LsnOfCommit(end)) +
@@ -211,6 +232,29 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
   // No batch starts like a Commit: the byte of C is no tag of its fields.
   Queue(LsnOfCommit(end), SealBatch(frame_, std::move(batch)));
   window->bytes += queued_.back().data.size();
+  co_return absl::OkStatus();
+}
+
+// A transaction draws from its new sequence before it commits the definitions. The counter may thus
+// be older than the window, and lie in shards that the earlier windows have not read.
+Task<absl::Status> StandbyStream::AddEarlyCounters(const Window* window, StandbyBatch* batch) {
+  std::vector<storage::Key> prefixes;
+  for (const StandbyBatch::Write& write : batch->writes()) {
+    if (!write.has_value()) continue;
+    CO_ASSIGN_OR_RETURN(const auto counters, CountersInOwnShards(write.key(), write.value()));
+    if (counters) prefixes.push_back(*counters);
+  }
+  for (const storage::Key& prefix : prefixes) {
+    if (with_own_shards_) with_own_shards_->insert(TableOfKey(prefix));
+    CO_ASSIGN_OR_RETURN(
+        std::vector<txn::ScannedRow> rows,
+        co_await txn::ReadAllRows(window->snapshot.get(), storage::PrefixRange(prefix)));
+    for (txn::ScannedRow& row : rows) {
+      StandbyBatch::Write& write = *batch->add_writes();
+      write.set_key(std::move(row.key));
+      write.set_value(std::move(row.value));
+    }
+  }
   co_return absl::OkStatus();
 }
 

@@ -61,6 +61,10 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
       object = nullptr;
       if (!write.has_value()) continue;
       CO_ASSIGN_OR_RETURN(object, DecodeObject(write.value()));
+      // A sequence keeps its counters in the shards of its table, even after that table's drop.
+      const Table* const table = object->As<Table>();
+      const auto home = table != nullptr && table->sequence ? table->sequence->home : std::nullopt;
+      if (home && HasOwnShards(*home)) CO_RETURN_IF_ERROR(co_await FoundShardOf(*home));
       continue;
     }
     storage::Key own = key.starts_with(removals) ? WaitingRemovalsPrefix() + key : key;

@@ -185,6 +185,21 @@ class Objects(Case):
         self.assertRegex(self.standby("status", standby), "^promoted at")
         self.assertIn("promoted", self.standby("start", standby, "--from", place(first), status=1))
 
+    def test_counters_in_the_shards_of_a_table_follow(self):
+        (first,), (standby,) = self.cluster(), self.cluster()
+        source, creator = self.connect(first), self.connect(first)
+        table = "(id serial PRIMARY KEY) WITH (split_at = '(5)')"
+        source.execute(f"CREATE TABLE old {table}; INSERT INTO old DEFAULT VALUES")
+        source.execute("ALTER SEQUENCE old_id_seq OWNED BY NONE; DROP TABLE old")
+        self.standby("start", standby, "--from", place(first))
+        reader = self.connect(standby)
+        creator.execute(f"BEGIN; CREATE TABLE new {table}; INSERT INTO new DEFAULT VALUES")
+        self.catch_up(source, reader)
+        creator.execute("COMMIT")
+        self.standby("promote", standby)
+        for sequence in ["old_id_seq", "new_id_seq"]:
+            self.assertLess(1, ask(reader, f"SELECT nextval('{sequence}')"), sequence)
+
     def check_refusals(self, reader, standby):
         for text in ["DELETE FROM visits", "SELECT nextval('tickets')", "SELECT lo_create(0)",
                      "SELECT setval('tickets', 1)", "CREATE TEMP TABLE t ()", "CREATE ROLE ben",
