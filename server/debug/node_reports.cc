@@ -4,10 +4,13 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/metrics.h"
@@ -18,6 +21,7 @@
 #include "server/debug/debug.pb.h"
 #include "server/debug/redaction.h"
 #include "server/node_services.h"
+#include "sql/syntax/secret_text.h"
 #include "sql/views/view_rows.h"
 
 namespace server {
@@ -33,11 +37,29 @@ constexpr runtime::Method<NodeReportRequest, NodeReports::Report> kFetchReport{
     "/isochron.server.Node/Report"};
 constexpr runtime::Duration kFetchReportTimeout = std::chrono::seconds(5);
 
+// A backup's schedule is named after its URL. This hides such a label, and those that follow it.
+std::string MetricsWithoutUrls(absl::string_view text) {
+  std::string shown;
+  for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {
+    const size_t url = line.find("://");
+    const size_t start = line.rfind("=\"", url);
+    const size_t end = line.rfind("\"}");
+    if (url == absl::string_view::npos || start == absl::string_view::npos ||
+        end == absl::string_view::npos) {
+      absl::StrAppend(&shown, line, "\n");
+    } else {
+      absl::StrAppend(&shown, line.substr(0, start + 2), sql::syntax::kHiddenValue,
+                      line.substr(end), "\n");
+    }
+  }
+  return shown;
+}
+
 Task<absl::StatusOr<NodeReports::Report>> MakeOwnReport(runtime::World* world,
                                                         ReportOptions options) {
   NodeReports::Report report;
   report.set_settings(options.settings);
-  report.set_metrics(world->metrics().PrometheusText());
+  report.set_metrics(MetricsWithoutUrls(world->metrics().PrometheusText()));
   if (!options.read_log) co_return report;
   report.set_log(co_await runtime::RunBlocking(
       &world->blocking(), [lines = std::move(options.read_log)] { return RedactedLog(lines()); },

@@ -285,6 +285,10 @@ class Buckets(ScheduleCase):
             self.assertEqual(["s3://bucket/x", places[1]], self.sql(
                 f"SELECT name FROM isochron.{view} WHERE name LIKE 's3%' ORDER BY 1").split())
         self.assertIn(" through ", self.listed())
+        # The reports that `isochron debug` gathers have the schedules' metrics, but not their URLs.
+        reports = "SELECT metrics FROM isochron.node_reports"
+        until("the schedules' metrics", lambda: 'schedule="' in self.sql(reports))
+        self.assertNotIn("s3://", self.sql(reports))
 
     def test_a_backup_by_hand_finds_its_schedule_through_another_endpoint(self):
         self.new_store()
