@@ -1,5 +1,6 @@
 // Resolves constructs whose expressions need a common type: IN, CASE, COALESCE, ARRAY and UNION
 // (PostgreSQL's manual, section 10.5).
+#include <algorithm>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/unsigned_value.h"
 
 namespace sql {
 namespace {
@@ -54,6 +56,13 @@ void UseFormerTypeToMatch(Type* a, Type* b) {
   }
 }
 
+// Whether the expression is a literal that pg_lsn does not take, such as 'none'.
+bool IsLiteralButNoLsn(const ExpressionPtr& expression) {
+  const auto* const literal = As<Constant>(expression);
+  return literal != nullptr && IsUnknown(expression->type) && !literal->value.is_null() &&
+         !ParseLsn(literal->value.text()).ok();
+}
+
 }  // namespace
 
 absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expressions,
@@ -83,6 +92,10 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
       common = PlainTypeOf(*common);
     }
   }
+  // Release 0.2.0 had texts for positions, so its programs mix them with any literal.
+  if (common && common->id == TypeId::kPgLsn && !common->array &&
+      std::ranges::any_of(expressions, IsLiteralButNoLsn))
+    common = kTextType;
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
   if (common && has_unknown && !IsVector(*common)) common = PlainTypeOf(*common);
   ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation(expressions));
