@@ -282,21 +282,40 @@ Task<absl::Status> CopyWaitingTables(const Following* following, CopySnapshot* s
   co_return absl::OkStatus();
 }
 
+// Stores where the slot starts, so that the follower notices if it moves during the copy. Once a
+// table is copied, it needs all changes from the stored position on.
+Task<absl::Status> TryStoreSlotStart(const Following* following, Lsn start,
+                                     txn::Transaction* transaction) {
+  const ObjectId id = following->subscription.id;
+  CO_ASSIGN_OR_RETURN(const SubscribedTables tables, co_await LockTables(id, transaction));
+  CO_ASSIGN_OR_RETURN(Progress progress, co_await LockProgress(id, transaction));
+  const auto is_copied = [](const auto& entry) {
+    return entry.second.state == SubscribedTable::State::kCopied;
+  };
+  if (progress.position != 0 && std::ranges::any_of(tables, is_copied)) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await following->run->Fence(transaction));
+  progress.position = std::max(progress.position, start);
+  co_return PutProgress(id, progress, transaction);
+}
+
 // The snapshot lasts until `holder` gets another command.
 Task<absl::Status> ExportSnapshot(const Following* following, Publisher* holder,
                                   CopySnapshot* snapshot) {
   // A slot that is made after the snapshot would lack the changes between the two.
   const std::string& slot = following->subscription.slot;
-  CO_ASSIGN_OR_RETURN(
-      const std::vector<Publisher::TextRow> slots,
-      co_await holder->Query("SELECT slot_name FROM pg_catalog.pg_replication_slots WHERE "
-                             "confirmed_flush_lsn IS NOT NULL AND slot_name = " +
-                                 QuoteConstant(slot),
-                             1));
+  CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> slots,
+                      co_await holder->Query(
+                          "SELECT confirmed_flush_lsn FROM pg_catalog.pg_replication_slots WHERE "
+                          "confirmed_flush_lsn IS NOT NULL AND slot_name = " +
+                              QuoteConstant(slot),
+                          1));
   if (slots.empty()) {
     co_return SqlError(sqlstate::kUndefinedObject,
                        absl::StrCat("the publisher has no replication slot \"", slot, "\""));
   }
+  CO_ASSIGN_OR_RETURN(const Lsn start, ParseLsn(slots[0][0].value_or("")));
+  const txn::Gateway::Body store = std::bind_front(TryStoreSlotStart, following, start);
+  CO_RETURN_IF_ERROR((co_await following->database->core().gateway().Run(store)).status());
   CO_ASSIGN_OR_RETURN(snapshot->offered,
                       co_await AskForTables(holder, following->subscription.publications));
   const std::string create = absl::StrCat("CREATE_REPLICATION_SLOT isochron_copy_",

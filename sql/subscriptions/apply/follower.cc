@@ -81,6 +81,8 @@ class Follower {
                         co_await publisher_.Query("SELECT pg_catalog.version()", 1));
     from_isochron_ = !version.empty() && absl::StrContains(version[0][0].value_or(""), "Isochron");
     if (!from_isochron_) CO_RETURN_IF_ERROR(co_await CheckLogReachesPosition());
+    // The publisher of a standby checks this itself.
+    if (following_.subscription.id != kStandbyId) CO_RETURN_IF_ERROR(co_await CheckSlotHasNoGap());
     const std::string options = applier_.StreamOptions();
     co_return co_await publisher_.BeginCopy(absl::StrCat(
         "START_REPLICATION SLOT ", QuoteName(following_.subscription.slot), " LOGICAL ",
@@ -99,6 +101,37 @@ class Follower {
          .message = absl::StrCat("the publisher's log ends at ", LsnText(end),
                                  ", before the applied position ", LsnText(progress_.position)),
          .hint = "It is another server, or it was restored. Create the subscription anew."});
+  }
+
+  // SUB-ONCE: only stored positions are confirmed, so a slot beyond the position was advanced or
+  // made anew by somebody else. The publisher would silently leave out the commits in between.
+  Task<absl::Status> CheckSlotHasNoGap() {
+    const Subscription& subscription = following_.subscription;
+    CO_ASSIGN_OR_RETURN(
+        const std::vector<Publisher::TextRow> slots,
+        co_await publisher_.Query("SELECT confirmed_flush_lsn FROM pg_catalog.pg_replication_slots "
+                                  "WHERE confirmed_flush_lsn IS NOT NULL AND slot_name = " +
+                                      QuoteConstant(subscription.slot),
+                                  1));
+    if (slots.empty()) co_return absl::OkStatus();  // START_REPLICATION reports it.
+    CO_ASSIGN_OR_RETURN(slot_start_, ParseLsn(slots[0][0].value_or("")));
+    if (slot_start_ <= progress_.position) co_return absl::OkStatus();
+    // A commit may be at the slot's position itself, and must not be skipped.
+    const Lsn last_lost = slot_start_ - 1;
+    if (progress_.position == 0 || progress_.skip >= last_lost) {
+      reader_.Confirm(slot_start_);
+      co_return absl::OkStatus();
+    }
+    co_return SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("replication slot \"", subscription.slot, "\" starts at ",
+                                 LsnText(slot_start_), ", past the applied position ",
+                                 LsnText(progress_.position)),
+         .detail = "It was advanced or made anew, so the changes in between cannot come.",
+         .hint = absl::StrCat("Create the subscription anew, or go on without them with ALTER "
+                              "SUBSCRIPTION ",
+                              QuoteName(subscription.name), " SKIP (lsn = '", LsnText(last_lost),
+                              "').")});
   }
 
   Task<absl::Status> FollowOneBatch() {
@@ -218,6 +251,7 @@ class Follower {
   }
 
   void Advance(const std::vector<Stretch>& batch, Progress* progress) const {
+    progress->position = std::max(progress->position, slot_start_);
     for (const Stretch& one : batch) {
       progress->position = std::max(progress->position, one.end);
       if (progress->position > progress->conflict && one.current_as_of != Timestamp(0))
@@ -238,6 +272,7 @@ class Follower {
   StreamReader reader_;
   Applier& applier_;
   MemoryLimits limits_;
+  Lsn slot_start_ = 0;  // The stream has no commit below it.
   Lsn conflict_ = 0;
   bool from_isochron_ = false;
   bool is_idle_ = false;  // No transaction has come since the last keepalive.
