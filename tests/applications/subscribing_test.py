@@ -215,6 +215,39 @@ class Subscribing(unittest.TestCase):
             ask(self.target, f"SELECT isochron.cancel_job({self.shown('job')[0]})")
         self.drop()
 
+    def test_deferrable_keys_and_truncated_partitions(self):
+        self.pair(self.postgresql, """
+            CREATE TABLE t (id int PRIMARY KEY, place int UNIQUE DEFERRABLE);
+            CREATE TABLE parts (id int REFERENCES t) PARTITION BY LIST (id);
+            CREATE TABLE part PARTITION OF parts DEFAULT""", "CREATE PUBLICATION p FOR ALL TABLES")
+        self.subscribe("WITH (copy_data = false, enabled = false)")
+        shift = "INSERT INTO t VALUES (1, 1), (2, 2); UPDATE t SET place = place + 1;"
+        self.source.psql(f"{shift} INSERT INTO parts VALUES (1); TRUNCATE t CASCADE; {shift}")
+        self.alter("ENABLE")
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT * FROM t ORDER BY 1"), [(1, 2), (2, 3)])
+        self.assertEqual(ask(self.target, "TABLE parts"), [])
+        self.drop()
+
+    def test_a_slot_that_has_moved_on(self):
+        self.simple_pair()
+        self.subscribe()
+        self.catch_up()
+        self.alter("DISABLE")
+        slot = f"FROM pg_replication_slots WHERE slot_name = '{self.name}' AND NOT active"
+        until("the end of the stream", lambda: ask(self.source, f"SELECT 1 {slot}"))
+        ask(self.source, "INSERT INTO t VALUES (1)")
+        ask(self.source, "SELECT pg_replication_slot_advance(slot_name, pg_current_wal_lsn()) "
+                         + slot)
+        ask(self.source, "INSERT INTO t VALUES (2)")
+        self.alter("ENABLE")
+        until("the error", lambda: "past the applied position" in (self.shown("error")[0] or ""))
+        self.assertEqual(ask(self.target, "SELECT id FROM t"), [])
+        ask(self.target, "ALTER" + self.shown("error")[0].partition("ALTER")[2].rstrip("."))
+        self.catch_up()
+        self.assertEqual(ask(self.target, "SELECT id FROM t"), [(2,)])
+        self.drop()
+
     def test_logins_and_secrets(self):
         self.simple_pair()
         self.source.psql("""CREATE ROLE scram SUPERUSER LOGIN PASSWORD 'sesame';

@@ -1,12 +1,16 @@
 #include "sql/subscriptions/apply/table_applier.h"
 
+#include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/write/pending_checks.h"
 #include "sql/frame/run_statement.h"
 #include "sql/subscriptions/apply/first_copy.h"
 #include "sql/subscriptions/apply/subscription_metrics.h"
@@ -26,6 +30,33 @@ absl::Status InTable(const RowChanges& target, absl::Status error) {
   if (error.ok()) return error;
   const TableName& name = target.source().name;
   return WithContext(std::move(error), absl::StrCat("table ", name.first, ".", name.second));
+}
+
+bool HasDeferrableIndex(const Catalog& catalog, const Table& table) {
+  return std::ranges::any_of(catalog.TreeOf(table), [](const Table* each) {
+    return std::ranges::any_of(each->indexes, &Index::deferrable);
+  });
+}
+
+// A publisher of partitions names only the leaves. But TRUNCATE of a referenced table also wants
+// the partitioned tables that refer to it. Returns those whose leaves are all in `emptied`.
+std::set<std::string> ReferringParentsOf(const Catalog& catalog, const std::set<TableId>& emptied) {
+  const auto keeps_no_rows = [&emptied](const Table* table) {
+    return table->partitioning.has_value() || emptied.contains(table->id);
+  };
+  std::set<TableId> seen = emptied;
+  std::set<std::string> names;
+  for (const TableId id : emptied) {
+    const Table* const table = catalog.FindTable(id);
+    const Table* parent = table != nullptr ? catalog.ParentOf(*table) : nullptr;
+    for (; parent != nullptr && seen.insert(parent->id).second;
+         parent = catalog.ParentOf(*parent)) {
+      if (!parent->foreign_keys.empty() &&
+          std::ranges::all_of(catalog.TreeOf(*parent), keeps_no_rows))
+        names.insert(QuoteTable({parent->schema, parent->name}));
+    }
+  }
+  return names;
 }
 
 }  // namespace
@@ -114,6 +145,11 @@ absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransac
   if (!open_.contains(oid)) {
     RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, published.columns).status());
     frame->transaction()->Use(table->id);
+    // One statement of the publisher is many here, and its keys may collide in between.
+    if (HasDeferrableIndex(frame->catalog(), *table)) {
+      RETURN_IF_ERROR(frame->transaction()->pending_checks()->Set(frame->catalog(),
+                                                                  {.names = {}, .deferred = true}));
+    }
   }
   return &open_.try_emplace(oid, described->second, *table).first->second;
 }
@@ -154,11 +190,23 @@ Task<absl::Status> TableApplier::Truncate(Frame* frame, SourceTransaction source
   const uint64_t count = fields.Number(4);
   const bool restarts = (fields.Number(1) & kRestartsIdentity) != 0;
   std::vector<std::string> names;
+  std::set<TableId> emptied;
   for (uint64_t i = 0; i < count && fields.ok(); ++i) {
     CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
-    if (target != nullptr) names.push_back(QuoteTable(target->source().name));
+    if (target == nullptr) continue;
+    names.push_back(QuoteTable(target->source().name));
+    emptied.insert(target->table());
   }
   if (names.empty() || !fields.ok()) co_return fields.status();
+  for (const std::string& name : ReferringParentsOf(frame->catalog(), emptied))
+    names.push_back(name);
+  // TRUNCATE refuses a table whose keys wait for their check.
+  PendingChecks* const checks = frame->transaction()->pending_checks();
+  if (!checks->empty()) {
+    const CheckContext context{
+        .rows = frame->transaction(), .catalog = &frame->catalog(), .format = &frame->format()};
+    CO_RETURN_IF_ERROR(co_await checks->Run(context, /*all=*/true));
+  }
   // As in PostgreSQL, it never cascades to tables that the publisher has not named.
   CO_RETURN_IF_ERROR(co_await RunText(
       frame,
