@@ -58,6 +58,7 @@ class DatabaseMove {
   absl::Status Advance();
   // Compares the snapshots that were taken while neither side was writable.
   absl::Status CompareLastSnapshots();
+  bool IsBetweenSides() const { return stage_ == kStageCuttingOver || stage_ == kStageGoingBack; }
 
  private:
   absl::Status ReadStage();
@@ -74,6 +75,7 @@ class DatabaseMove {
   absl::Status AwaitFirstCopy();
   absl::Status CompareWhileWritesGoOn();
   absl::Status AwaitPosition(Side* from, const std::string& lsn, int polls_max);
+  absl::Status CheckWayBack();
   absl::Status CutOver();
   absl::Status GoBack();
   // Stops the writes to `from`, gives `to` all that it lacks, and stores `stage`.
@@ -345,6 +347,17 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
   return absl::OkStatus();
 }
 
+// Later, a source that cannot subscribe would leave both sides read-only.
+absl::Status DatabaseMove::CheckWayBack() {
+  ASSIGN_OR_RETURN(Side session, source_.NewSession());
+  const absl::Status tried = session.Run(absl::StrCat(
+      "BEGIN; CREATE SUBSCRIPTION ", name_, " CONNECTION ", QuotedText(target_->ConnectionString()),
+      " PUBLICATION ", name_, " WITH (create_slot = false, copy_data = false); ROLLBACK"));
+  if (tried.ok()) return tried;
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the writes have not moved, because PostgreSQL cannot follow Isochron: ", tried.message()));
+}
+
 absl::Status DatabaseMove::CutOver() {
   ASSIGN_OR_RETURN(const DumpedSchema schema, DumpSchema(&source_));
   if (stage_ != kStageFollowing + schema.fingerprint && !options_.accept_schema_changes) {
@@ -352,6 +365,7 @@ absl::Status DatabaseMove::CutOver() {
         "the source's schema has changed since it was copied; make the same changes in Isochron, "
         "and add --accept-schema-changes");
   }
+  if (options_.way_back) RETURN_IF_ERROR(CheckWayBack());
   RETURN_IF_ERROR(HandOver(&source_, &*target_, kStageCuttingOver));
   return OpenIsochron();
 }
@@ -372,7 +386,6 @@ absl::Status DatabaseMove::GoBack() {
   }
   RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
-  stage_ = kStageGoingBack;
   return End();
 }
 
@@ -395,6 +408,7 @@ absl::Status DatabaseMove::HandOver(Side* from, Side* to, const char* stage) {
                       : "The writes stay stopped until this command runs again.");
     return drained;
   }
+  stage_ = stage;
   return target_->Run(SetStage(stage));
 }
 
@@ -485,6 +499,8 @@ absl::Status MoveDatabase(Side* source, Side* cluster, const MoveOptions& option
     PauseMove(1000);
     advanced = move.Advance();
   }
+  if (!advanced.ok() && move.IsBetweenSides())
+    Tell("Both sides may be read-only. Run the command again, or with --end for no way back.");
   RETURN_IF_ERROR(advanced);
   return move.CompareLastSnapshots();
 }

@@ -125,9 +125,11 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
                                             : " SET default_transaction_read_only = on;",
                                    also)));
   ASSIGN_OR_RETURN(const std::string changed, Value("SELECT clock_timestamp()"));
+  // The way back stays, because PostgreSQL would connect again only after five seconds.
   const std::string end_sessions = absl::StrCat(
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() "
-      "AND backend_type = 'client backend' AND application_name <> ",
+      "AND backend_type = 'client backend' AND application_name !~ '^isochron_migrate_' "
+      "AND application_name <> ",
       QuotedText(kMoveApplication), " AND backend_start < ", QuotedText(changed));
   constexpr int kRoundsMax = 100;
   // A session that is just starting is not listed yet, so one empty list is not enough.

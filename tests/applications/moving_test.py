@@ -151,6 +151,10 @@ class Objects(Case):
         self.target.psql(stray.format("0.1"))
         self.source.psql("CREATE INDEX ON cache (n)")
         self.assertIn("schema has changed", self.migrate("--cut-over", 1))
+        self.target.psql("SET default_transaction_read_only = off;\nCREATE TABLE own (n int)")
+        self.assertIn("cannot follow Isochron",
+                      self.migrate("--cut-over --accept-schema-changes --way-back", 1))
+        self.source.psql("UPDATE cache SET n = n")
         self.migrate("--cut-over --accept-schema-changes")
 
         self.assertEqual("3\n7|4|50|\\x616263", self.value(self.target, """
