@@ -262,6 +262,34 @@ class SmallDisks(unittest.TestCase):
             os.remove(f"{node.data}.ballast")
         until("writes resume", lambda: psql(nodes[1], write) == "")
 
+    def test_the_records_of_the_cluster_leave_room_for_votes(self):
+        node = self.node_on_small_disk(1)
+        node.start("--shards", "1")
+        node.sql("CREATE TABLE t AS SELECT n FROM generate_series(1, 1000) n")
+
+        def leave_free(size):
+            with open(f"{node.data}.ballast", "ab") as file:
+                file.write(bytes(shutil.disk_usage(node.data).free - size))
+
+        # On this disk, deletions stop at 4 MB of free space, and records at 2 MB.
+        leave_free(1 << 20)
+        until("the work reserve", lambda: shutil.disk_usage(node.data).free > 4 << 20)
+        leave_free(3 << 20)
+        delete = "DELETE FROM t WHERE n = (SELECT max(n) FROM t)"
+        until("no room for deletions", lambda: "53100" in psql(node, delete))
+        draw = random.Random(1)
+
+        def comment():
+            return psql(node, f"COMMENT ON TABLE t IS '{draw.randbytes(20000).hex()}'")
+
+        self.assertEqual("", comment())
+        until("no room for records", lambda: "53100" in comment())
+        # Reads outlast the leases, since the node still votes.
+        node.sql("SELECT pg_sleep(3)")
+        self.assertEqual("1", psql(node, "SELECT min(n) FROM t"))
+        with open(node.log, encoding="utf-8") as log:
+            self.assertNotIn("paxos.reserve_spent", log.read())
+
     def test_a_read_only_disk_is_named(self):
         node = self.node_on_small_disk(1)
         node.start("--shards", "1")
