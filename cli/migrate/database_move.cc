@@ -189,7 +189,7 @@ absl::Status DatabaseMove::Begin() {
           absl::StrCat("the database \"", database, "\" exists in Isochron, and is not empty"));
     }
     remarks.push_back("The database exists in Isochron, and keeps its locale.");
-  } else if (const absl::Status created = cluster_.Run(schema.create_database); !created.ok()) {
+  } else if (absl::Status created = cluster_.Run(schema.create_database); !created.ok()) {
     if (IsWorthAnotherTry(created)) return created;
     return absl::FailedPreconditionError(absl::StrCat("CREATE DATABASE failed: ", created.message(),
                                                       "; you may create an empty one yourself"));

@@ -29,7 +29,7 @@ Task<HttpResponse> StatusPage(Task<std::string> status) {
 
 void AddNodePages(HttpServer* server, NodePages pages) {
   server->AddPage("/healthz", [](HttpRequest) { return Healthy(); });
-  server->AddPage("/metrics", [metrics = pages.metrics, ready = pages.ready](HttpRequest) {
+  server->AddPage("/metrics", [metrics = pages.metrics, ready = pages.ready](const HttpRequest&) {
     ready().IgnoreError();  // The call brings the gauge of readiness up to date.
     return MetricsPage(metrics);
   });

@@ -20,16 +20,16 @@ struct Table;
 
 // Nodes send the counts in this order, so new ones go at the end.
 enum class Use : uint8_t {
-  // Of an index, or of a table for its sequential scans.
+  // An index has these counts, and so has a table for its sequential scans.
   kScans,
   kEntriesRead,
   kRowsFetched,  // The rows to which an index has led.
-  // Of a table.
+  // A table has these.
   kInserts,
   kUpdates,
   kDeletes,
   kUpdatesInPlace,  // Updates that change no index entry.
-  // Of a database.
+  // A database has these.
   kCommits,
   kRollbacks,
   kSessions,
