@@ -23,6 +23,7 @@ bool DiffersForStream(const Catalog& before, const Catalog& after, ObjectId data
   const auto matters = [&](const auto& change) {
     const Object* const old = before.objects().Find(change.first).get();
     const Object* const object = change.second ? change.second.get() : old;
+    if (object == nullptr) return false;
     if (old != nullptr && old != object && old->revision == object->revision) return false;
     return object->id == database || (object->database == database && !object->temporary());
   };

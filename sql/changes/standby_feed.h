@@ -1,8 +1,8 @@
 // What a cluster sends to its standby: a first copy, and then the stream of its slot (sql/standby).
 //
-// Both carry stored keys and values, as StandbyBatch messages. The stream sends one window of time
-// after another, with the last version of each key in it (SB-WINDOW). A window is sent while it is
-// read, so its size costs no memory.
+// Both carry stored keys and values, as StandbyBatch messages. The stream has the frame of
+// pgoutput, in which one transaction is a whole window of time, with the last version of each key
+// in it (SB-WINDOW). A window is sent while it is read, so its size costs no memory.
 //
 // Lifetime:    the frame must outlive a stream.
 // Concurrency: the session's loop.

@@ -27,9 +27,6 @@ using Lsn = uint64_t;
 // The arguments of such a job are the subscription's id, in decimal digits.
 inline constexpr char kSubscriptionJob[] = "subscription";
 
-// A standby cluster stores its progress under this id, which no object of the catalog has.
-inline constexpr ObjectId kStandbyId = ObjectId(1);
-
 struct Progress {
   JobId job = 0;     // 0 while the subscription is disabled.
   Lsn position = 0;  // All transactions that commit below it are applied, and no others.
