@@ -96,6 +96,7 @@ absl::Status RecordIfWritten(const Frame& frame, const Table& table, const txn::
 }
 
 runtime::Task<absl::Status> RecordWrittenRows(const Frame* frame, TableId id) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must last through the waits.
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const Table* const table = catalog->FindTable(id);
   if (table == nullptr || !MayHavePassingRows(*frame, *table)) co_return absl::OkStatus();

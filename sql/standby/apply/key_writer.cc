@@ -67,9 +67,9 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
       if (home && HasOwnShards(*home)) CO_RETURN_IF_ERROR(co_await FoundShardOf(*home));
       continue;
     }
-    storage::Key own = key.starts_with(removals) ? WaitingRemovalsPrefix() + key : key;
-    CO_RETURN_IF_ERROR(write.has_value() ? transaction->Put(std::move(own), write.value())
-                                         : transaction->Delete(std::move(own)));
+    const storage::Key own = key.starts_with(removals) ? WaitingRemovalsPrefix() + key : key;
+    CO_RETURN_IF_ERROR(write.has_value() ? transaction->Put(own, write.value())
+                                         : transaction->Delete(own));
   }
   co_return absl::OkStatus();
 }
