@@ -130,7 +130,8 @@ absl::Status BackupCall::Open() {
   place.set_passphrase(frame_.settings().Get("backup.passphrase").value_or(""));
   place.set_access_key_id(frame_.settings().Get("backup.access_key_id").value_or(""));
   place.set_secret_access_key(frame_.settings().Get("backup.secret_access_key").value_or(""));
-  place.set_session_token(frame_.settings().Get("backup.session_token").value_or(""));
+  if (place.url().starts_with("s3://"))
+    place.set_session_token(frame_.settings().Get("backup.session_token").value_or(""));
   ASSIGN_OR_RETURN(archive_,
                    backup::Archive::Open(&shared_.world(), service_.options().open_store, place));
   return absl::OkStatus();

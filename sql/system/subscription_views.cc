@@ -41,6 +41,7 @@ struct ShownSubscription {
 };
 
 Task<absl::StatusOr<std::vector<ShownSubscription>>> ReadSubscriptions(Frame* frame) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it must last through the waits.
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const std::unique_ptr<txn::ReadOnly> snapshot =
       frame->session().database.gateway().BeginReadOnly({});

@@ -35,8 +35,9 @@ Task<UsageReport> UsageOfCluster(Frame* frame, UsageRequest::Kind kind, uint32_t
       .kind = kind, .database = UsedDatabase(*frame), .relation = relation, .now = database.Now()};
   UsageReport sum = co_await database.shared().AskForUsage(request);
   if (database.cluster() == nullptr) co_return sum;
-  for (std::string& warning : co_await database.cluster()->AskOthersForUsage(&request, &sum)) {
-    frame->Warn("01000", std::move(warning));
+  for (const std::string& warning :
+       co_await database.cluster()->AskOthersForUsage(&request, &sum)) {
+    frame->Warn("01000", warning);
   }
   co_return sum;
 }

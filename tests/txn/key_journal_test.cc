@@ -54,6 +54,7 @@ class Journal : public testing::Test {
   }
   void Fill(int64_t count) {
     std::vector<Key> keys;
+    keys.reserve(static_cast<size_t>(count));
     for (int64_t i = 0; i < count; ++i) keys.push_back(KeyOf(i));
     Write(keys);
     Checkpoint();
