@@ -1,13 +1,10 @@
 #include "sql/frame/transaction/readers/query_snapshot_reader.h"
 
 #include <algorithm>
-#include <chrono>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/string_view.h"
 #include "runtime/cluster_level.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
@@ -15,52 +12,12 @@
 #include "sql/catalog/local_reads.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
-#include "storage/key_encoding.h"
-#include "txn/gateway/range_reader.h"
 #include "txn/gateway/session_errors.h"
 
 namespace sql {
 
 using runtime::Task;
 using runtime::Timestamp;
-
-namespace {
-
-// Whether a lock's mark (lock_marks.h), without its table's prefix, covers all of `rows`.
-absl::StatusOr<bool> MarkCoversRows(absl::string_view fields, const txn::KeyRange& rows) {
-  storage::KeyReader mark(fields);
-  RETURN_IF_ERROR(mark.ReadInt64({}).status());  // The time.
-  RETURN_IF_ERROR(mark.ReadBool({}).status());   // Whether the holder has drawn a value.
-  RETURN_IF_ERROR(mark.ReadInt64({}).status());  // The mode.
-  ASSIGN_OR_RETURN(const std::optional<std::string> start, mark.ReadText({}));
-  ASSIGN_OR_RETURN(const std::optional<std::string> end, mark.ReadText({}));
-  return start && end && *start <= rows.start && rows.end <= *end;
-}
-
-// Whether a transaction that had locked all rows of the table has committed after the snapshot.
-Task<absl::StatusOr<bool>> WasWholeTableLocked(RowAccess* rows, const Table* table,
-                                               Timestamp snapshot) {
-  // A mark bears the time at which its commit began, which may have been before the snapshot.
-  constexpr runtime::Duration kLongCommit = std::chrono::minutes(1);
-  const txn::KeyRange all = storage::PrefixRange(IndexPrefix(table->id, table->primary().id));
-  const txn::Key prefix = IndexPrefix(table->id, IndexId(0)) + "l";
-  txn::Key first =
-      storage::KeyBuilder(prefix).AppendInt64((snapshot - kLongCommit).nanoseconds(), {}).Take();
-  storage::VersionQuery query{.ranges = {}, .after = snapshot};
-  query.ranges.push_back({std::move(first), storage::PrefixRange(prefix).end});
-  txn::VersionReader marks(rows, std::move(query));
-  while (!marks.done()) {
-    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await marks.Next());
-    for (const storage::KeyVersion& mark : page) {
-      CO_ASSIGN_OR_RETURN(const bool covers,
-                          MarkCoversRows(absl::ClippedSubstr(mark.key, prefix.size()), all));
-      if (covers) co_return true;
-    }
-  }
-  co_return false;
-}
-
-}  // namespace
 
 // --- Queries ---
 
@@ -236,7 +193,7 @@ Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetSameRows(std::vector<t
         !core_.schema.catalogs().world().level().Allows(runtime::feature::kRowMarks)) {
       continue;
     }
-    CO_ASSIGN_OR_RETURN(const bool waited, co_await WasWholeTableLocked(this, table, read_at_));
+    CO_ASSIGN_OR_RETURN(const bool waited, co_await WasWholeTableLocked(this, table));
     if (!waited) values[i].reset();
   }
   co_return values;
