@@ -15,6 +15,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "sql/catalog/standby_id.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/stream_reader.h"
