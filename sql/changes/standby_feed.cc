@@ -156,7 +156,7 @@ class StandbyStream final : public MessageStream {
     bool has_system_rows = false;
     // The last key that was read in each shard, by the start of its range.
     std::map<storage::Key, storage::Key> last_keys = {};
-    size_t bytes = 0;  // Of its messages so far.
+    size_t bytes = 0;  // Its messages so far have this size.
   };
 
   void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
