@@ -62,6 +62,13 @@ def load(nodes):
 
     until("logs without the first rows", lambda: all(log_bytes(node) < 20e6 for node in nodes))
 
+    def has_flushed(node):
+        store = pathlib.Path(node.data, "store")
+        return any(store.glob("*/*.ldb")) and len(list(store.glob("*/*.log"))) == 1
+
+    # The faults strike table files, and a node that stops abandons the flush that writes the first.
+    until("a table file on each node", lambda: all(map(has_flushed, nodes)))
+
 
 def generations(node):
     return sorted(os.path.basename(path) for path in glob.glob(f"{node.data}/store/0*"))
