@@ -350,7 +350,7 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
 // Later, a source that cannot subscribe would leave both sides read-only.
 absl::Status DatabaseMove::CheckWayBack() {
   ASSIGN_OR_RETURN(Side session, source_.NewSession());
-  const absl::Status tried = session.Run(absl::StrCat(
+  absl::Status tried = session.Run(absl::StrCat(
       "BEGIN; CREATE SUBSCRIPTION ", name_, " CONNECTION ", QuotedText(target_->ConnectionString()),
       " PUBLICATION ", name_, " WITH (create_slot = false, copy_data = false); ROLLBACK"));
   if (tried.ok()) return tried;
