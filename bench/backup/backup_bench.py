@@ -80,7 +80,8 @@ def run_part(part: str, options: argparse.Namespace, folder: str) -> None:
     if part == "stream":
         measure_stream(options.isochron, folder)
         return
-    server = Isochron(options.isochron, folder, options.nodes)
+    flags = ["--cache", str(options.cache)] if options.cache else []
+    server = Isochron(options.isochron, folder, options.nodes, *flags)
     try:
         if part == "tools":
             measure_tools(options, server, folder)
@@ -102,6 +103,7 @@ def main() -> None:
     parser.add_argument("--scale", type=int, default=3, help="in units of 100,000 rows")
     parser.add_argument("--seconds", type=int, default=4, help="of each run of the clients, or 0")
     parser.add_argument("--gigabytes", type=float, default=1, help="of the drill's rows")
+    parser.add_argument("--cache", type=int, help="megabytes of each node's cache of rows")
     options = parser.parse_args()
     for part in options.part or ["tools", "increments", "stream"]:
         with tempfile.TemporaryDirectory() as folder:

@@ -18,16 +18,16 @@ AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups
 class Isochron:
     user = "isochron"
 
-    def __init__(self, isochron: str, folder: str, count: int) -> None:
+    def __init__(self, isochron: str, folder: str, count: int, *flags: str) -> None:
         self.name = "one node" if count == 1 else f"{count} nodes"
         # The nodes share one clock, so commit wait can be short, as in `isochron demo`.
         self.nodes = [
             Node(isochron, folder, number, clock="fixed:100us") for number in range(1, count + 1)
         ]
         if count == 1:
-            self.nodes[0].start()
+            self.nodes[0].start(*flags)
         else:
-            start_cluster(self.nodes)
+            start_cluster(self.nodes, *flags)
         self.port = self.nodes[0].sql_port
 
     def processes(self) -> list[int]:
