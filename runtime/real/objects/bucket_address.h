@@ -27,11 +27,12 @@ struct BucketAddress {
   std::string region;
   std::string authorities;  // A file of certificates that replaces the system's.
   AccessKey key;
-  // If `key` is empty: a file in the format of ~/.aws/credentials, and the section to read.
+  // If `key` is empty, it comes from this section of a file in the format of ~/.aws/credentials.
   std::string key_file;
   std::string profile;
 
-  // It reads `key_file` anew, because another program may replace a key before it expires.
+  // Returns the key for the next request. It reads `key_file` each time, because another program
+  // may replace a key before it expires.
   absl::StatusOr<AccessKey> CurrentKey() const;
 };
 

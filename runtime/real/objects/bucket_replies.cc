@@ -9,6 +9,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
@@ -36,7 +37,7 @@ std::string TextOf(const tinyxml2::XMLElement* parent, const char* name) {
   return child != nullptr && child->GetText() != nullptr ? child->GetText() : "";
 }
 
-// A store's text goes into logs and onto terminals.
+// Shortens a store's text and keeps only printable characters, because it goes onto terminals.
 std::string Quotable(std::string text) {
   constexpr size_t kBytesMax = 300;
   text.resize(std::min(text.size(), kBytesMax));
@@ -62,10 +63,19 @@ std::string FormDecoded(absl::string_view text) {
 
 bool MayPassAtStore(int64_t status, const std::string& code, bool key_may_change) {
   if (code == "ExpiredToken" || code == "TokenRefreshRequired") return key_may_change;
-  // Not implemented, a wrong version of HTTP, and a full store.
+  // A missing feature (501), a wrong version of HTTP (505) and a full store (507) do not pass.
   if (status == 501 || status == 505 || status == 507) return false;
   return status >= 500 || status == 408 || status == 429 ||
          std::ranges::count(kPassingCodes, code) > 0;
+}
+
+// A rule that moves a file to an archive class makes it unreadable, and changes only that class.
+runtime::ListedFile FileOfEntry(const std::string& name, const tinyxml2::XMLElement* entry) {
+  runtime::ListedFile file{name};
+  if (uint64_t bytes = 0; absl::SimpleAtoi(TextOf(entry, "Size"), &bytes)) file.bytes = bytes;
+  file.stamp =
+      TextOf(entry, "ETag") + TextOf(entry, "LastModified") + TextOf(entry, "StorageClass");
+  return file;
 }
 
 absl::Status UntrustedListing(absl::string_view why) {
@@ -105,6 +115,13 @@ std::string BucketListing::Query() const {
       "&prefix=", PercentEncoded(prefix_));
 }
 
+std::vector<runtime::ListedFile> BucketListing::files() const {
+  std::vector<runtime::ListedFile> files;
+  files.reserve(files_.size());
+  for (const auto& [name, file] : files_) files.push_back(file);
+  return files;
+}
+
 absl::Status BucketListing::AddPage(const std::string& xml) {
   tinyxml2::XMLDocument document;
   if (document.Parse(xml.data(), xml.size()) != tinyxml2::XML_SUCCESS &&
@@ -125,8 +142,8 @@ absl::Status BucketListing::AddPage(const std::string& xml) {
       return UntrustedListing("has \"" + Quotable(path) + "\", which is outside the folder");
     last = std::max(last, path);
     const std::string rest = path.substr(prefix_.size());
-    if (std::string name = rest.substr(0, rest.find('/')); !name.empty())
-      names_.insert(std::move(name));
+    if (const std::string name = rest.substr(0, rest.find('/')); !name.empty())
+      files_.try_emplace(name, name == rest ? FileOfEntry(name, entry) : runtime::ListedFile{name});
   }
   token_ = TextOf(list, "NextContinuationToken");
   const std::string truncated = absl::AsciiStrToLower(TextOf(list, "IsTruncated"));

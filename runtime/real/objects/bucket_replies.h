@@ -3,12 +3,14 @@
 #define RUNTIME_REAL_OBJECTS_BUCKET_REPLIES_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/stamped_store.h"
 
 namespace real {
 
@@ -33,15 +35,15 @@ class BucketListing {
   // The query that asks for the next page, with its "?".
   std::string Query() const;
   absl::Status AddPage(const std::string& xml);
-  std::vector<std::string> names() const { return {names_.begin(), names_.end()}; }
+  std::vector<runtime::ListedFile> files() const;
 
  private:
   std::string prefix_;
   // Where the next page begins. Version 2 has a token, and version 1 a marker.
   std::string token_;
   std::string marker_;
-  std::set<std::string> visited_;  // The tokens and markers so far.
-  std::set<std::string> names_;
+  std::set<std::string> visited_;  // A token or marker that repeats would never end the listing.
+  std::map<std::string, runtime::ListedFile> files_;
   bool done_ = false;
 };
 

@@ -20,6 +20,7 @@
 #include "runtime/real/objects/bucket_address.h"
 #include "runtime/real/objects/bucket_replies.h"
 #include "runtime/real/objects/object_stores.h"
+#include "runtime/stamped_store.h"
 #include "runtime/status_macros.h"
 
 namespace real {
@@ -94,7 +95,7 @@ absl::Status FailureOfTransfer(CURLcode code) {
   }
 }
 
-class BucketStore final : public runtime::ObjectStore {
+class BucketStore final : public runtime::StampedStore {
  public:
   explicit BucketStore(BucketAddress address) : address_(std::move(address)) {}
 
@@ -111,14 +112,14 @@ class BucketStore final : public runtime::ObjectStore {
     return absl::IsNotFound(deleted) ? absl::OkStatus() : deleted;
   }
 
-  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+  absl::StatusOr<std::vector<runtime::ListedFile>> ListFiles(const std::string& folder) override {
     BucketListing listing(address_.prefix + (folder.empty() ? "" : folder + "/"));
     while (!listing.done()) {
       ASSIGN_OR_RETURN(const std::string page,
                        Request("GET", (address_.bucket_in_host ? "/" : "") + listing.Query()));
       RETURN_IF_ERROR(listing.AddPage(page));
     }
-    return listing.names();
+    return listing.files();
   }
 
  private:

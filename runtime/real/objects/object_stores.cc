@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <cstdint>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
@@ -13,14 +14,16 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/real/file_descriptor.h"
+#include "runtime/stamped_store.h"
 #include "runtime/status_macros.h"
 
 namespace real {
 namespace {
 
-class DirectoryStore final : public runtime::ObjectStore {
+class DirectoryStore final : public runtime::StampedStore {
  public:
   explicit DirectoryStore(std::filesystem::path root) : root_(std::move(root)) {}
 
@@ -58,18 +61,28 @@ class DirectoryStore final : public runtime::ObjectStore {
     return SyncFolder(rmdir(path.parent_path().c_str()) == 0 ? root_ : path.parent_path());
   }
 
-  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
-    std::vector<std::string> names;
+  absl::StatusOr<std::vector<runtime::ListedFile>> ListFiles(const std::string& folder) override {
+    std::vector<runtime::ListedFile> files;
     std::error_code error;
     for (std::filesystem::directory_iterator entry(root_ / folder, error);
          !error && entry != std::filesystem::directory_iterator(); entry.increment(error)) {
-      names.push_back(entry->path().filename());
+      files.push_back(Describe(entry->path()));
     }
     if (error && error.value() != ENOENT) return ErrorOf(error.value());
-    return names;
+    return files;
   }
 
  private:
+  // No program can set back the time of a file's last status change. The stamp leaves out the
+  // device and the inode, which may differ between the nodes that mount the directory.
+  static runtime::ListedFile Describe(const std::filesystem::path& path) {
+    struct stat facts = {};
+    if (stat(path.c_str(), &facts) != 0) return {path.filename()};
+    return {path.filename(), static_cast<uint64_t>(facts.st_size),
+            absl::StrCat(facts.st_mtim.tv_sec, ".", facts.st_mtim.tv_nsec, " ",
+                         facts.st_ctim.tv_sec, ".", facts.st_ctim.tv_nsec)};
+  }
+
   static absl::Status ErrorOf(int number) {
     const std::string text = std::generic_category().message(number);
     if (number == ENOENT) return absl::NotFoundError(text);

@@ -27,6 +27,8 @@ std::string ListedKey(const std::string& key) {
   return "<Contents><Key>" + key + "</Key></Contents>";
 }
 
+auto IsListedAs(const char* name) { return testing::Field(&runtime::ListedFile::name, name); }
+
 absl::StatusOr<BucketAddress> BucketAt(const std::string& url) {
   return ParseBucketAddress({url, "id", "secret"});
 }
@@ -61,7 +63,7 @@ TEST(BucketTest, AListingWithoutTokensGoesOnBehindItsLastKey) {
   EXPECT_EQ(listing.Query(), "?delimiter=%2F&marker=p%2Fa&prefix=p%2F");
   ASSERT_TRUE(listing.AddPage(ListingPage(ListedKey("p/b"))).ok());
   EXPECT_TRUE(listing.done());
-  EXPECT_THAT(listing.names(), ElementsAre("a", "b"));
+  EXPECT_THAT(listing.files(), ElementsAre(IsListedAs("a"), IsListedAs("b")));
 }
 
 TEST(BucketTest, AListingMayIgnoreTheDelimiterAndEncodeItsKeys) {
@@ -70,7 +72,7 @@ TEST(BucketTest, AListingMayIgnoreTheDelimiterAndEncodeItsKeys) {
                   .AddPage(ListingPage("<EncodingType>url</EncodingType>" + ListedKey("p+q/") +
                                        ListedKey("p%20q%2Fa/1") + ListedKey("p+q/a/2")))
                   .ok());
-  EXPECT_THAT(listing.names(), ElementsAre("a"));
+  EXPECT_THAT(listing.files(), ElementsAre(IsListedAs("a")));
 }
 
 TEST(BucketTest, AListingThatMayBeIncompleteIsRefused) {
