@@ -208,7 +208,7 @@ Task<absl::Status> BackupCall::ClaimPlace(const backup::pb::BackupRequest* reque
         backup::CheckSameScope(*archive_, *last.manifest, *request, frame_.catalog()));
   }
   if (!last.obstacle.empty()) WarnOfSchedule("the next backup is a full one: " + last.obstacle);
-  if (last.manifest && known->name != place() && known->backups.empty()) {
+  if (last.manifest && !known->schedule && known->name != place() && known->backups.empty()) {
     WarnOfSchedule(
         absl::StrCat("the place has backups that were taken through another endpoint, so drop "
                      "the schedule and release the hold \"",
@@ -237,8 +237,16 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
     *request.mutable_reach() = follower.reach();
     request.set_marked(shared_.jobs().Now().nanoseconds());
   }
+  const backup::PlaceSearch search{&shared_.world(), &shared_.jobs(), &service_.options(),
+                                   /*needs_proof=*/true};
   CO_ASSIGN_OR_RETURN(const backup::KnownPlace known,
-                      co_await backup::ReadKnownPlace(&shared_.jobs(), request.place()));
+                      co_await backup::RecognizePlace(search, &*archive_));
+  if (known.schedule && request.marked() != 0) {
+    // The rows of isochron.backups keep the endpoint through which each backup was taken.
+    *request.mutable_earlier_endpoints() = known.schedule->earlier_endpoints();
+    if (std::ranges::count(request.earlier_endpoints(), known.endpoint) == 0)
+      request.add_earlier_endpoints(known.endpoint);
+  }
   CO_RETURN_IF_ERROR(co_await ClaimPlace(&request, &known));
   const sql::JobSpec spec = MakeBackupJob(request, known.name);
   CO_RETURN_IF_ERROR(co_await Audit(spec));

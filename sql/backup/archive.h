@@ -18,6 +18,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/object_store.h"
+#include "runtime/stamped_store.h"
 #include "runtime/task.h"
 #include "runtime/world.h"
 #include "sql/backup/file_format.h"
@@ -28,6 +29,8 @@ namespace sql::backup {
 // once it is complete.
 inline constexpr char kUnfinishedFile[] = "/UNFINISHED";
 inline constexpr char kManifestFile[] = "/MANIFEST";
+// An increment has this file if a later full backup found that its chain differs from the tables.
+inline constexpr char kDoubtedFile[] = "/DOUBTED";
 
 // Returns the URL without its parameters and its last slash.
 std::string NameOfPlace(const pb::Place& place);
@@ -39,7 +42,7 @@ class Archive {
   static absl::StatusOr<Archive> Open(runtime::World* world,
                                       const runtime::ObjectStoreOpener& opener, pb::Place place);
 
-  // It has the key of the last file that was read.
+  // The place has the encryption key of the last file that was read.
   const pb::Place& place() const { return place_; }
   // Derives a key unless there is one. `unique` differs between places.
   runtime::Task<absl::Status> EnsureKey(std::string unique);
@@ -48,7 +51,8 @@ class Archive {
   // listed meanwhile. A bad sector gives the same error as a disk that will return.
   void DoubtUnreadableFiles() { doubts_ = true; }
 
-  // The result is sorted.
+  // Both listings are sorted by name.
+  runtime::Task<absl::StatusOr<std::vector<runtime::ListedFile>>> ListFiles(std::string folder);
   runtime::Task<absl::StatusOr<std::vector<std::string>>> List(std::string folder);
   runtime::Task<absl::Status> Delete(std::string name);
   // Fails if nothing answers at the place. Any answer will do, also a refusal.

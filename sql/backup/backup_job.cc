@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -25,6 +26,8 @@
 #include "sql/backup/job_audit.h"
 #include "sql/backup/known_place.h"
 #include "sql/backup/reach.h"
+#include "sql/backup/recount.h"
+#include "sql/backup/rereading.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/span_reads.h"
 #include "sql/backup/system_rows.h"
@@ -53,6 +56,8 @@ constexpr int64_t kRunsBeforeDoubt = 10;
 // The listings of some stores lag behind their files.
 constexpr int kListingsMax = 5;
 constexpr runtime::Duration kFirstListingPause = std::chrono::milliseconds(200);
+// An increment reads small files of its chain ahead of their turn, up to this part of a full file.
+constexpr size_t kSamplesPerFile = 8;
 
 std::string HoldOfJob(const JobRun& run) { return absl::StrCat("backup job ", run.id()); }
 
@@ -79,8 +84,7 @@ absl::Status RefuseRenamed(const ScopeFollower& followed, const Catalog& catalog
 }
 
 bool IsErrorOfPlace(const absl::Status& error) {
-  return IsFaultOfFile(error) || IsMarkedAsPassing(error) ||
-         HasState(error, sqlstate::kInvalidParameter);
+  return IsLastingFault(error) || IsMarkedAsPassing(error);
 }
 
 class BackupJob {
@@ -95,13 +99,14 @@ class BackupJob {
  private:
   // Deletes the files, unless some run may have written the manifest.
   Task<absl::Status> Discard(pb::Manifest head);
-  // Sets `known_`. A backup by hand may reach the store of a schedule through another endpoint.
-  Task<absl::Status> RecognizePlace();
   // Fails if this node does not see the place. Another node then gets the job.
   Task<absl::Status> FindPlace();
   // Writes the backup. It begins again with a full one if the chain or the history fails it.
   Task<absl::Status> Take();
   // Chooses a new head, and saves it. The arguments are those of BackupOrder.
+  Task<absl::Status> ChooseHead(bool must_be_full, int64_t since_min);
+  // Calls ChooseHead(). A full backup then reads the touched files of the place, and chooses again
+  // if one is damaged, because it must start where the whole backups end.
   Task<absl::Status> Begin(bool must_be_full, int64_t since_min);
   Task<absl::Status> SaveHead(txn::Transaction* transaction);
   Task<absl::Status> Write();
@@ -110,13 +115,16 @@ class BackupJob {
   void PlanSpan(ObjectId id, bool has_base);
   Task<absl::Status> ReadSpans();
   void AddResult(const pb::Read& read, const pb::StepResult& result);
+  // Fails unless the store lists the backup with all its files. It records their stamps.
   Task<absl::Status> CheckListed();
-  // Passes on the result of a look at the parent's chain, and notes if that is broken.
+  // Returns `found`, the result of reading the parent's chain. A fault of a file breaks the chain.
   absl::Status JudgeChain(absl::Status found);
   Task<absl::Status> Expire(const pb::Manifest* newest);
-  // The work after the manifest. A place that refuses it gives only warnings.
+  // Renews the mark and expires old backups. If the place refuses that, the job only warns.
   Task<absl::Status> TidyUp();
   Task<absl::Status> WarnOfCatalog();
+  // Warns if the chain before this full backup differs from the tables, and gives that chain up.
+  Task<absl::Status> Recount();
   Task<absl::Status> Record(txn::Transaction* transaction);
   void Warn(const std::string& warning);
   bool is_scheduled() const { return !run_.record().schedule.empty(); }
@@ -132,6 +140,7 @@ class BackupJob {
   pb::Manifest manifest_;
   KnownPlace known_;
   std::vector<pb::Summary> lost_;
+  std::optional<RereadFiles> reread_;
   bool chain_is_broken_ = false;
   bool expiry_failed_ = false;
   std::vector<std::string> warnings_;
@@ -150,7 +159,8 @@ Task<absl::StatusOr<std::unique_ptr<BackupJob>>> BackupJob::Open(const JobBase* 
 
 Task<absl::StatusOr<std::string>> BackupJob::Run() {
   warnings_.assign(head_.warnings().begin(), head_.warnings().end());
-  CO_RETURN_IF_ERROR(co_await RecognizePlace());
+  const PlaceSearch search{base_.world, &base_.database->core().jobs(), base_.options};
+  CO_ASSIGN_OR_RETURN(known_, co_await RecognizePlace(search, &archive_));
   CO_RETURN_IF_ERROR(co_await FindPlace());
   if (in_directory() || run_.record().run > kRunsBeforeDoubt) archive_.DoubtUnreadableFiles();
   const absl::Status taken = co_await Take();
@@ -158,6 +168,7 @@ Task<absl::StatusOr<std::string>> BackupJob::Run() {
   if (IsFaultOfFile(taken) && !head_.name().empty()) (co_await Expire(&head_)).IgnoreError();
   CO_RETURN_IF_ERROR(taken);
   CO_RETURN_IF_ERROR(co_await WarnOfCatalog());
+  CO_RETURN_IF_ERROR(co_await Recount());
   CO_RETURN_IF_ERROR(co_await TidyUp());
   CO_RETURN_IF_ERROR((co_await gateway_.Run(std::bind_front(&BackupJob::Record, this))).status());
   base_.last_backup->Set(static_cast<double>(head_.as_of()) / 1e9);
@@ -170,24 +181,6 @@ void BackupJob::Warn(const std::string& warning) {
   base_.world->log().Write(
       runtime::Severity::kWarning, "backup.warning",
       {{"job", absl::StrCat(run_.id())}, {"place", known_.name}, {"why", warning}});
-}
-
-Task<absl::Status> BackupJob::RecognizePlace() {
-  Jobs* const jobs = &base_.database->core().jobs();
-  CO_ASSIGN_OR_RETURN(known_, co_await ReadKnownPlace(jobs, request_.place()));
-  const std::string short_name = NameOfPlace(request_.place());
-  if (known_.name == short_name || known_.schedule || is_scheduled()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs->Schedules());
-  const auto schedule = std::ranges::find(schedules, short_name, &JobSchedule::name);
-  if (schedule == schedules.end()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const auto request,
-                      ParseMessage<pb::BackupRequest>(schedule->spec.arguments));
-  CO_ASSIGN_OR_RETURN(KnownPlace scheduled, co_await ReadKnownPlace(jobs, request.place()));
-  if (scheduled.backups.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(&archive_));
-  if (std::ranges::count(names, scheduled.backups.back().name(), &BackupName::text) > 0)
-    known_ = std::move(scheduled);
-  co_return absl::OkStatus();
 }
 
 Task<absl::Status> BackupJob::FindPlace() {
@@ -240,6 +233,14 @@ Task<absl::Status> BackupJob::Take() {
 }
 
 Task<absl::Status> BackupJob::Begin(bool must_be_full, int64_t since_min) {
+  CO_RETURN_IF_ERROR(co_await ChooseHead(must_be_full, since_min));
+  if (reread_ || !head_.parent().empty() || known_.backups.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(reread_, co_await RereadPlace(&archive_));
+  if (!reread_->found_damage) co_return absl::OkStatus();
+  co_return co_await ChooseHead(/*must_be_full=*/true, since_min);
+}
+
+Task<absl::Status> BackupJob::ChooseHead(bool must_be_full, int64_t since_min) {
   const BackupOrder order{&request_, &known_, is_scheduled(), must_be_full, since_min};
   CO_ASSIGN_OR_RETURN(Beginning beginning, co_await ChooseBeginning(&base_, &archive_, order));
   for (const std::string& warning : beginning.warnings) Warn(warning);
@@ -267,9 +268,9 @@ Task<absl::Status> BackupJob::Write() {
   }
   CO_RETURN_IF_ERROR(co_await ReadSpans());
   CO_RETURN_IF_ERROR(co_await CheckListed());
+  const uint64_t sample_bytes = base_.options->file_bytes / kSamplesPerFile;
   if (!head_.parent().empty())
-    CO_RETURN_IF_ERROR(
-        JudgeChain(co_await CheckChain(&archive_, head_.parent(), Reading::kSample)));
+    CO_RETURN_IF_ERROR(JudgeChain(co_await RereadChain(&archive_, sample_bytes, &manifest_)));
   *head_.mutable_catalog() = manifest_.catalog();
   CO_RETURN_IF_ERROR(co_await run_.SaveCheckpoint(head_.SerializeAsString()));
   CO_RETURN_IF_ERROR(co_await archive_.WriteManifest(head_.name() + kManifestFile, &manifest_));
@@ -281,11 +282,18 @@ Task<absl::Status> BackupJob::CheckListed() {
   runtime::Backoff backoff(kFirstListingPause, runtime::Duration::max());
   for (int tries = 1;; ++tries) {
     CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(&archive_));
-    absl::Status listed = archive_.Refuse(sqlstate::kUndefinedFile, head_.name() + kUnfinishedFile,
-                                          "was written, but the store does not list its folder");
+    absl::StatusOr<std::vector<FoundFile>> listed =
+        archive_.Refuse(sqlstate::kUndefinedFile, head_.name() + kUnfinishedFile,
+                        "was written, but the store does not list its folder");
     if (std::ranges::count(names, head_.name(), &BackupName::text) > 0)
-      listed = co_await CheckFiles(&archive_, &manifest_, Reading::kNone);
-    if (!HasState(listed, sqlstate::kUndefinedFile) || tries == kListingsMax) co_return listed;
+      listed = co_await LookUpFiles(&archive_, &manifest_);
+    // An earlier run's stamps stay, because the files may have been touched since.
+    if (listed.ok() && FollowsObjects(head_) && manifest_.stamps().empty()) {
+      for (const FoundFile& found : *listed) manifest_.add_stamps(found.stamp);
+      if (reread_) manifest_.mutable_stamps()->Add(reread_->intact.begin(), reread_->intact.end());
+    }
+    if (!HasState(listed.status(), sqlstate::kUndefinedFile) || tries == kListingsMax)
+      co_return listed.status();
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(backoff.Next()));
   }
 }
@@ -342,6 +350,8 @@ void BackupJob::PlanSpan(ObjectId id, bool has_base) {
   pb::Span& span = *manifest_.add_spans();
   span.set_id(id.value());
   span.set_has_base(has_base);
+  if (FollowsObjects(head_) && head_.parent().empty() && head_.since() < head_.as_of())
+    *span.mutable_base_checksum() = pb::Checksum();
 }
 
 Task<absl::Status> BackupJob::ReadSpans() {
@@ -375,13 +385,15 @@ void BackupJob::AddResult(const pb::Read& read, const pb::StepResult& result) {
   });
   if (result.has_file()) *span.add_files() = result.file();
   if (read.at() == head_.as_of()) AddChecksum(result.read(), span.mutable_checksum());
+  if (read.at() == head_.since() && span.has_base_checksum())
+    AddChecksum(result.read(), span.mutable_base_checksum());
   if (result.has_rest()) *manifest_.add_unread() = result.rest();
 }
 
 Task<absl::Status> BackupJob::Expire(const pb::Manifest* newest) {
   if (request_.keep() == 0) co_return absl::OkStatus();
   if (!FollowsObjects(head_)) {
-    // Nothing then records which backup has the last copy of a missing object.
+    // Below level 3, nothing records which backup has the last copy of a missing object.
     CO_ASSIGN_OR_RETURN(const CatalogLease now, co_await base_.schema->catalogs().Newest());
     if (!CheckScope(*now.catalog, head_.scope()).ok()) co_return absl::OkStatus();
   }
@@ -408,7 +420,7 @@ Task<absl::Status> BackupJob::Expire(const pb::Manifest* newest) {
 }
 
 Task<absl::Status> BackupJob::TidyUp() {
-  // Beside a manifest, this file means nothing.
+  // UNFINISHED means nothing beside a manifest, so a key that may not delete can leave it there.
   const absl::Status unmarked = co_await archive_.Delete(head_.name() + kUnfinishedFile);
   if (!IsErrorOfPlace(unmarked)) CO_RETURN_IF_ERROR(unmarked);
   if (known_.schedule && in_directory()) {
@@ -441,6 +453,17 @@ Task<absl::Status> BackupJob::WarnOfCatalog() {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> BackupJob::Recount() {
+  CO_ASSIGN_OR_RETURN(const auto doubted, co_await RecountChain(&archive_, &manifest_));
+  if (doubted.empty()) co_return absl::OkStatus();
+  Warn(absl::StrCat("backup ", doubted.front(), " differs from the tables at its time, so the ",
+                    "increments from ", doubted.back(), " on may lack changes"));
+  for (const pb::Summary& backup : known_.backups) {
+    if (std::ranges::count(doubted, backup.name()) > 0) lost_.push_back(backup);
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
   const Timestamp as_of(head_.as_of());
   pb::Summary summary = Summarize(manifest_, request_.place());
@@ -460,6 +483,7 @@ Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
                          " files, ", summary.bytes(), " bytes");
   for (const std::string& warning : warnings_) absl::StrAppend(&result_, kWarningInResult, warning);
   CO_RETURN_IF_ERROR(transaction->Put(SummaryKey(summary), summary.SerializeAsString()));
+  CO_RETURN_IF_ERROR(co_await DeleteSummaries(&lost_, transaction));
   CO_RETURN_IF_ERROR(DeleteHold(HoldOfJob(run_), transaction));
   if (request_.incremental() || known_.held)
     CO_RETURN_IF_ERROR(PutHold({known_.name, "backup", as_of}, transaction));

@@ -16,7 +16,7 @@
 
 namespace sql::backup {
 
-// It precedes each warning at the end of the job's result.
+// This text precedes each warning at the end of the job's result.
 inline constexpr char kWarningInResult[] = "; warning: ";
 
 runtime::Task<absl::StatusOr<std::string>> RunBackup(const JobBase* base, JobRun* run);

@@ -25,7 +25,7 @@ struct BackupOrder {
 };
 
 struct Beginning {
-  pb::Manifest head = {};              // A manifest without files.
+  pb::Manifest head = {};              // This is the new manifest, still without files.
   std::vector<pb::Summary> lost = {};  // The known backups that can no longer be restored.
   std::vector<std::string> warnings = {};
 };

@@ -22,13 +22,13 @@ struct CatalogHistory {
   std::string versions;      // The content of the file.
   std::set<ObjectId> spans;  // Those of all objects that were in the scope at any time.
   std::vector<pb::Reach> reaches;
-  // The names of the scope that meant an object at any time.
+  // These names of the scope meant an existing object at some time of the backup.
   std::set<std::string> names_seen;
   std::shared_ptr<const Catalog> last;  // The whole catalog at the backup's end.
 };
 
 // Leaves out the objects beyond the scope. Roles have their passwords only for the whole cluster.
-// It leads `scope` through all versions of the catalog.
+// The function also advances `scope` through all versions of the catalog.
 runtime::Task<absl::StatusOr<CatalogHistory>> ReadCatalogHistory(txn::Gateway* gateway,
                                                                  const Builtins* builtins,
                                                                  const pb::Manifest* backup,

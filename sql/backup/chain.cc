@@ -26,6 +26,10 @@ bool IsFaultOfFile(const absl::Status& error) {
          HasState(error, sqlstate::kIoError);
 }
 
+bool IsLastingFault(const absl::Status& error) {
+  return IsFaultOfFile(error) || HasState(error, sqlstate::kInvalidParameter);
+}
+
 Task<absl::StatusOr<std::vector<BackupName>>> ListBackups(Archive* archive) {
   CO_ASSIGN_OR_RETURN(const std::vector<std::string> entries, co_await archive->List(""));
   std::vector<BackupName> names;
@@ -86,6 +90,7 @@ Task<absl::StatusOr<pb::Manifest>> ReadChain(Archive* archive, std::string name)
                         co_await archive->ReadManifest(child.parent() + kManifestFile));
     CO_RETURN_IF_ERROR(CheckLink(*archive, parent, child));
     *chain.add_earlier_files() = parent.catalog();
+    chain.mutable_stamps()->MergeFrom(parent.stamps());
     for (const pb::Span& span : parent.spans()) {
       const pb::Span* const later = FindSpan(chain, span.id());
       if (later == nullptr || later->has_base())

@@ -26,6 +26,8 @@ std::string NameOfBackup(runtime::Timestamp as_of, bool full);
 // Whether an error of the Archive is a lasting fault of one file: it is missing, damaged or cannot
 // be read. A store that does not answer is no such fault.
 bool IsFaultOfFile(const absl::Status& error);
+// Whether the error is a fault of a file, or the file has another passphrase or a later format.
+bool IsLastingFault(const absl::Status& error);
 
 // Returns the folders that are named like backups, oldest first. Some may be unfinished.
 runtime::Task<absl::StatusOr<std::vector<BackupName>>> ListBackups(Archive* archive);
@@ -33,7 +35,7 @@ runtime::Task<absl::StatusOr<std::vector<BackupName>>> ListBackups(Archive* arch
 runtime::Task<absl::StatusOr<std::optional<pb::Manifest>>> ReadIfFinished(Archive* archive,
                                                                           std::string name);
 // Returns a backup's manifest, in which each span also has the files that it needs of the
-// backup's ancestors.
+// backup's ancestors. The result also has the ancestors' stamps.
 runtime::Task<absl::StatusOr<pb::Manifest>> ReadChain(Archive* archive, std::string name);
 // Fails unless `child` starts where `parent` ends, and finds there the spans that it continues.
 absl::Status CheckLink(const Archive& archive, const pb::Manifest& parent,

@@ -13,9 +13,9 @@
 namespace sql::backup {
 
 struct Expired {
-  // Newest first, so that an interrupted deletion leaves whole chains.
+  // The names are newest first, so that an interrupted deletion leaves whole chains.
   std::vector<std::string> names = {};
-  absl::Status obstacle = {};  // The damage because of which further backups stay.
+  absl::Status obstacle = {};  // If further backups must stay, this names the damaged file.
 };
 
 // Returns the backups that no time from `kept` on needs, except for the last copies that `newest`

@@ -1,7 +1,6 @@
 #include "sql/backup/inspection.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <ranges>
@@ -25,9 +24,6 @@ using runtime::Timestamp;
 namespace {
 
 constexpr char kDamageNote[] = ".damaged";
-// A sample ends with the file that reaches either limit.
-constexpr size_t kSampleFilesMax = 32;
-constexpr uint64_t kSampleBytesMax = 1 << 20;
 
 std::vector<const pb::File*> FilesOfManifest(const pb::Manifest& manifest) {
   std::vector<const pb::File*> files = {&manifest.catalog()};
@@ -38,24 +34,21 @@ std::vector<const pb::File*> FilesOfManifest(const pb::Manifest& manifest) {
   return files;
 }
 
-// Reads files in a circle. The start differs from backup to backup.
-Task<absl::Status> ReadSomeFiles(Archive* archive, const pb::Manifest* manifest, Reading reading) {
-  const std::vector<const pb::File*> files = FilesOfManifest(*manifest);
-  size_t start = 0;
-  for (const char byte : Sha256(manifest->name())) start = start << 8 | static_cast<uint8_t>(byte);
-  start %= files.size();
-  uint64_t bytes = 0;
-  for (size_t i = 0; i < files.size(); ++i) {
-    if (reading == Reading::kSample && (i >= kSampleFilesMax || bytes >= kSampleBytesMax)) break;
-    const pb::File* const file = files[(start + i) % files.size()];
-    const absl::Status read = (co_await archive->ReadData(file)).status();
-    if (IsFaultOfFile(read)) co_await NoteDamage(archive, manifest, read);
-    CO_RETURN_IF_ERROR(read);
-    bytes += file->plain_bytes();
-  }
-  co_return absl::OkStatus();
+const runtime::ListedFile* FindListed(const std::vector<runtime::ListedFile>& listing,
+                                      const std::string& name) {
+  const auto found = std::ranges::lower_bound(listing, name, {}, &runtime::ListedFile::name);
+  return found != listing.end() && found->name == name ? &*found : nullptr;
 }
 
+Task<void> WriteDamageNote(Archive* archive, const pb::File* file, absl::Status error) {
+  // A missing file needs no note.
+  if (HasState(error, sqlstate::kUndefinedFile)) co_return;
+  const pb::Manifest empty;
+  // The caller reports the damage, also if the place takes no writes.
+  (co_await archive->WriteManifest(NameOfFile(*file) + kDamageNote, &empty)).IgnoreError();
+}
+
+// Returns why the backup is not whole, or OK.
 // `earlier` has the backups before this one. `last` is the manifest that was read last.
 Task<absl::Status> InspectOne(Archive* archive, const std::vector<InspectedBackup>* earlier,
                               pb::Manifest* last, InspectedBackup* backup) {
@@ -68,7 +61,7 @@ Task<absl::Status> InspectOne(Archive* archive, const std::vector<InspectedBacku
     co_return archive->Refuse(sqlstate::kInvalidParameter, last->name() + kManifestFile,
                               "was written by a later release");
   }
-  CO_RETURN_IF_ERROR(co_await CheckFiles(archive, last, Reading::kNone));
+  CO_RETURN_IF_ERROR((co_await LookUpFiles(archive, last)).status());
   if (last->parent().empty()) co_return absl::OkStatus();
   if (parent.name() != last->parent()) {
     CO_ASSIGN_OR_RETURN(parent, co_await archive->ReadManifest(last->parent() + kManifestFile));
@@ -98,39 +91,60 @@ Task<absl::StatusOr<pb::Manifest>> FindNewestBackup(Archive* archive,
 
 }  // namespace
 
-Task<absl::Status> CheckFiles(Archive* archive, const pb::Manifest* manifest, Reading reading) {
+uint64_t NumberOfHash(absl::string_view hash) {
+  uint64_t number = 0;
+  for (const char byte : hash.substr(0, sizeof(number)))
+    number = number << 8 | static_cast<uint8_t>(byte);
+  return number;
+}
+
+Task<absl::StatusOr<std::vector<FoundFile>>> LookUpFiles(Archive* archive,
+                                                         const pb::Manifest* manifest) {
   std::map<std::string, std::vector<const pb::File*>> folders;
   for (const pb::File* file : FilesOfManifest(*manifest)) folders[file->folder()].push_back(file);
+  std::vector<FoundFile> found;
   for (const auto& [folder, files] : folders) {
-    CO_ASSIGN_OR_RETURN(const std::vector<std::string> entries, co_await archive->List(folder));
+    CO_ASSIGN_OR_RETURN(const auto listing, co_await archive->ListFiles(folder));
+    if (FindListed(listing, std::string(kDoubtedFile).substr(1)) != nullptr)
+      co_return RefuseDoubted(*archive, folder);
     for (const pb::File* file : files) {
       const std::string name = NameOfFile(*file);
-      const std::string entry = name.substr(folder.size() + 1);
-      if (!std::ranges::binary_search(entries, entry))
-        co_return archive->Refuse(sqlstate::kUndefinedFile, name, "is missing");
-      if (std::ranges::binary_search(entries, entry + kDamageNote))
+      const runtime::ListedFile* const entry = FindListed(listing, name.substr(folder.size() + 1));
+      if (entry == nullptr) co_return archive->Refuse(sqlstate::kUndefinedFile, name, "is missing");
+      if (entry->bytes.value_or(file->bytes()) != file->bytes() ||
+          FindListed(listing, entry->name + kDamageNote) != nullptr)
         CO_RETURN_IF_ERROR((co_await archive->ReadData(file)).status());
+      found.push_back({file, NumberOfHash(Sha256(name + entry->stamp))});
     }
   }
-  if (reading == Reading::kNone) co_return absl::OkStatus();
-  co_return co_await ReadSomeFiles(archive, manifest, reading);
+  co_return found;
+}
+
+Task<absl::Status> ReadOrNoteDamage(Archive* archive, const pb::File* file) {
+  const absl::Status read = (co_await archive->ReadData(file)).status();
+  if (IsFaultOfFile(read)) co_await WriteDamageNote(archive, file, read);
+  co_return read;
+}
+
+absl::Status RefuseDoubted(const Archive& archive, const std::string& name) {
+  return archive.Refuse(sqlstate::kDataCorrupted, name + kDoubtedFile,
+                        "says that this backup may lack changes: a later full backup found other "
+                        "rows in the tables than its chain has");
 }
 
 Task<absl::Status> CheckChain(Archive* archive, std::string name, Reading reading) {
   CO_ASSIGN_OR_RETURN(const pb::Manifest chain, co_await ReadChain(archive, std::move(name)));
-  co_return co_await CheckFiles(archive, &chain, reading);
+  CO_ASSIGN_OR_RETURN(const std::vector<FoundFile> files, co_await LookUpFiles(archive, &chain));
+  if (reading == Reading::kNone) co_return absl::OkStatus();
+  for (const FoundFile& found : files)
+    CO_RETURN_IF_ERROR(co_await ReadOrNoteDamage(archive, found.file));
+  co_return absl::OkStatus();
 }
 
 Task<void> NoteDamage(Archive* archive, const pb::Manifest* manifest, absl::Status error) {
-  // A missing file needs no note.
-  if (HasState(error, sqlstate::kUndefinedFile)) co_return;
-  const pb::Manifest empty;
   for (const pb::File* file : FilesOfManifest(*manifest)) {
-    const std::string name = NameOfFile(*file);
-    if (!absl::StrContains(error.message(), name)) continue;
-    // The caller reports the damage, also if the place takes no writes.
-    (co_await archive->WriteManifest(name + kDamageNote, &empty)).IgnoreError();
-    co_return;
+    if (absl::StrContains(error.message(), NameOfFile(*file)))
+      co_await WriteDamageNote(archive, file, error);
   }
 }
 
@@ -141,9 +155,7 @@ Task<absl::StatusOr<std::vector<InspectedBackup>>> InspectBackups(Archive* archi
   for (const BackupName& name : names) {
     InspectedBackup backup{name};
     backup.problem = co_await InspectOne(archive, &backups, &last, &backup);
-    // The second kind is a file with another passphrase, or of a later release.
-    if (!IsFaultOfFile(backup.problem) && !HasState(backup.problem, sqlstate::kInvalidParameter))
-      CO_RETURN_IF_ERROR(backup.problem);
+    if (!IsLastingFault(backup.problem)) CO_RETURN_IF_ERROR(backup.problem);
     backups.push_back(std::move(backup));
   }
   co_return backups;

@@ -13,17 +13,30 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/backup/chain.h"
 
 namespace sql::backup {
 
-// How many of the files a check reads, besides looking them up.
-enum class Reading { kNone, kSample, kAll };
+// Returns the first eight bytes of a hash as a number.
+uint64_t NumberOfHash(absl::string_view hash);
 
-// Checks the files that a manifest lists. With the result of ReadChain(), that is the whole chain.
-runtime::Task<absl::Status> CheckFiles(Archive* archive, const pb::Manifest* manifest,
-                                       Reading reading);
+struct FoundFile {
+  const pb::File* file;
+  uint64_t stamp;  // This is what a manifest records, if the file is intact.
+};
+// Finds the files of a manifest in the store's listings. With the result of ReadChain(), these are
+// the files of the whole chain. It reads only those that have a note or a wrong size.
+runtime::Task<absl::StatusOr<std::vector<FoundFile>>> LookUpFiles(Archive* archive,
+                                                                  const pb::Manifest* manifest);
+// Reads a file, and leaves a note beside it if it is damaged.
+runtime::Task<absl::Status> ReadOrNoteDamage(Archive* archive, const pb::File* file);
+// Returns the error for a backup that has kDoubtedFile.
+absl::Status RefuseDoubted(const Archive& archive, const std::string& name);
+
+// How many of the files a check reads, besides looking them up.
+enum class Reading { kNone, kAll };
 // Checks a backup and its ancestors.
 runtime::Task<absl::Status> CheckChain(Archive* archive, std::string name, Reading reading);
 // Leaves a note beside the manifest's file that `error` names, if it names one.
@@ -35,7 +48,7 @@ struct InspectedBackup {
   BackupName name;
   bool finished = true;
   absl::Status problem = {};
-  std::optional<pb::Summary> summary = {};  // If its manifest can be read.
+  std::optional<pb::Summary> summary = {};  // Only a backup with a readable manifest has one.
 };
 
 // Inspects all backups of the place. The result is oldest first.
@@ -46,7 +59,7 @@ runtime::Task<absl::StatusOr<std::vector<InspectedBackup>>> InspectBackups(Archi
 runtime::Task<absl::StatusOr<pb::Manifest>> FindBackup(Archive* archive,
                                                        std::optional<runtime::Timestamp> as_of);
 
-// The list of a place for its operator. Each row has the texts of these columns, and "" for null.
+// ListPlace() returns a row for each backup, with the texts of these columns, and "" for null.
 enum ListedColumn : uint8_t {
   kListedName,
   kListedState,

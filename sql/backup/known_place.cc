@@ -4,12 +4,15 @@
 #include <cstddef>
 #include <memory>
 #include <ranges>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/backup/selection.h"
 #include "sql/backup/system_rows.h"
@@ -24,8 +27,9 @@ using runtime::Task;
 namespace {
 
 constexpr char kMarkFolder[] = "isochron-schedule";
+constexpr char kProbeFolder[] = "isochron-probe";
 
-// Views show the result, so it lacks a password that the URL may have.
+// Returns the endpoint in the place's URL, or "". Views show it, so it lacks any user and password.
 std::string EndpointOfPlace(const pb::Place& place) {
   const size_t query = place.url().find('?');
   if (place.url().starts_with('/') || query == std::string::npos) return "";
@@ -54,8 +58,7 @@ Task<absl::StatusOr<std::string>> ReadRecordedCluster(Archive* archive, const Kn
   co_return "";
 }
 
-}  // namespace
-
+// Looks the place up by its address alone.
 Task<absl::StatusOr<KnownPlace>> ReadKnownPlace(Jobs* jobs, pb::Place place) {
   CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await jobs->Schedules());
   CO_ASSIGN_OR_RETURN(std::vector<pb::Summary> summaries, co_await ReadSummaries(&jobs->gateway()));
@@ -70,25 +73,84 @@ Task<absl::StatusOr<KnownPlace>> ReadKnownPlace(Jobs* jobs, pb::Place place) {
     if (summary.place() == known.name && summary.has_endpoint()) owner = summary.endpoint();
     uses_longer |= summary.place() == longer;
   }
+  std::string name_of_schedule;
   for (const JobSchedule& schedule : schedules) {
-    if (schedule.name != known.name && schedule.name != longer) continue;
+    if (schedule.spec.kind != "backup") continue;
     CO_ASSIGN_OR_RETURN(auto request, ParseMessage<pb::BackupRequest>(schedule.spec.arguments));
     const std::string endpoint = EndpointOfPlace(request.place());
     if (schedule.name == known.name) owner = endpoint;
-    if (endpoint != known.endpoint) continue;
+    const bool has_path = schedule.name == known.name || NameOfPlace(request.place()) == known.name;
+    if (!has_path || endpoint != known.endpoint) continue;
     known.schedule = std::move(request);
-    uses_longer = schedule.name == longer;
+    name_of_schedule = schedule.name;
   }
   if (uses_longer || owner != known.endpoint) known.name = longer;
+  std::set<std::string> endpoints = {known.endpoint};
+  if (known.schedule) {
+    known.name = name_of_schedule;
+    const auto& earlier = known.schedule->earlier_endpoints();
+    endpoints.insert(earlier.begin(), earlier.end());
+  }
   for (pb::Summary& summary : summaries) {
     const bool has_name = summary.place() == known.name;
     const bool is_here = summary.has_endpoint()
-                             ? summary.endpoint() == known.endpoint &&
+                             ? endpoints.contains(summary.endpoint()) &&
                                    (has_name || summary.place() == NameOfPlace(place))
                              : has_name;
     if (is_here) known.backups.push_back(std::move(summary));
   }
   known.held = known.schedule || std::ranges::count(holds, known.name, &HistoryHold::name) > 0;
+  co_return known;
+}
+
+// Whether the archive has the schedule's mark, or one of the backups that it has taken since.
+Task<absl::StatusOr<bool>> ShowsSchedule(Archive* archive, const KnownPlace* known) {
+  const int64_t marked = known->schedule->marked();
+  CO_ASSIGN_OR_RETURN(const std::vector<std::string> marks, co_await archive->List(kMarkFolder));
+  if (std::ranges::binary_search(marks, absl::StrCat(marked))) co_return true;
+  CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(archive));
+  co_return std::ranges::any_of(known->backups, [&](const pb::Summary& backup) {
+    return backup.as_of() > marked && ListsBackup(names, backup.name());
+  });
+}
+
+// A copy of a place has its mark too, so only a new file can tell the copy from the place.
+Task<absl::StatusOr<bool>> IsOnePlace(PlaceSearch search, Archive* archive, pb::Place other) {
+  CO_ASSIGN_OR_RETURN(Archive there,
+                      Archive::Open(search.world, search.options->open_store, std::move(other)));
+  const std::string probe =
+      absl::StrCat(search.world->node().value(), "-", search.jobs->Now().nanoseconds());
+  const std::string name = absl::StrCat(kProbeFolder, "/", probe);
+  const pb::Manifest empty;
+  CO_RETURN_IF_ERROR(co_await archive->EnsureKey(name));
+  CO_RETURN_IF_ERROR(co_await archive->WriteManifest(name, &empty));
+  const auto listed = co_await there.List(kProbeFolder);
+  (co_await archive->Delete(name)).IgnoreError();
+  CO_RETURN_IF_ERROR(listed.status());
+  co_return std::ranges::binary_search(*listed, probe);
+}
+
+}  // namespace
+
+Task<absl::StatusOr<KnownPlace>> RecognizePlace(PlaceSearch search, Archive* archive) {
+  CO_ASSIGN_OR_RETURN(KnownPlace known, co_await ReadKnownPlace(search.jobs, archive->place()));
+  // Below level 3, a schedule cannot record that it had another endpoint.
+  if (known.schedule ||
+      (search.needs_proof && !search.world->level().Allows(runtime::feature::kBackupScopes)))
+    co_return known;
+  CO_ASSIGN_OR_RETURN(const std::vector<JobSchedule> schedules, co_await search.jobs->Schedules());
+  for (const JobSchedule& schedule : schedules) {
+    if (schedule.spec.kind != "backup") continue;
+    CO_ASSIGN_OR_RETURN(const auto request,
+                        ParseMessage<pb::BackupRequest>(schedule.spec.arguments));
+    CO_ASSIGN_OR_RETURN(KnownPlace other, co_await ReadKnownPlace(search.jobs, request.place()));
+    if (!other.schedule) continue;
+    CO_ASSIGN_OR_RETURN(const bool shows, co_await ShowsSchedule(archive, &other));
+    if (!shows) continue;
+    // The schedule's endpoint may be gone. Its bucket, path and mark then suffice for a backup.
+    const bool likely = !search.needs_proof && other.name == NameOfPlace(archive->place());
+    if ((co_await IsOnePlace(search, archive, request.place())).value_or(likely)) co_return other;
+  }
   co_return known;
 }
 
@@ -110,15 +172,9 @@ Task<absl::Status> MarkPlace(Archive* archive, int64_t marked) {
 
 Task<absl::StatusOr<bool>> SeesPlace(Archive* archive, const KnownPlace* known) {
   if (!known->schedule || !archive->place().url().starts_with('/')) co_return true;
-  const int64_t marked = known->schedule->marked();
-  CO_ASSIGN_OR_RETURN(const std::vector<std::string> marks, co_await archive->List(kMarkFolder));
-  if (std::ranges::binary_search(marks, absl::StrCat(marked))) co_return true;
-  CO_ASSIGN_OR_RETURN(const std::vector<BackupName> names, co_await ListBackups(archive));
   // A schedule from below level 3 may have no mark yet.
-  if (marked == 0 && known->backups.empty()) co_return true;
-  co_return std::ranges::any_of(known->backups, [&](const pb::Summary& backup) {
-    return backup.as_of() > marked && ListsBackup(names, backup.name());
-  });
+  if (known->schedule->marked() == 0 && known->backups.empty()) co_return true;
+  co_return co_await ShowsSchedule(archive, known);
 }
 
 Task<absl::StatusOr<Predecessor>> ReadPredecessor(Archive* archive, const KnownPlace* known,

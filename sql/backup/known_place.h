@@ -1,7 +1,8 @@
 // KnownPlace: what the cluster's own rows say about a place, and how that compares with the place.
 //
 // Two stores may have the same bucket and path. The first one that the cluster uses has the name
-// from NameOfPlace(), and each further one also has its endpoint in its name.
+// from NameOfPlace(), and each further one also has its endpoint in its name. One place may
+// also have two addresses. If it has a schedule, it keeps that schedule's name under both.
 //
 // A directory that is not mounted looks like an empty one. So a schedule leaves a mark in its
 // place, and a node that sees neither the mark nor the last backup does not write (BK-PLACE).
@@ -17,7 +18,9 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "runtime/world.h"
 #include "sql/backup/chain.h"
+#include "sql/backup/options.h"
 #include "sql/backup/reach.h"
 #include "sql/jobs/jobs.h"
 
@@ -30,7 +33,18 @@ struct KnownPlace {
   std::optional<pb::BackupRequest> schedule = {};
   bool held = false;  // Whether history is held for its next backup.
 };
-runtime::Task<absl::StatusOr<KnownPlace>> ReadKnownPlace(Jobs* jobs, pb::Place place);
+
+// The parts of a node that RecognizePlace() uses.
+struct PlaceSearch {
+  runtime::World* world;
+  Jobs* jobs;
+  const BackupOptions* options;
+  // A schedule ends the one that it replaces, so it must be sure that both have one place.
+  bool needs_proof = false;
+};
+// Returns what the cluster knows of the archive's place. That is the place of a schedule with
+// another address if a file that is written through one address shows at the other.
+runtime::Task<absl::StatusOr<KnownPlace>> RecognizePlace(PlaceSearch search, Archive* archive);
 
 // Writes the mark of a schedule, and deletes earlier ones if it may. The archive needs its key.
 runtime::Task<absl::Status> MarkPlace(Archive* archive, int64_t marked);

@@ -6,7 +6,7 @@
 
 namespace sql::backup {
 
-// `plan` was made from `backup` for `scope`.
+// Adds a sentence to `notes` for each such omission. `plan` was made from `backup` for `scope`.
 void NameLeftOut(const Catalog& backup, const RestorePlan& plan, const pb::Scope& scope,
                  Notes* notes);
 

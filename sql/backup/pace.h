@@ -19,8 +19,8 @@ namespace sql::backup {
 
 class Pace {
  public:
-  // Counts work that has just ended, and returns the rest that must follow. `time` is a reading of
-  // this moment.
+  // Counts work that has just ended, and returns the rest that must follow. `time` is the node's
+  // use of its processors up to `now`.
   runtime::Duration RestAfter(runtime::Duration work, const runtime::ProcessorTime& time,
                               runtime::MonotonicTime now) {
     if (!reading_) {
@@ -63,9 +63,9 @@ class Pace {
   std::optional<runtime::ProcessorTime> reading_;
   runtime::MonotonicTime read_at_;
   runtime::MonotonicTime earned_at_;
-  Seconds worked_{};  // Since the reading.
+  Seconds worked_{};  // The steps have worked this long since `reading_` was taken.
   Seconds saved_ = kSavedMax;
-  double share_ = 1;  // In cores.
+  double share_ = 1;  // The steps may use this many cores.
 };
 
 }  // namespace sql::backup

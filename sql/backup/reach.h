@@ -21,14 +21,15 @@ namespace sql::backup {
 
 class ScopeFollower {
  public:
-  // With an empty `reach`, it starts from the names.
+  // With an empty `reach`, the follower starts from the names in the scope.
   ScopeFollower(pb::Scope scope, pb::Reach reach);
-  // Goes on from the end of a backup.
+  // This follower starts with the objects that the scope had at the end of the backup.
   explicit ScopeFollower(const pb::Manifest& backup);
 
-  // These return whether reach() has changed. The first takes in the next version of the catalog.
-  // It keeps the objects that this lacks, because a full backup may go back before their creation.
+  // Takes in the next version of the catalog, and returns whether reach() has changed. Objects that
+  // the catalog lacks stay in the reach, because a full backup may start before their creation.
   bool Advance(const Catalog& catalog);
+  // Removes the dropped objects from the reach's `others`, and returns whether there were any.
   bool ForgetDropped(const Catalog& catalog);
   const pb::Scope& scope() const { return scope_; }
   const pb::Reach& reach() const { return reach_; }
@@ -50,7 +51,7 @@ class ScopeFollower {
   std::string PresentName(const Catalog& catalog, const std::string& name) const;
 
  private:
-  // The scope's names, each with the object that had it last.
+  // Returns the scope's names, each with the object that had it last.
   std::vector<std::pair<std::string, ObjectId>> Named() const;
   std::set<ObjectId> ExistingNamed(const Catalog& catalog) const;
   // Adds the partitions that have left their parents to `others`.

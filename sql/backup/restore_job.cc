@@ -111,6 +111,8 @@ class RestoreJob {
   Dispatcher dispatcher_{&base_, /*gently=*/false};
   pb::RestoreProgress state_;  // The job's checkpoint.
   pb::Manifest chain_;
+  // A backup that may lack changes can still be the best copy, so a restore only names this error.
+  absl::Status doubt_;
   std::shared_ptr<const Catalog> backup_;
   CatalogChanges dropped_;  // See Timeline.
   Notes left_out_;          // These name the missing parts of the backup's scope.
@@ -140,10 +142,14 @@ Task<absl::Status> RestoreJob::Open() {
     co_return SqlError(sqlstate::kNotInPrerequisiteState,
                        "at that time the backup's cluster was a standby without a complete copy");
   }
+  CO_ASSIGN_OR_RETURN(const std::vector<std::string> files, co_await archive_.List(chain_.name()));
+  if (std::ranges::binary_search(files, std::string(kDoubtedFile).substr(1)))
+    doubt_ = RefuseDoubted(archive_, chain_.name());
   co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<std::string>> RestoreJob::Verify() {
+  CO_RETURN_IF_ERROR(doubt_);
   state_.set_as_of(chain_.as_of());  // The manifest has the checksums for this time.
   std::vector<pb::Load> pieces;
   uint64_t rows = 0;
@@ -402,6 +408,7 @@ void RestoreJob::DescribeResult(const RestorePlan& plan, const CatalogChanges& c
                                 Notes notes) {
   result_ = absl::StrCat("restored ", DescribeScope(request_.scope()), " as of ", ExactText(at()),
                          ": the checksum of ", state_.written().rows(), " rows matches");
+  if (!doubt_.ok()) absl::StrAppend(&result_, "; ", doubt_.message());
   if (!plan.dropped_keys().empty())
     absl::StrAppend(&result_, "; left out the foreign keys to other tables: ",
                     absl::StrJoin(plan.dropped_keys(), ", "));

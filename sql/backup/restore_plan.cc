@@ -257,7 +257,7 @@ const Object* RestorePlan::FindRelation(const Table& relation) const {
   const Object* const database =
       cluster_->FindDatabase(into.empty() ? request_.scope().database() : into);
   if (database == nullptr) return nullptr;
-  // In the cluster that took the backup, it may have another name by now.
+  // In the cluster that took the backup, the relation may have another name by now.
   const Object* const same = time_.dropped != nullptr ? cluster_->FindTable(relation.id) : nullptr;
   if (same != nullptr && same->database == database->id && request_.into_schema().empty())
     return same;

@@ -3,6 +3,8 @@
 Usage: schedule_test.py ISOCHRON [TEST...]
 """
 
+import hashlib
+import os
 import shutil
 import threading
 import time
@@ -64,10 +66,16 @@ class ScheduleCase(Case):
         return self.call(ISOCHRON, "restore", "--from", self.place, "--list", *flags, status=status)
 
 
+def flipped(content):
+    return content[:20] + bytes([content[20] ^ 1]) + content[21:]
+
+
 def flip(file):
-    content = bytearray(file.read_bytes())
-    content[20] ^= 1
-    file.write_bytes(content)
+    file.write_bytes(flipped(file.read_bytes()))
+
+
+def largest_file(folder):
+    return max(folder.glob("*.data"), key=lambda file: file.stat().st_size)
 
 
 class Scopes(ScheduleCase):
@@ -147,15 +155,12 @@ class Scopes(ScheduleCase):
 
 class Chains(ScheduleCase):
     def test_a_broken_chain_leads_to_a_full_backup(self):
-        def data_of(folder):
-            return max(folder.glob("*.data"), key=lambda file: file.stat().st_size)
-
         harms = {
             "the base": lambda chain: shutil.rmtree(chain[0]),
             "a link": lambda chain: shutil.rmtree(chain[1]),
             "the newest": lambda chain: shutil.rmtree(chain[2]),
-            "a file": lambda chain: data_of(chain[0]).unlink(),
-            "a bit of a file": lambda chain: flip(data_of(chain[0])),
+            "a file": lambda chain: largest_file(chain[0]).unlink(),
+            "a bit of a file": lambda chain: flip(largest_file(chain[0])),
             "a bit of the newest manifest": lambda chain: flip(chain[2] / "MANIFEST"),
         }
         self.backup(*TABLES, "--incremental")
@@ -170,6 +175,63 @@ class Chains(ScheduleCase):
                 self.assertEqual("", self.sql(
                     "SELECT name FROM isochron.backups EXCEPT SELECT name FROM "
                     f"isochron.list_backups('{self.place}') WHERE state = 'whole'"))
+
+    def test_the_next_backup_finds_a_changed_byte_in_a_large_base(self):
+        self.sql("CREATE TABLE large (t text)", "INSERT INTO large SELECT repeat('x', 1200000)",
+                 *(f"CREATE TABLE t{n} AS SELECT repeat('x', 1100000)" for n in range(4)))
+        self.backup("--incremental")
+        for flags in [["--incremental"], []]:
+            with self.subTest(flags):
+                base = self.folders()[-1]
+                self.assertIn("-incremental", self.backup("--incremental"))
+                file = sorted(base.glob("*.data"), key=lambda file: file.stat().st_size)[2]
+                times = file.stat()
+                flip(file)
+                os.utime(file, ns=(times.st_atime_ns, times.st_mtime_ns))
+                self.assertRegex(self.backup(*flags), f"-full .*{file.name}. is damaged")
+                self.assertEqual("1", self.sql("SELECT count(*) FROM isochron.backups"))
+                self.assertIn("matches", self.restore("--verify"))
+        os.truncate(largest_file(self.folders()[-1]), 50)
+        self.assertIn("no backup", self.listed(status=1))
+
+    def test_a_full_backup_finds_a_write_that_the_increments_lack(self):
+        # A node that starts from an older copy of its directory has another past than the chain.
+        self.backup(*TABLES, "--incremental")
+        self.node.stop()
+        shutil.copytree(self.node.data, self.folder / "older")
+        self.node.start()
+        changed = self.commit("UPDATE a SET n = 5")
+        self.backup(*TABLES, "--incremental")
+        self.node.stop()
+        shutil.rmtree(self.node.data)
+        shutil.move(self.folder / "older", self.node.data)
+        self.node.start()
+        self.backup(*TABLES, "--incremental")
+        self.assertIn("matches", self.restore("--verify"))
+        self.assertIn("differs from the tables", self.backup(*TABLES))
+        self.assertEqual("full\nfull", self.sql("SELECT kind FROM isochron.backups"))
+        self.assertEqual(2, self.listed().count("may lack changes"))
+        self.assertIn("may lack changes", self.restore("--verify", "--as-of", changed, status=1))
+        self.restored("--as-of", changed)
+        self.assertIn("may lack changes", self.result)
+        self.assertEqual({"a": 1, "b": 2}, self.restored())
+        self.sql("UPDATE a SET n = 6", "DELETE FROM b")
+        self.backup(*TABLES, "--incremental")
+        self.assertRegex(self.backup(*TABLES), "-full .* bytes$")
+
+    def test_a_link_to_a_place_has_its_schedule_but_a_copy_does_not(self):
+        self.schedule(*TABLES)
+        first = self.place
+        self.place = self.folder / "link"
+        self.place.symlink_to(first)
+        self.assertRegex(self.schedule(*TABLES), "-incremental .* bytes$")
+        names = "SELECT name FROM isochron.schedules ORDER BY 1"
+        self.assertEqual(str(first), self.sql(names))
+        self.assertEqual(f"{first}|2", self.sql(
+            "SELECT place, count(*) FROM isochron.backups GROUP BY 1"))
+        self.place = shutil.copytree(first, self.folder / "copy")
+        self.schedule(*TABLES)
+        self.assertEqual([str(first), str(self.place)], self.sql(names).split())
 
     def test_a_backup_by_hand_leaves_no_gap(self):
         self.schedule(*TABLES)
@@ -250,7 +312,13 @@ class SmallStore(Handler):
         store = self.server
         if self.command == "PUT" and len(store.files) >= store.room:
             return 403, "QuotaExceeded", ""
+        if self.command == "GET" and key.endswith(".data"):
+            store.reads.append(key)
         return super().refusal(key, body)
+
+    def details(self, key):
+        content = self.server.before_rot.get(key) or self.server.files.get(key, b"")
+        return f"<ETag>{hashlib.md5(content).hexdigest()}</ETag><Size>{len(content)}</Size>"
 
     def listing(self, query):
         if self.server.lists:
@@ -263,7 +331,8 @@ class Buckets(ScheduleCase):
         port = free_port()
         store = ThreadingHTTPServer(("127.0.0.1", port), SmallStore)
         vars(store).update(files={}, token=None, deletes=True, throttles=False, hosts=set(),
-                           connections=0, requests=0, room=1000, lists=True)
+                           connections=0, requests=0, room=1000, lists=True, reads=[],
+                           before_rot={})
         threading.Thread(target=store.serve_forever, args=[0.05], daemon=True).start()
         self.addCleanup(store.server_close)
         self.addCleanup(store.shutdown)
@@ -290,8 +359,8 @@ class Buckets(ScheduleCase):
         until("the schedules' metrics", lambda: 'schedule="' in self.sql(reports))
         self.assertNotIn("s3://", self.sql(reports))
 
-    def test_a_backup_by_hand_finds_its_schedule_through_another_endpoint(self):
-        self.new_store()
+    def test_another_endpoint_of_a_store_leads_to_its_schedule(self):
+        store = self.new_store()
         self.schedule(*TABLES)
         inserted = self.commit("INSERT INTO a VALUES (4)")
         self.place = self.place.replace("127.0.0.1", "localhost")
@@ -300,7 +369,40 @@ class Buckets(ScheduleCase):
         self.backup(*TABLES, "--incremental")
         self.assertEqual("s3://bucket/x", self.sql(
             "SELECT name FROM isochron.history_holds WHERE name LIKE 's3%'"))
+        self.assertRegex(self.schedule(*TABLES), "-incremental .* bytes$")
+        self.assertEqual("s3://bucket/x", self.sql("SELECT name FROM isochron.schedules"))
+        # The new schedule also expires the backups that were taken through the first endpoint.
+        time.sleep(1)
+        self.assertRegex(self.schedule(*TABLES, "--keep=1s"), "-incremental .* bytes$")
+        self.assertEqual("1", self.sql("SELECT count(*) FROM isochron.backups WHERE kind = 'full'"))
+        self.new_store().files.update(store.files)
         self.assertIn("through another endpoint", self.backup(*TABLES, "--every=1h"))
+        self.assertEqual("2", self.sql("SELECT count(*) FROM isochron.schedules"))
+
+    def test_an_increment_reads_the_touched_files_and_the_others_in_turn(self):
+        store = self.new_store()
+        self.sql(*(f"CREATE TABLE t{n} AS SELECT repeat('x', 600000)" for n in range(4)))
+
+        def increment():
+            store.reads.clear()
+            return self.backup("--incremental")
+
+        def flip_a_table(result):
+            keys = [key for key in store.files if result.split()[2] in key and ".data" in key]
+            key = sorted(keys, key=lambda key: len(store.files[key]))[2]
+            store.files[key] = flipped(store.files[key])
+            return key
+
+        full = increment()
+        self.assertIn("-incremental", increment())
+        self.assertLess(len(store.reads), 5)  # The base has seven files.
+        flip_a_table(full)
+        full = increment()
+        self.assertRegex(full, "-full .* is damaged")
+        key = flip_a_table(full)
+        store.before_rot[key] = flipped(store.files[key])
+        # Each increment reads at least one of the four large files.
+        self.assertTrue(any("is damaged" in increment() for _ in range(4)))
 
     def test_expiry_warns_if_it_may_not_delete_and_makes_room_in_a_full_store(self):
         store = self.new_store()

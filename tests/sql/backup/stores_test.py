@@ -50,11 +50,16 @@ class Handler(BaseHTTPRequestHandler):
             return 404, "NoSuchKey", ""
         return None
 
+    def details(self, _key):
+        """Returns what a listing says about a file besides its name."""
+        return ""
+
     def listing(self, query):
         """Has the first version of ListObjects, no delimiter, and three keys on a page."""
         keys = sorted(key for key in list(self.server.files)
                       if key.startswith(query["prefix"]) and key > query.get("marker", ""))
-        entries = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys[:3])
+        entries = "".join(f"<Contents><Key>{key}</Key>{self.details(key)}</Contents>"
+                          for key in keys[:3])
         more = f"<IsTruncated>{str(len(keys) > 3).lower()}</IsTruncated>"
         return f"<ListBucketResult>{more}{entries}</ListBucketResult>".encode()
 
