@@ -1,7 +1,8 @@
 // sql-schedule: a schedule backs up three tables while an operator harms the place, the schedule
-// and the schema, and while nodes fail. After each harm the schedule must succeed again. The
-// operator then restores the backups that it has reported, and a moment between two of them. Every
-// copy must equal the model. A dropped table must still come back long after its backups' time.
+// and the schema, and while nodes fail. After each harm the schedule must succeed again, and the
+// operator restores from the place. A dropped table must still come back long after its backups'
+// time. At the end, every backup that a job has reported is restored from the place as that job
+// left it: to its own time, and to each commit that it covers. Every copy must equal the model.
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -17,15 +18,18 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/string_view.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "simulation/backup/harmed_place.h"
 #include "simulation/backup/scope_model.h"
 #include "simulation/paxos/paxos_harms.h"
 #include "simulation/scenarios/scenario_list.h"
 #include "simulation/servers/session_connection.h"
 #include "simulation/transactions/server_cluster.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/types/error.h"
 #include "workload/sql_trouble.h"
 
@@ -54,13 +58,22 @@ class ScheduleOperator {
   // Runs rounds until Stop().
   Task<absl::Status> Work();
   void Stop() { stopped_ = true; }
+  // Lets the chain of a dropped table pass its time, and then stops the schedule.
+  Task<absl::Status> EndSchedule();
   Task<absl::Status> RestoreDropped();
+  Task<absl::Status> RestoreEachSuccess();
 
  private:
   // The model at a time, as an argument of isochron.restore().
   struct Moment {
     std::string argument;
     std::string time;
+    ScopeModel model;
+    std::string place = "/b";
+  };
+  // The model after a commit. The time is unknown if the reply was lost.
+  struct Version {
+    std::optional<runtime::Timestamp> time;
     ScopeModel model;
   };
 
@@ -79,7 +92,11 @@ class ScheduleOperator {
   Task<absl::Status> ChangeSchema();
   // Returns the schema of the copy.
   Task<absl::StatusOr<std::string>> Restore(Moment moment);
+  // Returns the rows of each table in the schema, as ScopeModel::Contents() does.
+  Task<absl::StatusOr<std::map<std::string, std::string>>> ReadCopy(std::string schema);
   Task<absl::Status> Compare(std::string schema, Moment moment, const char* rule);
+  Task<absl::Status> RestoreSuccess(std::string backup);
+  Task<absl::Status> RestoreClaimed(std::string place, runtime::Timestamp time);
   Task<absl::Status> RestoreAndCompare(Moment moment);
   void Probe(const char* name) { universe_.experiments().Probe(name); }
 
@@ -88,6 +105,7 @@ class ScheduleOperator {
   runtime::Random random_;
   SessionConnector connector_;
   ScopeModel model_;
+  std::vector<Version> history_ = {{runtime::Timestamp::Min(), model_}};
   size_t step_ = 0;
   size_t copies_ = 0;
   std::optional<Moment> before_drop_;
@@ -124,7 +142,10 @@ Task<absl::StatusOr<std::string>> ScheduleOperator::Commit(std::string statement
   const auto committed =
       co_await Ask(absl::StrCat("ROLLBACK; BEGIN; INSERT INTO steps VALUES (", step_, ");",
                                 statements, "COMMIT; SHOW isochron.commit_timestamp"));
+  history_.push_back({std::nullopt, model_});
   if (sql::HasState(committed.status(), sql::sqlstate::kUniqueViolation)) co_return "";
+  CO_RETURN_IF_ERROR(committed.status());
+  CO_ASSIGN_OR_RETURN(history_.back().time, sql::ParseExactTime(*committed));
   co_return committed;
 }
 
@@ -162,12 +183,12 @@ Task<absl::Status> ScheduleOperator::Work() {
 
 Task<absl::Status> ScheduleOperator::HarmPlace() {
   HarmedPlace::Faults& faults = place_.faults();
-  const int64_t harm = random_.Uniform(0, 6);
+  const int64_t harm = random_.Uniform(0, 8);
   if (harm == 0 && place_.DeleteBackup(&random_)) Probe("simulation.backup_deleted");
   if (harm == 1 && place_.DeleteFile(&random_)) Probe("simulation.backup_file_deleted");
   if (harm == 2 && !has_bad_sector_ && random_.Chance(0.3)) {
     has_bad_sector_ = place_.SpoilSector(&random_);
-  } else if (harm == 2 && !has_bad_sector_ && place_.FlipBit(&random_)) {
+  } else if (harm == 2 && !has_bad_sector_ && place_.Rot(&random_)) {
     // Only a reading of all files is sure to find the bit.
     (co_await Ask("SELECT isochron.verify_backup('/b')")).IgnoreError();
   }
@@ -177,7 +198,8 @@ Task<absl::Status> ScheduleOperator::HarmPlace() {
     faults.full = false;
   }
   faults.keeps_files = harm == 4;
-  if (harm < 5) co_return absl::OkStatus();
+  if ((harm == 5 || harm == 6) && place_.FlipBit(&random_)) Probe("simulation.backup_bit_flipped");
+  if (harm < 7) co_return absl::OkStatus();
   // The node that ran the last job is likely to take the next one.
   CO_ASSIGN_OR_RETURN(const std::string node,
                       co_await Ask("SELECT node FROM isochron.jobs WHERE schedule IS NOT NULL "
@@ -212,12 +234,11 @@ Task<absl::Status> ScheduleOperator::Round() {
   }
   CO_RETURN_IF_ERROR(co_await ChangeSchema());
   CO_ASSIGN_OR_RETURN(const Moment last, co_await Insert());
-  CO_ASSIGN_OR_RETURN(
-      const std::string reported,
-      co_await AwaitAnswer("SELECT string_agg(as_of::text, ',') FROM isochron.backups "
-                           "WHERE as_of > '" +
-                               last.time + "'::timestamptz + '1 ms'",
-                           "BK-WHOLE: the schedule does not succeed again"));
+  CO_ASSIGN_OR_RETURN(const std::string reported,
+                      co_await AwaitAnswer("SELECT max(as_of) FROM isochron.backups "
+                                           "WHERE as_of > '" +
+                                               last.time + "'::timestamptz + '1 ms'",
+                                           "BK-WHOLE: the schedule does not succeed again"));
   place_.faults() = {};
   if (place_.has_stray_files())
     co_return absl::DataLossError("BK-PLACE: a node without the mount wrote to its own disk");
@@ -226,10 +247,7 @@ Task<absl::Status> ScheduleOperator::Round() {
     place_.SparePresentChains();
   }
   CO_RETURN_IF_ERROR(co_await RestoreAndCompare(between));
-  const std::vector<std::string> times = absl::StrSplit(reported, ',');
-  for (const std::string& time : times)
-    CO_RETURN_IF_ERROR(co_await RestoreAndCompare({"as_of", time, model_}));
-  co_return absl::OkStatus();
+  co_return co_await RestoreAndCompare({"as_of", reported, model_});
 }
 
 // Each try has a schema of its own, because one whose reply is lost may have started a job.
@@ -238,7 +256,7 @@ Task<absl::StatusOr<std::string>> ScheduleOperator::Restore(Moment moment) {
     const std::string schema = absl::StrCat("copy", ++copies_);
     workload::PatientClient client(&connector_, {});
     const auto job = co_await client.RunOnce(
-        absl::StrCat("SELECT isochron.restore('/b', into_schema => '", schema,
+        absl::StrCat("SELECT isochron.restore('", moment.place, "', into_schema => '", schema,
                      "', detached => true, ", moment.argument, " => '", moment.time, "')"));
     if (job.ok()) {
       CO_RETURN_IF_ERROR(
@@ -249,7 +267,8 @@ Task<absl::StatusOr<std::string>> ScheduleOperator::Restore(Moment moment) {
   }
 }
 
-Task<absl::Status> ScheduleOperator::Compare(std::string schema, Moment moment, const char* rule) {
+Task<absl::StatusOr<std::map<std::string, std::string>>> ScheduleOperator::ReadCopy(
+    std::string schema) {
   CO_ASSIGN_OR_RETURN(const std::string listed,
                       co_await Ask("SELECT string_agg(tablename, ',') FROM pg_tables "
                                    "WHERE schemaname = '" +
@@ -262,6 +281,11 @@ Task<absl::Status> ScheduleOperator::Compare(std::string schema, Moment moment, 
                                                   "FROM ONLY ",
                                                   schema, ".", table)));
   }
+  co_return found;
+}
+
+Task<absl::Status> ScheduleOperator::Compare(std::string schema, Moment moment, const char* rule) {
+  CO_ASSIGN_OR_RETURN(const auto found, co_await ReadCopy(std::move(schema)));
   Probe("simulation.schedule_restored");
   const std::map<std::string, std::string> expected = moment.model.Contents();
   if (found == expected) co_return absl::OkStatus();
@@ -284,12 +308,71 @@ Task<absl::Status> ScheduleOperator::RestoreAndCompare(Moment moment) {
                                              moment.time, ": ", schema.status().message()));
 }
 
-Task<absl::Status> ScheduleOperator::RestoreDropped() {
-  if (!before_drop_ || before_drop_->time.empty()) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(co_await runtime::SleepUntil(*drop_backed_up_ + kChainExpiresAfter));
+Task<absl::Status> ScheduleOperator::RestoreClaimed(std::string place, runtime::Timestamp time) {
+  size_t version = 0;
+  for (size_t i = 0; i < history_.size(); ++i) {
+    if (history_[i].time.value_or(runtime::Timestamp::Max()) <= time) version = i;
+  }
+  Moment moment{"as_of", sql::ExactText(time), history_[version].model, std::move(place)};
+  const absl::StatusOr<std::string> schema = co_await Restore(moment);
+  if (!schema.ok()) {
+    co_return absl::DataLossError(absl::StrCat("BK-WHOLE: a reported backup does not restore ",
+                                               moment.time, ": ", schema.status().message()));
+  }
+  // A commit whose reply was lost may lie before the time or after it.
+  while (++version < history_.size() && !history_[version].time) {
+    CO_ASSIGN_OR_RETURN(const auto found, co_await ReadCopy(*schema));
+    if (found == history_[version].model.Contents()) co_return absl::OkStatus();
+  }
+  co_return co_await Compare(*schema, std::move(moment), "BK-SCOPE");
+}
+
+Task<absl::Status> ScheduleOperator::RestoreSuccess(std::string backup) {
+  const std::string place = HarmedPlace::kCopies + backup;
+  CO_ASSIGN_OR_RETURN(
+      const std::string claim,
+      co_await Ask(absl::StrCat("SELECT since || ',' || as_of FROM isochron.list_backups('", place,
+                                "') WHERE state = 'whole' AND name = '", backup, "'")));
+  if (claim.empty())
+    co_return absl::DataLossError("BK-WHOLE: a job reported the broken backup " + backup);
+  const std::pair<std::string, std::string> ends = absl::StrSplit(claim, ',');
+  CO_ASSIGN_OR_RETURN(const runtime::Timestamp since, sql::ParseExactTime(ends.first));
+  CO_ASSIGN_OR_RETURN(const runtime::Timestamp as_of, sql::ParseExactTime(ends.second));
+  // The state after the last commit is that of `as_of`, so each commit adds the state before it.
+  for (const Version& version : history_) {
+    if (version.time && since < *version.time && *version.time <= as_of)
+      CO_RETURN_IF_ERROR(co_await RestoreClaimed(place, *version.time - 1ns));
+  }
+  Probe("simulation.success_restored");
+  co_return co_await RestoreClaimed(place, as_of);
+}
+
+Task<absl::Status> ScheduleOperator::RestoreEachSuccess() {
+  const std::string successes = "FROM isochron.jobs WHERE kind = 'backup' AND state = 'succeeded'";
+  CO_ASSIGN_OR_RETURN(const std::string doubt, co_await Ask("SELECT result " + successes +
+                                                            " AND result LIKE '%differs from%'"));
+  if (!doubt.empty()) co_return absl::DataLossError("BK-CHAIN: " + doubt);
+  CO_ASSIGN_OR_RETURN(
+      const std::string names,
+      co_await Ask("SELECT string_agg(split_part(result, ' ', 3), ',' ORDER BY id) " + successes));
+  std::vector<Task<absl::Status>> restores;
+  for (const absl::string_view backup : absl::StrSplit(names, ','))
+    restores.push_back(RestoreSuccess(std::string(backup)));
+  for (const absl::Status& restored : co_await runtime::WhenAll(std::move(restores)))
+    CO_RETURN_IF_ERROR(restored);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ScheduleOperator::EndSchedule() {
+  if (drop_backed_up_)
+    CO_RETURN_IF_ERROR(co_await runtime::SleepUntil(*drop_backed_up_ + kChainExpiresAfter));
   CO_RETURN_IF_ERROR(
       (co_await Ask("SELECT isochron.drop_schedule(name) FROM isochron.schedules")).status());
-  CO_RETURN_IF_ERROR(co_await AwaitJobs("true"));
+  co_return co_await AwaitJobs("true");
+}
+
+Task<absl::Status> ScheduleOperator::RestoreDropped() {
+  if (!before_drop_ || before_drop_->time.empty()) co_return absl::OkStatus();
   const absl::StatusOr<std::string> schema = co_await Restore(*before_drop_);
   Probe("simulation.last_copy_restored");
   if (schema.ok()) co_return co_await Compare(*schema, *before_drop_, "BK-KEEP");
@@ -301,7 +384,9 @@ void RunSqlSchedule(simulated::Universe* universe) {
   HarmedPlace place;
   ServerCluster cluster(universe);
   cluster.node_options().front.backup = {
-      .open_store = [&place](const auto&) { return place.Open(); }};
+      .open_store = [&place](const auto& address) { return place.Open(address.url); },
+      // An increment then reads few files in turn, so it must find damage by the stamps.
+      .file_bytes = 2000};
   ScheduleOperator clients(universe, &place);
   cluster.Open();
   cluster.Begin(clients.Open());
@@ -312,7 +397,10 @@ void RunSqlSchedule(simulated::Universe* universe) {
   clients.Stop();
   cluster.Settle();
   cluster.DemandEnd("BK-WHOLE: a schedule or a restore does not end long after all has healed");
+  cluster.Begin(clients.EndSchedule());
+  cluster.DemandEnd("a backup does not end in a healthy cluster");
   cluster.Begin(clients.RestoreDropped());
+  cluster.Begin(clients.RestoreEachSuccess());
   cluster.DemandEnd("a restore does not end in a healthy cluster");
 }
 
@@ -323,7 +411,7 @@ Scenario SqlScheduleScenario() {
           "harms to a schedule, its place and its tables: what it reports can be restored",
           RunSqlSchedule,
           {"simulation.schedule_restored", "backup.chain_broken", "backup.place_not_seen",
-           "backup.expired", "simulation.last_copy_restored"}};
+           "backup.expired", "simulation.last_copy_restored", "simulation.success_restored"}};
 }
 
 }  // namespace simulation

@@ -16,7 +16,8 @@ class ScopeModel {
   // Creates the tables of the initial model. It may run twice.
   static std::string Creation();
 
-  // These change the model, and return the statements that do the same. `step` is new in each call.
+  // Insert() and Reshape() change the model, and return the statements that change the tables in
+  // the same way. `step` is new in each call.
   std::string Insert(size_t step);
   std::string Reshape(size_t step, runtime::Random* random);
   // Drops a table that the scope names. It may be called once.

@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
@@ -100,6 +101,8 @@ class BackupClients {
   Task<absl::Status> Change();
   Task<absl::Status> InsertPair();
   Task<absl::Status> BackUp();
+  // Takes a full backup, which compares the chain's checksums with the tables.
+  Task<absl::Status> Recount();
   Task<absl::Status> RestoreSome();
   // Restores a copy that was itself restored while increments were taken.
   Task<absl::Status> RestoreCopy();
@@ -226,6 +229,13 @@ Task<absl::Status> BackupClients::BackUp() {
   CO_RETURN_IF_ERROR((co_await Ask("SELECT isochron.await_job(" + job + ")")).status());
   backed_up_ = known;
   co_return absl::OkStatus();
+}
+
+Task<absl::Status> BackupClients::Recount() {
+  CO_ASSIGN_OR_RETURN(const std::string result,
+                      co_await Ask("SELECT isochron.backup('/b', hurry => true)"));
+  if (!absl::StrContains(result, "differs from")) co_return absl::OkStatus();
+  co_return absl::DataLossError("BK-CHAIN: " + result);
 }
 
 // Each try has a schema of its own, because one whose reply is lost may have started a job.
@@ -365,6 +375,7 @@ void RunSqlBackup(simulated::Universe* universe) {
   finish(clients.BackUp());
   finish(clients.RestoreCopy());
   finish(clients.RestoreSome());
+  finish(clients.Recount());
   DemandNoLeftovers(universe);
 }
 
