@@ -1,7 +1,9 @@
 #include "sql/define/views.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/routine.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
@@ -62,11 +65,28 @@ bool ReadsItself(const Editor& editor, const Table& view) {
   return seen.contains(view.id);
 }
 
-}  // namespace
+// Whether the view has a text or a bigint where its new query has a pg_lsn or an xid8, and the
+// query gets values of these types only from the system's functions and views.
+bool NeedsFormerTypes(const Editor& editor, const Table& view, const DefiningQuery& query) {
+  const auto is_new = [](const Type& type) { return FormerTypeOf(type).has_value(); };
+  for (const Dependency& used : query.view.query.uses) {
+    const Object* const object = editor.FindObject(used.object);
+    const auto* const table = object->As<Table>();
+    const auto* const routine = object->As<Routine>();
+    if ((table != nullptr && std::ranges::any_of(table->columns, is_new, &Column::type)) ||
+        (routine != nullptr && is_new(TypeOfOid(routine->result).value_or(kUnknownType))))
+      return false;
+  }
+  for (size_t i = 0; i < std::min(view.columns.size(), query.columns.size()); ++i) {
+    const std::optional<Type> former = FormerTypeOf(query.columns[i].type);
+    if (former && SameKind(*former, view.columns[i].type)) return true;
+  }
+  return false;
+}
 
-absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::QueryText& written,
-                                          const std::vector<std::string>& names, bool stored) {
-  DefinitionSource source = SourceOf(editor);
+absl::StatusOr<DefiningQuery> DefineQueryFrom(DefinitionSource source, const Editor& editor,
+                                              const syntax::QueryText& written,
+                                              const std::vector<std::string>& names, bool stored) {
   source.parameters = editor.context().parameter_types;
   if (stored) source.level = editor.context().level;
   absl::StatusOr<ResolvedQuery> query =
@@ -89,6 +109,13 @@ absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::Qu
   for (const Dependency& used : result.view.query.uses)
     result.temporary |= editor.FindObject(used.object)->temporary();
   return result;
+}
+
+}  // namespace
+
+absl::StatusOr<DefiningQuery> DefineQuery(const Editor& editor, const syntax::QueryText& written,
+                                          const std::vector<std::string>& names, bool stored) {
+  return DefineQueryFrom(SourceOf(editor), editor, written, names, stored);
 }
 
 absl::Status SetViewOptions(const Editor& editor,
@@ -140,6 +167,12 @@ absl::Status Apply(const syntax::CreateView& written, Editor* editor) {
   if (written.replace && existing.table != nullptr) {
     RETURN_IF_ERROR(CheckKind(existing, syntax::ObjectKind::kView));
     RETURN_IF_ERROR(editor->rights().RequireOwner(*existing.table));
+    if (NeedsFormerTypes(*editor, *existing.table, query)) {
+      DefinitionSource source = SourceOf(*editor);
+      source.former_types = DefinitionSource::FormerTypes::kIfPossible;
+      ASSIGN_OR_RETURN(query, DefineQueryFrom(std::move(source), *editor, written.query,
+                                              written.column_names, /*stored=*/true));
+    }
     RETURN_IF_ERROR(CheckReplacement(*existing.table, query.columns));
     view = editor->Edit(existing.table->id);
   } else {

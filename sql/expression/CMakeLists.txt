@@ -41,7 +41,7 @@ add_floor(
           terms/term_query.cc terms/trigrams.cc
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc
           functions/functions_routine.cc
-          library_uses.cc library_versions.cc functions/functions_lsn.cc
+          library_uses.cc library_versions.cc functions/functions_lsn.cc resolver/former_types.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref

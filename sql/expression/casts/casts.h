@@ -59,7 +59,7 @@ absl::Span<const CastEntry> NetworkCasts();
 absl::Span<const CastEntry> BitCasts();
 absl::Span<const CastEntry> CitextCasts();
 absl::Span<const CastEntry> HstoreCasts();
-absl::Span<const CastEntry> Xid8Casts();
+absl::Span<const CastEntry> FormerTypeCasts();
 
 // Casts an integer to bit(n). Unlike other casts it depends on the modifier: it keeps the last n
 // bits.

@@ -1,4 +1,4 @@
-// The arithmetic of pg_lsn, and the cast of xid8 to the type that stood for it in release 0.2.0.
+// The arithmetic of pg_lsn, and the casts of pg_lsn and xid8 from and to their former types.
 #include <cstdint>
 #include <string>
 
@@ -61,9 +61,12 @@ absl::StatusOr<Datum> AddLsnToBytes(const Decimal& bytes, const Datum& lsn) {
   return MoveLsn<1>(lsn, bytes);
 }
 
-absl::StatusOr<int64_t> BigintOfXid8(const Datum& id) {
-  if (UnsignedOf(id) < kUnsignedBias) return static_cast<int64_t>(UnsignedOf(id));
-  return SqlError(sqlstate::kNumberOutOfRange, "bigint out of range");
+// The literal '-1' is read as the highest xid8, and becomes -1 again. An oid does the same.
+int64_t BigintOfXid8(const Datum& id) { return static_cast<int64_t>(UnsignedOf(id)); }
+
+absl::StatusOr<Datum> Xid8OfInteger(int64_t number) {
+  if (number < 0) return SqlError(sqlstate::kNumberOutOfRange, "xid8 out of range");
+  return UnsignedDatum(static_cast<uint64_t>(number));
 }
 
 constexpr FunctionEntry kLsnFunctions[] = {
@@ -77,13 +80,18 @@ constexpr FunctionEntry kLsnFunctions[] = {
     {"pg_wal_lsn_diff(text, text) numeric", Wrap<SubtractLsnTexts>, 0, runtime::Level::k2},
 };
 
-constexpr CastEntry kXid8Casts[] = {
+constexpr CastEntry kFormerTypeCasts[] = {
     {"int8(xid8) int8", Wrap<BigintOfXid8>, CastContext::kImplicit},
+    {"xid8(int2) xid8", Wrap<Xid8OfInteger>, CastContext::kAssignment},
+    {"xid8(int4) xid8", Wrap<Xid8OfInteger>, CastContext::kAssignment},
+    {"xid8(int8) xid8", Wrap<Xid8OfInteger>, CastContext::kAssignment},
+    {"pg_lsn(text) pg_lsn", Wrap<LsnOfText>, CastContext::kAssignment},
+    {"pg_lsn(varchar) pg_lsn", Wrap<LsnOfText>, CastContext::kAssignment},
 };
 
 }  // namespace
 
 FunctionEntries LsnFunctions() { return kLsnFunctions; }
-absl::Span<const CastEntry> Xid8Casts() { return kXid8Casts; }
+absl::Span<const CastEntry> FormerTypeCasts() { return kFormerTypeCasts; }
 
 }  // namespace sql

@@ -1,6 +1,7 @@
 #include "sql/expression/resolver/choose.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -9,7 +10,9 @@
 #include "absl/strings/string_view.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -136,6 +139,44 @@ class Chooser {
   std::vector<size_t> left_;
 };
 
+// Whether the arguments for "any enum" name exactly one enum.
+bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
+  std::optional<uint32_t> identity;
+  for (size_t i = 0; i < types.size(); ++i) {
+    if (signature[i].id != TypeId::kEnum) continue;
+    if (identity.value_or(0) == 0) identity = IdentityOf(types[i]);
+    if (!IsUnknown(types[i]) && identity != IdentityOf(types[i])) return false;
+  }
+  return identity != 0U;
+}
+
+Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vector<Type>& types,
+                   bool is_operator) {
+  std::vector<Signature> signatures;
+  signatures.reserve(candidates.size());
+  for (const Function* const candidate : candidates)
+    signatures.push_back({candidate->arguments, candidate->variadic});
+  std::vector<Type> generic = types;
+  for (Type& type : generic) type.definition = {};
+  const Choice choice = Choose(signatures, generic, is_operator);
+  for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
+    const bool follows_first = TakesCompatibleTypes(*candidates[i]) &&
+                               absl::c_none_of(generic, IsUnknown) &&
+                               SameKind(signatures[i][0], generic[0]);
+    if ((candidates[i]->Has(kPreferred) || follows_first) &&
+        Choose({signatures[i]}, generic, is_operator).result == Choice::Result::kFound)
+      return {Choice::Result::kFound, i};
+  }
+  const bool found = choice.result == Choice::Result::kFound;
+  return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
+}
+
+// Whether the text of a position is a valid input for the type.
+bool TakesTextOfLsn(TypeId id) {
+  return IsText(id) || id == TypeId::kChar || id == TypeId::kBytea || id == TypeId::kTsvector ||
+         id == TypeId::kTsquery;
+}
+
 }  // namespace
 
 bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
@@ -143,9 +184,9 @@ bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
   if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
   const CastPath& path = FindCast(from, to);
   if (path.kind != CastPath::Kind::kNone && path.context <= context) return true;
-  // The text of a pg_lsn is of use only as a string.
   const std::optional<Type> former = FormerTypeOf(from);
-  return former && (from.id == TypeId::kXid8 || IsText(to.id)) && CanCast(*former, to, context);
+  return former && (from.id == TypeId::kXid8 || TakesTextOfLsn(to.id)) &&
+         CanCast(*former, to, context);
 }
 
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
@@ -160,16 +201,30 @@ Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arg
     return {Choice::Result::kFound, *exact};
   }
   const Choice best = chooser.Best();
-  const auto has_former = [](const Type& type) { return FormerTypeOf(type).has_value(); };
-  if (best.result == Choice::Result::kFound || absl::c_none_of(arguments, has_former)) return best;
+  if (best.result == Choice::Result::kFound) return best;
   // A pg_lsn or an xid8 that fits no candidate best counts as a value of its former type.
-  tried.assign(arguments.begin(), arguments.end());
-  for (Type& type : tried) type = FormerTypeOf(type).value_or(type);
-  return Choose(signatures, tried, is_operator);
+  const std::optional<std::vector<Type>> former = FormerTypesOf(arguments);
+  return former ? Choose(signatures, *former, is_operator) : best;
 }
 
 Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments) {
   return Chooser(signatures, arguments).Best();
+}
+
+Choice ChooseFunction(absl::Span<const Function* const> candidates,
+                      const std::vector<ExpressionPtr>& arguments, const std::vector<Type>& types,
+                      bool is_operator) {
+  const Choice choice = ChooseAmong(candidates, types, is_operator);
+  const std::optional<std::vector<Type>> former = FormerTypesOf(types);
+  if (!former || choice.result != Choice::Result::kFound) return choice;
+  // A pg_lsn also counts as a text if it meets a literal that is no position.
+  const Signature chosen{candidates[choice.index]->arguments, candidates[choice.index]->variadic};
+  bool needs_text = false;
+  for (size_t i = 0; i < arguments.size(); ++i)
+    needs_text |= IsLiteralButNoLsn(arguments[i], chosen[i]);
+  if (!needs_text || absl::c_any_of(arguments, IsMeantAsLsn)) return choice;
+  const Choice as_text = ChooseAmong(candidates, *former, is_operator);
+  return as_text.result == Choice::Result::kFound ? as_text : choice;
 }
 
 bool TakesCompatibleTypes(const Function& function) {

@@ -3,6 +3,7 @@
 #define SQL_EXPRESSION_RESOLVER_CHOOSE_H_
 
 #include <cstddef>
+#include <vector>
 
 #include "absl/types/span.h"
 #include "sql/expression/function.h"
@@ -34,8 +35,12 @@ struct Choice {
 // assumed to have the other operand's type.
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
               bool is_operator);
-// The same for a caller that has found no exact match.
+// Does the work of Choose() for a caller that has found no exact match.
 Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments);
+// Picks the best built-in function or operator for the arguments, which have the `types`.
+Choice ChooseFunction(absl::Span<const Function* const> candidates,
+                      const std::vector<ExpressionPtr>& arguments, const std::vector<Type>& types,
+                      bool is_operator);
 
 // Whether PostgreSQL declares the function with anycompatible. Of two types that convert to each
 // other, such as varchar and text, it then takes the first.

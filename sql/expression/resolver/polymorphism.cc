@@ -7,6 +7,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/expression/function.h"
 #include "sql/expression/registered.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/error.h"
@@ -30,7 +31,9 @@ absl::StatusOr<Type> ArrayFor(const Type& element) {
 }  // namespace
 
 void PolymorphicTypes::SetElement(const Type& type) {
-  fits_ = fits_ && (!element_ || OidOf(*element_) == OidOf(type));
+  Type given = type;
+  if (element_) UseFormerTypeToMatch(&*element_, &given);
+  fits_ = fits_ && (!element_ || OidOf(*element_) == OidOf(given));
   if (!element_) element_ = WithoutOwnModifier(type);
 }
 

@@ -104,38 +104,6 @@ DefinitionPtr GenericDefinition(const Signature& signature,
   return common.value_or(DefinitionPtr());
 }
 
-// Whether the arguments for "any enum" name exactly one enum.
-bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
-  std::optional<uint32_t> identity;
-  for (size_t i = 0; i < types.size(); ++i) {
-    if (signature[i].id != TypeId::kEnum) continue;
-    if (identity.value_or(0) == 0) identity = IdentityOf(types[i]);
-    if (!IsUnknown(types[i]) && identity != IdentityOf(types[i])) return false;
-  }
-  return identity != 0U;
-}
-
-Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vector<Type>& types,
-                   bool is_operator) {
-  std::vector<Signature> signatures;
-  signatures.reserve(candidates.size());
-  for (const Function* const candidate : candidates)
-    signatures.push_back({candidate->arguments, candidate->variadic});
-  std::vector<Type> generic = types;
-  for (Type& type : generic) type.definition = {};
-  const Choice choice = Choose(signatures, generic, is_operator);
-  for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
-    const bool follows_first = TakesCompatibleTypes(*candidates[i]) &&
-                               absl::c_none_of(generic, IsUnknown) &&
-                               SameKind(signatures[i][0], generic[0]);
-    if ((candidates[i]->Has(kPreferred) || follows_first) &&
-        Choose({signatures[i]}, generic, is_operator).result == Choice::Result::kFound)
-      return {Choice::Result::kFound, i};
-  }
-  const bool found = choice.result == Choice::Result::kFound;
-  return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
-}
-
 // Converts a literal of unknown type to the type `to`.
 absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Datum& value, Type to,
                                           int position) {
@@ -482,7 +450,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
       (types[0].definition || (IsUnknown(types[0]) && As<Constant>(arguments[0])))) {
     return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
   }
-  const Choice choice = ChooseAmong(candidates, types, false);
+  const Choice choice = ChooseFunction(candidates, arguments, types, false);
   if (choice.result == Choice::Result::kFound) {
     return CallOf(candidates[choice.index], std::move(arguments), position);
   }
@@ -548,7 +516,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
     AddExtensionFunctions(*catalog_, "pg_catalog", name, &extended);
     candidates = extended;
   }
-  const Choice choice = ChooseAmong(candidates, types, true);
+  const Choice choice = ChooseFunction(candidates, arguments, types, true);
   if (choice.result != Choice::Result::kFound) {
     return OperatorError(choice.result, name, types, position);
   }
@@ -560,7 +528,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   const auto& [name, candidates, routines] = overloads;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
-  const Choice choice = ChooseAmong(candidates, types, false);
+  const Choice choice = ChooseFunction(candidates, arguments, types, false);
   if (choice.result != Choice::Result::kFound) {
     return FunctionError(choice.result, name, types, position);
   }

@@ -8,13 +8,14 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/records.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
-#include "sql/types/unsigned_value.h"
 
 namespace sql {
 namespace {
@@ -44,23 +45,6 @@ absl::StatusOr<Array> NestArrays(Arguments arrays) {
 Type CommonRecordType(const Type& a, const Type& b) {
   if (IdentityOf(a) == 0 && IdentityOf(b) == 0) return {a.id, a.array};
   return PlainTypeOf(IdentityOf(a) != 0 ? a : b);
-}
-
-// A pg_lsn matches a string, and an xid8 a number, as a value of its former type.
-void UseFormerTypeToMatch(Type* a, Type* b) {
-  for (const auto& [one, other] : {std::pair(a, b), std::pair(b, a)}) {
-    const std::optional<Type> former = FormerTypeOf(*one);
-    if (former && former->array == other->array &&
-        CategoryOf({former->id}) == CategoryOf({other->id}))
-      *one = *former;
-  }
-}
-
-// Whether the expression is a literal that pg_lsn does not take, such as 'none'.
-bool IsLiteralButNoLsn(const ExpressionPtr& expression) {
-  const auto* const literal = As<Constant>(expression);
-  return literal != nullptr && IsUnknown(expression->type) && !literal->value.is_null() &&
-         !ParseLsn(literal->value.text()).ok();
 }
 
 }  // namespace
@@ -93,9 +77,9 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
     }
   }
   // Release 0.2.0 had texts for positions, so its programs mix them with any literal.
-  if (common && common->id == TypeId::kPgLsn && !common->array &&
-      std::ranges::any_of(expressions, IsLiteralButNoLsn))
-    common = kTextType;
+  const auto needs_text = [&](const ExpressionPtr& one) { return IsLiteralButNoLsn(one, *common); };
+  if (common && has_unknown && std::ranges::any_of(expressions, needs_text))
+    common = FormerTypeOf(*common);
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
   if (common && has_unknown && !IsVector(*common)) common = PlainTypeOf(*common);
   ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation(expressions));
@@ -158,9 +142,16 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
     // operators of its own.
     const bool as_text = IsUnknown(operand->type) ||
                          (SameKind(operand->type, {TypeId::kVarchar}) && As<Constant>(array));
-    const Type element = as_text ? kTextType : operand->type;
+    Type element = as_text ? kTextType : operand->type;
     if (element.array)
       return WantsArray("op ANY/ALL (array) requires array on right side", position);
+    // LIKE and its relatives read a pg_lsn as a text, and so does a list that has other texts.
+    const bool compares = std::ranges::any_of(library_.Operators(name), [](const Function* one) {
+      return one->comparison != Comparison::kNone;
+    });
+    if (element.id == TypeId::kPgLsn &&
+        ((!compares && name != "!=") || IsLiteralButNoLsn(array, ArrayTypeOf(element))))
+      element = kTextType;
     ASSIGN_OR_RETURN(array, Cast(std::move(array), ArrayTypeOf(PlainTypeOf(element)),
                                  CastContext::kImplicit, position));
   }

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/resolver/choose.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/polymorphism.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/type_category.h"
@@ -151,7 +152,9 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
   for (const std::vector<Type>& types : taken) signatures.push_back({types});
   for (Type& type : given) type.definition = {};
   const Choice choice = ChooseInexact(signatures, given);
-  return choice.result == Choice::Result::kFound ? &candidates[choice.index] : nullptr;
+  if (choice.result == Choice::Result::kFound) return &candidates[choice.index];
+  std::optional<std::vector<Type>> former = FormerTypesOf(given);
+  return former ? BestCandidate(candidates, *std::move(former)) : nullptr;
 }
 
 }  // namespace

@@ -81,6 +81,9 @@ absl::Status AddRangeBound(Resolver* resolver, ExpressionPtr offset, bool preced
                     position);
   }
   auto [key, order] = plan->order_by[0];
+  if (SameKind(key->type, {TypeId::kXid8})) {
+    ASSIGN_OR_RETURN(key, resolver->Cast(key, kBigintType, CastContext::kImplicit, position));
+  }
   const TypeId id = key->type.id;
   const bool time_of_day = id == TypeId::kTime || id == TypeId::kTimetz;
   const bool temporal = time_of_day || id == TypeId::kDate || id == TypeId::kTimestamp ||

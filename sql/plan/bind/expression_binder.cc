@@ -285,6 +285,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& 
   const absl::StatusOr<CollationPtr> collation =
       created != nullptr ? CollationDefinedBy(*created) : RequireCollation(node.collation, catalog);
   if (!collation.ok()) return At(position, collation.status());
+  if (operand->type == kPgLsnType && !collation->compares_bytes()) {
+    ASSIGN_OR_RETURN(operand,
+                     binding_.resolver().Cast(operand, kTextType, CastContext::kImplicit, -1));
+  }
   return Collated(std::move(operand), *collation, position);
 }
 

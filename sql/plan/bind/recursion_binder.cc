@@ -1,4 +1,7 @@
 // Binds WITH RECURSIVE t AS (first UNION [ALL] next). In `next`, t is the last iteration's output.
+#include <algorithm>
+#include <cstddef>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -53,6 +56,22 @@ absl::Status Unify(Binding* binding, const syntax::CommonTable& table, const Que
   return absl::OkStatus();
 }
 
+// Gives each pg_lsn and xid8 of `first` its former type, if `next` has a text or a bigint in that
+// column. Returns whether it has changed a column.
+absl::StatusOr<bool> UseFormerTypesOfFirst(Resolver* resolver, const Query& next, Query* first) {
+  bool changed = false;
+  for (size_t i = 0; i < std::min(first->columns.size(), next.columns.size()); ++i) {
+    ExpressionPtr& value = first->columns[i].value;
+    const std::optional<Type> former = FormerTypeOf(value->type);
+    if (!former) continue;
+    const absl::StatusOr<Type> both = resolver->CommonType({value, next.columns[i].value}, "", -1);
+    if (!both.ok() || !SameKind(*both, *former)) continue;
+    ASSIGN_OR_RETURN(value, resolver->Cast(value, *former, CastContext::kImplicit, -1));
+    changed = true;
+  }
+  return changed;
+}
+
 logical::SetOperation::Input InputOf(Query query) {
   logical::SetOperation::Input input{.relation = std::move(query.relation), .values = {}};
   for (Query::Column& column : query.columns) input.values.push_back(std::move(column.value));
@@ -80,16 +99,22 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   RETURN_IF_ERROR(ResolveUnknown(binding, &first.columns));
   // The recursive term runs its dependent queries anew in each iteration.
   std::exchange(dependent, {}).Enclose(&first);
-  for (size_t i = 0; i < first.columns.size(); ++i) {
-    const Query::Column& column = first.columns[i];
-    const std::string_view name =
-        i < table.column_aliases.size() ? std::string_view(table.column_aliases[i]) : column.name;
-    working.columns.push_back({.name = name, .type = column.value->type});
-  }
   working.number = binding->AddWorkingTable();
   around.working = &working;
-  ASSIGN_OR_RETURN(Query next, BindQuery(binding, *select.right, scope, &own));
-  std::move(dependent).Enclose(&next);
+  Query next;
+  for (bool retyped = true; retyped;) {
+    working.uses = 0;
+    working.columns.clear();
+    for (size_t i = 0; i < first.columns.size(); ++i) {
+      const Query::Column& column = first.columns[i];
+      const std::string_view name =
+          i < table.column_aliases.size() ? std::string_view(table.column_aliases[i]) : column.name;
+      working.columns.push_back({.name = name, .type = column.value->type});
+    }
+    ASSIGN_OR_RETURN(next, BindQuery(binding, *select.right, scope, &own));
+    std::exchange(dependent, {}).Enclose(&next);
+    ASSIGN_OR_RETURN(retyped, UseFormerTypesOfFirst(&binding->resolver(), next, &first));
+  }
   if (working.uses == 0) return std::nullopt;  // The query does not refer to itself.
   if (working.uses > 1) {
     return SqlError(kInvalidRecursion,

@@ -10,6 +10,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/polymorphism.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/shared_operands.h"
@@ -172,6 +173,7 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
   for (size_t i = 0; i < arguments.size(); ++i)
     values[match.parameters[i]].push_back(binding->resolver().Decided(std::move(arguments[i])));
   PolymorphicTypes polymorphic;
+  std::vector<std::pair<uint32_t, ExpressionPtr>> literals;  // With their polymorphic types.
   for (size_t i = 0; i < values.size(); ++i) {
     const Routine::Parameter& parameter = routine.parameters[i];
     if (values[i].empty() && parameter.is_input()) {
@@ -180,7 +182,14 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
     if (!IsPolymorphic(parameter.type)) continue;
     const uint32_t declared =
         gathers(parameter) ? PolymorphicElementOf(parameter.type) : parameter.type;
-    for (const ExpressionPtr& value : values[i]) polymorphic.Add(declared, value->type);
+    for (const ExpressionPtr& value : values[i]) {
+      polymorphic.Add(declared, value->type);
+      if (IsUnknown(value->type)) literals.emplace_back(declared, value);
+    }
+  }
+  for (const auto& [declared, literal] : literals) {
+    const Type actual = polymorphic.Actual(catalog, declared).value_or(kUnknownType);
+    if (IsLiteralButNoLsn(literal, actual)) polymorphic.Add(declared, *FormerTypeOf(actual));
   }
   if (!polymorphic.Agree()) {
     return SqlError(sqlstate::kDatatypeMismatch, "arguments of polymorphic types are not all alike",
