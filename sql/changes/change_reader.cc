@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
+#include "sql/changes/passing_row_check.h"
 #include "sql/changes/rewrite_changes.h"
 #include "txn/gateway/range_reader.h"
 
@@ -67,8 +68,10 @@ Task<absl::Status> ChangeReader::TryWindow(Timestamp through) {
   CO_ASSIGN_OR_RETURN(through, co_await ReadCatalogs(through));
   CO_RETURN_IF_ERROR(co_await ReadRows(through));
   const auto tables_at = [this](Timestamp at) -> const PublishedTables& { return *TablesAt(at); };
-  CO_RETURN_IF_ERROR(events_->Finish(tables_at));
+  PassingRowCheck passing(frame_.memory_limits(), &frame_, tables_at, reads_messages_, &*changes_);
+  CO_RETURN_IF_ERROR(events_->Finish(&passing));
   events_.reset();
+  CO_RETURN_IF_ERROR(co_await passing.Finish(&frame_.session().database.gateway()));
   CO_RETURN_IF_ERROR(changes_->Finish(tables_at));
   end_ = through;
   co_return absl::OkStatus();

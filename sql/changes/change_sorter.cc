@@ -59,7 +59,8 @@ absl::StatusOr<storage::Key> UniqueKeyOf(const PublishedTable::UniqueIndex& inde
   return index.shared->WithPrefix(key).start;
 }
 
-// Two rows can meet in a unique key only if their tables have the same result.
+// Returns the group of tables whose rows can have the same unique key as a row of this table. All
+// tables with keys across partitions form the group 0, and each other table is a group of its own.
 TableId KeySpaceOf(const PublishedTable& table) {
   return table.shares_keys ? TableId() : table.stored->id;
 }

@@ -30,8 +30,8 @@ class ChangeSorter {
 
   // Adds what the publications let pass of a change. `key` is unique within its transaction.
   absl::Status Add(runtime::Timestamp committed, const std::string& key, RowChange change);
-  // These two add an event. Those of a transaction come in the order of their names. A passing row
-  // becomes an insert and a delete.
+  // The next two methods add an event. A transaction's events come in the order of their names. A
+  // passing row becomes an insert and a delete.
   absl::Status AddPassingRow(runtime::Timestamp committed, const std::string& name,
                              const PublishedTable& table, const Row& row);
   absl::Status AddMessage(runtime::Timestamp committed, const std::string& name,
@@ -42,7 +42,7 @@ class ChangeSorter {
   std::optional<runtime::Timestamp> next() const;
   // Makes the changes at this timestamp the current ones, and returns their number.
   absl::StatusOr<size_t> Open(runtime::Timestamp committed);
-  // How many of the first current changes are messages that are not transactional.
+  // The current changes start with this many messages that are not transactional.
   size_t lone_messages() const { return lone_messages_; }
   // Moves a current change out. `tables` are those at its timestamp.
   absl::StatusOr<RowChange> Take(size_t index, const PublishedTables& tables);
@@ -57,10 +57,12 @@ class ChangeSorter {
   const SessionFacts* const session_;
   MemoryBudget budget_;
   std::unique_ptr<RowSorter> changes_;
-  RowSorter unique_keys_;   // The unique keys that updates free and take.
-  RowSorter passing_keys_;  // Those of passing rows, and of the updates that may meet them.
+  RowSorter unique_keys_;  // The unique keys that updates free and take.
+  // The unique keys of the passing rows, and the new keys of the updates in their tables.
+  RowSorter passing_keys_;
+  // These sets have the tables with updates, and the tables with passing rows. In both, 0 stands
+  // for all tables that have keys across partitions.
   std::set<TableId> updated_;
-  // The tables with passing rows. In both sets, 0 stands for all that have keys across partitions.
   std::set<TableId> passed_;
   std::optional<Row> ahead_;
   RowStore current_{&budget_};

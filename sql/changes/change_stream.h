@@ -31,7 +31,7 @@ struct StreamMessage {
   bool describes = false;  // It prepares the next change, and shares its position.
 };
 
-// What SendStream() sends. ChangeStream explains the methods.
+// SendStream() sends the messages of such a stream. ChangeStream explains the methods.
 class MessageStream {
  public:
   virtual ~MessageStream() = default;

@@ -7,28 +7,20 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/changes/passing_row_check.h"
 #include "sql/exec/stream_events.h"
 
 namespace sql::changes {
 namespace {
 
-// The columns of a piece, and of a whole event.
+// A row with these columns holds a piece of an event, or a whole event once its pieces are joined.
 enum PieceColumn : size_t { kPieceTime, kPieceName, kPieceNumber, kPieceBytes };
-// The columns among the keys. A key that had a row has an empty name, and no event.
+// A row of `keys_` has these columns. For a key that had a row before the commit, the name is empty
+// and the event is null.
 enum OccupiedColumn : size_t { kKeyTime, kKeyBytes, kKeyEventName, kKeyEvent };
 
 bool AgreeInTimeAndText(const Row& a, const Row& b) {
   return !a.empty() && a[0].integer() == b[0].integer() && a[1].text() == b[1].text();
-}
-
-absl::Status AddPassingRow(runtime::Timestamp committed, const std::string& name,
-                           const PassingRow& passing, const PublishedTables& tables,
-                           ChangeSorter* changes) {
-  const auto found = tables.all().find(passing.table);
-  if (found == tables.all().end()) return absl::OkStatus();
-  const PublishedTable& table = found->second;
-  ASSIGN_OR_RETURN(const Row row, DecodePassingValues(*table.stored, passing.values, committed));
-  return changes->AddPassingRow(committed, name, table, row);
 }
 
 }  // namespace
@@ -55,7 +47,7 @@ absl::StatusOr<bool> EventCollector::Add(const storage::KeyVersion& version) {
   return true;
 }
 
-absl::Status EventCollector::Finish(TablesAtTime tables_at) {
+absl::Status EventCollector::Finish(PassingRowCheck* rows) {
   const runtime::SelfContained sorting;
   RETURN_IF_ERROR(pieces_.Finish());
   Row event;
@@ -63,7 +55,7 @@ absl::Status EventCollector::Finish(TablesAtTime tables_at) {
   const auto end_event = [&] {
     if (event.empty()) return absl::OkStatus();
     event[kPieceBytes] = Datum(std::exchange(bytes, {}));
-    return AddEvent(std::exchange(event, {}), tables_at);
+    return AddEvent(std::exchange(event, {}), rows);
   };
   while (pieces_.remaining() > 0) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
@@ -73,23 +65,23 @@ absl::Status EventCollector::Finish(TablesAtTime tables_at) {
     event = std::move(piece);
   }
   RETURN_IF_ERROR(end_event());
-  return has_rows_in_doubt_ ? AddRowsOfFreeKeys(tables_at) : absl::OkStatus();
+  return has_rows_in_doubt_ ? AddRowsOfFreeKeys(rows) : absl::OkStatus();
 }
 
-absl::Status EventCollector::AddEvent(Row event, TablesAtTime tables_at) {
+absl::Status EventCollector::AddEvent(Row event, PassingRowCheck* rows) {
   const runtime::Timestamp committed(event[kPieceTime].integer());
   const std::string& name = event[kPieceName].text();
   ASSIGN_OR_RETURN(StreamEvent decoded, DecodeEvent(event[kPieceBytes].text()));
   if (auto* const message = std::get_if<LogicalMessage>(&decoded))
     return changes_.AddMessage(committed, name, std::move(*message));
   const auto& row = std::get<PassingRow>(decoded);
-  if (row.refilled) return AddPassingRow(committed, name, row, tables_at(committed), &changes_);
+  if (row.refilled) return rows->Add(committed, name, row);
   has_rows_in_doubt_ = true;
   return keys_.Add(
       {event[kPieceTime], Datum(row.key), event[kPieceName], std::move(event[kPieceBytes])});
 }
 
-absl::Status EventCollector::AddRowsOfFreeKeys(TablesAtTime tables_at) {
+absl::Status EventCollector::AddRowsOfFreeKeys(PassingRowCheck* rows) {
   RETURN_IF_ERROR(keys_.Finish());
   Row occupied;
   while (keys_.remaining() > 0) {
@@ -100,8 +92,8 @@ absl::Status EventCollector::AddRowsOfFreeKeys(TablesAtTime tables_at) {
     } else if (!AgreeInTimeAndText(occupied, entry)) {
       const runtime::Timestamp committed(entry[kKeyTime].integer());
       ASSIGN_OR_RETURN(const StreamEvent event, DecodeEvent(entry[kKeyEvent].text()));
-      RETURN_IF_ERROR(AddPassingRow(committed, entry[kKeyEventName].text(),
-                                    std::get<PassingRow>(event), tables_at(committed), &changes_));
+      RETURN_IF_ERROR(
+          rows->Add(committed, entry[kKeyEventName].text(), std::get<PassingRow>(event)));
     }
   }
   return absl::OkStatus();

@@ -21,23 +21,27 @@
 
 namespace sql::changes {
 
+class PassingRowCheck;
+
 class EventCollector {
  public:
-  // `changes` gets the events, and must outlive this object.
+  // `changes` gets the messages, and must outlive this object.
   EventCollector(const MemoryLimits& limits, ChangeSorter* changes);
 
   // Call it for each version of the window. Returns whether that is the mark of an event.
   absl::StatusOr<bool> Add(const storage::KeyVersion& version);
-  absl::Status Finish(TablesAtTime tables_at);
+  // Hands on the events. `rows` gets the passing rows.
+  absl::Status Finish(PassingRowCheck* rows);
 
  private:
-  absl::Status AddEvent(Row event, TablesAtTime tables_at);
-  absl::Status AddRowsOfFreeKeys(TablesAtTime tables_at);
+  absl::Status AddEvent(Row event, PassingRowCheck* rows);
+  absl::Status AddRowsOfFreeKeys(PassingRowCheck* rows);
 
   ChangeSorter& changes_;
   MemoryBudget budget_;
   RowSorter pieces_;
-  RowSorter keys_;  // The keys that had a row, and the passing rows that need a key without one.
+  // It sorts the keys that had a row before a commit together with the events that name a key.
+  RowSorter keys_;
   bool has_rows_in_doubt_ = false;
 };
 

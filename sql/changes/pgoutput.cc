@@ -29,7 +29,7 @@ class Pgoutput final : public OutputPlugin {
                                    " but we only support protocols 1 to 3"));
     }
     ASSIGN_OR_RETURN(binary_values_, options->TakeBoolean("binary"));
-    // It allows the changes of open transactions, which no stream needs.
+    // The option "streaming" allows the changes of open transactions, but does not demand them.
     RETURN_IF_ERROR(options->TakeBoolean("streaming").status());
     ASSIGN_OR_RETURN(sends_messages_, options->TakeBoolean("messages"));
     ASSIGN_OR_RETURN(const bool two_phase, options->TakeBoolean("two_phase"));

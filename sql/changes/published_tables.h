@@ -36,7 +36,7 @@ struct PublishedTable {
     IndexCodec codec;
     IndexRows rows;
     const Index* definition = nullptr;
-    // For a key across partitions: its origin's codec, which names a value alike for all leaves.
+    // A key across partitions has its origin's codec here. It encodes a value alike for all leaves.
     std::optional<IndexCodec> shared = {};
   };
 
@@ -47,7 +47,7 @@ struct PublishedTable {
   bool full_identity = false;
   std::vector<Rule> rules = {};
   std::vector<UniqueIndex> unique = {};  // Without the primary index.
-  bool shares_keys = false;              // One of them has peers in other partitions.
+  bool shares_keys = false;              // A unique index has peers in other partitions.
 
   // Returns nullopt if there is no value, or if the key belongs to an interleaved table.
   absl::StatusOr<std::optional<Row>> Decode(const storage::Key& key,

@@ -209,7 +209,7 @@ const Column* IncomparableIdentityOf(const Catalog& catalog, const Table& table)
   return nullptr;
 }
 
-// Returns the tables whose way into a stream the changes may concern.
+// Returns the tables that a stream may send differently after these changes of the catalog.
 std::set<TableId> TablesConcerned(const Catalog& after, const CatalogChanges& changes) {
   std::set<TableId> ids;
   for (const auto& [id, object] : changes) {

@@ -50,27 +50,34 @@ std::string EncodePassingValues(const Table& table, const Row& row) {
   return bytes;
 }
 
-absl::StatusOr<Row> DecodePassingValues(const Table& table, absl::string_view values,
-                                        runtime::Timestamp committed) {
-  Row row;
-  row.reserve(table.columns.size());
-  for (const Column& column : table.columns) row.push_back(column.missing);
+absl::StatusOr<PassingTexts> DecodePassingTexts(absl::string_view values,
+                                                runtime::Timestamp committed) {
+  PassingTexts texts;
   storage::Decoder in(values);
   while (!in.at_end()) {
-    const std::optional<size_t> position =
-        table.FindColumn(ColumnId(static_cast<uint32_t>(in.TakeVarint())));
+    std::optional<std::string>& text = texts[ColumnId(static_cast<uint32_t>(in.TakeVarint()))];
     const uint64_t form = in.TakeVarint();
-    std::string text(form == kTextValue ? in.TakeBytes() : "");
+    if (form == kTextValue) text = std::string(in.TakeBytes());
     if (form == kCommitTimeValue)
       text = ToText({TypeId::kTimestamptz}, StampOfCommit(committed), {});
-    if (!position) continue;
-    absl::StatusOr<Datum> value = Datum();
-    if (form != kNullValue) value = FromText(table.columns[*position].type, text, {});
-    // The other errors, such as a cancellation, do not depend on the value.
-    if (!value.ok() && !ReportOf(value.status()).sqlstate.starts_with("22")) return value.status();
-    row[*position] = std::move(value).value_or(Datum());
   }
   RETURN_IF_ERROR(in.Finish("the values of a passing row"));
+  return texts;
+}
+
+absl::StatusOr<Row> DecodePassingValues(const Table& table, absl::string_view values,
+                                        runtime::Timestamp committed) {
+  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(values, committed));
+  Row row;
+  row.reserve(table.columns.size());
+  for (const Column& column : table.columns) {
+    const auto text = texts.find(column.id);
+    absl::StatusOr<Datum> value = text == texts.end() ? column.missing : Datum();
+    if (text != texts.end() && text->second) value = FromText(column.type, *text->second, {});
+    // The other errors, such as a cancellation, do not depend on the value.
+    if (!value.ok() && !ReportOf(value.status()).sqlstate.starts_with("22")) return value.status();
+    row.push_back(std::move(value).value_or(Datum()));
+  }
   return row;
 }
 

@@ -8,6 +8,7 @@
 #define SQL_EXEC_STREAM_EVENTS_H_
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <variant>
@@ -35,6 +36,7 @@ struct LogicalMessage {
 // A row that a transaction has written and then removed.
 struct PassingRow {
   TableId table;
+  // After a rewrite of the table by the same transaction, this is the key in the earlier form.
   storage::Key key;
   // The transaction had freed the key before. Otherwise the row is new only if the key had no row.
   bool refilled = false;
@@ -45,6 +47,10 @@ using StreamEvent = std::variant<LogicalMessage, PassingRow>;
 
 // Values are kept as texts, because the transaction may go on to change the types of the columns.
 std::string EncodePassingValues(const Table& table, const Row& row);
+// Returns the text of each value that the row had, or nullopt for a null.
+using PassingTexts = std::map<ColumnId, std::optional<std::string>>;
+absl::StatusOr<PassingTexts> DecodePassingTexts(absl::string_view values,
+                                                runtime::Timestamp committed);
 // Returns a row of `table`, which is the definition at the commit. A value that the column's type
 // no longer takes is null.
 absl::StatusOr<Row> DecodePassingValues(const Table& table, absl::string_view values,

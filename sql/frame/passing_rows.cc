@@ -19,6 +19,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/stream_events.h"
 #include "sql/rows/row_codec.h"
+#include "sql/types/format.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
@@ -40,6 +41,38 @@ absl::StatusOr<bool> HasRefilled(const txn::WriteBuffer* writes, const txn::Key&
   return marks.valid();
 }
 
+// A rewrite writes all old rows of a table anew, so they look like inserted ones. If the
+// transaction has rewritten the table, this returns the key that the row would have had before.
+absl::StatusOr<std::optional<txn::Key>> KeyBeforeRewrite(const Catalog& committed,
+                                                         const Table& table, const Row& row) {
+  const Table* const old = committed.FindTable(table.id);
+  if (old == nullptr || old->primary().id >= table.primary().id ||
+      old->replication.truncations != table.replication.truncations)
+    return std::nullopt;
+  const runtime::Timestamp no_time(0);  // No old row has a pending commit timestamp.
+  ASSIGN_OR_RETURN(const Row before,
+                   DecodePassingValues(*old, EncodePassingValues(table, row), no_time));
+  ASSIGN_OR_RETURN(const Row again,
+                   DecodePassingValues(table, EncodePassingValues(*old, before), no_time));
+  for (const IndexColumn& key : old->primary().columns) {
+    const std::optional<size_t> i = table.FindColumn(old->columns[key.column].id);
+    if (!i || again[*i].is_null()) return std::nullopt;
+    const Type& type = table.columns[*i].type;
+    if (ToText(type, again[*i], {}) != ToText(type, row[*i], {})) return std::nullopt;
+  }
+  return IndexCodec(committed, *old, old->primary()).KeyOf(before);
+}
+
+// Makes the row's event name its key from before a rewrite. It deletes that key, so that a version
+// shows the stream whether the key had a row.
+absl::Status UseEarlierKey(SqlTransaction* transaction, txn::Key key, PassingRow* row) {
+  ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*transaction->writes(), key));
+  ASSIGN_OR_RETURN(const bool refilled, HasRefilled(transaction->writes(), key));
+  row->refilled |= refilled || (written.has_value() && !written->has_value());
+  row->key = key;
+  return transaction->Delete(std::move(key));
+}
+
 absl::Status RecordPassingRow(const Frame& frame, const Table& table, const StoredRow& written) {
   std::vector<size_t> all(table.columns.size());
   std::iota(all.begin(), all.end(), 0);
@@ -52,9 +85,13 @@ absl::Status RecordPassingRow(const Frame& frame, const Table& table, const Stor
   }
   SqlTransaction& transaction = *frame.transaction();
   ASSIGN_OR_RETURN(const bool refilled, HasRefilled(transaction.writes(), written.key));
+  PassingRow passing{table.id, written.key, refilled, EncodePassingValues(table, *row)};
+  ASSIGN_OR_RETURN(std::optional<txn::Key> earlier,
+                   KeyBeforeRewrite(transaction.committed_catalog(), table, *row));
+  if (earlier && *earlier != written.key)
+    RETURN_IF_ERROR(UseEarlierKey(&transaction, *std::move(earlier), &passing));
   return WriteEvent(TableOfKey(written.key), transaction.underlying().id(),
-                    transaction.TakeMarkNumber(),
-                    PassingRow{table.id, written.key, refilled, EncodePassingValues(table, *row)},
+                    transaction.TakeMarkNumber(), passing,
                     [&](txn::Key mark) { return transaction.Delete(std::move(mark)); });
 }
 

@@ -14,10 +14,10 @@ namespace sql {
 
 // Whether the frame's transaction has inserted into the table, and a publication has the table.
 bool MayHavePassingRows(const Frame& frame, const Table& table);
-// Call it for such a table before the row at `key` is deleted. It ignores a row that the
-// transaction has not written.
+// Records the row at `key` if the transaction has written it. If MayHavePassingRows(), call it
+// before the row is deleted.
 absl::Status RecordIfWritten(const Frame& frame, const Table& table, const txn::Key& key);
-// Does the same for all rows of a table, before TRUNCATE.
+// Records all rows of a table that the transaction has written. Call it before TRUNCATE.
 runtime::Task<absl::Status> RecordWrittenRows(const Frame* frame, TableId id);
 
 }  // namespace sql

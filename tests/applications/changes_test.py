@@ -145,14 +145,34 @@ class OneNode(unittest.TestCase):
                 f"BEGIN\ntable public.t: INSERT: id[integer]:{key} v[text]:'it''s'\nCOMMIT\n")
         self.db.run(*command, "--drop-slot")
 
+    def test_pg_recvlogical_reads_an_outbox(self):
+        command = [f"{POSTGRESQL}/pg_recvlogical", "-d", self.db.name, "-S", "outbox", "-n"]
+        self.db.run(*command, "--create-slot")
+        ask(self.db, """INSERT INTO t VALUES (1, 'paid'); DELETE FROM t;
+                        SELECT pg_logical_emit_message(true, 'a', 'with'),
+                               pg_logical_emit_message(false, 'a', 'alone')""")
+        [(end,)] = ask(self.db, "SELECT pg_current_wal_lsn()")
+        start = [*command, "--start", "-f-", "-E", end, "-o", "include-xids=0"]
+        self.assertEqual(self.db.run(*start).splitlines(), [
+            "message: transactional: 0 prefix: a, sz: 5 content:alone",
+            "BEGIN",
+            "table public.t: INSERT: id[integer]:1 v[text]:'paid'",
+            "table public.t: DELETE: id[integer]:1",
+            "message: transactional: 1 prefix: a, sz: 4 content:with",
+            "COMMIT"])
+        self.assertEqual(self.db.run(*start), "")
+        self.db.run(*command, "--drop-slot")
+
     def test_snapshot_and_positions_as_debezium_uses_them(self):
         ask(self.db, "INSERT INTO t VALUES (1)")
         first = self.replication()
-        first.execute('CREATE_REPLICATION_SLOT "dbz" LOGICAL pgoutput')
+        first.execute("SET statement_timeout = 90000; ALTER PUBLICATION p SET TABLE public.t")
+        first.execute('CREATE_REPLICATION_SLOT "dbz"  LOGICAL pgoutput ')
         snapshot = first.fetchone()[2]
         ask(self.db, "INSERT INTO t VALUES (2), (3)")
         self.assertEqual(ask(self.db, "BEGIN ISOLATION LEVEL REPEATABLE READ; "
-                             f"SET TRANSACTION SNAPSHOT '{snapshot}'; SELECT id FROM t"), [(1,)])
+                             f"SET TRANSACTION SNAPSHOT '{snapshot}'; LOCK t IN ACCESS SHARE MODE;"
+                             "SELECT id, pg_current_xact_id() > '0' FROM t"), [(1, True)])
 
         def read(cursor, start):
             options = {"proto_version": "1", "publication_names": "p", "messages": "true"}
@@ -259,6 +279,55 @@ class Subscription(unittest.TestCase):
         compare()
         target.psql("DROP SUBSCRIPTION s")
         self.assertEqual(ask(source, "SELECT * FROM pg_replication_slots"), [])
+
+    # Each entry has a row that passes, and a change of its table that refuses the row afterwards.
+    CHANGES = [
+        ("2, 'x'", "ALTER TABLE {0} ALTER v TYPE int USING v::int, ALTER v SET NOT NULL"),
+        ("2, NULL", "ALTER TABLE {0} ALTER v SET NOT NULL"),
+        ("2, '2'", "ALTER TABLE {0} ADD n serial"),
+        ("2, ''", "ALTER TABLE {0} ADD CHECK (v <> '')"),
+        ("2, '1'", "CREATE UNIQUE INDEX ON {0} (lower(v))"),
+        ("1.2, '2'", "ALTER TABLE {0} ALTER id TYPE int"),
+        ("2, 'x'", "ALTER TABLE {0} ADD n int GENERATED ALWAYS AS (v::int) STORED"),
+        ("2, ''", "ALTER TABLE {0} ALTER v TYPE filled"),
+        ("2, '2'", "CREATE TABLE {0}_all (LIKE {0}) PARTITION BY LIST (id);"
+                   "ALTER TABLE {0}_all ATTACH PARTITION {0} FOR VALUES IN (1, 3)"),
+        ("2, '2'", "ALTER TABLE {0} DROP CONSTRAINT {0}_pkey"),
+    ]
+
+    def test_events_and_tables_that_change(self):
+        [source] = self.enterContext(isochron(ISOCHRON, 1))
+        target = self.enterContext(postgresql())
+        tables = [f"t{i}" for i in range(len(self.CHANGES))]
+        schema = "CREATE DOMAIN filled AS text CHECK (VALUE <> '');" + "".join(
+            f"CREATE TABLE {table} (id numeric PRIMARY KEY, v text);"
+            f"INSERT INTO {table} VALUES (1, '1');" for table in [*tables, "outbox"])
+        ask(target, schema)
+        ask(source, schema + f"""CREATE PUBLICATION p FOR TABLE {", ".join(tables)};
+            CREATE PUBLICATION events FOR TABLE outbox WITH (publish = 'insert')""")
+        subscribe(target, [source], ", events WITH (copy_data = false)")
+        for table, (row, change) in zip(tables, self.CHANGES):
+            ask(target, change.format(table))
+            ask(source, f"""INSERT INTO {table} VALUES ({row}); DELETE FROM {table} WHERE id <> 1;
+                            {change.format(table)}; INSERT INTO {table} VALUES (3, '3')""")
+        # The subscriber has the old row, and must not get it again.
+        ask(source, """ALTER TABLE outbox ALTER v TYPE text USING v || '';
+                       INSERT INTO outbox VALUES (2, 'paid'); DELETE FROM outbox;
+                       SELECT pg_logical_emit_message(true, 'a', 'with'),
+                              pg_logical_emit_message(false, 'a', 'alone')""")
+        catch_up(source, target)
+        for table in tables:
+            query = f"SELECT id, v FROM {table} ORDER BY id"
+            self.assertEqual(ask(target, query), ask(source, query), table)
+        self.assertEqual(ask(target, "SELECT v FROM outbox ORDER BY id"), [("1",), ("paid",)])
+
+        target.psql("DROP SUBSCRIPTION s")
+        ask(source, "DROP PUBLICATION p; CREATE PUBLICATION p FOR ALL TABLES")
+        subscribe(target, [source], "WITH (copy_data = false)")
+        source.psql("""DROP TABLE t1; SELECT isochron.recover_table('t1');
+                       INSERT INTO t1 VALUES (4, '4')""")
+        catch_up(source, target)
+        self.assertEqual(ask(target, "SELECT v FROM t1 ORDER BY id"), [("1",), ("3",), ("4",)])
 
 
 class Lag(unittest.TestCase):

@@ -1,0 +1,214 @@
+#include "sql/changes/passing_row_check.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/across_partitions.h"
+#include "sql/expression/evaluate.h"
+#include "sql/plan/binding.h"
+#include "sql/plan/definition_binder.h"
+#include "sql/types/error.h"
+#include "sql/types/json/json_text.h"
+
+namespace sql::changes {
+namespace {
+
+constexpr char kPrefixOfPassingRows[] = "isochron.passing_row";
+
+enum UndecidedColumn : size_t {
+  kUndecidedTime,
+  kUndecidedName,
+  kUndecidedTable,
+  kUndecidedValues,
+  kUndecidedKeys
+};
+
+// A stream runs no routine, and must get the same result each time that it sends a transaction.
+bool IsTestable(const ExpressionPtr& expression) {
+  return !Waits(*expression) && VolatilityOf(*expression) == Volatility::kImmutable;
+}
+
+// Whether the error comes from a row's values. A cancellation, for example, does not.
+bool IsFaultOfRow(const absl::Status& status) {
+  if (status.ok()) return false;
+  const std::string state(ReportOf(status).sqlstate);
+  return state.starts_with("22") || state.starts_with("23");
+}
+
+// Whether the types of the published columns have taken all values.
+bool HasAllValues(const PublishedTable& table, const Row& row, const PassingTexts& texts) {
+  return std::ranges::none_of(table.fields, [&](const PublishedTable::Field& field) {
+    const auto text = texts.find(table.stored->columns[field.position].id);
+    return text != texts.end() && text->second && row[field.position].is_null();
+  });
+}
+
+std::string JsonOfPassingRow(const PublishedTable& table, const PassingTexts& texts) {
+  std::string json = R"({"schema":)";
+  AppendJsonString(table.shown->schema, &json);
+  json += R"(,"table":)";
+  AppendJsonString(table.shown->name, &json);
+  json += R"(,"new":{)";
+  for (const PublishedTable::Field& field : table.fields) {
+    const auto text = texts.find(table.stored->columns[field.position].id);
+    if (text == texts.end()) continue;
+    if (json.back() != '{') json += ',';
+    AppendJsonString(field.column->name, &json);
+    json += ':';
+    if (text->second) {
+      AppendJsonString(*text->second, &json);
+    } else {
+      json += "null";
+    }
+  }
+  return json + "}}";
+}
+
+}  // namespace
+
+absl::Status PassingRowCheck::Add(runtime::Timestamp committed, const std::string& name,
+                                  const PassingRow& row) {
+  const PublishedTables& tables = tables_at_(committed);
+  const auto found = tables.all().find(row.table);
+  if (found == tables.all().end()) return absl::OkStatus();
+  const PublishedTable& table = found->second;
+  if (&tables == &tables_at_(committed - runtime::Duration(1)))
+    return AddAsRow(committed, name, table, row.values);
+
+  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(row.values, committed));
+  ASSIGN_OR_RETURN(Row values, DecodePassingValues(*table.stored, row.values, committed));
+  if (!HasAllValues(table, values, texts)) return AddAsMessage(committed, name, table, row.values);
+  ASSIGN_OR_RETURN(const Demands* const demands, DemandsOf(committed, table));
+  absl::StatusOr<std::optional<Row>> tested = KeysToLookUp(*demands, table, std::move(values));
+  if (IsFaultOfRow(tested.status())) tested = std::optional<Row>();
+  ASSIGN_OR_RETURN(std::optional<Row> keys, std::move(tested));
+  if (!keys) return AddAsMessage(committed, name, table, row.values);
+  if (keys->empty()) return AddAsRow(committed, name, table, row.values);
+  return undecided_.Add({Datum(committed.nanoseconds()), Datum(name),
+                         Datum(static_cast<int64_t>(row.table.value())), Datum(row.values),
+                         Datum(Array{*std::move(keys)})});
+}
+
+absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
+    runtime::Timestamp committed, const PublishedTable& table) {
+  const Table& stored = *table.stored;
+  if (const auto known = demands_.find({committed, stored.id}); known != demands_.end())
+    return &known->second;
+  const Catalog& catalog = tables_at_(committed).catalog();
+  const Catalog& earlier = tables_at_(committed - runtime::Duration(1)).catalog();
+  const Table* const old = earlier.FindTable(stored.id);
+  Demands demands;
+  Binding binding(catalog, {});
+  for (size_t i = 0; i < stored.columns.size(); ++i) {
+    const Column& column = stored.columns[i];
+    if (column.hidden) continue;
+    if (column.generated()) {
+      ASSIGN_OR_RETURN(ExpressionPtr value,
+                       BindTableExpression(catalog, column.generation, &stored, column.type));
+      if (IsTestable(value)) demands.generated.push_back({i, std::move(value)});
+    } else if (column.type.definition) {
+      ASSIGN_OR_RETURN(ExpressionPtr value,
+                       binding.resolver().WithDomainChecks(MakeColumnRef(column.type, i, {})));
+      if (IsTestable(value)) demands.domains.push_back(std::move(value));
+    }
+  }
+  for (const Check& check : stored.checks) {
+    ASSIGN_OR_RETURN(ExpressionPtr condition,
+                     BindTableExpression(catalog, check.condition, &stored, kBooleanType));
+    if (IsTestable(condition)) {
+      demands.checks.push_back(std::move(condition));
+    } else if (old != nullptr) {
+      demands.untestable |= std::ranges::count(old->checks, check.name, &Check::name) == 0;
+    }
+  }
+  if (stored.partition) {
+    ASSIGN_OR_RETURN(demands.bound, PartitionConstraint::Make(catalog, stored));
+  }
+  // A subscriber keeps no row of a table that is new or truncated.
+  const bool keeps_rows =
+      old != nullptr && old->replication.truncations == stored.replication.truncations;
+  demands.rebuilt_primary = keeps_rows && old->primary().id != stored.primary().id;
+  for (const PublishedTable::UniqueIndex& index : table.unique) {
+    if (!keeps_rows) break;
+    const Index* const before = old->FindIndex(index.definition->id);
+    // The rows of the other partitions are not looked up.
+    demands.untestable |=
+        index.shared && (before == nullptr || KeysAbove(earlier, *old, *before).empty());
+    if (before == nullptr) demands.rebuilt.push_back(&index);
+  }
+  return &(demands_[{committed, stored.id}] = std::move(demands));
+}
+
+absl::StatusOr<std::optional<Row>> PassingRowCheck::KeysToLookUp(const Demands& demands,
+                                                                 const PublishedTable& table,
+                                                                 Row row) const {
+  if (demands.untestable) return std::nullopt;
+  const Evaluation in{.row = &row, .session = session_};
+  for (const ComputedColumn& generated : demands.generated) {
+    ASSIGN_OR_RETURN(row[generated.column], Evaluate(*generated.value, in));
+  }
+  for (size_t i = 0; i < row.size(); ++i) {
+    const Column& column = table.stored->columns[i];
+    if (column.not_null && !column.hidden && row[i].is_null()) return std::nullopt;
+  }
+  for (const ExpressionPtr& domain : demands.domains)
+    RETURN_IF_ERROR(Evaluate(*domain, in).status());
+  for (const ExpressionPtr& check : demands.checks) {
+    ASSIGN_OR_RETURN(const Datum holds, Evaluate(*check, in));
+    if (!holds.is_null() && !holds.boolean()) return std::nullopt;
+  }
+  if (demands.bound) {
+    ASSIGN_OR_RETURN(const bool is_within, demands.bound->Holds(row));
+    if (!is_within) return std::nullopt;
+  }
+  Row keys;
+  if (demands.rebuilt_primary) keys.emplace_back(table.codec.KeyOf(row));
+  for (const PublishedTable::UniqueIndex* index : demands.rebuilt) {
+    ASSIGN_OR_RETURN(const bool has_entry, index->rows.Complete(&row));
+    if (has_entry) keys.emplace_back(index->codec.KeyOf(row));
+  }
+  return keys;
+}
+
+runtime::Task<absl::Status> PassingRowCheck::Finish(txn::Gateway* gateway) {
+  for (size_t i = 0; i < undecided_.size(); ++i) {
+    CO_ASSIGN_OR_RETURN(const Row row, undecided_.Take(i));
+    const runtime::Timestamp committed(row[kUndecidedTime].integer());
+    std::vector<txn::Key> keys;
+    for (const Datum& key : row[kUndecidedKeys].array().elements) keys.push_back(key.text());
+    const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(committed));
+    CO_ASSIGN_OR_RETURN(const txn::Values found, co_await reads->Get(std::move(keys)));
+    const bool is_taken =
+        std::ranges::any_of(found, [](const auto& value) { return value.has_value(); });
+    const TableId id(static_cast<uint64_t>(row[kUndecidedTable].integer()));
+    const PublishedTable& table = tables_at_(committed).all().at(id);
+    const std::string& name = row[kUndecidedName].text();
+    const std::string& values = row[kUndecidedValues].text();
+    CO_RETURN_IF_ERROR(is_taken ? AddAsMessage(committed, name, table, values)
+                                : AddAsRow(committed, name, table, values));
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status PassingRowCheck::AddAsRow(runtime::Timestamp committed, const std::string& name,
+                                       const PublishedTable& table, const std::string& values) {
+  ASSIGN_OR_RETURN(const Row row, DecodePassingValues(*table.stored, values, committed));
+  return changes_.AddPassingRow(committed, name, table, row);
+}
+
+absl::Status PassingRowCheck::AddAsMessage(runtime::Timestamp committed, const std::string& name,
+                                           const PublishedTable& table, const std::string& values) {
+  if (!sends_messages_ || !table.Publishes(Publication::kInsert)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(values, committed));
+  ASSIGN_OR_RETURN(const Row row, DecodePassingValues(*table.stored, values, committed));
+  // A row filter holds a row back only if it can judge that row.
+  absl::StatusOr<bool> passes = table.Passes(Publication::kInsert, row, session_);
+  if (IsFaultOfRow(passes.status()) || !HasAllValues(table, row, texts)) passes = true;
+  if (!passes.value_or(false)) return passes.status();
+  return changes_.AddMessage(
+      committed, name, {.prefix = kPrefixOfPassingRows, .content = JsonOfPassingRow(table, texts)});
+}
+
+}  // namespace sql::changes
