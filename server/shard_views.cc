@@ -207,9 +207,10 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::NamedPlacements(const sql::Ca
   }
   for (const auto& [name, unused] : users) {
     if (sql::FindPlacement(*catalog, name) != nullptr) continue;
-    rows.push_back({Datum(name), Datum(), Datum(), Datum(), Datum(), Datum(), used_by(name),
-                    ToNumber(0), Datum(false),
-                    Datum("restored objects name it, but it does not exist: create it")});
+    rows.push_back(
+        {Datum(name), Datum(), Datum(), Datum(), Datum(), Datum(), used_by(name), ToNumber(0),
+         Datum(false),
+         Datum("restored or replicated objects name it, but it does not exist: create it")});
   }
   co_return rows;
 }

@@ -19,7 +19,7 @@ namespace cli {
 
 namespace {
 
-// One sentence about the cluster.
+// This query returns the line that isochron standby status prints.
 constexpr char kStandbyStatus[] = R"(
 SELECT coalesce((SELECT CASE state
     WHEN 'copying' THEN concat('copying', ': ' || ranges_copied || ' of ' || ranges || ' ranges')

@@ -150,12 +150,10 @@ Task<absl::Status> StartReplication(Frame* frame, CommandWords words, ResultSink
   }
   if (!name) co_return co_await StreamFrom(frame, nullptr, TimestampAt(start), options, sink);
   CO_ASSIGN_OR_RETURN(Slot slot, co_await AcquireSlot(frame, *name));
-  // A standby would miss changes if its slot had been advanced, or made anew (SB-WINDOW).
-  const bool has_gap = slot.plugin == kStandbyPlugin && TimestampAt(start) < slot.confirmed;
-  absl::Status status = SqlError(
-      sqlstate::kNotInPrerequisiteState,
-      absl::StrCat("replication slot \"", *name, "\" has moved past the standby's position"));
-  if (!has_gap) {
+  absl::Status status;
+  if (slot.plugin == kStandbyPlugin)
+    status = co_await CheckSlotCanFeedStandby(frame, &slot, TimestampAt(start));
+  if (status.ok()) {
     status = co_await StreamFrom(frame, &slot, std::max(slot.confirmed, TimestampAt(start)),
                                  options, sink);
   }

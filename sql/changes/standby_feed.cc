@@ -15,6 +15,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
@@ -27,6 +28,7 @@
 #include "sql/changes/stream_messages.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/types/error.h"
 #include "storage/key_encoding.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/range_reader.h"
@@ -42,14 +44,15 @@ namespace {
 
 // --- The first copy ---
 
-// Call it after the batch's rows were read, so that the level is at least that of their writers.
+// Adds the cluster's level to the batch, and serializes it. The batch's rows must have been read
+// before, so that the level is at least that of their writers.
 std::string SealBatch(const Frame& frame, StandbyBatch batch) {
   batch.set_level(runtime::NumberOf(frame.session().database.world().level().get()));
   return batch.SerializeAsString();
 }
 
-// If the row defines a sequence with its counters in a table's own shards, returns their prefix.
-// They stay there after the table's drop.
+// Returns the prefix of a sequence's counters, if the system row defines a sequence that keeps them
+// in a table's own shards. The counters stay there after that table is dropped.
 absl::StatusOr<std::optional<storage::Key>> CountersInOwnShards(const storage::Key& key,
                                                                 const std::string& value) {
   if (!key.starts_with(SystemPrefix(SystemRows::kTables))) return std::nullopt;
@@ -61,7 +64,8 @@ absl::StatusOr<std::optional<storage::Key>> CountersInOwnShards(const storage::K
   return CounterPrefix(table->id, home);
 }
 
-// Sends a batch for each page, unless `sink` is null. Adds the tables with their own shards.
+// Sends each page of `range` as a batch, unless `sink` is null. If the rows mention a table with
+// its own shards, that table is added to `with_own_shards`.
 Task<absl::Status> CopyRangeForStandby(Frame* frame, txn::ReadOnly* snapshot,
                                        storage::KeyRange range, std::set<TableId>* with_own_shards,
                                        ResultSink* sink) {
@@ -85,7 +89,7 @@ Task<absl::Status> CopyRangeForStandby(Frame* frame, txn::ReadOnly* snapshot,
   co_return absl::OkStatus();
 }
 
-// Returns the tables with their own shards.
+// Sends the system rows, unless `sink` is null, and returns the tables that have their own shards.
 Task<absl::StatusOr<std::set<TableId>>> CopySystemRowsForStandby(Frame* frame,
                                                                  txn::ReadOnly* snapshot,
                                                                  ResultSink* sink) {
@@ -131,8 +135,8 @@ absl::StatusOr<std::optional<storage::KeyRange>> TakeCopiedRange(CommandWords* w
 
 // --- The stream ---
 
-// The standby commits a window at once. While it catches up, the windows' length follows their
-// size.
+// The standby commits a window at once. While it catches up, a window with more than
+// kStandbyWindowBytes halves the length of the next one, and a smaller window doubles it.
 constexpr Duration kStandbyWindowMin = std::chrono::seconds(1);
 constexpr Duration kStandbyWindowMax = std::chrono::minutes(1);
 constexpr size_t kStandbyWindowBytes = 4 << 20;
@@ -148,15 +152,15 @@ class StandbyStream final : public MessageStream {
   Timestamp passed() const override { return passed_; }
 
  private:
-  // The window behind `read_`. Its system rows come first, because they name the other ranges.
+  // A Window starts at `read_`. Its system rows come first, because they name the other ranges.
   struct Window {
     Timestamp end;
     std::unique_ptr<txn::ReadOnly> snapshot;
     std::optional<txn::VersionReader> unread = {};
     bool has_system_rows = false;
-    // The last key that was read in each shard, by the start of its range.
+    // This maps the start of each shard's range to the last key that was read in the shard.
     std::map<storage::Key, storage::Key> last_keys = {};
-    size_t bytes = 0;  // Its messages so far have this size.
+    size_t bytes = 0;  // The window's messages so far have this size.
   };
 
   void BeginReading(std::vector<storage::KeyRange> ranges, Window* window) const;
@@ -169,7 +173,7 @@ class StandbyStream final : public MessageStream {
   txn::Gateway& gateway_ = frame_.session().database.gateway();
   Timestamp read_;  // The windows up to here are sent or queued.
   Timestamp passed_;
-  // It has all such tables that had keys at the stream's start or later.
+  // The set has each table with its own shards that had keys at the stream's start or later.
   std::optional<std::set<TableId>> with_own_shards_;
   Duration length_ = kStandbyWindowMin;
   std::optional<Window> window_;
@@ -229,7 +233,7 @@ Task<absl::Status> StandbyStream::ReadPage(Window* window) {
     Queue(LsnOfCommit(end), "B" + BigEndian<8>(LsnOfCommit(end)) +
                                 BigEndian<8>(ToTimestamptz(end)) + BigEndian<4>(XidOf(end)));
   }
-  // No batch starts like a Commit: the byte of C is no tag of its fields.
+  // The standby cannot take a batch for a Commit message, because no field's tag is the byte 'C'.
   Queue(LsnOfCommit(end), SealBatch(frame_, std::move(batch)));
   window->bytes += queued_.back().data.size();
   co_return absl::OkStatus();
@@ -311,6 +315,28 @@ Task<absl::Status> CopyForStandby(Frame* frame, CommandWords words, ResultSink* 
   CO_RETURN_IF_ERROR(
       ExplainLostHistory(co_await SendStandbyCopy(frame, at, std::move(range), sink), at));
   co_return co_await sink->EndCopyOut();
+}
+
+// A recovered cluster may lack commits that its standby has, although it can read at the standby's
+// position. It can never read at its slot's position, so this function tries that (SB-WINDOW).
+Task<absl::Status> CheckSlotCanFeedStandby(Frame* frame, const Slot* slot, Timestamp position) {
+  ErrorReport refusal{.sqlstate = sqlstate::kNotInPrerequisiteState,
+                      .message = absl::StrCat("replication slot \"", slot->name, "\" "),
+                      .hint = "Only a new standby can follow again."};
+  if (position < slot->confirmed) {
+    refusal.message += "has moved past the standby's position";
+    co_return SqlError(refusal);
+  }
+  txn::Gateway& gateway = frame->session().database.gateway();
+  const auto snapshot = gateway.BeginReadOnly(txn::ReadBound::At(slot->confirmed));
+  std::vector<storage::Key> any_key = {SystemPrefix(SystemRows::kCatalogVersion)};
+  const absl::Status read = (co_await snapshot->Get(std::move(any_key))).status();
+  if (read.ok() || ReportOf(read).sqlstate != sqlstate::kSnapshotTooOld) co_return read;
+  refusal.message += "has lost its history";
+  refusal.detail =
+      "The standby was away for longer than isochron.history_hold_limit, or the first cluster was "
+      "recovered.";
+  co_return SqlError(refusal);
 }
 
 std::unique_ptr<MessageStream> OpenStandbyStream(Frame* frame, Timestamp after) {

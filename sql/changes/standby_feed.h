@@ -16,6 +16,7 @@
 #include "runtime/time.h"
 #include "sql/changes/change_stream.h"
 #include "sql/changes/command_words.h"
+#include "sql/changes/slot_rows.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/results/result_sink.h"
 
@@ -25,9 +26,13 @@ namespace sql::changes {
 // catalog if they are not there yet, and records `command` in the audit trail.
 runtime::Task<absl::Status> PrepareToFeedStandby(Frame* frame, const char* command);
 
-// COPY_FOR_STANDBY position [ 'start' 'end' ]. The keys are in hexadecimal digits. Without them, it
-// sends the system rows and the list of the other ranges.
+// Runs COPY_FOR_STANDBY position [ 'start' 'end' ], whose keys are in hexadecimal digits. Without
+// the keys, the command sends the system rows and the list of the other ranges.
 runtime::Task<absl::Status> CopyForStandby(Frame* frame, CommandWords words, ResultSink* sink);
+
+// Fails with 55000 unless the slot's stream continues the state that a standby has at `position`.
+runtime::Task<absl::Status> CheckSlotCanFeedStandby(Frame* frame, const Slot* slot,
+                                                    runtime::Timestamp position);
 
 std::unique_ptr<MessageStream> OpenStandbyStream(Frame* frame, runtime::Timestamp after);
 

@@ -19,12 +19,12 @@ namespace sql::changes {
 inline constexpr char kStandbyPlugin[] = "standby";
 inline constexpr char kStandbyCopyCommand[] = "COPY_FOR_STANDBY";
 
-// Both lists are sorted and disjoint.
+// These two functions return the ranges that a standby gets. Each list is sorted and disjoint.
 std::vector<storage::KeyRange> StandbySystemRanges();
-// No shard covers the keys between the tables that have their own shards, so these must be named.
+// No shard covers the keys between the tables that have their own shards, so the caller names them.
 std::vector<storage::KeyRange> StandbyDataRanges(const std::set<TableId>& with_own_shards);
 
-// Whether a key in these ranges belongs to its cluster alone, and is left out.
+// Returns true for a key in those ranges that belongs to its cluster alone, and is not sent.
 bool IsLocalToCluster(absl::string_view key);
 // Returns the table with its own shards that a key belongs to, or that a system row describes.
 std::optional<TableId> OwnShardsTableOf(absl::string_view key);

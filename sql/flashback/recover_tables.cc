@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/catalog_history.h"
 #include "sql/backup/new_ids.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/flashback/recovery_plan.h"
 #include "sql/flashback/row_rewind.h"
@@ -131,6 +132,7 @@ Task<absl::StatusOr<int64_t>> RecoverTables(Frame* frame, RecoveryRequest reques
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogWithRoles());
   const std::shared_ptr<const Catalog> now = frame->visible_catalog();
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> then, co_await node.catalogs().At(request.at));
+  CO_RETURN_IF_ERROR(CheckNotCopying(*then));
   then =
       std::make_shared<Catalog>(*then, NameScope{now->scope().database, now->scope().search_path});
   CO_ASSIGN_OR_RETURN(const std::vector<const Table*> named, FindOldTables(*then, request));

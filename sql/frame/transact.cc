@@ -6,12 +6,14 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/standby_errors.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/running_step.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
+#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -42,6 +44,15 @@ void CountTransactionEnd(SessionState* session, bool committed) {
                                   committed ? Use::kCommits : Use::kRollbacks);
 }
 
+// SB-READ-ONLY. A block that began before the cluster became a standby is not read-only, and no
+// definition guards its writes to large objects.
+absl::Status CheckNoWritesOnStandby(const SqlTransaction& transaction, SessionState* session) {
+  const txn::WriteBuffer* const writes = transaction.writes();
+  if (writes == nullptr || writes->empty()) return absl::OkStatus();
+  session->NoteStandby(*session->database.catalogs().LastKnown());
+  return session->on_standby ? RefusedOnStandby("COMMIT") : absl::OkStatus();
+}
+
 Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   SessionState& session = frame->session();
   SqlTransaction& transaction = *frame->transaction();
@@ -50,6 +61,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
     if (!fired.ok()) co_return co_await transaction.Reconsider(std::move(fired));
   }
   CO_RETURN_IF_ERROR(session.inputs.CheckLastingCalls());
+  CO_RETURN_IF_ERROR(CheckNoWritesOnStandby(transaction, &session));
   if (!session.scope.temporary_schema().empty()) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }

@@ -37,9 +37,10 @@ using runtime::Timestamp;
 namespace {
 
 constexpr char kPromotionJob[] = "promotion";
-constexpr char kForcedPromotion[] = "force";  // The arguments of such a job.
+constexpr char kForcedPromotion[] = "force";  // A forced promotion's job has these arguments.
 
-// A host that takes longer counts as dead. The second limit allows for an election there.
+// A host of the first cluster counts as dead if it takes longer to connect or to answer. The limit
+// for the answer allows for an election there.
 constexpr Duration kSourceConnectMax = std::chrono::seconds(5);
 constexpr Duration kSourceAnswerMax = std::chrono::seconds(15);
 constexpr Duration kPositionPoll = std::chrono::milliseconds(50);
@@ -142,7 +143,8 @@ Task<absl::Status> AdoptRemovals(txn::Transaction* transaction) {
   co_return absl::OkStatus();
 }
 
-// Their publishers may have dropped what the first cluster has applied and the standby lacks.
+// The subscriptions are disabled, because their publishers may have dropped changes that the first
+// cluster has applied and the standby lacks.
 Task<absl::Status> DisableSubscriptions(const Catalog* catalog, CatalogChanges* changes,
                                         txn::Transaction* transaction) {
   for (const Subscription* subscription : AllSubscriptions(*catalog)) {

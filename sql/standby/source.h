@@ -24,9 +24,10 @@ absl::StatusOr<subscriptions::PublisherAddress> AddressOfSource(LoopShared* data
 struct Source {
   subscriptions::Publisher::Pointer connection;
   std::string identifier;
-  runtime::Timestamp now;  // At or above each commit that the source had acknowledged.
+  runtime::Timestamp now;  // No commit that the source had acknowledged has a later timestamp.
 };
-// With `only_host`, an error of that host keeps its SQLSTATE.
+// Connects to the first host that answers, and asks for its cluster's identifier and time. With
+// `only_host`, it tries that host alone, and an error keeps its SQLSTATE.
 runtime::Task<absl::StatusOr<Source>> ConnectToSource(subscriptions::PublisherAddress address,
                                                       std::optional<size_t> only_host = {});
 

@@ -27,11 +27,11 @@ namespace sql::standby {
 inline constexpr char kStandbyJob[] = "standby";
 
 struct StandbyRecord {
-  std::string connection;  // It may hold a password, until the promotion.
+  std::string connection;  // The connection string may hold a password until the promotion.
   std::string slot;
   std::string source;            // The first cluster's system identifier.
   runtime::Timestamp copied_at;  // The first cluster's timestamp of the first copy.
-  // The number of ranges in that copy. Unset until the system rows are copied.
+  // The first copy has this many ranges. The number is unset until the system rows are copied.
   std::optional<int64_t> pieces = {};
   // The commit timestamp of the last transaction that came by the stream.
   std::optional<runtime::Timestamp> last_commit = {};
@@ -55,16 +55,16 @@ runtime::Task<absl::StatusOr<std::optional<StandbyState>>> ReadStandby(txn::Gate
                                                                        txn::ReadBound bound = {});
 runtime::Task<absl::StatusOr<std::optional<StandbyRecord>>> LockStandby(
     txn::Transaction* transaction);
-// The same, but it fails with 55000 unless the cluster is a standby.
+// Locks and returns the standby's record. Fails with 55000 unless the cluster is a standby now.
 runtime::Task<absl::StatusOr<StandbyRecord>> LockUnpromoted(txn::Transaction* transaction);
 absl::Status PutStandby(const StandbyRecord& record, txn::Transaction* transaction);
 
 // Returns what keeps the standby from following, or "".
 runtime::Task<absl::StatusOr<std::string>> TroubleOf(Jobs* jobs, const StandbyState* state);
-// Returns 55000.
+// Returns the error 55000 for a cluster that is not a standby.
 absl::Status NotAStandby();
 
-// The row of a piece holds the first key that is not yet copied.
+// A piece is one range of the first copy. Its row holds its first key that is not yet copied.
 storage::Key PieceKey(const storage::Key& end);
 // The first cluster's removals wait under this prefix, followed by their keys, so that no worker of
 // the standby acts on them.

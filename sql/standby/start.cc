@@ -1,13 +1,18 @@
 #include "sql/standby/start.h"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
+#include "runtime/features.h"
 #include "runtime/random.h"
+#include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/changes/lsn.h"
@@ -32,7 +37,8 @@ absl::Status NotNew(const char* reason) {
                    .detail = reason});
 }
 
-// A node keeps the ids that it has reserved, and the first cluster may have assigned them too.
+// A cluster is new if it has reserved no id and stores no row. A node would keep its reserved ids,
+// and the first cluster may assign the same ones.
 Task<absl::Status> CheckClusterIsNew(txn::Transaction* transaction) {
   const storage::KeyRange ids{SystemKey(SystemRows::kTableIds, 0),
                               SystemKey(SystemRows::kTableIds, kParts)};
@@ -44,13 +50,46 @@ Task<absl::Status> CheckClusterIsNew(txn::Transaction* transaction) {
   co_return absl::OkStatus();
 }
 
+// The consumer of a slot would get the first copy as if it were a series of transactions.
+Task<absl::Status> CheckClusterHasNoSlots(txn::Gateway* gateway) {
+  CO_ASSIGN_OR_RETURN(const auto slots, co_await changes::ReadSlots(gateway, {}));
+  co_return slots.empty() ? absl::OkStatus() : NotNew("This one has replication slots.");
+}
+
+// Returns the one value that `query` gives in the first cluster.
+Task<absl::StatusOr<std::string>> AskSource(const Source* source, std::string query) {
+  CO_ASSIGN_OR_RETURN(const auto rows, co_await source->connection->Query(std::move(query), 1));
+  co_return rows.empty() ? "" : rows.front().front().value_or("");
+}
+
+// Returns the reason why the first cluster can feed no standby, or else `refusal`, which is its own
+// error. That error knows nothing of standbys, or does not say which cluster it means.
+Task<absl::Status> ExplainRefusedSlot(const Source* source, absl::Status refusal) {
+  const auto version = co_await AskSource(source, "SELECT pg_catalog.version()");
+  if (version.ok() && !absl::StrContains(*version, "Isochron")) {
+    co_return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                        .message = "a standby of a server other than Isochron is not supported",
+                        .hint = "Use isochron migrate or CREATE SUBSCRIPTION."});
+  }
+  const auto text = co_await AskSource(source, "SELECT level FROM isochron.cluster_level");
+  const runtime::Level needed = runtime::feature::kStandby.level;
+  uint32_t level = 0;
+  if (!text.ok() || !absl::SimpleAtoi(*text, &level) || level >= runtime::NumberOf(needed))
+    co_return refusal;
+  co_return SqlError(
+      {.sqlstate = sqlstate::kNotInPrerequisiteState,
+       .message = absl::StrCat("the first cluster is at level ", level, ", but a standby needs ",
+                               runtime::DescribeLevel(needed)),
+       .hint = "Upgrade and finalize the first cluster."});
+}
+
 // Returns a timestamp from which the slot keeps all changes. An earlier try may have left the slot.
 Task<absl::StatusOr<runtime::Timestamp>> CreateSlotInSource(const Source* source,
                                                             std::string slot) {
   const auto rows = co_await source->connection->Query(
       absl::StrCat("CREATE_REPLICATION_SLOT ", slot, " LOGICAL ", changes::kStandbyPlugin), 4);
   if (HasState(rows.status(), sqlstate::kDuplicateObject)) co_return source->now;
-  CO_RETURN_IF_ERROR(rows.status());
+  if (!rows.ok()) co_return co_await ExplainRefusedSlot(source, rows.status());
   if (rows->size() != 1)
     co_return SqlError(sqlstate::kProtocolViolation, "the first cluster did not describe the slot");
   CO_ASSIGN_OR_RETURN(const changes::Lsn start, changes::ParseLsn(rows->front()[1].value_or("")));
@@ -82,7 +121,8 @@ Task<absl::StatusOr<StandbyRecord>> MeetSource(LoopShared* database, const Sourc
   co_return record;
 }
 
-// `wanted` counts only with its connection if the cluster is a standby already.
+// Stores the standby's record and its job. A cluster that is a standby already takes only the
+// connection from `wanted`.
 Task<absl::Status> StoreStart(const StandbyRecord* wanted, JobRecord* job,
                               TransactionCatalog* catalog, txn::Transaction* transaction) {
   CO_ASSIGN_OR_RETURN(subscriptions::Progress progress,
@@ -117,8 +157,10 @@ Task<absl::StatusOr<std::string>> StartStandby(LoopShared* database, std::string
                       AddressOfSource(database, connection));
   CO_ASSIGN_OR_RETURN(const std::optional<StandbyState> state, co_await ReadStandby(&gateway));
   if (state && state->record.promoted) co_return NotNew("This one has been promoted.");
-  // A refused cluster leaves no slot behind.
-  if (!state) CO_RETURN_IF_ERROR((co_await gateway.Run(CheckClusterIsNew)).status());
+  if (!state) {  // These checks come first, so that a refusal leaves no slot in the first cluster.
+    CO_RETURN_IF_ERROR((co_await gateway.Run(CheckClusterIsNew)).status());
+    CO_RETURN_IF_ERROR(co_await CheckClusterHasNoSlots(&gateway));
+  }
   CO_ASSIGN_OR_RETURN(const Source source, co_await ConnectToSource(std::move(address)));
   StandbyRecord record;
   if (state) {

@@ -31,7 +31,8 @@ namespace {
 
 // --- Starting and promoting ---
 
-// A grant is not enough: these replace all roles, or end the replication for good.
+// Only a superuser may start or promote a standby. A grant is not enough, because a start replaces
+// all roles, and a promotion ends the replication for good.
 Task<absl::Status> AdmitStandbyCall(const Function* self, Frame* frame) {
   CO_RETURN_IF_ERROR(Rights(frame->catalog()).RequireSuperuser("start or promote a standby"));
   AuditRecord record{.event = "standby", .command = self->name + "()"};
@@ -130,7 +131,7 @@ Task<absl::Status> FillStandby(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-// As in PostgreSQL, it has a row while the standby receives the stream.
+// As in PostgreSQL, pg_stat_wal_receiver has a row while the standby receives the stream.
 Task<absl::Status> FillWalReceiver(Frame* frame, ViewRows* rows) {
   CO_ASSIGN_OR_RETURN(const std::optional<StandbyState> state, co_await StateFor(frame));
   if (!state || state->record.promoted || !state->as_of()) co_return absl::OkStatus();

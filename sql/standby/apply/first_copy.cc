@@ -63,7 +63,7 @@ class FirstCopy {
   LoopShared& database_ = following_.database->core();
   txn::Gateway& gateway_ = database_.gateway();
   JobRun& run_ = *following_.run;
-  StandbyState state_;  // Its pieces are those that no connection has taken.
+  StandbyState state_;  // `state_.pieces` has only the pieces that no connection has taken.
 };
 
 Task<absl::Status> FirstCopy::Complete() {

@@ -74,7 +74,8 @@ Task<absl::Status> KeyWriter::Write(const Batch* batch, txn::Transaction* transa
   co_return absl::OkStatus();
 }
 
-// The shard master then splits the shard at the table's points.
+// Creates one shard for the table, unless it has any. The shard master then splits that shard at
+// the table's split_at.
 Task<absl::Status> KeyWriter::FoundShardOf(TableId table) {
   storage::KeyRange range = TableRange(table);
   // Find() stretches a shard over the gap behind it. Only FindGroup() has its true range.

@@ -58,7 +58,8 @@ Task<absl::Status> WindowApplier::EndSource(Frame* frame) {
     following_.world().experiments().Probe("standby.schema_changed");
     CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> own, co_await transaction.Catalog());
     SchemaStep step{.before = own, .edit = {}, .changes = writer_->TakeDefinitions(*own)};
-    step.changes[kStandbyId] = nullptr;  // This changes nothing, but counts as a use.
+    // This entry changes no object. Its use lets the transaction commit definitions on a standby.
+    step.changes[kStandbyId] = nullptr;
     transaction.migration().Apply(step);
   }
   CO_ASSIGN_OR_RETURN(StandbyRecord record, co_await LockUnpromoted(&transaction.underlying()));
@@ -80,7 +81,7 @@ std::unique_ptr<subscriptions::Applier> MakeWindowApplier(const Following* follo
   return std::make_unique<WindowApplier>(following);
 }
 
-// A new connection gets a new job, so the record is read once.
+// The job reads the standby's record once, because a new connection string gets a new job.
 Task<absl::StatusOr<std::string>> RunStandbyJob(Database* database, JobRun* run) {
   CO_ASSIGN_OR_RETURN(const std::optional<StandbyState> state,
                       co_await ReadStandby(&database->core().gateway()));

@@ -3,11 +3,14 @@
 Usage: standby_test.py ISOCHRON [TEST...]
 """
 
+import contextlib
 import os
 import re
+import shutil
 import signal
 import subprocess
 import sys
+import tarfile
 import tempfile
 import unittest
 import urllib.request
@@ -60,6 +63,11 @@ class Case(unittest.TestCase):
         position = ask(first, "SELECT pg_current_wal_lsn()")
         until("the standby",
               lambda: ask(second, f"SELECT pg_last_wal_replay_lsn() >= '{position}'"))
+
+    def dump(self, node):
+        # A sequence's stored counter may be ahead of the last value that was drawn.
+        lines = self.call("pg_dumpall", "--dbname", place(node)).splitlines()
+        return [line for line in lines if not re.search("restrict|setval", line)]
 
     def refuses(self, cursor, code, text):
         with self.assertRaises(psycopg2.Error, msg=text) as caught:
@@ -134,11 +142,6 @@ class Objects(Case):
     def load(self, node, database):
         self.call("psql", "-Xq", "-vON_ERROR_STOP=1", f"{place(node)} dbname={database}",
                   f"--file={HERE.parent}/backup/objects.sql")
-
-    def dump(self, node):
-        # A sequence's stored counter may be ahead of the last value that was drawn.
-        lines = self.call("pg_dumpall", "--dbname", place(node)).splitlines()
-        return [line for line in lines if not re.search("restrict|setval", line)]
 
     def test_everything_follows_and_nothing_is_lost(self):
         (first,), (standby,) = self.cluster(), self.cluster()
@@ -216,9 +219,182 @@ class Objects(Case):
             self.refuses(ada, "42501", text)
 
 
-class Troubles(Case):
+class Team(Case):
+    """What a team does to both clusters while one follows the other."""
+
+    def pair(self):
+        (self.first,), (self.second,) = (self.cluster(1, "--region", name) for name in ["eu", "us"])
+        return self.connect(self.first), self.connect(self.second)
+
     def start(self):
-        (self.first,), (self.second,) = self.cluster(), self.cluster()
+        self.standby("start", self.second, "--from", place(self.first))
+
+    def test_blocks_from_before_the_start_cannot_write(self):
+        source, reader = self.pair()
+        source.execute("CREATE TABLE t AS SELECT 1 AS id; CREATE SEQUENCE s; "
+                       "SELECT lo_from_bytea(7, 'x')")
+        reader.execute("SELECT pg_create_logical_replication_slot('own', 'json')")
+        self.assertIn("has replication slots",
+                      self.standby("start", self.second, "--from", place(self.first), status=1))
+        reader.execute("SELECT pg_drop_replication_slot('own')")
+        writes = ["DELETE FROM t", "DROP TABLE t", "SELECT nextval('s')", "SELECT lo_create(0)",
+                  "SELECT lo_put(7, 0, 'y')", "SELECT lo_unlink(7)"]
+        blocks = [self.connect(self.second) for _ in writes]
+        for block in [*blocks, reader]:
+            block.execute("BEGIN")
+        self.start()
+        self.catch_up(source, self.connect(self.second))
+        reader.execute("TABLE t; COMMIT")
+        for block, text in zip(blocks, writes):
+            self.refuses(block, "25006", f"{text}; COMMIT")
+
+        # The first copy has created the table before its row.
+        created = ask(reader, "SELECT min(transaction) FROM isochron.table_history('t')")
+        reader.execute("SELECT pg_promote()")
+        reader.execute("CREATE SCHEMA past")
+        self.refuses(reader, "57P03",
+                     f"SELECT isochron.recover_table('t', '{created}', into_schema => 'past')")
+
+    def test_placements_splits_and_tables_that_come_back(self):
+        source, reader = self.pair()
+        placement = "SELECT isochron.create_placement('{}', '{}', survive => 'nothing')"
+        for cursor, name, region in [(source, "home", "eu"), (source, "extra", "eu"),
+                                     (reader, "home", "us")]:
+            cursor.execute(placement.format(name, region))
+        source.execute("""
+            CREATE TABLE near (id serial PRIMARY KEY) WITH (placement = 'home');
+            CREATE TABLE far (id int GENERATED ALWAYS AS IDENTITY) WITH (placement = 'extra');
+            CREATE TABLE cut (id int PRIMARY KEY); INSERT INTO cut SELECT generate_series(1, 9);
+            INSERT INTO near DEFAULT VALUES; INSERT INTO far DEFAULT VALUES""")
+        source.execute("SELECT isochron.split_at('cut', 3)")
+        source.execute(f"SELECT isochron.backup('{self.folder}/backups')")
+        self.start()
+        self.catch_up(source, reader)
+        source.execute("SELECT isochron.split_at('cut', 6)")
+        reader.execute("SELECT isochron.split_at('cut', 5)")
+        for text in ["UPDATE cut SET id = id + 10 WHERE id % 2 = 0", "DROP TABLE near, far",
+                     "SELECT isochron.recover_table('near')",
+                     f"SELECT isochron.restore('{self.folder}/backups', tables => '{{far}}')",
+                     "TRUNCATE near", "INSERT INTO near DEFAULT VALUES"]:
+            source.execute(text)
+        self.catch_up(source, reader)
+        self.assertEqual(self.dump(self.first), self.dump(self.second))
+        view = "SELECT {} FROM isochron.named_placements WHERE name = '{}'"
+        self.assertIn("us", ask(reader, view.format("voters::text", "home")))
+        until("the placement", lambda: ask(reader, view.format("met", "home")))
+        self.assertIn("replicated objects name it", ask(reader, view.format("unmet", "extra")))
+        self.refuses(reader, "25006", placement.format("extra", "us"))
+
+        self.standby("promote", self.second)
+        reader.execute(placement.format("extra", "us"))
+        for table in ["near", "far"]:
+            last = ask(reader, f"SELECT max(id) FROM {table}")
+            self.assertLess(last, ask(reader, f"INSERT INTO {table} DEFAULT VALUES RETURNING id"))
+
+    def test_builds_under_way_at_the_start_and_at_the_promotion(self):
+        source, reader = self.pair()
+        source.execute("CREATE TABLE t AS SELECT generate_series(1, 50) AS id; "
+                       "CREATE TABLE u AS TABLE t")
+        builder = self.connect(self.first, options="-c isochron.online_build_rows=1")
+        builder.execute("BEGIN; CREATE UNIQUE INDEX finished ON t (id)")
+        self.start()
+        source.execute("INSERT INTO t VALUES (51)")
+        self.catch_up(source, reader)
+        builder.execute("COMMIT")
+        builder.execute("BEGIN; CREATE INDEX unfinished ON t (id)")
+        source.execute("INSERT INTO t VALUES (52)")
+        builder.execute("ALTER TABLE u ALTER id TYPE text")
+        self.standby("promote", self.second)
+        builder.execute("COMMIT")
+        self.assertIsNone(ask(reader, "SELECT to_regclass('unfinished')"))
+        self.refuses(reader, "23505", "INSERT INTO t VALUES (52)")
+        reader.execute("UPDATE u SET id = id + 1; ALTER TABLE u ALTER id TYPE bigint; "
+                       "CREATE INDEX unfinished ON t (id)")
+        self.assertEqual(0, ask(reader, "SELECT count(*) FROM isochron.check(cluster => true)"))
+
+
+class Background(Case):
+    def test_background_work_rests_until_the_promotion(self):
+        (publisher,), (first,), (second,) = self.cluster(), self.cluster(), self.cluster()
+        origin, source, reader = self.connect(publisher), self.connect(first), self.connect(second)
+        for cursor in [origin, source]:
+            cursor.execute("CREATE TABLE fed (id int PRIMARY KEY)")
+        origin.execute("INSERT INTO fed VALUES (1); CREATE PUBLICATION p FOR TABLE fed")
+        source.execute(f"CREATE SUBSCRIPTION s CONNECTION '{place(publisher)}' PUBLICATION p")
+        source.execute("""
+            CREATE TABLE brief (at timestamptz) WITH (expire_column = 'at', expire_every = '1s');
+            CREATE ROLE ada LOGIN PASSWORD 'pencil'; GRANT SELECT ON fed TO ada""")
+        source.execute("SELECT pg_create_logical_replication_slot('own', 'json')")
+        source.execute(f"SELECT isochron.schedule_backup('{self.folder}/backups', '1 hour')")
+        self.standby("start", second, "--from", place(first))
+        source.execute("ALTER ROLE ada PASSWORD 'pen'; INSERT INTO brief VALUES (now())")
+        origin.execute("INSERT INTO fed VALUES (2)")
+        until("the expiry", lambda: ask(source, "SELECT count(*) FROM brief") == 0)
+        until("the subscription", lambda: ask(source, "SELECT count(*) FROM fed") == 2)
+        self.catch_up(source, reader)
+        for query in ["SELECT rolpassword FROM pg_authid WHERE rolname = 'ada'",
+                      "SELECT count(*) FROM brief", "SELECT count(*) FROM fed"]:
+            self.assertEqual(ask(source, query), ask(reader, query))
+        for view in ["isochron.schedules", "pg_replication_slots",
+                     "isochron.jobs WHERE kind <> 'standby'"]:
+            self.assertEqual(0, ask(reader, f"SELECT count(*) FROM {view}"), view)
+        for text in ["DROP SUBSCRIPTION s", "ALTER SUBSCRIPTION s REFRESH PUBLICATION"]:
+            self.refuses(reader, "25006", text)
+
+        self.assertIn("subscriptions are disabled", self.standby("promote", second))
+        # The first cluster takes one more row, which the promoted one must not miss silently.
+        origin.execute("INSERT INTO fed VALUES (3)")
+        position = ask(origin, "SELECT pg_current_wal_lsn()")
+        until("the slot", lambda: ask(
+            origin, f"SELECT confirmed_flush_lsn > '{position}' FROM pg_replication_slots"))
+        source.execute("ALTER SUBSCRIPTION s DISABLE")
+        until("a free slot", lambda: not ask(origin, "SELECT active FROM pg_replication_slots"))
+        origin.execute("INSERT INTO fed VALUES (4)")
+        reader.execute("ALTER SUBSCRIPTION s ENABLE")
+        remedy = r"SELECT substring(error, 'ALTER SUBSCRIPTION.*\)') FROM isochron.subscriptions"
+        until("the error", lambda: ask(reader, remedy))
+        reader.execute(ask(reader, remedy))
+        until("the subscription",
+              lambda: ask(reader, "SELECT array_agg(id ORDER BY id) FROM fed") == [1, 2, 4])
+        reader.execute("INSERT INTO brief VALUES (now())")
+        until("the expiry", lambda: ask(reader, "SELECT count(*) FROM brief") == 0)
+        self.refuses(self.connect(second, user="ada"), "42501", "DELETE FROM fed")
+
+
+class Levels(Case):
+    def test_the_data_of_an_earlier_release_is_followed_once_it_is_finalized(self):
+        with tarfile.open(HERE.parents[1] / "releases/0.2.0.tar.xz") as archive:
+            archive.extractall(self.folder, [one for one in archive if "3-stopped" in one.name])
+        # The archive's schedule writes into the working directory.
+        self.enterContext(contextlib.chdir(self.folder / "3-stopped"))
+        old = [Node(ISOCHRON, self.folder / "3-stopped", number) for number in [1, 2, 3]]
+        for node in old:
+            self.addCleanup(node.end)
+            node.launch("--region", f"region{node.number}", "--shard-loops", "2",
+                        *(["--join", old[0].address] if node.number > 1 else []))
+        for node in old:
+            until("the node", node.answers)
+        (new,) = self.cluster()
+        self.assertRegex(self.standby("start", old[0], "--from", place(new), status=1),
+                         "^isochron: a standby cluster needs level 3")
+        self.assertRegex(self.standby("start", new, "--from", place(*old), status=1),
+                         "^isochron: the first cluster is at level 2, but a standby needs level 3")
+        self.assertEqual("not a standby", self.standby("status", new))
+
+        until("the finalize", lambda: subprocess.run(
+            [ISOCHRON, "finalize", old[0].sql_address], capture_output=True, timeout=LIMIT,
+            check=False).returncode == 0)
+        self.standby("start", new, "--from", place(*old))
+        reader = self.connect(new)
+        self.catch_up(self.connect(old[0]), reader)
+        self.standby("promote", new)
+        self.assertEqual(self.dump(old[0]), self.dump(new))
+        self.assertEqual(0, ask(reader, "SELECT count(*) FROM isochron.check(cluster => true)"))
+
+
+class Troubles(Case):
+    def start(self, *flags):
+        (self.first,), (self.second,) = self.cluster(1, *flags), self.cluster()
         self.source = self.connect(self.first)
         self.source.execute("CREATE TABLE t (id int PRIMARY KEY); INSERT INTO t VALUES (1)")
         self.standby("start", self.second, "--from", place(self.first))
@@ -248,6 +424,59 @@ class Troubles(Case):
         self.assertIn("drop its slot", self.standby("promote", self.second, "--force"))
         self.assertEqual([1], ask(self.reader, "SELECT array_agg(id) FROM t"))
         until("no lag", lambda: self.lag() == 0)
+
+    def test_a_standby_does_not_follow_a_recovered_cluster_that_lacks_its_rows(self):
+        self.start()
+        self.first.stop()
+        survivor = shutil.copytree(self.first.data, self.folder / "survivor")
+        self.first.start()
+        source = self.connect(self.first)
+        source.execute("INSERT INTO t VALUES (2)")
+        self.catch_up(source, self.reader)
+        self.first.end()
+        shutil.rmtree(self.first.data)
+        self.call(ISOCHRON, "recover", "--from", survivor, "--to", self.first.data,
+                  "--accept-data-loss")
+        self.first.start()
+        self.first.sql("INSERT INTO t VALUES (3)")
+        rows = "SELECT array_agg(id ORDER BY id) FROM t"
+        until("the error", lambda: ask(self.reader, rows) != [1, 2]
+              or "has lost its history" in self.standby("status", self.second))
+        self.assertEqual([1, 2], ask(self.reader, rows))
+
+    def test_a_slot_outlasts_the_retention_but_not_the_hold_limit(self):
+        self.start("--keep-versions", "1")
+        self.second.stop()
+        for _ in range(12):
+            self.source.execute("UPDATE t SET id = 2")
+            self.source.execute("SELECT pg_sleep(1)")
+        self.second.start()
+        self.catch_up(self.source, self.connect(self.second))
+
+        self.second.stop()
+        self.source.execute("ALTER DATABASE isochron SET isochron.history_hold_limit = '1s'")
+        status = "UPDATE t SET id = 3; SELECT wal_status FROM pg_replication_slots"
+        until("a lost slot", lambda: ask(self.source, status) == "lost", every=1)
+        self.second.start()
+        until("the error", lambda: "has lost its history" in self.standby("status", self.second))
+        self.standby("promote", self.second, "--force")
+        self.assertEqual(["2"], self.second.sql("TABLE t"))
+
+    def test_the_first_cluster_returns_after_the_promotion(self):
+        self.start()
+        self.first.end()
+        self.assertIn("out of reach", self.standby("promote", self.second))
+        self.first.start()
+        self.first.sql("INSERT INTO t VALUES (2)")
+        self.reader.execute("INSERT INTO t VALUES (3)")
+        self.assertIn("only a new cluster",
+                      self.standby("start", self.first, "--from", place(self.second), status=1))
+        self.first.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots")
+        (back,) = self.cluster()
+        self.standby("start", back, "--from", place(self.second))
+        self.catch_up(self.reader, self.connect(back))
+        self.standby("promote", back)
+        self.assertEqual(["1", "3"], back.sql("SELECT id FROM t ORDER BY id"))
 
     def test_both_clusters_restart_and_the_job_is_replaced(self):
         self.start()
