@@ -4,9 +4,13 @@
 //
 // Each transfer takes the next ticket, so a state that the first cluster had holds the tickets from
 // 1 on without a gap, and the balances of exactly these. The standby must never show another
-// (SB-COPY, SB-WINDOW), and never take a write (SB-READ-ONLY). Meanwhile indexes and tables come
-// and go. After the promotion it has the first cluster's state at the time that it names, repeats
-// no value of a sequence, and has nothing left of unfinished builds (SB-PROMOTE).
+// (SB-COPY, SB-WINDOW). It must never take a write, also from a block that began before it became a
+// standby (SB-READ-ONLY). Meanwhile indexes and tables come and go, and a late table with its own
+// shards must come with its rows (SB-KEYS).
+//
+// A first cluster that dies is building an index, and one that lives has a commit that the standby
+// lacks when the promotion begins. Afterwards the standby has the first cluster's state at the time
+// that it names, repeats no value of a sequence, and has nothing left of the build (SB-PROMOTE).
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -81,21 +85,27 @@ class StandbyBank {
 
   SessionConnector* first() { return &first_; }
   void Stop() { stopped_ = true; }
+  bool started() const { return started_; }
   int64_t tickets() const { return seen_tickets_; }
 
   Task<absl::Status> Open();
-  // A repetition replaces the job, while the old one may still be at work.
-  Task<absl::Status> Start();
+  // Starts the standby while blocks are open on it. Each tries a write once the copy is complete.
+  Task<absl::Status> StartBesideOpenBlocks();
   Task<absl::Status> Transfer();
   Task<absl::Status> ChangeSchema();
   Task<absl::Status> Watch();
+  // Creates a table with its own shards, and keeps an index build open until Stop().
+  Task<absl::Status> BuildUntilStopped();
   Task<absl::Status> AwaitCopy();
+  // Pauses the standby's job, and then commits a change in the first cluster.
+  Task<absl::Status> FallBehind();
+  Task<absl::Status> ResumeUntilPromoted();
   Task<absl::Status> Promote();
   Task<absl::Status> Compare(bool lost_nothing);
 
  private:
   static constexpr runtime::Duration kPatience = 150s;
-  // Everything that the clients change, as one text.
+  // This query returns everything that the clients change, as one text.
   static constexpr char kWholeState[] =
       "SELECT string_agg(line, ' ' ORDER BY line) FROM (SELECT a::text FROM accounts a UNION ALL "
       "SELECT t::text FROM transfers t UNION ALL SELECT id || ':' || filler FROM bulk "
@@ -110,21 +120,27 @@ class StandbyBank {
   static bool IsExpected(const absl::Status& error) {
     return error.ok() || workload::IsPassing(error) || workload::IsBroken(error);
   }
+  // A second start replaces the standby's job, while the old job may still be at work.
+  Task<absl::Status> Start();
   Task<absl::Status> CheckState(workload::PatientClient* client);
+  Task<absl::Status> CheckLateTable();
 
   simulated::Universe& universe_;
   const int nodes_;
   runtime::Random random_ = universe_.random().Fork();
   SessionConnector first_;
   SessionConnector second_;
+  bool started_ = false;
   bool stopped_ = false;
-  int64_t seen_tickets_ = -1;  // On the standby.
+  int64_t seen_tickets_ = -1;  // The standby has shown this many tickets, or no state yet.
+  std::string paused_job_;
 };
 
 // In some runs, the rows of `bulk` fill more than one page of the copy.
 Task<absl::Status> StandbyBank::Open() {
   const std::string text = absl::Substitute(
-      "DROP TABLE IF EXISTS accounts, transfers, counter, bulk;"
+      "DROP TABLE IF EXISTS accounts, transfers, counter, bulk, quiet;"
+      "CREATE TABLE quiet AS SELECT generate_series(1, 20) AS id;"
       "CREATE TABLE accounts (id int PRIMARY KEY, balance int) WITH (split_at = '(6)');"
       "CREATE SEQUENCE IF NOT EXISTS transfers_id_seq; CREATE TABLE transfers (id int PRIMARY KEY "
       "DEFAULT nextval('transfers_id_seq'), ticket int, source int, target int);"
@@ -145,6 +161,25 @@ Task<absl::Status> StandbyBank::Start() {
   co_return (co_await Ask(&second_, absl::StrCat("SELECT isochron.start_standby('", hosts, ports,
                                                  " connect_timeout=3')")))
       .status();
+}
+
+Task<absl::Status> StandbyBank::StartBesideOpenBlocks() {
+  const std::vector<std::string> writes = {"DELETE FROM bulk; COMMIT",
+                                           "SELECT lo_create(0); COMMIT",
+                                           "SELECT nextval('transfers_id_seq')"};
+  std::vector<workload::PatientClient> blocks;
+  blocks.reserve(writes.size());
+  while (blocks.size() < writes.size())
+    CO_RETURN_IF_ERROR((co_await blocks.emplace_back(&second_, kPatience).Run("BEGIN")).status());
+  CO_RETURN_IF_ERROR(co_await Start());
+  started_ = true;
+  while (seen_tickets_ < 0 && !stopped_) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(100ms));
+  for (size_t i = 0; i < writes.size() && !stopped_; ++i) {
+    if (!(co_await blocks[i].RunOnce(writes[i])).ok()) continue;
+    // A first cluster that dies meanwhile makes the write a legal one.
+    if (!stopped_) co_return absl::DataLossError("SB-READ-ONLY: the standby has run " + writes[i]);
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> StandbyBank::Transfer() {
@@ -213,6 +248,37 @@ Task<absl::Status> StandbyBank::Watch() {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> StandbyBank::BuildUntilStopped() {
+  workload::PatientClient client(&first_, kPatience);
+  CO_RETURN_IF_ERROR(
+      (co_await client.Run("CREATE TABLE IF NOT EXISTS late (id int PRIMARY KEY) WITH (split_at = "
+                           "'(2)'); INSERT INTO late VALUES (1), (2) ON CONFLICT DO NOTHING"))
+          .status());
+  CO_RETURN_IF_ERROR((co_await client.Run("BEGIN; SET LOCAL isochron.online_build_rows = 1;"
+                                          "CREATE INDEX unfinished ON quiet (id)"))
+                         .status());
+  while (!stopped_) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(500ms));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> StandbyBank::FallBehind() {
+  CO_ASSIGN_OR_RETURN(paused_job_, co_await Ask(&second_, "SELECT job FROM isochron.standby"));
+  CO_RETURN_IF_ERROR(
+      (co_await Ask(&second_, "SELECT isochron.pause_job(" + paused_job_ + ")")).status());
+  co_return (co_await Ask(&first_, "UPDATE bulk SET filler = 'last' WHERE id <= 5")).status();
+}
+
+// The promotion cancels the job, so a resumption may fail.
+Task<absl::Status> StandbyBank::ResumeUntilPromoted() {
+  for (workload::PatientClient client(&second_, kPatience);;) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(2s));
+    CO_ASSIGN_OR_RETURN(const std::string state,
+                        co_await Ask(&second_, "SELECT state FROM isochron.standby"));
+    if (state == "promoted") co_return absl::OkStatus();
+    (co_await client.RunOnce("SELECT isochron.resume_job(" + paused_job_ + ")")).IgnoreError();
+  }
+}
+
 Task<absl::Status> StandbyBank::AwaitCopy() {
   for (;;) {
     CO_ASSIGN_OR_RETURN(const std::string state,
@@ -227,7 +293,16 @@ Task<absl::Status> StandbyBank::Promote() {
       .status();
 }
 
+// The standby lacks the table if the first cluster has died before it was sent.
+Task<absl::Status> StandbyBank::CheckLateTable() {
+  const absl::StatusOr<std::string> rows = co_await Ask(&second_, "SELECT count(*) FROM late");
+  if (sql::HasState(rows.status(), sql::sqlstate::kUndefinedTable)) co_return absl::OkStatus();
+  if (!rows.ok() || *rows == "2") co_return rows.status();
+  co_return absl::DataLossError("SB-KEYS: a table with its own shards has come without its rows");
+}
+
 Task<absl::Status> StandbyBank::Compare(bool lost_nothing) {
+  CO_RETURN_IF_ERROR(co_await CheckLateTable());
   CO_ASSIGN_OR_RETURN(const std::string position,
                       co_await Ask(&second_, "SELECT pg_last_wal_replay_lsn()"));
   CO_ASSIGN_OR_RETURN(const sql::changes::Lsn lsn, sql::changes::ParseLsn(position));
@@ -256,6 +331,18 @@ Task<absl::Status> NoteEndOfPromotion(Task<absl::Status> promotion, bool* ended)
   co_return status;
 }
 
+// The first cluster is down during the promotion, and returns afterwards.
+void PromoteWithoutFirstCluster(simulated::Universe* universe, ServerCluster* first,
+                                SecondCluster* standby, StandbyBank* bank) {
+  universe->experiments().Probe("simulation.first_cluster_lost");
+  for (const NodeId node : first->founding().plan.nodes) universe->node(node).Crash();
+  bool promoted = false;
+  first->Begin(NoteEndOfPromotion(bank->Promote(), &promoted));
+  standby->frame().Demand([&promoted] { return promoted; }, 60s, "the promotion does not end");
+  for (const NodeId node : first->founding().plan.nodes) universe->node(node).Restart();
+  first->Settle();
+}
+
 void RunSqlStandby(simulated::Universe* universe) {
   runtime::Random& random = universe->random();
   double breaks = 0;
@@ -277,7 +364,9 @@ void RunSqlStandby(simulated::Universe* universe) {
   cluster.Open();
   standby.frame().Open();
   finish(bank.Open(), "the bank cannot be made although nothing has happened");
-  finish(bank.Start(), "the standby cannot be started although nothing has happened");
+  cluster.Begin(bank.StartBesideOpenBlocks());
+  standby.frame().Demand([&bank] { return bank.started(); }, 60s,
+                         "the standby cannot be started although nothing has happened");
   breaks = 0.05;  // The first copy is short, and must meet broken connections.
   for (int i = 0; i < 2; ++i) cluster.Begin(bank.Transfer());
   cluster.Begin(bank.ChangeSchema());
@@ -293,20 +382,17 @@ void RunSqlStandby(simulated::Universe* universe) {
   standby.frame().Settle();
   breaks = 0;
   meddler.Stop();
+  cluster.Begin(bank.BuildUntilStopped());
   universe->RunFor(5s);
   bank.Stop();
   const bool dies = bank.tickets() >= 0 && random.Chance(0.5);
-  if (dies) {
-    universe->experiments().Probe("simulation.first_cluster_lost");
-    for (const NodeId node : cluster.founding().plan.nodes) universe->node(node).Crash();
-    bool promoted = false;
-    cluster.Begin(NoteEndOfPromotion(bank.Promote(), &promoted));
-    standby.frame().Demand([&promoted] { return promoted; }, 60s, "the promotion does not end");
-    for (const NodeId node : cluster.founding().plan.nodes) universe->node(node).Restart();
-    cluster.Settle();
-  }
+  if (dies) PromoteWithoutFirstCluster(universe, &cluster, &standby, &bank);
   cluster.DemandEnd("a client waits for an answer long after all has healed");
   finish(bank.AwaitCopy(), "the first copy does not end");
+  if (!dies) {
+    finish(bank.FallBehind(), "the standby's job cannot be paused");
+    cluster.Begin(bank.ResumeUntilPromoted());
+  }
   finish(bank.Promote(), "the standby does not catch up");
   finish(bank.Compare(/*lost_nothing=*/!dies), "the promoted cluster does not answer");
   DemandNoLeftovers(universe, standby.frame().nodes().front());
