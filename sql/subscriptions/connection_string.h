@@ -21,7 +21,7 @@ struct ConnectionString {
     std::string name;  // A name, an address, or the folder of a Unix socket.
     uint16_t port = 0;
   };
-  // The meanings are libpq's. verify-ca and verify-full are kRequire, with more in `tls`.
+  // A value of sslmode or channel_binding. verify-ca and verify-full are kRequire, and set `tls`.
   enum class Demand : uint8_t { kDisable, kAllow, kPrefer, kRequire };
 
   // Fails with 42601 for bad syntax or values, and with 0A000 for an option of libpq that
@@ -37,8 +37,8 @@ struct ConnectionString {
   Demand encryption = Demand::kPrefer;
   Demand channel_binding = Demand::kPrefer;
   runtime::DialTls tls = {};
-  bool needs_primary = false;                                    // From target_session_attrs.
-  runtime::Duration connect_timeout = std::chrono::seconds(10);  // For each host.
+  bool needs_primary = false;                                    // target_session_attrs sets it.
+  runtime::Duration connect_timeout = std::chrono::seconds(10);  // Each host gets this long.
   runtime::Keepalive keepalive = {};
 };
 

@@ -32,14 +32,14 @@ class MessageFields {
     rest_.remove_prefix(size);
     return bytes;
   }
-  // An unsigned number in network order.
+  // Takes an unsigned number of `size` bytes in network order.
   uint64_t Number(size_t size) {
     uint64_t number = 0;
     for (const char byte : Bytes(size)) number = number << 8 | static_cast<uint8_t>(byte);
     return number;
   }
   char Letter() { return static_cast<char>(Number(1)); }
-  // A text that ends with a zero byte.
+  // Takes a text that ends with a zero byte.
   absl::string_view Text() {
     const absl::string_view text = Bytes(rest_.find('\0'));
     Bytes(1);
@@ -55,7 +55,7 @@ class MessageFields {
   bool too_short_ = false;
 };
 
-// The inverse of MessageFields::Number().
+// Encodes an unsigned number as `size` bytes in network order.
 inline std::string NumberField(uint64_t number, size_t size) {
   std::string bytes(size, '\0');
   for (size_t i = size; i-- > 0; number >>= 8) bytes[i] = static_cast<char>(number);

@@ -22,7 +22,8 @@ constexpr int kListsSentColumns = 18;
 std::string TablesQuery(const std::vector<std::string>& publications, int version) {
   const auto quote = [](std::string* out, const std::string& name) { *out += QuoteConstant(name); };
   return absl::StrCat(
-      "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, t.rowfilter, a.attname "
+      "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, t.rowfilter, a.attname, "
+      "a.attgenerated <> '' "
       "FROM pg_catalog.pg_publication_tables t "
       "JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname "
       "JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename "
@@ -32,7 +33,7 @@ std::string TablesQuery(const std::vector<std::string>& publications, int versio
       absl::StrJoin(publications, ", ", quote), ") ORDER BY a.attnum");
 }
 
-// The rows that pass any publication are sent.
+// Combines what several publications offer of one table. A row is sent if it passes any of them.
 absl::StatusOr<OfferedTable> Combine(const TableName& name,
                                      const std::map<std::string, OfferedTable>& by_publication) {
   OfferedTable all = by_publication.begin()->second;
@@ -48,7 +49,7 @@ absl::StatusOr<OfferedTable> Combine(const TableName& name,
   return all;
 }
 
-// `names` has the offered tables by their OIDs.
+// Removes the partitions whose ancestors are offered too. `names` has the tables by their OIDs.
 Task<absl::Status> LeaveOutPartitions(Publisher* publisher, std::map<std::string, TableName> names,
                                       OfferedTables* tables) {
   CO_ASSIGN_OR_RETURN(
@@ -70,7 +71,7 @@ Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,
                                                  std::vector<std::string> publications) {
   CO_ASSIGN_OR_RETURN(
       const std::vector<Publisher::TextRow> rows,
-      co_await publisher->Query(TablesQuery(publications, publisher->version()), 7));
+      co_await publisher->Query(TablesQuery(publications, publisher->version()), 8));
   std::map<TableName, std::map<std::string, OfferedTable>> listed;
   std::map<std::string, TableName> names;
   bool has_partitioned = false;
@@ -80,7 +81,9 @@ Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,
     names[row[3].value_or("")] = name;
     has_partitioned |= table.partitioned = row[4] == "p";
     table.filter = row[5].value_or("");
-    if (row[6] && std::ranges::count(table.columns, *row[6]) == 0) table.columns.push_back(*row[6]);
+    if (!row[6] || std::ranges::count(table.columns, *row[6]) > 0) continue;
+    table.columns.push_back(*row[6]);
+    if (row[7] == "t") table.generated.push_back(*row[6]);
   }
   OfferedTables tables;
   for (const auto& entry : listed) {
@@ -112,12 +115,24 @@ absl::StatusOr<const Table*> FindTarget(const Catalog& catalog, const TableName&
   }
   for (const std::string& column : columns) {
     const std::optional<size_t> found = table->FindColumn(column);
-    if (found && !table->columns[*found].generated() && !table->columns[*found].hidden) continue;
+    const bool exists = found && !table->columns[*found].hidden;
+    if (exists && !table->columns[*found].generated()) continue;
     return SqlError(sqlstate::kNotInPrerequisiteState,
                     absl::StrCat("logical replication target relation ", shown,
-                                 " is missing replicated column: \"", column, "\""));
+                                 exists ? " has incompatible generated column: \""
+                                        : " is missing replicated column: \"",
+                                 column, "\""));
   }
   return table;
+}
+
+std::vector<std::string> ColumnsToWrite(const Table& table, std::vector<std::string> columns,
+                                        const std::vector<std::string>& generated) {
+  for (const std::string& name : generated) {
+    const std::optional<size_t> found = table.FindColumn(name);
+    if (found && table.columns[*found].generated()) std::erase(columns, name);
+  }
+  return columns;
 }
 
 std::string QuoteTable(const TableName& name) {

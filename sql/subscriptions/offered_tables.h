@@ -19,11 +19,14 @@ using TableName = std::pair<std::string, std::string>;  // The schema and the na
 struct OfferedTable {
   bool partitioned = false;
   std::vector<std::string> columns = {};
-  std::string filter = {};  // A condition in the publisher's SQL. Empty if all rows pass.
+  // These of the columns are generated. PostgreSQL 18 is the first that can publish them.
+  std::vector<std::string> generated = {};
+  std::string filter = {};  // The rows meet this condition in the publisher's SQL, if it is set.
 };
 using OfferedTables = std::map<TableName, OfferedTable>;
 
-// A partition is left out if its rows come under the name of an ancestor.
+// Returns the tables of the publications. A partition is left out if its rows come under the name
+// of an ancestor.
 runtime::Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,
                                                           std::vector<std::string> publications);
 // Returns those of `publications` that the publisher lacks.
@@ -34,7 +37,11 @@ runtime::Task<absl::StatusOr<std::vector<std::string>>> AskForMissing(
 absl::StatusOr<const Table*> FindTarget(const Catalog& catalog, const TableName& name,
                                         const std::vector<std::string>& columns);
 
-// These return SQL text.
+// Returns `columns` without those that both the publisher and the local table generate.
+std::vector<std::string> ColumnsToWrite(const Table& table, std::vector<std::string> columns,
+                                        const std::vector<std::string>& generated);
+
+// These functions quote a table's name, and a list of names, for use in a statement.
 std::string QuoteTable(const TableName& name);
 std::string QuoteNames(const std::vector<std::string>& names);
 

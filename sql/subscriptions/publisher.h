@@ -47,9 +47,10 @@ class Publisher {
   using Pointer = std::unique_ptr<Publisher>;
   using TextRow = std::vector<std::optional<std::string>>;
 
-  // Values come as UTF-8 in ISO styles, and the search path is empty.
+  // Connects to the first host that accepts. Values come as UTF-8 in ISO styles, and the search
+  // path is empty.
   static runtime::Task<absl::StatusOr<Pointer>> Connect(PublisherAddress address);
-  // The same for one of the hosts. A refusal keeps its SQLSTATE, which Connect() makes 08006.
+  // Connects to one of the hosts. A refusal keeps its SQLSTATE, which Connect() makes 08006.
   static runtime::Task<absl::StatusOr<Pointer>> ConnectToHost(PublisherAddress address,
                                                               size_t host);
 
@@ -61,8 +62,8 @@ class Publisher {
   runtime::Task<absl::StatusOr<std::optional<std::string>>> ReceiveCopyData();
   runtime::Task<absl::Status> SendCopyData(std::string data) { return Send('d', std::move(data)); }
 
-  size_t host() const { return host_; }  // Its position in the connection string.
-  int version() const;                   // The major version of PostgreSQL.
+  size_t host() const { return host_; }  // Returns the host's place in the connection string.
+  int version() const;                   // Returns the major version of PostgreSQL.
 
  private:
   friend class PublisherLogin;
@@ -72,7 +73,7 @@ class Publisher {
   };
 
   runtime::Task<absl::Status> Send(char type, std::string body);
-  // Skips notices and parameters.
+  // Returns the next message that is neither a notice nor a parameter.
   runtime::Task<absl::StatusOr<Message>> Receive();
   // Reads the rest of an answer, up to ReadyForQuery.
   runtime::Task<absl::StatusOr<std::vector<TextRow>>> ReceiveRows(size_t columns);
@@ -87,7 +88,7 @@ class Publisher {
 
 // Returns a constant for SQL and for the commands of the replication protocol.
 std::string QuoteConstant(absl::string_view text);
-// Returns a name in double quotes, which both of them take too.
+// Returns a name in double quotes, for SQL and for the commands of the replication protocol.
 std::string QuoteName(absl::string_view name);
 
 }  // namespace sql::subscriptions

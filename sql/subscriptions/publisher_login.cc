@@ -57,7 +57,7 @@ absl::Status LoginRefused(absl::string_view why) {
 
 }  // namespace
 
-// One try at one host.
+// Makes one try to log in at one host.
 class PublisherLogin {
  public:
   PublisherLogin(const PublisherAddress* address, size_t host)
@@ -131,7 +131,7 @@ class PublisherLogin {
     return packet + '\0';
   }
 
-  // Returns what follows the number of the request.
+  // Receives a request for authentication. Stores its number, and returns the rest of its message.
   Task<absl::StatusOr<std::string>> ReceiveRequest(uint64_t* request) {
     CO_ASSIGN_OR_RETURN(const Publisher::Message message, co_await publisher_->Receive());
     if (message.type != 'R') co_return Publisher::ErrorIn(message);

@@ -34,10 +34,10 @@ using syntax::ChangeSubscription;
 
 constexpr runtime::Duration kSlotCleanupMax = std::chrono::seconds(10);
 
-// What outlasts one attempt of a statement.
+// This state is shared by all attempts of one statement.
 struct StatementState {
   BlockStep::Work change_catalog;
-  Publisher::Pointer slot_maker = nullptr;  // Set once it has made the slot.
+  Publisher::Pointer slot_maker = nullptr;  // This connection has made the slot, if any has.
 };
 
 const ChangeSubscription& WrittenIn(const Frame& frame) {
@@ -181,7 +181,7 @@ Task<absl::Status> DropSlotOf(Subscription subscription, Frame* frame) {
   co_return absl::OkStatus();
 }
 
-// Does what precedes the statement's transaction.
+// Prepares a statement before its transaction begins: DROP SUBSCRIPTION drops the slot here.
 Task<absl::Status> BeginStatement(Frame* frame) {
   const ChangeSubscription& written = WrittenIn(*frame);
   if (written.creates_slot)

@@ -24,8 +24,8 @@ class StreamReader {
  public:
   struct Message {
     uint64_t lsn = 0;  // In a keepalive: all transactions that commit below it have been sent.
-    runtime::Timestamp sent = runtime::Timestamp(0);  // By the publisher's clock.
-    std::optional<std::string> data = {};             // Nullopt for a keepalive.
+    runtime::Timestamp sent = runtime::Timestamp(0);  // The publisher's clock gave this time.
+    std::optional<std::string> data = {};             // A keepalive has no data.
   };
 
   StreamReader(Publisher* publisher, uint64_t confirmed)
@@ -33,7 +33,7 @@ class StreamReader {
 
   // Fails with 08006 if the stream ends, or is silent for a minute. A cancelled call loses nothing.
   runtime::Task<absl::StatusOr<Message>> Next();
-  // Lets the publisher forget all below `position`.
+  // Lets the publisher forget all transactions that commit below `position`.
   void Confirm(uint64_t position) { confirmed_ = position; }
   // Sends the confirmed position five times a second, and asks for a keepalive each time. It goes
   // on until it is cancelled or the connection breaks.
@@ -44,10 +44,10 @@ class StreamReader {
   uint64_t confirmed_;
 };
 
-// Converts the protocol's microseconds since 2000.
+// Converts a time of the protocol, which counts microseconds since the year 2000.
 runtime::Timestamp PublisherTime(uint64_t microseconds);
 
-// Whether an error comes from a fault or from load, and so may end without the user's help.
+// Returns whether an error comes from a fault or from load, and so may end without the user's help.
 bool IsPassing(const absl::Status& error);
 
 }  // namespace sql::subscriptions

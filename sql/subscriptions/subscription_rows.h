@@ -28,18 +28,18 @@ using Lsn = uint64_t;
 inline constexpr char kSubscriptionJob[] = "subscription";
 
 struct Progress {
-  JobId job = 0;     // 0 while the subscription is disabled.
+  JobId job = 0;     // The job is 0 while the subscription is disabled.
   Lsn position = 0;  // All transactions that commit below it are applied, and no others.
-  Lsn skip = 0;      // The commit of ALTER SUBSCRIPTION ... SKIP.
+  Lsn skip = 0;      // ALTER SUBSCRIPTION ... SKIP leaves out the commit at this position.
   Lsn until = 0;     // The option until_lsn. Unless it is 0, no commit from there on is applied.
-  // The publisher's commits up to this time are applied. Before the first, the time of CREATE.
+  // The publisher's commits up to this time are applied. It starts as the time of CREATE.
   runtime::Timestamp current_as_of = runtime::Timestamp(0);
-  // When the publisher sent its last message, and when that arrived. 0 before the first.
+  // The publisher's last message was sent and heard at these times. Both start as 0.
   runtime::Timestamp sent = runtime::Timestamp(0);
   runtime::Timestamp heard = runtime::Timestamp(0);
   int32_t process_id = 0;  // It names the job's session.
   Lsn conflict = 0;        // The commit of the transaction that could not be applied, if any.
-  std::string error = {};  // What holds it up, with the remedy. Empty if nothing does.
+  std::string error = {};  // This error, if any, holds the subscription up. It has the remedy.
   bool error_may_pass = false;
 };
 
@@ -50,7 +50,7 @@ struct SubscribedTable {
   TableId id;
   State state = State::kWaiting;
   Lsn copied_at = 0;    // The copy has all transactions that commit below it.
-  uint64_t copies = 0;  // How many have begun. Only the latest may write.
+  uint64_t copies = 0;  // It counts the copies that have begun. Only the latest may write.
 };
 using SubscribedTables = std::map<TableId, SubscribedTable>;
 
@@ -67,7 +67,7 @@ absl::Status PutProgress(ObjectId subscription, const Progress& progress,
 runtime::Task<absl::Status> ReplaceJob(const Subscription* subscription, Progress* progress,
                                        Jobs* jobs, txn::Transaction* transaction);
 
-// These may list tables that were dropped.
+// The results of ReadTables() and LockTables() may list tables that were dropped.
 runtime::Task<absl::StatusOr<SubscribedTables>> ReadTables(ObjectId subscription,
                                                            txn::ReadOnly* snapshot);
 runtime::Task<absl::StatusOr<SubscribedTables>> LockTables(ObjectId subscription,
@@ -86,7 +86,7 @@ absl::Status DeleteProgress(ObjectId subscription, txn::Transaction* transaction
 inline constexpr size_t kCopyWritersMax = 4;
 absl::Status PutCopiedRows(ObjectId subscription, TableId table, size_t writer, int64_t rows,
                            txn::Transaction* transaction);
-// Deletes the counts, and returns their sum.
+// Deletes the writers' counts of copied rows, and returns their sum.
 runtime::Task<absl::StatusOr<int64_t>> TakeCopiedRows(ObjectId subscription, TableId table,
                                                       txn::Transaction* transaction);
 

@@ -14,7 +14,7 @@ import psycopg2
 
 from node_process import Node, free_port, start_cluster, until
 
-POSTGRESQL = "/usr/lib/postgresql/15/bin"
+POSTGRESQL = os.environ.get("ISOCHRON_POSTGRESQL", "/usr/lib/postgresql/15/bin")
 HAS_POSTGRESQL = os.path.exists(f"{POSTGRESQL}/postgres")
 HERE = os.path.dirname(os.path.abspath(__file__))
 

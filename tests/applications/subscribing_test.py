@@ -229,6 +229,24 @@ class Subscribing(unittest.TestCase):
         self.assertEqual(ask(self.target, "TABLE parts"), [])
         self.drop()
 
+    def test_generated_columns_in_a_key(self):
+        self.pair(self.postgresql, """CREATE TABLE t (
+            a int, b int, twice int GENERATED ALWAYS AS (2 * b) STORED, PRIMARY KEY (a, twice))""",
+                  "CREATE PUBLICATION p FOR ALL TABLES; INSERT INTO t VALUES (1, 1)")
+        sends_them = int(ask(self.source, "SHOW server_version_num")[0][0]) >= 180000
+        if sends_them:
+            ask(self.source, "ALTER PUBLICATION p SET (publish_generated_columns = stored)")
+        self.subscribe()
+        self.catch_up()
+        self.source.psql("INSERT INTO t VALUES (1, 2); DELETE FROM t WHERE b = 2")
+        if sends_them:
+            self.catch_up()
+            self.assertEqual(ask(self.target, "TABLE t"), [(1, 1, 2)])
+        else:
+            until("the error", lambda: "generated columns" in (self.shown("error")[0] or ""))
+            self.assertEqual(ask(self.target, "SELECT b FROM t ORDER BY 1"), [(1,), (2,)])
+        self.drop()
+
     def test_a_slot_that_has_moved_on(self):
         self.simple_pair()
         self.subscribe()

@@ -19,8 +19,8 @@ namespace sql::subscriptions {
 
 // A transaction of the publisher.
 struct SourceTransaction {
-  Lsn commit = 0;        // Its name in errors and in SKIP.
-  bool skipped = false;  // Its changes must not be applied. What it describes still holds.
+  Lsn commit = 0;        // Errors and SKIP name it by this position.
+  bool skipped = false;  // Its changes are left out, but its descriptions of tables still hold.
 };
 
 class Applier {
@@ -29,7 +29,7 @@ class Applier {
 
   // Makes the first copies, before the stream starts. It may move the stored position.
   virtual runtime::Task<absl::Status> Prepare() = 0;
-  // The options of START_REPLICATION, without the parentheses.
+  // Returns the options of START_REPLICATION, without the parentheses.
   virtual std::string StreamOptions() const = 0;
 
   // One local transaction holds whole source transactions. Each attempt of it calls BeginAttempt(),
@@ -39,7 +39,7 @@ class Applier {
   virtual runtime::Task<absl::Status> Apply(Frame* frame, SourceTransaction source,
                                             const std::string* message) = 0;
   virtual runtime::Task<absl::Status> EndSource(Frame* frame) = 0;
-  // The last attempt has committed.
+  // Tells the applier that the last attempt has committed.
   virtual void Committed() = 0;
 };
 

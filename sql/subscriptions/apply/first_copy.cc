@@ -70,7 +70,7 @@ Task<absl::StatusOr<int64_t>> CountRowsOf(Frame* frame, std::string source) {
   co_return count.value()->integer();
 }
 
-// What the copies at one snapshot share.
+// A snapshot of the publisher, and the tables that are still to be copied at it.
 struct CopySnapshot {
   PublisherAddress address;
   std::string name = {};
@@ -122,6 +122,7 @@ class TableCopy {
                           .hint = "Use ALTER SUBSCRIPTION ... REFRESH PUBLICATION."});
     }
     offered_ = offered->second;
+    offered_.columns = ColumnsToWrite(*table, offered_.columns, offered_.generated);
     CO_RETURN_IF_ERROR(FindTarget(frame->catalog(), name_, offered_.columns).status());
     const bool has_triggers = HasReplicaTriggers(frame->catalog(), *table);
 
@@ -198,7 +199,7 @@ class TableCopy {
 
   // The publisher sends each row as one message, so a chunk has whole rows.
   Task<absl::Status> ReadChunks() {
-    // The commit of such a chunk seldom has to be staged.
+    // A chunk is small enough that its commit seldom has to be staged.
     const size_t chunk_bytes = std::min(
         kCopyChunkBytes, following_.database->core().gateway().options().write_bytes_max / 2);
     std::string chunk;
@@ -253,7 +254,7 @@ class TableCopy {
   const CopySnapshot& snapshot_;
   Publisher& reader_;
   const TableId id_;
-  // Begin() sets these.
+  // Begin() sets the next four members.
   TableName name_;
   OfferedTable offered_;
   SubscribedTable state_;
@@ -263,8 +264,17 @@ class TableCopy {
   runtime::Channel<std::string> chunks_{1};
 };
 
+// A snapshot lasts as long as its copies. The startup packet cannot turn this timeout off, because
+// an older server would refuse the connection.
+Task<absl::Status> AllowLongTransactions(Publisher* publisher) {
+  constexpr int kHasTransactionTimeout = 17;
+  if (publisher->version() < kHasTransactionTimeout) co_return absl::OkStatus();
+  co_return (co_await publisher->Query("SET transaction_timeout = 0")).status();
+}
+
 Task<absl::StatusOr<Publisher::Pointer>> ReadAtSnapshot(const CopySnapshot* snapshot) {
   CO_ASSIGN_OR_RETURN(Publisher::Pointer reader, co_await Publisher::Connect(snapshot->address));
+  CO_RETURN_IF_ERROR(co_await AllowLongTransactions(reader.get()));
   const std::string begin =
       "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT " +
       QuoteConstant(snapshot->name);
@@ -298,7 +308,7 @@ Task<absl::Status> TryStoreSlotStart(const Following* following, Lsn start,
   co_return PutProgress(id, progress, transaction);
 }
 
-// The snapshot lasts until `holder` gets another command.
+// Fills in `snapshot`, which lasts until `holder` gets another command.
 Task<absl::Status> ExportSnapshot(const Following* following, Publisher* holder,
                                   CopySnapshot* snapshot) {
   // A slot that is made after the snapshot would lack the changes between the two.
@@ -338,6 +348,7 @@ Task<absl::Status> CopyTables(const Following* following, std::vector<TableId> t
   CopySnapshot snapshot{.address = following->address, .waiting = std::move(tables)};
   snapshot.address.first_host = holder->host();
   snapshot.address.replication = false;
+  CO_RETURN_IF_ERROR(co_await AllowLongTransactions(holder.get()));
   CO_RETURN_IF_ERROR(co_await ExportSnapshot(following, holder.get(), &snapshot));
   CO_RETURN_IF_ERROR(co_await following->ClearPassingError());
   std::vector<Task<absl::Status>> readers;

@@ -28,7 +28,7 @@ using runtime::Timestamp;
 
 namespace {
 
-// A batch takes no further transaction beyond these, or if none comes within the wait.
+// A batch ends at one of these sizes, or if no further transaction comes within kBatchWait.
 constexpr size_t kBatchMessagesMax = 2000;
 constexpr size_t kBatchBytesMax = 1 << 20;
 constexpr runtime::Duration kBatchWait = std::chrono::milliseconds(1);
@@ -39,9 +39,9 @@ constexpr size_t kMessagesBetweenYields = 128;
 
 // A whole transaction of the publisher, or a stretch of its stream that has none.
 struct Stretch {
-  Lsn commit = 0;  // 0 without a transaction.
+  Lsn commit = 0;  // The commit is 0 if there is no transaction.
   Lsn end = 0;
-  Timestamp current_as_of = Timestamp(0);  // 0 if it is not known.
+  Timestamp current_as_of = Timestamp(0);  // The time is 0 if it is not known.
   size_t first_message = 0;
   size_t end_message = 0;
 };
@@ -72,7 +72,7 @@ class Follower {
     co_return status;
   }
 
-  // The commit of the transaction that Run() could not apply, or 0.
+  // Returns the commit of the transaction that Run() could not apply, or 0.
   Lsn conflict() const { return conflict_; }
 
  private:
@@ -90,7 +90,8 @@ class Follower {
         LsnText(progress_.position), options.empty() ? "" : " (" + options + ")"));
   }
 
-  // PostgreSQL would silently leave out its commits up to there. Isochron checks this itself.
+  // Fails if the publisher's log ends before the applied position, because PostgreSQL would
+  // silently leave out its new commits up to that position. Isochron checks this itself.
   Task<absl::Status> CheckLogReachesPosition() {
     CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> system,
                         co_await publisher_.Query("IDENTIFY_SYSTEM", 4));
@@ -141,7 +142,7 @@ class Follower {
     CO_ASSIGN_OR_RETURN(const std::vector<Stretch> batch, co_await ReceiveBatch(&messages));
     absl::Status status = co_await Commit(&messages, batch);
     if (status.ok() || IsPassing(status)) co_return status;
-    // Those before the conflict still commit.
+    // The transactions before the one that conflicts still commit, one by one.
     for (const Stretch& one : batch) {
       if (batch.size() > 1) status = co_await Commit(&messages, {one});
       if (status.ok()) continue;
@@ -182,7 +183,8 @@ class Follower {
 
   bool IsHeldBack(Lsn commit) const { return progress_.until != 0 && commit >= progress_.until; }
 
-  // Isochron's positions are times. PostgreSQL has caught up if it has had nothing to send.
+  // Returns the stretch that a keepalive ends. Its time is the position if Isochron sent it. From
+  // PostgreSQL it is the time of sending, but only if no transaction came since the last keepalive.
   Stretch StretchUpTo(const StreamReader::Message& keepalive) const {
     if (IsHeldBack(keepalive.lsn)) return {.end = progress_.until};
     const Timestamp as_of = from_isochron_ ? Timestamp(static_cast<int64_t>(keepalive.lsn / 2))

@@ -27,7 +27,7 @@ struct Following {
   // job's latest (JOB-FENCE), and the subscription has the same owner.
   using Work = std::function<runtime::Task<absl::Status>(Frame*)>;
   runtime::Task<absl::Status> Commit(Session* session, Work work) const;
-  // Call it before a long copy, once the publisher has answered.
+  // Removes a stored error that may pass, so that the views do not show it during a long copy.
   runtime::Task<absl::Status> ClearPassingError() const;
 
   runtime::World& world() const { return database->core().world(); }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -37,6 +38,22 @@ std::vector<size_t> LocalKeyIn(const SourceTable& source, const Table& table) {
   return {};
 }
 
+// Returns whether the replica identity is a key of the local table without its generated columns.
+// PostgreSQL before 18 sends such a key that way, and it may then fit several rows.
+bool LacksGeneratedPartOfKey(const SourceTable& source, const Table& table) {
+  if (source.has_full_identity) return false;
+  std::set<std::string> sent;
+  for (const size_t i : source.identity) sent.insert(source.columns[i]);
+  return std::ranges::any_of(table.indexes, [&](const Index& index) {
+    std::set<std::string> plain;
+    for (const IndexColumn& part : index.columns) {
+      const Column& column = table.columns[part.column];
+      if (column.hidden || !column.generated()) plain.insert(column.name);
+    }
+    return index.unique && plain.size() < index.columns.size() && plain == sent;
+  });
+}
+
 }  // namespace
 
 // Collects the parameters of a statement. Its text has no values, so that its plan is cached.
@@ -48,7 +65,7 @@ class RowChanges::Statement {
     return absl::StrCat("$", values_.size());
   }
 
-  // Returns whether it has changed a row.
+  // Runs `text` with the parameters, and returns whether it has changed a row.
   Task<absl::StatusOr<bool>> Run(Frame* frame, std::string text) {
     CO_ASSIGN_OR_RETURN(const auto parsed, co_await ParseText(frame, std::move(text)));
     BoundStatement bound = BoundStatement::Of(parsed->front());
@@ -75,6 +92,7 @@ RowChanges::RowChanges(std::shared_ptr<const SourceTable> source, const Table& t
       key_(LocalKeyIn(*source_, table)) {
   for (const std::string& name : source_->columns) {
     const Column& column = table.columns[*table.FindColumn(name)];
+    if (!column.generated()) written_.push_back(targets_.size());
     targets_.push_back(
         {QuoteName(name), column.type, column.identity == Column::Identity::kAlways});
   }
@@ -85,7 +103,9 @@ RowChanges::RowChanges(std::shared_ptr<const SourceTable> source, const Table& t
     }
   }
   key_is_unique_ = !key_.empty();
-  if (!key_is_unique_) key_ = source_->identity;
+  if (key_is_unique_) return;
+  key_ = source_->identity;
+  key_is_incomplete_ = LacksGeneratedPartOfKey(*source_, table);
 }
 
 absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields,
@@ -108,40 +128,49 @@ absl::StatusOr<Tuple> RowChanges::TakeTuple(MessageFields* fields,
 }
 
 Task<absl::Status> RowChanges::Insert(Frame* frame, std::vector<Tuple> rows) const {
-  const size_t rows_max = targets_.empty() ? 1 : kValuesPerInsertMax / targets_.size();
+  const size_t rows_max = written_.empty() ? 1 : kValuesPerInsertMax / written_.size();
+  const std::string columns = absl::StrJoin(
+      written_, ",", [this](std::string* out, size_t i) { *out += targets_[i].name; });
   for (size_t next = 0; next < rows.size();) {
-    // Few sizes make few plans.
+    // The number of rows is a power of two, so that few different plans are cached.
     const size_t count =
         std::bit_floor(std::max<size_t>(std::min(rows.size() - next, rows_max), 1));
     Statement statement;
-    std::string text = absl::StrCat("INSERT INTO ", name_, " (", QuoteNames(source_->columns),
-                                    ") OVERRIDING SYSTEM VALUE VALUES ");
+    std::string text =
+        absl::StrCat("INSERT INTO ", name_, " (", columns, ") OVERRIDING SYSTEM VALUE VALUES ");
     for (size_t row = 0; row < count; ++row, ++next) {
-      for (size_t i = 0; i < targets_.size(); ++i) {
+      for (const size_t i : written_) {
         if (!rows[next][i]) {
           co_return SqlError(sqlstate::kDataException,
                              "the publisher has not sent the value of column " + targets_[i].name);
         }
         absl::StrAppend(&text,
-                        i > 0     ? ","
-                        : row > 0 ? ",("
-                                  : "(",
+                        i != written_.front() ? ","
+                        : row > 0             ? ",("
+                                              : "(",
                         statement.Parameter(targets_[i], *std::move(rows[next][i])));
       }
       text += ")";
     }
-    if (targets_.empty()) text = absl::StrCat("INSERT INTO ", name_, " DEFAULT VALUES");
+    if (written_.empty()) text = absl::StrCat("INSERT INTO ", name_, " DEFAULT VALUES");
     CO_RETURN_IF_ERROR((co_await statement.Run(frame, std::move(text))).status());
   }
   co_return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* statement) const {
+  if (key_is_incomplete_) {
+    return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                     .message = absl::StrCat(
+                         "the publisher has not sent the generated columns of the key of ", name_),
+                     .hint = "Give the published table REPLICA IDENTITY FULL, and copy it again."});
+  }
   if (key_.empty() && !targets_.empty()) {
     return SqlError(sqlstate::kNotInPrerequisiteState,
                     absl::StrCat("the published table ", name_, " has no replica identity"));
   }
   std::vector<std::string> tests;
+  std::vector<std::string> same_texts;
   for (const size_t i : key_) {
     const Target& target = targets_[i];
     if (!old[i]) return UnexpectedMessage();
@@ -151,13 +180,18 @@ absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* stat
       continue;
     }
     const char* const cast = IsComparable(target.type) ? "" : "::pg_catalog.text";
-    tests.push_back(
-        absl::StrCat(target.name, cast, " = ", statement->Parameter(target, *old[i]), cast));
+    const std::string value = statement->Parameter(target, *old[i]);
+    tests.push_back(absl::StrCat(target.name, cast, " = ", value, cast));
+    same_texts.push_back(absl::StrCat("ROW(", target.name, ")::pg_catalog.text = ROW(", value,
+                                      ")::pg_catalog.text"));
   }
   std::string condition = tests.empty() ? "true" : absl::StrJoin(tests, " AND ");
   if (key_is_unique_) return condition;
-  return absl::StrCat(condition, " AND ctid = (SELECT ctid FROM ", name_, " WHERE ", condition,
-                      " LIMIT 1)");
+  const std::string rows = absl::StrCat("(SELECT ctid FROM ", name_, " WHERE ", condition);
+  // Equal values may differ, as 1.0 and 1.00 do, so a row with the very same ones is preferred.
+  same_texts.insert(same_texts.begin(), rows);
+  return absl::StrCat(condition, " AND ctid = COALESCE(", absl::StrJoin(same_texts, " AND "),
+                      " LIMIT 1), ", rows, " LIMIT 1))");
 }
 
 Task<absl::StatusOr<bool>> RowChanges::Update(Frame* frame, const Tuple* old,
@@ -166,7 +200,7 @@ Task<absl::StatusOr<bool>> RowChanges::Update(Frame* frame, const Tuple* old,
   CO_ASSIGN_OR_RETURN(std::string condition, Locate(*old, &statement));
   std::vector<std::string> assignments;
   bool has_identity = false;
-  for (size_t i = 0; i < targets_.size(); ++i) {
+  for (const size_t i : written_) {
     // Without an old row, the identity has not changed.
     if (!(*now)[i] || (old == now && std::ranges::count(source_->identity, i) > 0)) continue;
     std::string equation =
@@ -194,7 +228,7 @@ Task<absl::StatusOr<bool>> RowChanges::Replace(Frame* frame, const Tuple* old,
   CO_ASSIGN_OR_RETURN(const std::string condition, Locate(*old, &statement));
   std::vector<std::string> columns = others_;
   std::vector<std::string> values = others_;
-  for (size_t i = 0; i < targets_.size(); ++i) {
+  for (const size_t i : written_) {
     columns.push_back(targets_[i].name);
     values.push_back((*now)[i] ? statement.Parameter(targets_[i], *(*now)[i]) : targets_[i].name);
   }

@@ -153,7 +153,7 @@ class SubscriptionRun {
     co_return PutProgress(kind_.id, progress, transaction);
   }
 
-  // Tells the views, the metrics and the log, and carries out disable_on_error.
+  // Reports an error to the views, the metrics and the log, and carries out disable_on_error.
   Task<absl::Status> Tell(absl::Status error) {
     const Subscription& subscription = following_->subscription;
     // A standby cannot skip a transaction.
@@ -180,12 +180,12 @@ class SubscriptionRun {
   Database& database_;
   JobRun& run_;
   const FollowerKind kind_;
-  // Adopt() sets these three.
+  // Adopt() sets the next three members.
   std::optional<Following> following_;
   runtime::Gauge* lag_ = nullptr;
   runtime::Counter* errors_ = nullptr;
   Progress progress_;
-  // How the last try has ended.
+  // The last try has ended at this conflict, if any, and has or has not heard the publisher.
   Lsn conflict_ = 0;
   bool has_advanced_ = false;
 };

@@ -22,10 +22,10 @@ struct FollowerKind {
   std::function<std::unique_ptr<Applier>(const Following*)> make_applier;
 };
 
-// The body of such a job. It returns an error only when the run must stop.
+// Runs the job of a subscription or a standby. It returns an error only when the run must stop.
 runtime::Task<absl::Status> KeepFollowing(Database* database, JobRun* run, FollowerKind kind);
 
-// `database` must be the node's primary one.
+// Registers the job of subscriptions. `database` must be the node's primary one.
 void RegisterSubscriptionJob(Database* database);
 
 }  // namespace sql::subscriptions

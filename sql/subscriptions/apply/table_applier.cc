@@ -32,6 +32,8 @@ absl::Status InTable(const RowChanges& target, absl::Status error) {
   return WithContext(std::move(error), absl::StrCat("table ", name.first, ".", name.second));
 }
 
+bool IsGeneratedForUsers(const Column& column) { return column.generated() && !column.hidden; }
+
 bool HasDeferrableIndex(const Catalog& catalog, const Table& table) {
   return std::ranges::any_of(catalog.TreeOf(table), [](const Table* each) {
     return std::ranges::any_of(each->indexes, &Index::deferrable);
@@ -68,6 +70,15 @@ Task<absl::Status> TableApplier::LoadTables() {
   co_return absl::OkStatus();
 }
 
+// The stream does not say which of its columns are generated.
+Task<absl::Status> TableApplier::LoadOfferedTables() {
+  CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher,
+                      co_await Publisher::Connect(following_.address));
+  CO_ASSIGN_OR_RETURN(offered_,
+                      co_await AskForTables(publisher.get(), following_.subscription.publications));
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> TableApplier::Prepare() {
   const auto lacks_copy = [](const auto& entry) {
     return entry.second.state != SubscribedTable::State::kCopied;
@@ -83,7 +94,12 @@ Task<absl::Status> TableApplier::Prepare() {
     CO_RETURN_IF_ERROR(co_await CopyTables(&following_, std::move(waiting)));
     CO_RETURN_IF_ERROR(co_await LoadTables());
   }
-  std::erase_if(tables_, lacks_copy);  // These were dropped.
+  std::erase_if(tables_, lacks_copy);  // A table that still lacks its copy was dropped.
+  const auto generates = [&catalog](const auto& entry) {
+    const Table* const table = catalog->FindTable(entry.first);
+    return table != nullptr && std::ranges::any_of(table->columns, IsGeneratedForUsers);
+  };
+  if (std::ranges::any_of(tables_, generates)) CO_RETURN_IF_ERROR(co_await LoadOfferedTables());
   co_return absl::OkStatus();
 }
 
@@ -116,7 +132,7 @@ absl::Status TableApplier::Describe(MessageFields fields) {
   source->name.first = std::string(fields.Text());
   source->name.second = std::string(fields.Text());
   if (source->name.first.empty()) source->name.first = "pg_catalog";
-  fields.Letter();  // The flags of the columns tell the replica identity too.
+  source->has_full_identity = fields.Letter() == 'f';
   for (uint64_t left = fields.Number(2); left > 0 && fields.ok(); --left) {
     if (fields.Number(1) & kIsIdentityColumn) source->identity.push_back(source->columns.size());
     source->columns.emplace_back(fields.Text());
@@ -143,7 +159,12 @@ absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransac
     return nullptr;
   }
   if (!open_.contains(oid)) {
-    RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, published.columns).status());
+    const auto offered = offered_.find(published.name);
+    const std::vector<std::string> written =
+        offered == offered_.end()
+            ? published.columns
+            : ColumnsToWrite(*table, published.columns, offered->second.generated);
+    RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, written).status());
     frame->transaction()->Use(table->id);
     // One statement of the publisher is many here, and its keys may collide in between.
     if (HasDeferrableIndex(frame->catalog(), *table)) {

@@ -33,10 +33,11 @@ class TableApplier final : public Applier {
   void Committed() override;
 
  private:
-  // By the publisher's OIDs.
+  // The keys of this map are the publisher's OIDs.
   using Sources = std::map<uint64_t, std::shared_ptr<const SourceTable>>;
 
   runtime::Task<absl::Status> LoadTables();
+  runtime::Task<absl::Status> LoadOfferedTables();
   // Writes the inserts that were held back to share a statement.
   runtime::Task<absl::Status> Flush(Frame* frame);
   absl::Status Describe(MessageFields fields);
@@ -49,9 +50,10 @@ class TableApplier final : public Applier {
 
   const Following& following_;
   SubscribedTables tables_;
-  Sources sources_;  // As of the last commit.
+  OfferedTables offered_;  // It is loaded only if a subscribed table has generated columns.
+  Sources sources_;        // The stream had described these tables by the last commit.
 
-  // These belong to the attempt.
+  // The remaining members belong to the current attempt.
   Sources new_sources_;
   std::map<uint64_t, RowChanges> open_;
   const RowChanges* inserting_ = nullptr;
