@@ -110,6 +110,9 @@ add_floor(
     debug/gather_debug.cc
     debug/tar_file.cc
     commands/standby_command.cc
+    migrate/dump_dialect.cc
+    migrate/source_check.cc
+    migrate/write_guard.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
          workload/checker workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

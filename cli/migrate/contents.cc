@@ -51,14 +51,36 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
       (SELECT string_agg(quote_ident(attname), ', ' ORDER BY attnum) FROM pg_attribute
        WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped),
       c.relpersistence = 'u',
-      c.relreplident <> 'f' AND NOT EXISTS (
+      c.relreplident = 'f',
+      EXISTS (
         SELECT FROM pg_index WHERE indrelid = c.oid AND indimmediate AND indisvalid
-        AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END))",
+        AND CASE c.relreplident WHEN 'd' THEN indisprimary WHEN 'i' THEN indisreplident END
+        AND NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = indrelid
+                        AND attnum = ANY (indkey) AND attgenerated <> '')),
+      EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v'),
+      EXISTS (SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid WHERE indrelid = c.oid
+              AND indisprimary AND attnum = ANY (indkey) AND attgenerated <> ''))",
                                                                     'r')));
   std::vector<MovedTable> tables;
-  for (const std::vector<std::string>& row : rows)
-    tables.push_back({row[0], row[1], row[2] == "t", row[3] == "t"});
+  for (const std::vector<std::string>& row : rows) {
+    const bool is_full = row[3] == "t";
+    const bool has_key = row[4] == "t";
+    tables.push_back({.name = row[0],
+                      .columns = row[1],
+                      .unlogged = row[2] == "t",
+                      .lacks_identity = !is_full && !has_key,
+                      .has_virtual_identity = !has_key && row[5] == "t",
+                      .has_generated_key = row[6] == "t"});
+  }
   return tables;
+}
+
+absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind) {
+  ASSIGN_OR_RETURN(const TextRows rows, side->Rows(QueryOfRelations("0", kind)));
+  std::vector<std::string> names;
+  names.reserve(rows.size());
+  for (const std::vector<std::string>& row : rows) names.push_back(row[0]);
+  return names;
 }
 
 absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables, Side* from,
@@ -80,16 +102,19 @@ absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables,
   return absl::StrCat("The checksums are equal. Tables: ", tables.size(), ". Rows: ", total, ".");
 }
 
-absl::Status RefreshMovedViews(Side* from, Side* to) {
+absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron) {
   const std::string query = QueryOfRelations("c.relispopulated", 'm');
   ASSIGN_OR_RETURN(const TextRows theirs, from->Rows(query));
+  ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
   std::set<std::string> filled;
   for (const std::vector<std::string>& view : theirs) {
     if (view[1] == "t") filled.insert(view[0]);
   }
-  ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
-  for (const std::vector<std::string>& view : ours) {
-    if (!filled.contains(view[0])) continue;
+  std::set<std::string> present;
+  for (const std::vector<std::string>& view : ours) present.insert(view[0]);
+  // Isochron has created the views in the order of the dump, so each follows those that it reads.
+  for (const std::vector<std::string>& view : to == isochron ? ours : theirs) {
+    if (!filled.contains(view[0]) || !present.contains(view[0])) continue;
     // The view's functions may rely on the usual path, and its owner may be under policies.
     RETURN_IF_ERROR(
         to->Run(absl::StrCat("SET LOCAL search_path = public; SET LOCAL row_security = ",
@@ -115,15 +140,14 @@ absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
 }
 
 absl::Status CopySequences(Side* from, Side* to) {
-  const std::string query = QueryOfRelations("0", 'S');
-  ASSIGN_OR_RETURN(const TextRows ours, to->Rows(query));
-  const std::set<std::vector<std::string>> present(ours.begin(), ours.end());
-  ASSIGN_OR_RETURN(const TextRows theirs, from->Rows(query));
+  ASSIGN_OR_RETURN(const std::vector<std::string> ours, ListRelations(to, 'S'));
+  const std::set<std::string> present(ours.begin(), ours.end());
+  ASSIGN_OR_RETURN(const std::vector<std::string> theirs, ListRelations(from, 'S'));
   std::string reads;
-  for (const std::vector<std::string>& sequence : theirs) {
-    if (!present.contains(sequence)) continue;  // Its table was refused.
-    absl::StrAppend(&reads, "SELECT format('SELECT setval(%L, %s, %L);', ", QuotedText(sequence[0]),
-                    ", last_value, is_called) FROM ", sequence[0], ";");
+  for (const std::string& sequence : theirs) {
+    if (!present.contains(sequence)) continue;  // The user has chosen to leave it behind.
+    absl::StrAppend(&reads, "SELECT format('SELECT setval(%L, %s, %L);', ", QuotedText(sequence),
+                    ", last_value, is_called) FROM ", sequence, ";");
   }
   std::string writes;
   SqlHearer collector;

@@ -14,24 +14,34 @@ namespace cli {
 
 // A table that stores rows itself: a plain one or a partition.
 struct MovedTable {
-  std::string name;     // With its schema, and quoted.
-  std::string columns;  // Quoted, with commas.
+  std::string name;     // The name has its schema, and is quoted.
+  std::string columns;  // The columns' names are quoted, and separated by commas.
   bool unlogged = false;
-  // PostgreSQL refuses to update or delete its rows once it is published.
+  // The table has no key that a publication sends whole, so it needs REPLICA IDENTITY FULL.
   bool lacks_identity = false;
+  // PostgreSQL would refuse to update the table if it were published, because its replica identity
+  // would include a virtual generated column.
+  bool has_virtual_identity = false;
+  // The primary key has a generated column, which PostgreSQL as a subscriber cannot match.
+  bool has_generated_key = false;
+
+  // A subscription carries the table's rows. Any other table is copied while the writes stop.
+  bool IsPublished() const { return !unlogged && !has_virtual_identity; }
 };
 
 absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side);
+// Returns the quoted names of the user's relations with this `relkind`.
+absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind);
 
 // Compares the tables as the open blocks of the two sessions see them. Returns a sentence on
 // success, and otherwise names each table that differs.
 absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables, Side* from,
                                           Side* to);
 
-// Refreshes each materialized view of `to` that has rows in `from`.
-absl::Status RefreshMovedViews(Side* from, Side* to);
+// Refreshes each materialized view of `to` that has rows in `from`. `isochron` is one of the two.
+absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron);
 
-// These replace what `to` has. Nobody else may write to either side.
+// These functions replace what `to` has. Nobody else may write to `to` meanwhile.
 absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to);
 absl::Status CopySequences(Side* from, Side* to);
 absl::Status CopyLargeObjects(Side* from, Side* to);

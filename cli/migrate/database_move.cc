@@ -7,12 +7,13 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/schema_copy.h"
+#include "cli/migrate/source_check.h"
+#include "cli/migrate/write_guard.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
 #include "runtime/status_macros.h"
@@ -23,12 +24,17 @@ namespace {
 
 using Goal = MoveOptions::Goal;
 
-// The stages of a move, as the comment on its publication in Isochron has them. The first is
-// followed by the schema's fingerprint. In the second and the last, neither side is writable.
+// The comment on a move's publication in Isochron is one of these stages. The first is followed by
+// the schema's fingerprint. In the second and the last, neither side is writable.
 constexpr char kStageFollowing[] = "Isochron follows PostgreSQL, whose schema is ";
 constexpr char kStageCuttingOver[] = "Isochron has all data";
 constexpr char kStageWayBack[] = "PostgreSQL follows Isochron";
 constexpr char kStageGoingBack[] = "PostgreSQL has all data";
+
+// From this release on, a subscription changes a table as its owner, whom policies may hold back.
+constexpr int kReleaseThatAppliesAsOwner = 16;
+// From this release on, a publication must send the generated columns of a replica identity.
+constexpr int kReleaseThatPublishesGenerated = 18;
 
 constexpr int kPollMilliseconds = 100;
 // The number of polls for which the writes stay stopped while the other side catches up.
@@ -45,8 +51,19 @@ void Tell(const std::string& text) {
 absl::StatusOr<Side> SnapshotOfSide(const Side& side, const std::vector<MovedTable>& tables) {
   ASSIGN_OR_RETURN(Side session, side.NewSession());
   RETURN_IF_ERROR(session.Run(kBeginSnapshot));
-  if (!tables.empty()) RETURN_IF_ERROR(session.Run("SELECT FROM " + tables[0].name + " LIMIT 1"));
+  if (tables.empty()) return session;
+  // The rollback frees the table's lock, for which ResumeWrites() would wait.
+  RETURN_IF_ERROR(session.Run(
+      absl::StrCat("SAVEPOINT s; SELECT FROM ", tables[0].name, " LIMIT 1; ROLLBACK TO s")));
   return session;
+}
+
+// Returns the names of the tables with their columns, and those of the sequences.
+absl::StatusOr<std::vector<std::string>> OutlineOfSide(Side* side) {
+  ASSIGN_OR_RETURN(std::vector<std::string> outline, ListRelations(side, 'S'));
+  ASSIGN_OR_RETURN(const std::vector<MovedTable> tables, ListMovedTables(side));
+  for (const MovedTable& table : tables) outline.push_back(table.name + " " + table.columns);
+  return outline;
 }
 
 class DatabaseMove {
@@ -66,13 +83,19 @@ class DatabaseMove {
     return absl::StrCat("COMMENT ON PUBLICATION ", name_, " IS ", QuotedText(stage));
   }
   absl::StatusOr<bool> IsSubscribed(Side* side) const;
+  // Returns the statement with which PostgreSQL follows Isochron. `options` start with a comma.
+  std::string CreateWayBack(const char* options) const;
+  // The comment on this empty publication has the constraints that wait for the first copy.
+  std::string WaitingConstraints() const { return name_ + "_constraints"; }
+  absl::StatusOr<std::string> CommentOnPublication(const std::string& name);
 
-  absl::Status CheckSource(std::vector<std::string>* remarks);
   absl::Status Begin();
   absl::Status LoadSchema(const DumpedSchema& schema, std::vector<std::string> remarks);
   absl::Status ChooseTables(Side* from, Side* to);
   absl::Status Subscribe();
   absl::Status AwaitFirstCopy();
+  absl::Status AddWaitingConstraints();
+  absl::Status CopyUnpublishedTables();
   absl::Status CompareWhileWritesGoOn();
   absl::Status AwaitPosition(Side* from, const std::string& lsn, int polls_max);
   absl::Status CheckWayBack();
@@ -87,17 +110,30 @@ class DatabaseMove {
   Side& source_;
   Side& cluster_;
   const MoveOptions options_;
-  std::optional<Side> target_;  // It is empty while Isochron lacks the database.
+  std::optional<Side> target_;  // This is the moved database, once Isochron has it.
   // The name of the publications, subscriptions and slots on both sides.
   std::string name_;
   std::string stage_;
   std::vector<MovedTable> tables_;
+  std::vector<std::string> outline_;  // The tables were chosen when their side had this outline.
+  // These sessions hold the snapshots for CompareLastSnapshots().
   std::optional<Side> last_from_;
   std::optional<Side> last_to_;
   bool finished_ = false;  // The other side may be writable already.
 };
 
+absl::StatusOr<std::string> DatabaseMove::CommentOnPublication(const std::string& name) {
+  return target_->Value(
+      "SELECT obj_description(oid, 'pg_publication') FROM pg_publication WHERE pubname = " +
+      QuotedText(name));
+}
+
 absl::Status DatabaseMove::ReadStage() {
+  // A second command could resume the writes that this one has stopped.
+  ASSIGN_OR_RETURN(const std::string is_alone,
+                   source_.Value("SELECT pg_try_advisory_lock(hashtext('isochron migrate'), 0)"));
+  if (is_alone != "t")
+    return absl::FailedPreconditionError("another isochron migrate is at work on this database");
   // A slot's name must be unique in its cluster, and has only a few characters to choose from.
   ASSIGN_OR_RETURN(name_, cluster_.Value(absl::StrCat("SELECT 'isochron_migrate_' || left(md5(",
                                                       QuotedText(source_.database()), "), 8)")));
@@ -108,9 +144,7 @@ absl::Status DatabaseMove::ReadStage() {
   stage_.clear();
   if (exists.empty()) return absl::OkStatus();
   ASSIGN_OR_RETURN(target_, cluster_.NewSession(source_.database()));
-  ASSIGN_OR_RETURN(stage_, target_->Value("SELECT obj_description(oid, 'pg_publication') FROM "
-                                          "pg_publication WHERE pubname = " +
-                                          QuotedText(name_)));
+  ASSIGN_OR_RETURN(stage_, CommentOnPublication(name_));
   return absl::OkStatus();
 }
 
@@ -139,46 +173,23 @@ absl::Status DatabaseMove::Advance() {
     return absl::FailedPreconditionError(absl::StrCat(
         "that does not fit the move that is under way: ", stage_.substr(0, stage_.find(','))));
   }
+  // An interrupted cut-over may have left the writes stopped.
+  ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(&source_));
+  if (has_guard) RETURN_IF_ERROR(ResumeWrites(&source_));
   RETURN_IF_ERROR(ChooseTables(&source_, &*target_));
   RETURN_IF_ERROR(Subscribe());
   RETURN_IF_ERROR(AwaitFirstCopy());
+  RETURN_IF_ERROR(AddWaitingConstraints());
   RETURN_IF_ERROR(CompareWhileWritesGoOn());
-  RETURN_IF_ERROR(RefreshMovedViews(&source_, &*target_));
+  RETURN_IF_ERROR(CopyUnpublishedTables());  // A materialized view may read them.
+  RETURN_IF_ERROR(RefreshMovedViews(&source_, &*target_, &*target_));
   if (goal == Goal::kCutOver) return CutOver();
   Tell("Isochron follows PostgreSQL, and is read-only. Add --cut-over to move the writes.");
   return absl::OkStatus();
 }
 
-absl::Status DatabaseMove::CheckSource(std::vector<std::string>* remarks) {
-  ASSIGN_OR_RETURN(const TextRows facts,
-                   source_.Rows("SELECT current_setting('server_version_num')::int >= 150000, "
-                                "current_setting('wal_level'), "
-                                "(SELECT count(*) FROM pg_largeobject_metadata)"));
-  if (facts[0][0] != "t")
-    return absl::FailedPreconditionError("the source must be PostgreSQL 15 or later");
-  if (facts[0][1] != "logical") {
-    constexpr char kRemedy[] = "needs wal_level = logical: set it with ALTER SYSTEM, and restart";
-    if (options_.goal != Goal::kCheck)
-      return absl::FailedPreconditionError(absl::StrCat("the source ", kRemedy));
-    remarks->push_back(absl::StrCat("The source ", kRemedy, "."));
-  }
-  if (facts[0][2] != "0")
-    remarks->push_back(facts[0][2] + " large objects are copied while the writes are stopped.");
-  ASSIGN_OR_RETURN(const std::vector<MovedTable> tables, ListMovedTables(&source_));
-  for (const MovedTable& table : tables) {
-    if (table.unlogged) {
-      remarks->push_back(table.name + " is unlogged: it is copied while the writes are stopped.");
-    } else if (table.lacks_identity) {
-      remarks->push_back(table.name + " has no key: it gets REPLICA IDENTITY FULL in the source.");
-    }
-  }
-  return absl::OkStatus();
-}
-
 absl::Status DatabaseMove::Begin() {
   std::vector<std::string> remarks;
-  RETURN_IF_ERROR(CheckSource(&remarks));
-  ASSIGN_OR_RETURN(const DumpedSchema schema, DumpSchema(&source_));
   const std::string database = source_.database();
   if (target_) {
     ASSIGN_OR_RETURN(const std::string used,
@@ -188,8 +199,13 @@ absl::Status DatabaseMove::Begin() {
       return absl::FailedPreconditionError(
           absl::StrCat("the database \"", database, "\" exists in Isochron, and is not empty"));
     }
-    remarks.push_back("The database exists in Isochron, and keeps its locale.");
-  } else if (absl::Status created = cluster_.Run(schema.create_database); !created.ok()) {
+    remarks.emplace_back("The database exists in Isochron, and keeps its locale.");
+  }
+  RETURN_IF_ERROR(CheckSource(&source_, options_.goal == Goal::kCheck, &remarks));
+  ASSIGN_OR_RETURN(const DumpedSchema schema, DumpSchema(&source_));
+  remarks.insert(remarks.end(), schema.remarks.begin(), schema.remarks.end());
+  if (absl::Status created = target_ ? absl::OkStatus() : cluster_.Run(schema.create_database);
+      !created.ok()) {
     if (IsWorthAnotherTry(created)) return created;
     return absl::FailedPreconditionError(absl::StrCat("CREATE DATABASE failed: ", created.message(),
                                                       "; you may create an empty one yourself"));
@@ -219,6 +235,12 @@ absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
                      statements.size(), " statements; --skip-refused moves all the rest"));
   }
   if (options_.goal == Goal::kCheck) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string waiting, TakeUncheckedConstraints(&session));
+  if (!waiting.empty()) {
+    RETURN_IF_ERROR(session.Run(absl::StrCat("CREATE PUBLICATION ", WaitingConstraints(),
+                                             "; COMMENT ON PUBLICATION ", WaitingConstraints(),
+                                             " IS ", QuotedText(waiting))));
+  }
   return session.Run(absl::StrCat("CREATE PUBLICATION ", name_, " FOR ALL TABLES;",
                                   SetStage(kStageFollowing + schema.fingerprint),
                                   "; ALTER DATABASE ", QuotedName(session.database()),
@@ -226,14 +248,19 @@ absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
 }
 
 absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
-  ASSIGN_OR_RETURN(const std::vector<MovedTable> theirs, ListMovedTables(to));
-  std::set<std::string> present;
-  for (const MovedTable& table : theirs) present.insert(table.name);
-  ASSIGN_OR_RETURN(tables_, ListMovedTables(from));
+  ASSIGN_OR_RETURN(outline_, OutlineOfSide(from));
   std::vector<std::string> missing;
-  std::erase_if(tables_, [&](const MovedTable& table) {
-    if (!present.contains(table.name)) missing.push_back(table.name);
-    return !present.contains(table.name);
+  for (const char kind : {'r', 'S'}) {
+    ASSIGN_OR_RETURN(const std::vector<std::string> theirs, ListRelations(to, kind));
+    const std::set<std::string> present(theirs.begin(), theirs.end());
+    ASSIGN_OR_RETURN(const std::vector<std::string> wanted, ListRelations(from, kind));
+    for (const std::string& name : wanted) {
+      if (!present.contains(name)) missing.push_back(name);
+    }
+  }
+  ASSIGN_OR_RETURN(tables_, ListMovedTables(from));
+  std::erase_if(tables_, [&missing](const MovedTable& table) {
+    return std::ranges::count(missing, table.name) > 0;
   });
   if (missing.empty()) return absl::OkStatus();
   const std::string names = absl::StrJoin(missing, ", ");
@@ -241,14 +268,14 @@ absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
     return absl::FailedPreconditionError(absl::StrCat(to->client().address(), " lacks ", names,
                                                       "; create them, or add --skip-refused"));
   }
-  Tell("These tables do not move: " + names + ".");
+  Tell("These tables and sequences do not move: " + names + ".");
   return absl::OkStatus();
 }
 
 absl::Status DatabaseMove::Subscribe() {
   std::vector<std::string> published;
   for (const MovedTable& table : tables_) {
-    if (table.unlogged) continue;
+    if (!table.IsPublished()) continue;
     published.push_back("ONLY " + table.name);
     if (!table.lacks_identity) continue;
     // The table's users queue behind this statement, so it must not wait long.
@@ -259,6 +286,10 @@ absl::Status DatabaseMove::Subscribe() {
       const std::string exists,
       source_.Value("SELECT true FROM pg_publication WHERE pubname = " + QuotedText(name_)));
   if (exists.empty()) RETURN_IF_ERROR(source_.Run("CREATE PUBLICATION " + name_));
+  if (source_.release() >= kReleaseThatPublishesGenerated) {
+    RETURN_IF_ERROR(
+        source_.Run("ALTER PUBLICATION " + name_ + " SET (publish_generated_columns = stored)"));
+  }
   if (!published.empty()) {
     RETURN_IF_ERROR(source_.Run(
         absl::StrCat("ALTER PUBLICATION ", name_, " SET TABLE ", absl::StrJoin(published, ", "))));
@@ -297,6 +328,23 @@ absl::Status DatabaseMove::AwaitFirstCopy() {
   progress.Erase();
   Tell("The rows are copied.");
   return absl::OkStatus();
+}
+
+absl::Status DatabaseMove::AddWaitingConstraints() {
+  ASSIGN_OR_RETURN(const std::string waiting, CommentOnPublication(WaitingConstraints()));
+  if (waiting.empty()) return absl::OkStatus();
+  return target_->Run(absl::StrCat(waiting, "DROP PUBLICATION ", WaitingConstraints()));
+}
+
+absl::Status DatabaseMove::CopyUnpublishedTables() {
+  if (std::ranges::all_of(tables_, &MovedTable::IsPublished)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(Side session, target_->NewSession());
+  RETURN_IF_ERROR(session.Run("BEGIN"));
+  ASSIGN_OR_RETURN(const std::string additions, TakeUncheckedConstraints(&session));
+  for (const MovedTable& table : tables_) {
+    if (!table.IsPublished()) RETURN_IF_ERROR(CopyWholeTable(table, &source_, &session));
+  }
+  return session.Run(additions + "COMMIT");
 }
 
 absl::Status DatabaseMove::AwaitPosition(Side* from, const std::string& lsn, int polls_max) {
@@ -341,18 +389,23 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
   RETURN_IF_ERROR(ours.status());
   RETURN_IF_ERROR(released);
   std::vector<MovedTable> published = tables_;
-  std::erase_if(published, [](const MovedTable& table) { return table.unlogged; });
+  std::erase_if(published, [](const MovedTable& table) { return !table.IsPublished(); });
   ASSIGN_OR_RETURN(const std::string verdict, CompareTables(published, &theirs, &*ours));
   Tell(verdict);
   return absl::OkStatus();
 }
 
-// Later, a source that cannot subscribe would leave both sides read-only.
+std::string DatabaseMove::CreateWayBack(const char* options) const {
+  return absl::StrCat(
+      "CREATE SUBSCRIPTION ", name_, " CONNECTION ", QuotedText(target_->ConnectionString()),
+      " PUBLICATION ", name_, " WITH (copy_data = false", options,
+      source_.release() >= kReleaseThatAppliesAsOwner ? ", run_as_owner = true" : "", ");");
+}
+
+// Tries the way back before the writes stop, because a later failure leaves both sides read-only.
 absl::Status DatabaseMove::CheckWayBack() {
   ASSIGN_OR_RETURN(Side session, source_.NewSession());
-  absl::Status tried = session.Run(absl::StrCat(
-      "BEGIN; CREATE SUBSCRIPTION ", name_, " CONNECTION ", QuotedText(target_->ConnectionString()),
-      " PUBLICATION ", name_, " WITH (create_slot = false, copy_data = false); ROLLBACK"));
+  absl::Status tried = session.Run("BEGIN;" + CreateWayBack(", create_slot = false") + "ROLLBACK");
   if (tried.ok()) return tried;
   return absl::FailedPreconditionError(absl::StrCat(
       "the writes have not moved, because PostgreSQL cannot follow Isochron: ", tried.message()));
@@ -384,28 +437,22 @@ absl::Status DatabaseMove::GoBack() {
         absl::StrCat("PostgreSQL does not follow all tables; run ALTER SUBSCRIPTION ", name_,
                      " REFRESH PUBLICATION there, and wait for the copy"));
   }
-  RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_));
+  RETURN_IF_ERROR(RefreshMovedViews(&*target_, &source_, &*target_));
   RETURN_IF_ERROR(HandOver(&*target_, &source_, kStageGoingBack));
   return End();
 }
 
 absl::Status DatabaseMove::HandOver(Side* from, Side* to, const char* stage) {
-  ASSIGN_OR_RETURN(const std::string exempt, from->Value(R"(
-      SELECT pg_get_userbyid(setrole) FROM pg_db_role_setting, unnest(setconfig) setting
-      WHERE setrole <> 0 AND setting ~* '^default_transaction_read_only=(of|f|n|0)'
-      AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database())))"));
-  if (!exempt.empty()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "the role ", exempt, " would go on writing; reset its default_transaction_read_only"));
-  }
+  RETURN_IF_ERROR(CheckWritesCanStop(from));
   // The other side first comes close, so that the writes stop only briefly.
   ASSIGN_OR_RETURN(const std::string recent, from->Value("SELECT pg_current_wal_lsn()"));
   RETURN_IF_ERROR(AwaitPosition(from, recent, kPollsWithoutProgressMax));
   Tell("Stopping the writes.");
   if (const absl::Status drained = Drain(from, to); !drained.ok()) {
-    const absl::Status resumed = from->SetWritable(true);
+    last_from_.reset();
+    const absl::Status resumed = ResumeWrites(from);
     Tell(resumed.ok() ? "The writes may go on where they were."
-                      : "The writes stay stopped until this command runs again.");
+                      : "The writes may stay stopped until this command runs again.");
     return drained;
   }
   stage_ = stage;
@@ -413,22 +460,17 @@ absl::Status DatabaseMove::HandOver(Side* from, Side* to, const char* stage) {
 }
 
 absl::Status DatabaseMove::Drain(Side* from, Side* to) {
-  RETURN_IF_ERROR(from->SetWritable(false));
-  ASSIGN_OR_RETURN(
-      const std::string prepared,
-      from->Value("SELECT gid FROM pg_prepared_xacts WHERE database = current_database()"));
-  if (!prepared.empty())
-    return absl::FailedPreconditionError("the prepared transaction " + prepared +
-                                         " must end first");
+  RETURN_IF_ERROR(StopWrites(from));
+  ASSIGN_OR_RETURN(const std::vector<std::string> outline, OutlineOfSide(from));
+  if (outline != outline_)
+    return absl::FailedPreconditionError("the schema has changed meanwhile; run the command again");
   // This commit comes after all others, and flushes those that were asynchronous.
   RETURN_IF_ERROR(
       from->Run("SET LOCAL synchronous_commit = on; "
                 "SELECT pg_logical_emit_message(true, 'isochron migrate', '')"));
   ASSIGN_OR_RETURN(const std::string last, from->Value("SELECT pg_current_wal_lsn()"));
   RETURN_IF_ERROR(AwaitPosition(from, last, kPollsWithoutWritesMax));
-  for (const MovedTable& table : tables_) {
-    if (table.unlogged && from == &source_) RETURN_IF_ERROR(CopyWholeTable(table, from, to));
-  }
+  if (from == &source_) RETURN_IF_ERROR(CopyUnpublishedTables());
   RETURN_IF_ERROR(CopyLargeObjects(from, to));
   RETURN_IF_ERROR(CopySequences(from, to));
   ASSIGN_OR_RETURN(last_from_, SnapshotOfSide(*from, tables_));
@@ -445,9 +487,7 @@ absl::Status DatabaseMove::OpenIsochron() {
         target_->Run("SELECT pg_drop_replication_slot(slot_name) FROM "
                      "pg_replication_slots WHERE slot_name = " +
                      QuotedText(name_)));
-    RETURN_IF_ERROR(source_.Run(absl::StrCat("CREATE SUBSCRIPTION ", name_, " CONNECTION ",
-                                             QuotedText(target_->ConnectionString()),
-                                             " PUBLICATION ", name_, " WITH (copy_data = false)")));
+    RETURN_IF_ERROR(source_.Run(CreateWayBack("")));
   }
   const bool way_back = options_.way_back || subscribed;
   finished_ = true;
@@ -469,9 +509,11 @@ absl::Status DatabaseMove::End() {
       SELECT true FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
       WHERE datname = current_database() AND setrole = 0
       AND 'default_transaction_read_only=on' = ANY (setconfig))"));
-  if (!stopped.empty()) RETURN_IF_ERROR(keeper.SetWritable(true));
+  ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(&keeper));
+  if (has_guard || !stopped.empty()) RETURN_IF_ERROR(ResumeWrites(&keeper));
   finished_ = true;
-  RETURN_IF_ERROR(target_->Run("DROP PUBLICATION " + name_));
+  RETURN_IF_ERROR(
+      target_->Run(absl::StrCat("DROP PUBLICATION IF EXISTS ", name_, ", ", WaitingConstraints())));
   Tell(stays_in_isochron ? "Isochron takes the writes. PostgreSQL no longer follows."
                          : "PostgreSQL takes the writes. The copy in Isochron stays, read-only.");
   return absl::OkStatus();

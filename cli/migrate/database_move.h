@@ -1,7 +1,8 @@
 // Moves a database from PostgreSQL to Isochron while it is in use, and back.
 //
 // Guarantees:  at most one side is writable by default at any time. The other becomes writable only
-//              once it has the first one's last commit, its sequences and its large objects.
+//              once the first refuses all changes of its tables, and the other has its last commit,
+//              its sequences and its large objects.
 // Faults:      a move goes on from where it is when it runs again. It does that by itself when it
 //              loses a connection.
 #ifndef CLI_MIGRATE_DATABASE_MOVE_H_
@@ -20,13 +21,13 @@ struct MoveOptions {
   enum class Goal : uint8_t { kCheck, kFollow, kCutOver, kGoBack, kEnd };
 
   Goal goal = Goal::kFollow;
-  bool way_back = false;               // With kCutOver: PostgreSQL follows Isochron afterwards.
-  bool skip_refused = false;           // Moves although some statements of the schema are refused.
-  bool accept_schema_changes = false;  // The user has repeated them in Isochron.
+  bool way_back = false;               // PostgreSQL follows Isochron after the cut-over.
+  bool skip_refused = false;           // The move goes on without the objects that are refused.
+  bool accept_schema_changes = false;  // The user has repeated the source's changes in Isochron.
 };
 
-// `source` is the database in PostgreSQL, and `cluster` is any database of Isochron. It prints its
-// steps to standard output.
+// Works towards the goal, and prints the steps to standard output. `source` is the database in
+// PostgreSQL, and `cluster` is any database of Isochron.
 absl::Status MoveDatabase(Side* source, Side* cluster, const MoveOptions& options);
 
 }  // namespace cli

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "cli/migrate/dump_dialect.h"
 #include "cli/shell/statement_splitter.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
@@ -20,8 +21,10 @@ namespace cli {
 
 namespace {
 
-// It leaves out psql's commands, which only connect to the database and guard psql itself.
-std::vector<std::string> StatementsOfDump(const std::string& dump) {
+// Splits a dump into statements for Isochron. It leaves out psql's commands, which only connect to
+// the database and guard psql itself.
+std::vector<std::string> StatementsOfDump(const std::string& dump,
+                                          std::vector<std::string>* remarks) {
   using Found = StatementSplitter::Found;
   std::vector<std::string> statements;
   StatementSplitter splitter;
@@ -30,10 +33,11 @@ std::vector<std::string> StatementsOfDump(const std::string& dump) {
     while (splitter.Next(nullptr) == Found::kStatement)
       statements.emplace_back(absl::StripAsciiWhitespace(splitter.Take()));
   }
+  AdaptDump(&statements, remarks);
   return statements;
 }
 
-// The first line names the object. A role's may go on with its password.
+// Returns the start of a statement, which names its object. It ends before a role's password.
 std::string HeadOfStatement(const std::string& statement) {
   constexpr size_t kBytesMax = 100;
   const size_t end = std::min({statement.find('\n'), statement.find(" PASSWORD "), kBytesMax});
@@ -56,13 +60,11 @@ absl::StatusOr<DumpedSchema> DumpSchema(Side* source) {
                                 "--no-subscriptions --no-tablespaces"));
   DumpedSchema schema;
   std::string lasting;
-  for (std::string& statement : StatementsOfDump(dump)) {
+  for (std::string& statement : StatementsOfDump(dump, &schema.remarks)) {
     if (statement.starts_with("CREATE DATABASE ")) {
       schema.create_database = std::move(statement);
       continue;
     }
-    // pg_dump 17 turns off a timeout that release 15 does not have.
-    if (statement == "SET transaction_timeout = 0;") continue;
     const bool of_a_move = statement.ends_with(" REPLICA IDENTITY FULL;") ||
                            statement.starts_with("ALTER DATABASE ") ||
                            statement.starts_with("SET ") ||
@@ -88,7 +90,7 @@ absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
                                 reads_passwords == "t" ? "" : " --no-role-passwords")));
   ASSIGN_OR_RETURN(const TextRows existing, target->Rows("SELECT rolname FROM pg_roles"));
   std::set<std::string> kept;
-  std::vector<std::string> statements = StatementsOfDump(dump);
+  std::vector<std::string> statements = StatementsOfDump(dump, remarks);
   std::erase_if(statements, [&](const std::string& statement) {
     if (statement.starts_with("SET ")) return true;
     for (const std::vector<std::string>& role : existing) {
@@ -121,6 +123,24 @@ absl::StatusOr<std::vector<std::string>> TryStatements(Side* target,
     RETURN_IF_ERROR(target->Run("RELEASE one"));
   }
   return refused;
+}
+
+absl::StatusOr<std::string> TakeUncheckedConstraints(Side* target) {
+  ASSIGN_OR_RETURN(const TextRows constraints, target->Rows(R"(
+      SELECT CASE conrelid WHEN 0 THEN 'DOMAIN ' || contypid::regtype::text
+             ELSE 'TABLE ' || conrelid::regclass::text END,
+             quote_ident(conname), pg_get_constraintdef(oid), obj_description(oid, 'pg_constraint')
+      FROM pg_constraint WHERE contype = 'c' AND NOT convalidated AND coninhcount = 0)"));
+  std::string additions;
+  for (const std::vector<std::string>& row : constraints) {
+    const std::string& owner = row[0];
+    RETURN_IF_ERROR(target->Run(absl::StrCat("ALTER ", owner, " DROP CONSTRAINT ", row[1])));
+    absl::StrAppend(&additions, "ALTER ", owner, " ADD CONSTRAINT ", row[1], " ", row[2], ";");
+    if (row[3].empty()) continue;
+    absl::StrAppend(&additions, "COMMENT ON CONSTRAINT ", row[1], " ON ",
+                    absl::StripPrefix(owner, "TABLE "), " IS ", QuotedText(row[3]), ";");
+  }
+  return additions;
 }
 
 }  // namespace cli

@@ -14,7 +14,8 @@ namespace cli {
 struct DumpedSchema {
   std::string create_database;
   std::vector<std::string> statements;
-  // It changes with the schema, but not with what a move itself sets.
+  std::vector<std::string> remarks;  // Each says how a statement was adapted to Isochron.
+  // This hash changes with the schema, but not with what a move itself sets.
   std::string fingerprint;
 };
 
@@ -30,7 +31,11 @@ absl::StatusOr<std::vector<std::string>> DumpRoles(Side* source, Side* target,
 absl::StatusOr<std::vector<std::string>> TryStatements(Side* target,
                                                        const std::vector<std::string>& statements);
 
-// Whether a step that failed so may succeed when it runs again, as after the loss of a node.
+// Drops the CHECK constraints that are NOT VALID, because old rows may break them and could not be
+// copied. Returns the statements that add them again.
+absl::StatusOr<std::string> TakeUncheckedConstraints(Side* target);
+
+// Returns whether a step with this error may succeed when it runs again, as after a node's loss.
 bool IsWorthAnotherTry(const absl::Status& error);
 
 }  // namespace cli

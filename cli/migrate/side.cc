@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 
+#include <charconv>
 #include <chrono>
 #include <optional>
 #include <thread>
@@ -17,13 +18,22 @@ namespace cli {
 namespace {
 
 constexpr char kMoveApplication[] = "isochron migrate";
-// As options of the connection, they override stored defaults and survive a reconnection.
+// As options of the connection, these settings override stored defaults and survive a reconnection.
 constexpr char kMoveSettings[] =
     " -c default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0"
     " -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c TimeZone=UTC"
     " -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c bytea_output=hex"
     " -c search_path=pg_catalog -c row_security=off -c standard_conforming_strings=on"
     " -c client_encoding=UTF8";
+// An older server refuses a connection that sets transaction_timeout.
+constexpr int kReleaseWithTransactionTimeout = 17;
+
+int ReleaseOfServer(const SqlClient& client) {
+  const std::string version = client.server_version();
+  int major = 0;
+  std::from_chars(version.data(), version.data() + version.size(), major);
+  return major;
+}
 
 absl::StatusOr<std::map<std::string, std::string>> OptionsOfAddress(const std::string& address) {
   const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> parsed(
@@ -69,6 +79,12 @@ absl::StatusOr<Side> Side::Open(Options options, bool replication) {
   ASSIGN_OR_RETURN(
       std::unique_ptr<SqlClient> client,
       SqlClient::Connect(SqlTarget{.address = TextOfOptions(own), .replication = replication}));
+  if (ReleaseOfServer(*client) >= kReleaseWithTransactionTimeout) {
+    SqlTarget again = client->target();
+    own["options"] += " -c transaction_timeout=0";
+    again.address = TextOfOptions(own);
+    ASSIGN_OR_RETURN(client, SqlClient::Connect(std::move(again)));
+  }
   // Another server has neither this process's environment nor what the user has typed.
   const std::string& typed = client->target().password;
   if (!typed.empty()) options["password"] = typed;
@@ -85,6 +101,8 @@ absl::StatusOr<Side> Side::NewSession(const std::string& database, bool replicat
   if (!database.empty()) options["dbname"] = database;
   return Open(std::move(options), replication);
 }
+
+int Side::release() const { return ReleaseOfServer(*client_); }
 
 std::string Side::ConnectionString() const { return TextOfOptions(options_); }
 
@@ -125,7 +143,7 @@ absl::Status Side::SetWritable(bool writable, const std::string& also) {
                                             : " SET default_transaction_read_only = on;",
                                    also)));
   ASSIGN_OR_RETURN(const std::string changed, Value("SELECT clock_timestamp()"));
-  // The way back stays, because PostgreSQL would connect again only after five seconds.
+  // The session of the way back stays, because PostgreSQL would reconnect only after five seconds.
   const std::string end_sessions = absl::StrCat(
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() "
       "AND backend_type = 'client backend' AND application_name !~ '^isochron_migrate_' "

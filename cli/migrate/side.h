@@ -30,11 +30,13 @@ class Side {
 
   SqlClient& client() { return *client_; }
   std::string database() const { return client_->database(); }
-  // With it, another server reaches this database. It has the password.
+  // Returns the server's major version. That of Isochron is 15.
+  int release() const;
+  // Returns the string with which another server connects to this database. It has the password.
   std::string ConnectionString() const;
 
   absl::Status Run(const std::string& text) { return client_->Run(text, {}); }
-  // Returns the last statement's rows. A null is "".
+  // Returns the last statement's rows, with "" for each null.
   absl::StatusOr<TextRows> Rows(const std::string& text);
   // Returns the first value, or "" if there is no row.
   absl::StatusOr<std::string> Value(const std::string& text);
@@ -47,7 +49,7 @@ class Side {
   absl::Status SetWritable(bool writable, const std::string& also = "");
 
  private:
-  using Options = std::map<std::string, std::string>;  // By libpq's keywords.
+  using Options = std::map<std::string, std::string>;  // The keys are libpq's keywords.
 
   Side(Options options, std::unique_ptr<SqlClient> client)
       : options_(std::move(options)), client_(std::move(client)) {}

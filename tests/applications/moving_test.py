@@ -3,14 +3,18 @@
 Usage: moving_test.py ISOCHRON [TEST...]
 """
 
+import itertools
 import os
 import re
 import subprocess
 import sys
 import tempfile
+import textwrap
 import threading
 import unittest
 from pathlib import Path
+
+import psycopg2
 
 import databases
 from node_process import Node, start_cluster, until
@@ -19,10 +23,10 @@ ISOCHRON = os.path.abspath(sys.argv.pop(1))
 PAGE = (Path(__file__).resolve().parents[2] / "docs/moving.md").read_text(encoding="utf-8")
 
 
-@unittest.skipUnless(databases.HAS_POSTGRESQL, "it needs PostgreSQL 15")
+@unittest.skipUnless(databases.HAS_POSTGRESQL, "it needs PostgreSQL")
 class Case(unittest.TestCase):
     def start(self, count):
-        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.folder = folder = self.enterContext(tempfile.TemporaryDirectory())
         self.nodes = [Node(ISOCHRON, folder, n + 1, clock="fixed:100us") for n in range(count)]
         for node in self.nodes:
             self.addCleanup(node.end)
@@ -34,7 +38,7 @@ class Case(unittest.TestCase):
         self.source = server.create("shop")
         self.target = databases.Database(self.nodes[-1].sql_port, "shop")
         self.variables = {
-            "PATH": f"{os.path.dirname(ISOCHRON)}:{os.environ['PATH']}",
+            "PATH": ":".join([os.path.dirname(ISOCHRON), databases.POSTGRESQL, os.environ["PATH"]]),
             "SOURCE": f"postgresql://postgres@127.0.0.1:{server.port}/shop",
             "NODES": " ".join(node.sql_address for node in self.nodes)}
 
@@ -154,7 +158,14 @@ class Objects(Case):
         self.target.psql("SET default_transaction_read_only = off;\nCREATE TABLE own (n int)")
         self.assertIn("cannot follow Isochron",
                       self.migrate("--cut-over --accept-schema-changes --way-back", 1))
-        self.source.psql("UPDATE cache SET n = n")
+        self.source.psql("CREATE SEQUENCE later")
+        self.assertIn("lacks public.later", self.migrate("--cut-over --accept-schema-changes", 1))
+        self.source.psql("DROP SEQUENCE later")
+        # Isochron refuses the value of this sequence only after the writes have stopped.
+        self.source.psql("CREATE SEQUENCE wide START 100")
+        self.target.psql("BEGIN READ WRITE; CREATE SEQUENCE wide MAXVALUE 9; COMMIT")
+        self.assertIn("may go on", self.migrate("--cut-over --accept-schema-changes", 1))
+        self.source.psql("UPDATE cache SET n = n; DROP SEQUENCE wide")
         self.migrate("--cut-over --accept-schema-changes")
 
         self.assertEqual("3\n7|4|50|\\x616263", self.value(self.target, """
@@ -164,6 +175,125 @@ class Objects(Case):
         self.assertEqual(self.value(self.source, password), self.value(self.target, password))
         self.assertEqual("\\x616263", self.value(self.target, "SET ROLE ada; SELECT lo_get(4711)"))
         self.assertIn("is not empty", self.migrate(status=1))
+
+
+class Schema(Case):
+    CHANGES = """
+        INSERT INTO customers (name) SELECT 'new' || max(id) FROM customers;
+        UPDATE customers SET visits = visits + 1;
+        INSERT INTO orders (customer, day, amount) VALUES (3, '2020-01-01', 1.000);
+        UPDATE orders SET day = '2023-01-01' WHERE customer = 3;
+        DELETE FROM log WHERE amount = 1000; UPDATE secrets SET v = random() * 1e6;
+        TRUNCATE no_columns; INSERT INTO no_columns DEFAULT VALUES;
+        INSERT INTO cache DEFAULT VALUES; SELECT nextval('down')"""
+
+    def assert_refuses_all_writes(self, side):
+        for write in ["INSERT INTO log VALUES (1)", "DELETE FROM orders", "TRUNCATE old_orders",
+                      "SET LOCAL session_replication_role = replica; UPDATE cache SET id = -id"]:
+            with side.cursor() as cursor, self.assertRaisesRegex(
+                    psycopg2.errors.ReadOnlySqlTransaction, "has stopped the writes"):
+                cursor.execute("BEGIN READ WRITE")
+                cursor.execute(write)
+
+    def keep_overriding_the_default(self, committed):
+        """Writes to the source until it is refused, and lists each acknowledged row."""
+        for amount in itertools.count(1000):
+            try:
+                with self.source.cursor() as cursor:
+                    cursor.execute("SET default_transaction_read_only = off")
+                    cursor.execute("INSERT INTO log SELECT %s FROM pg_sleep(0.02)", [amount])
+                    committed.append(str(amount))
+            except psycopg2.errors.ReadOnlySqlTransaction:
+                return
+            except psycopg2.OperationalError:
+                pass  # The cut-over has ended the session.
+            if self.stop.is_set():
+                return
+
+    def test_all_moves_there_and_back_and_no_write_is_lost(self):
+        self.start(1)
+        self.source.psql((Path(databases.HERE) / "moving.sql").read_text(encoding="utf-8"))
+        if int(self.value(self.source, "SHOW server_version_num")) >= 180000:
+            self.source.psql("ALTER TABLE lax ADD minus int GENERATED ALWAYS AS (-n) VIRTUAL")
+        said = self.migrate()
+        self.assertIn("comments on 1 large objects do not move", said)
+        self.assertIn("way back would stop at an update or delete of public.generated_key", said)
+        self.source.psql(self.CHANGES + """;
+            UPDATE generated_key SET v = 1 WHERE b = 4;
+            DELETE FROM log WHERE amount::text = '1.000'""")
+
+        self.stop, committed = threading.Event(), []
+        writer = threading.Thread(target=self.keep_overriding_the_default, args=[committed])
+        writer.start()
+        self.addCleanup(writer.join)
+        self.addCleanup(self.stop.set)
+        self.assertEqual(2, self.migrate("--cut-over --way-back").count("checksums are equal"))
+        self.assert_refuses_all_writes(self.source)
+        writer.join()
+        self.assertLessEqual(set(committed), set(self.value(
+            self.target, "SELECT amount FROM log").split()))
+        with self.assertRaisesRegex(AssertionError, "permission denied for function lo_put"):
+            self.source.psql("SET ROLE ada; BEGIN READ WRITE; SELECT lo_put(4711, 0, 'x')")
+
+        self.assertEqual("2|-5|Old rows break it.|3", self.value(self.target, """
+            SELECT n, nextval('down'), (SELECT obj_description(oid, 'pg_constraint')
+                                        FROM pg_constraint WHERE conname = 'from_now_on'),
+                   (SELECT count(*) FROM pg_constraint WHERE NOT convalidated) FROM report"""))
+        self.assertEqual("ada", self.value(self.target, "SET ROLE ada; SELECT owner FROM secrets"))
+        self.target.psql(self.CHANGES + "; SELECT lo_put(4711, 0, 'x')")
+        self.assertIn("checksums are equal", self.migrate("--go-back"))
+        self.assert_refuses_all_writes(self.target)
+        self.assertEqual("3|-9|\\x786263|", self.value(self.source, """
+            SELECT n, nextval('down'), lo_get(4711), to_regnamespace('isochron_migrate')
+            FROM report"""))
+        self.source.psql(self.CHANGES + "; SET ROLE ada; SELECT lo_put(4711, 0, 'y')")
+
+        self.target.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
+        self.target.psql(self.CHANGES)
+
+    def append_to_dumps(self, program, statements):
+        """Lets `program` print `statements` too, as that of a newer PostgreSQL would."""
+        path = Path(self.folder) / program
+        path.write_text(f'#!/bin/sh\n{databases.POSTGRESQL}/{program} "$@"\n'
+                        f"cat <<'END'\n{textwrap.dedent(statements)}\nEND\n")
+        path.chmod(0o755)
+
+    def test_what_newer_dumps_contain(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE ROLE staff; CREATE ROLE ada; CREATE ROLE lazy NOINHERIT; CREATE ROLE guest;
+            CREATE TABLE "MAINTAIN" (n int)""")
+        self.variables["PATH"] = f"{self.folder}:{self.variables['PATH']}"
+        self.append_to_dumps("pg_dumpall", """
+            GRANT "staff" TO "ada" WITH ADMIN OPTION, INHERIT TRUE GRANTED BY "postgres";
+            GRANT "staff" TO "lazy" WITH INHERIT FALSE GRANTED BY "postgres";
+            GRANT "staff" TO "guest" WITH INHERIT FALSE GRANTED BY "postgres";
+            GRANT "ada" TO "guest" WITH INHERIT TRUE, SET FALSE GRANTED BY "postgres";""")
+        self.append_to_dumps("pg_dump", r"""
+            \restrict key
+            SET transaction_timeout = 0;
+            CREATE TABLE public.t (
+                a integer CONSTRAINT t_a_not_null NOT NULL,
+                b text GENERATED ALWAYS AS (((a)::text || ') GENERATED ALWAYS AS ('::text)),
+                c integer GENERATED ALWAYS AS ((a * 2)) STORED NOT NULL
+            );
+            GRANT SELECT,MAINTAIN,UPDATE ON TABLE public."MAINTAIN" TO staff;
+            GRANT INSERT,MAINTAIN ON TABLE public.t TO staff;
+            GRANT MAINTAIN ON TABLE public.t TO guest;
+            ALTER DEFAULT PRIVILEGES FOR ROLE ada GRANT MAINTAIN,UPDATE ON TABLES TO staff;
+            \unrestrict key""")
+        said = self.migrate("--skip-refused")
+        self.assertEqual(["staff", "ada"], re.findall(r'Refused: GRANT "(.*)" TO "guest"', said))
+        self.assertEqual(2, said.count("Refused"))
+        for remark in "MAINTAIN does not move", "become stored", "no membership with SET FALSE":
+            self.assertIn(remark, said)
+        self.assertEqual("1) GENERATED ALWAYS AS (\nt|t|t|f|f", self.value(
+            self.target, """
+            BEGIN READ WRITE; INSERT INTO t VALUES (1) RETURNING b;
+            SELECT has_table_privilege('ada', '"MAINTAIN"', 'UPDATE'),
+                   has_table_privilege('ada', 't', 'INSERT'),
+                   pg_has_role('lazy', 'staff', 'MEMBER'), pg_has_role('lazy', 'staff', 'USAGE'),
+                   pg_has_role('guest', 'staff', 'MEMBER')"""))
 
 
 if __name__ == "__main__":
