@@ -48,7 +48,7 @@ add_floor(
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc
           backup/harmed_place.cc backup/schedule_scenario.cc backup/scope_model.cc
           scenarios/subscription_scenario.cc servers/simulated_dialer.cc
-          scenarios/standby_scenario.cc
+          scenarios/standby_scenario.cc scenarios/across_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/liveness sql/coordination sql/session sql/subscriptions server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)

@@ -45,5 +45,6 @@ add_floor(
     answers/answer_log.cc
     answers/mixed_reads.cc
     answers/true_versions.cc
+    sql_addresses.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings absl::str_format)

@@ -40,6 +40,7 @@ void RunSqlBankScenario(simulated::Universe* universe);
 void RunSqlRebalanceScenario(simulated::Universe* universe);
 void RunSqlLoopsScenario(simulated::Universe* universe);
 Scenario SqlRegionsScenario();
+Scenario SqlAcrossScenario();
 void RunSqlReplaceScenario(simulated::Universe* universe);
 void RunSqlRecoverScenario(simulated::Universe* universe);
 void RunSqlPassingFaultsScenario(simulated::Universe* universe);

@@ -133,6 +133,7 @@ std::vector<Scenario> SqlScenarios() {
        RunSqlLoopsScenario,
        {"cluster.replica_changed_loop", "paxos.move_cut_by_crash"}},
       SqlRegionsScenario(),
+      SqlAcrossScenario(),
       {"sql-replace", "a node loses its disk and rejoins at its address: the cluster heals",
        RunSqlReplaceScenario},
       {"sql-recover", "two of three nodes are lost: recovery keeps every transfer whole",
