@@ -78,7 +78,7 @@ class AdvisoryLocks {
   // Returns nullopt if the lock is taken and the caller does not wait. Fails with 40P01 on a
   // deadlock.
   runtime::Task<absl::StatusOr<std::optional<Ticket>>> Acquire(Wanted wanted);
-  // After a failure, the release continues in the background. So does a late one.
+  // A release that has failed, or is late (AL-LATE), continues in the background.
   runtime::Task<absl::Status> Release(std::vector<Ticket> tickets);
   void ReleaseLater(std::vector<Ticket> tickets);
   // Returns the requests of all nodes whose leases have not expired.
@@ -113,10 +113,11 @@ class AdvisoryLocks {
 
   // Stores the releases in `given_up_`, unless requests for the same locks come first.
   runtime::Task<void> ReleaseAfterPause();
-  // Returns the late releases of the lock that have yet to begin, after a wait for the others.
+  // Waits for the lock's late releases that are under way. Returns those that have not begun, which
+  // the caller must store.
   runtime::Task<std::vector<Ticket>> TakeOverReleases(AdvisoryKey key);
   runtime::Task<absl::Status> WaitForReleases(AdvisoryKey key);
-  // Whether the request is one of this node that no session holds or waits for.
+  // Whether this node has made the request, and no session holds it or waits for it any longer.
   bool HasEnded(uint64_t lease, uint64_t number) const;
   // Returns those of `requests` whose nodes say that they have ended.
   runtime::Task<RequestIds> FindReleased(AdvisoryQueue requests);
@@ -137,7 +138,7 @@ class AdvisoryLocks {
   std::deque<Written> written_;   // The last few, the newest first.
   uint64_t requests_made_ = 0;
   std::vector<Ticket> given_up_;          // The late releases that have not begun.
-  std::multiset<AdvisoryKey> releasing_;  // The locks of those that are under way.
+  std::multiset<AdvisoryKey> releasing_;  // The locks whose late releases are under way.
   runtime::Event released_;
   runtime::TaskScope scope_;
   runtime::Network::Registration questions_;

@@ -95,7 +95,7 @@ struct Sequences::Supply {
   runtime::MonotonicTime ahead_until = runtime::MonotonicTime::Min();
   bool quick = false;    // The demand was quick when `block` was reserved.
   uint64_t writing = 0;  // The version of the counter that a commit in flight writes, or 0.
-  // While the leader reserves a block for this node: the end of its lease.
+  // The end of the lease of a block that the leader is reserving for this node, if there is one.
   std::optional<Timestamp> awaited = {};
   // Acts as a lock: IdleSupply() resets it, and Release() sets it when `block` is up to date.
   runtime::Event idle;
@@ -207,7 +207,8 @@ Sequences::Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::G
 
 Task<void> Sequences::Close() {
   reservations_ = {};
-  (co_await runtime::Yield()).IgnoreError();  // Its calls end their transactions in that turn.
+  // The calls of other nodes that were just cancelled end their transactions in this turn.
+  (co_await runtime::Yield()).IgnoreError();
   co_await scope_.Close();
   std::vector<Task<absl::Status>> returns;
   for (const auto& [key, supply] : supplies_) {

@@ -80,7 +80,8 @@ class PeerJob final : public RowJob {
     IndexRows keys;
   };
 
-  // Returns the keys that must be unique, for those of `stored` that are rows of the side.
+  // Returns the unique keys of the side's rows in `stored`. A row that the index leaves out, or
+  // whose key may repeat because of a null, gives none.
   static Task<absl::StatusOr<Batch>> KeysOf(Side* side, const std::vector<txn::ScannedRow>* stored);
   Task<absl::Status> Compare(RowAccess* source, size_t side, const Batch* keys);
   absl::Status Duplicated(const Row& key) const;
@@ -89,7 +90,7 @@ class PeerJob final : public RowJob {
   txn::Gateway* const gateway_;
   const PeerIndexes own_;
   const PeerIndexes peers_;
-  std::deque<Side> sides_;  // The first is for `own_`, and the others for `peers_`.
+  std::deque<Side> sides_;  // The side of `own_`, and then one for each of `peers_`.
   bool online_ = false;
 };
 
