@@ -377,6 +377,10 @@ bool LoopRows::IsDistant(const Table& table) const {
   const Forwarder& forwarder = frame_.session().database.forwarder();
   const Catalog& catalog = *frame_.stored_catalog();
   const Table* const stored = catalog.FindTable(table.id);
+  // During a cut, a table that the region does not keep may have a replica or its last known leader
+  // here. It is out of reach all the same (SC-REGION).
+  if (stored != nullptr && !rows_->reader().CheckConnected().ok())
+    return !rows_->Reach(table.id).ok();
   if (!forwarder.active() || stored == nullptr || HasLocalReads(catalog, table.id)) return false;
   const Table& root = RootOf(catalog, *stored);
   const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));

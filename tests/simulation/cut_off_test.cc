@@ -41,22 +41,24 @@ class CutOffRegion : public testing::Test {
   CutOffRegion() {
     Must(1, "CREATE ROLE ada LOGIN SUPERUSER");
     Must(1, "CREATE TABLE visits (id serial PRIMARY KEY, code int UNIQUE) WITH (zones = 'eu')");
-    Must(1,
-         "CREATE TABLE users (region text, id int, PRIMARY KEY (region, id)) "
-         "PARTITION BY LIST (region);"
-         "CREATE TABLE users_eu PARTITION OF users FOR VALUES IN ('eu') WITH (zones = 'eu');"
-         "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
-         "CREATE UNIQUE INDEX ON users (id) WITH (across_partitions) WHERE id > 99;"
-         "INSERT INTO users VALUES ('eu', 100);"
-         "CREATE TABLE news (id int PRIMARY KEY);"
-         "CREATE TABLE likes (id int PRIMARY KEY, news int REFERENCES news, stars int) "
-         "WITH (zones = 'eu');"
-         "CREATE TABLE replies (liked int REFERENCES likes ON DELETE CASCADE);"
-         "CREATE TABLE cards (region text, owner int, FOREIGN KEY (region, owner) REFERENCES users)"
-         "WITH (zones = 'eu');"
-         "INSERT INTO news VALUES (1); INSERT INTO likes VALUES (1, 1, 0);"
-         "CREATE VIEW visited AS SELECT count(*) FROM visits;"
-         "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
+    Must(
+        1,
+        "CREATE TABLE users (region text, id int, PRIMARY KEY (region, id)) "
+        "PARTITION BY LIST (region);"
+        "CREATE TABLE users_eu PARTITION OF users FOR VALUES IN ('eu') WITH (zones = 'eu');"
+        "CREATE TABLE users_asia PARTITION OF users FOR VALUES IN ('asia') WITH (local_reads = on);"
+        "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
+        "CREATE UNIQUE INDEX ON users (id) WITH (across_partitions) WHERE id > 99;"
+        "INSERT INTO users VALUES ('eu', 100);"
+        "CREATE TABLE news (id int PRIMARY KEY);"
+        "CREATE TABLE likes (id int PRIMARY KEY, news int REFERENCES news, stars int) "
+        "WITH (zones = 'eu');"
+        "CREATE TABLE replies (liked int REFERENCES likes ON DELETE CASCADE);"
+        "CREATE TABLE cards (region text, owner int, FOREIGN KEY (region, owner) REFERENCES users)"
+        "WITH (zones = 'eu');"
+        "INSERT INTO news VALUES (1); INSERT INTO likes VALUES (1, 1, 0);"
+        "CREATE VIEW visited AS SELECT count(*) FROM visits;"
+        "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
     // A shard whose replica is moving has four voters, and needs both sides for its majority.
     const std::string moves =
         "SELECT count(*) FROM isochron.operations WHERE began > now() - interval '10s'";
@@ -90,8 +92,19 @@ class CutOffRegion : public testing::Test {
 };
 
 TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
-  // A key across partitions finds a row at home, but takes no new value.
+  // A key across partitions finds a row at home, but takes no new value. The first partition is
+  // outside, although it has a replica here.
+  const std::string by_key = " ON CONFLICT (id) WHERE id > 99 ";
+  for (const std::string level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    ExpectNoTrip(
+        4, {"SET isochron.isolation_levels = on", "BEGIN ISOLATION LEVEL " + level,
+            "SELECT * FROM users WHERE id = 100 AND id > 99",
+            "SELECT * FROM users WHERE id = 100 AND id > 99 FOR UPDATE",
+            "INSERT INTO users VALUES ('eu', 100) ON CONFLICT DO NOTHING",
+            "INSERT INTO users VALUES ('eu', 100)" + by_key + "DO UPDATE SET id = 100", "COMMIT"});
+  }
   ExpectNoTrip(4, {"SELECT * FROM users WHERE id = 100 AND id > 99"});
+  ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 101)" + by_key + "DO NOTHING"});
   ExpectRefusedAtOnce({"SELECT * FROM users WHERE id = 101 AND id > 99"});
   ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 101)"});
   ExpectNoTrip(4, {"DELETE FROM users WHERE id = 100 AND id > 99"});

@@ -194,6 +194,16 @@ void FarRows::ExpectSearchesToEndAtHome() {
   EXPECT_EQ(Measure({"SET isochron.disabled_rewrites = home_first", lookups[0].first}, 1),
             "2@shop in 1");
   EXPECT_EQ(Measure({"UPDATE people SET cents = 0 WHERE email = '2@shop' RETURNING id"}), "2 in 0");
+  // An upsert ends at home too, and otherwise finds its row in another region.
+  const auto upsert = [this](const char* values, const char* arbiter) {
+    return Measure({"BEGIN", absl::StrCat("INSERT INTO people VALUES ", values, " ON CONFLICT ",
+                                          arbiter, " DO UPDATE SET cents = 0 RETURNING id")},
+                   1);
+  };
+  EXPECT_EQ(upsert("('eu', 9, '2@shop')", "(email)"), "2 in 0");
+  EXPECT_EQ(upsert("('eu', 2, '9@shop')", "(region, id)"), "2 in 0");
+  EXPECT_EQ(upsert("('eu', 9, '9@shop')", "(email)"), "9 in 1");
+  EXPECT_EQ(upsert("('eu', 9, '3@shop')", "(email)"), "3 in 2");
   // One trip asks the other partitions for both keys.
   EXPECT_EQ(Measure({"BEGIN", "INSERT INTO people VALUES ('eu', 7, '7@shop') RETURNING id"}, 1),
             "7 in 1");

@@ -180,7 +180,7 @@ Task<absl::Status> OnConflict::SearchWithLocks(RowChanger* changer, const Index*
   for (size_t i = 0; i < rows->size(); ++i) {
     if (!(*findings)[i].conflicts) open.push_back(&(*rows)[i]);
   }
-  CO_RETURN_IF_ERROR(co_await writer->ReadConflicts(open));
+  CO_RETURN_IF_ERROR(co_await writer->ReadConflicts(open, arbiter));
   std::vector<txn::Key> keys;
   std::vector<Finding*> conflicting;
   CO_RETURN_IF_ERROR(Guarded([&]() -> absl::Status {

@@ -400,21 +400,41 @@ absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> TableWriter::SearchesHomeFirst() const {
+  const auto is_distant = [this](const PeerIndexes::Peer& peer) {
+    return context_.rows->IsDistant(*peer.table);
+  };
+  for (const Part& part : parts_) {
+    ASSIGN_OR_RETURN(const PeerIndexes* const peers, PeersOf(part));
+    if (peers != nullptr && std::ranges::any_of(peers->peers(), is_distant))
+      return !context_.rows->IsDistant(table_);
+  }
+  return false;
+}
+
 Task<absl::StatusOr<std::vector<bool>>> TableWriter::FindVisibleConflicts(
     const std::vector<Row>* rows, const Index* index) const {
-  std::vector<txn::Key> keys;
-  std::vector<size_t> ends;  // Where the keys of each row end.
-  for (const Row& row : *rows) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> own, Guarded([&] { return UniqueKeys(row, index); }));
-    for (txn::Key& key : own) keys.push_back(std::move(key));
-    ends.push_back(keys.size());
-  }
+  CO_ASSIGN_OR_RETURN(const bool home_first, Guarded([&] { return SearchesHomeFirst(); }));
   std::vector<bool> conflicts(rows->size());
-  if (keys.empty()) co_return conflicts;
-  CO_ASSIGN_OR_RETURN(const txn::Values values,
-                      co_await context_.writes->Get(std::move(keys), RowLock::kPlain));
-  for (size_t i = 0, next = 0; i < rows->size(); ++i) {
-    for (; next < ends[i]; ++next) conflicts[i] = conflicts[i] || values[next].has_value();
+  for (const bool only_home : {true, false}) {
+    if (only_home && !home_first) continue;
+    std::vector<txn::Key> keys;
+    std::vector<size_t> owners;  // The position of each key's row.
+    for (size_t i = 0; i < rows->size(); ++i) {
+      if (conflicts[i]) continue;
+      const auto list = [&] {
+        return only_home ? OwnUniqueKeys((*rows)[i], index) : UniqueKeys((*rows)[i], index);
+      };
+      CO_ASSIGN_OR_RETURN(std::vector<txn::Key> listed, Guarded(list));
+      for (txn::Key& key : listed) keys.push_back(std::move(key));
+      owners.resize(keys.size(), i);
+    }
+    if (keys.empty()) break;
+    CO_ASSIGN_OR_RETURN(const txn::Values values,
+                        co_await context_.writes->Get(std::move(keys), RowLock::kPlain));
+    for (size_t i = 0; i < values.size(); ++i) {
+      if (values[i].has_value()) conflicts[owners[i]] = true;
+    }
   }
   co_return conflicts;
 }
@@ -441,7 +461,28 @@ Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* 
   co_return false;
 }
 
-Task<absl::Status> TableWriter::ReadConflicts(std::vector<const Row*> rows) {
+Task<absl::Status> TableWriter::DropConflictsAtHome(std::vector<const Row*>* rows,
+                                                    const Index* arbiter) {
+  std::vector<std::vector<txn::Key>> deciding;  // The keys of each row in the arbiter.
+  std::vector<txn::Key> keys;
+  for (const Row* const row : *rows) {
+    CO_ASSIGN_OR_RETURN(deciding.emplace_back(),
+                        Guarded([&] { return OwnUniqueKeys(*row, arbiter); }));
+    keys.insert(keys.end(), deciding.back().begin(), deciding.back().end());
+  }
+  CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(keys)));
+  const auto is_taken = [this](const txn::Key& key) { return locked_.At(key).has_value(); };
+  std::vector<const Row*> open;
+  for (size_t i = 0; i < rows->size(); ++i) {
+    if (std::ranges::none_of(deciding[i], is_taken)) open.push_back((*rows)[i]);
+  }
+  *rows = std::move(open);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableWriter::ReadConflicts(std::vector<const Row*> rows, const Index* arbiter) {
+  CO_ASSIGN_OR_RETURN(const bool home_first, Guarded([&] { return SearchesHomeFirst(); }));
+  if (home_first) CO_RETURN_IF_ERROR(co_await DropConflictsAtHome(&rows, arbiter));
   std::vector<txn::Key> keys;
   for (const Row* const row : rows) {
     for (const Part& part : parts_) {
@@ -473,8 +514,27 @@ absl::StatusOr<std::vector<txn::Key>> TableWriter::UniqueKeys(const Row& row,
   return keys;
 }
 
+absl::StatusOr<std::vector<txn::Key>> TableWriter::OwnUniqueKeys(const Row& row,
+                                                                 const Index* index) const {
+  std::vector<txn::Key> keys;
+  for (const Part& part : parts_) {
+    if (index != nullptr && part.index != index) continue;
+    const size_t own = keys.size();
+    RETURN_IF_ERROR(AddUniqueKeys(part, row, &keys));
+    keys.resize(std::min(keys.size(), own + 1));
+  }
+  return keys;
+}
+
 absl::StatusOr<std::optional<TableWriter::Conflict>> TableWriter::ConflictOf(
     const Row& row, const Index* index) const {
+  if (index == nullptr && table_.partition) {
+    // After a conflict in any index of this partition, the peers' entries may not have been read.
+    ASSIGN_OR_RETURN(std::vector<txn::Key> own, OwnUniqueKeys(row, index));
+    for (txn::Key& key : own) {
+      if (locked_.At(key).has_value()) return Conflict{std::move(key), &table_};
+    }
+  }
   std::vector<txn::Key> keys;
   for (const Part& part : parts_) {
     if (index != nullptr && part.index != index) continue;

@@ -67,7 +67,8 @@ class TableWriter {
   // Whether the exclusion constraint of `index` forbids the row, or any does if `index` is null.
   runtime::Task<absl::StatusOr<bool>> IsExcluded(const Row* row, const Index* index) const;
   // Reads and caches the unique index entries for these rows, so Write() need not read them again.
-  runtime::Task<absl::Status> ReadConflicts(std::vector<const Row*> rows);
+  // Other regions are not asked about a row that conflicts in this partition's `arbiter`.
+  runtime::Task<absl::Status> ReadConflicts(std::vector<const Row*> rows, const Index* arbiter);
   // Returns the keys of `row` in `index` and its peers, or in all unique indexes if it is null.
   absl::StatusOr<std::vector<txn::Key>> UniqueKeys(const Row& row, const Index* index) const;
   struct Conflict {
@@ -113,6 +114,13 @@ class TableWriter {
   absl::Status AddPeerKeys(const Part& part, const Row& row, std::vector<txn::Key>* keys) const;
   // Appends nothing, or the row's key in the index and then those in its peers.
   absl::Status AddUniqueKeys(const Part& part, const Row& row, std::vector<txn::Key>* keys) const;
+  // Like UniqueKeys(), but leaves out the keys in the peers.
+  absl::StatusOr<std::vector<txn::Key>> OwnUniqueKeys(const Row& row, const Index* index) const;
+  // Whether this partition is near and a peer is distant, so that a conflict here saves a trip.
+  absl::StatusOr<bool> SearchesHomeFirst() const;
+  // Reads the rows' keys in this partition's `arbiter`, and removes the rows whose key is taken.
+  runtime::Task<absl::Status> DropConflictsAtHome(std::vector<const Row*>* rows,
+                                                  const Index* arbiter);
   // Drops what the pass does not write, and returns the keys that Check() then needs.
   std::vector<txn::Key> KeepToPass(Pass pass, std::vector<Entry>* entries);
   // Whether the change is an update, or a part of one, that gives a row another key.
