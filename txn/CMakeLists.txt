@@ -26,7 +26,8 @@ add_floor(
           leader/proposed_commits.cc gateway/contended_keys.cc leader/locked_read.cc
           gateway/attempts.cc kernel/range_set.cc kernel/read_set.cc
           shard/journal_reader.cc shard/key_journal.cc gateway/range_reader.cc
-  PROTOS txn.proto service.proto
+          shard/coarse_keys.cc
+  PROTOS txn.proto service.proto journal.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor
            absl::strings)

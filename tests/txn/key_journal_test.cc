@@ -8,6 +8,7 @@
 #include <chrono>
 #include <cstdint>
 #include <limits>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,7 +19,10 @@
 #include "storage/store/key_list.h"
 #include "storage/store/key_order.h"
 #include "tests/storage/store_rig.h"
+#include "txn/kernel/lock.h"
+#include "txn/shard/coarse_keys.h"
 #include "txn/shard/shard_records.h"
+#include "txn/shard/wire.h"
 
 namespace txn {
 namespace {
@@ -40,16 +44,16 @@ class Journal : public testing::Test {
   // Loads the journal as after a restart right behind a checkpoint.
   void Restart(storage::GroupId group = kGroup) {
     group_ = group;
-    journal_.emplace(group);
+    journal_ = std::make_unique<KeyJournal>(group);
     journal_->StoreIf([this] { return may_store_; });
     EXPECT_TRUE(journal_->Restore(&rig_.store(), now_).ok());
   }
   // Writes the keys in one batch, `early` before the present.
-  void Write(const std::vector<Key>& keys, runtime::Duration early = {}, bool listed = true) {
+  void Write(const std::vector<Key>& keys, runtime::Duration early = {}) {
     now_ = now_ + 1s;
     storage::ApplyBatch batch = rig_.NewBatch();
     for (const Key& key : keys) batch.Put(key, now_ - early, "row");
-    if (listed) journal_->Add(batch);
+    journal_->Add(batch);
     EXPECT_TRUE(rig_.Write(std::move(batch)).ok());
   }
   void Fill(int64_t count) {
@@ -66,7 +70,7 @@ class Journal : public testing::Test {
   }
   // Goes on as the child that gets `range`.
   void Split(const KeyRange& range) {
-    paxos::Birth child{.group = storage::GroupId(group_.value() + 1),
+    paxos::Birth child{.group = storage::GroupId(++groups_),
                        .slot = {},
                        .timestamp = now_,
                        .floor = now_,
@@ -76,6 +80,28 @@ class Journal : public testing::Test {
     EXPECT_TRUE(rig_.Write(std::move(child.state)).ok());
     range_ = range;
     Restart(child.group);
+  }
+  // Splits off the keys from `first` on, and merges them back after `write` has run in the child.
+  template <typename Work>
+  void SplitAndMerge(const Key& first, Work write) {
+    Checkpoint();
+    const storage::GroupId left = group_;
+    const KeyRange all = range_;
+    Split({first, ""});
+    write();
+    Checkpoint();
+    const storage::GroupId right = group_;
+    range_ = all;
+    Restart(left);
+    journal_->AddMerged(right, {first, ""}, now_);
+    Checkpoint();
+  }
+  // Returns a key that takes 4 kB in a journal, so that a few hundred fill it.
+  static Key LongKeyOf(int64_t number) { return KeyOf(number) + std::string(4000, 'x'); }
+  size_t StoredBytes() {
+    size_t bytes = 0;
+    for (const storage::StateEntry& entry : StoredEntries()) bytes += entry.value.size();
+    return bytes;
   }
 
   Versions Read(Timestamp after, bool with_journal = true, size_t rows_max = 1000) {
@@ -109,7 +135,8 @@ class Journal : public testing::Test {
   bool may_store_ = true;
   storage::GroupId group_ = kGroup;
   KeyRange range_;
-  std::optional<KeyJournal> journal_;
+  std::unique_ptr<KeyJournal> journal_;
+  uint64_t groups_ = kGroup.value();  // The highest number that a shard has had.
 };
 
 void Journal::TakeRandomStep(runtime::Random* random) {
@@ -126,9 +153,11 @@ void Journal::TakeRandomStep(runtime::Random* random) {
   } else if (kind < 0.93) {
     Split({KeyOf(random->Uniform(0, 3)) > range_.start ? KeyOf(3) : range_.start, ""});
   } else if (kind < 0.96) {
-    // A merge brings rows that this journal has not seen.
-    Write({KeyOf(95), KeyOf(120)}, 0s, /*listed=*/false);
-    journal_->AddAllFrom(KeyOf(90), now_);
+    SplitAndMerge(KeyOf(90), [&] {
+      Write({KeyOf(95), KeyOf(120)}, random->Uniform(0, 900) * 7ms);
+      Checkpoint(random->Chance(0.3) ? now_ : Timestamp::Min());
+      Write({KeyOf(random->Uniform(90, 130))});
+    });
   } else if (const std::vector<storage::StateEntry> stored = StoredEntries(); !stored.empty()) {
     // Damage has taken an entry.
     storage::ApplyBatch batch = rig_.NewBatch();
@@ -173,17 +202,148 @@ TEST_F(Journal, StoresNothingUntilItMay) {
   EXPECT_EQ(StoredEntries().size(), 1U);
 }
 
-TEST_F(Journal, KeepsOneMegabyteAndNothingBelowTheHorizon) {
+TEST_F(Journal, KeepsTwoMegabytesAndNothingBelowTheHorizon) {
   const Timestamp start = now_;
-  for (int i = 0; i < 30; ++i) {
+  for (int i = 0; i < 40; ++i) {
     Write({KeyOf(i) + std::string(100'000, 'x')});
     Checkpoint();
   }
-  EXPECT_LE(StoredEntries().size(), 11U);
-  EXPECT_GE(StoredEntries().size(), 10U);
-  EXPECT_EQ(Read(start).size(), 30U);
+  EXPECT_LE(StoredBytes(), (2U << 20) + 101'000);
+  for (const int seconds : {0, 7, 22, 39}) {
+    EXPECT_EQ(Read(start + seconds * 1s).size(), static_cast<size_t>(40 - seconds));
+  }
   Checkpoint(/*horizon=*/now_);
   EXPECT_TRUE(StoredEntries().empty());
+}
+
+TEST_F(Journal, SparesTheUnchangedKeysOfABusyShard) {
+  Fill(30'000);
+  const Timestamp backup = now_;
+  // Each checkpoint has new keys, and one old key. The last has more than a megabyte by itself.
+  size_t written = 0;
+  for (int64_t round = 0; round < 20; ++round) {
+    std::vector<Key> keys = {KeyOf(round * 1400)};
+    for (int64_t i = 0; i < (round == 19 ? 300 : 40); ++i) {
+      keys.push_back(LongKeyOf(100'000 + round * 40 + i));
+    }
+    written += keys.size();
+    Write(keys);
+    Checkpoint();
+  }
+  // A pass over all keys takes more than one comparison for each.
+  constexpr uint64_t kCostMax = 15'000;
+  EXPECT_LT(CostOfReading(backup, written), kCostMax);
+  Restart();
+  EXPECT_LT(CostOfReading(backup, written), kCostMax);
+  SplitAndMerge(KeyOf(500), [this] { Write({KeyOf(777)}); });
+  EXPECT_LT(CostOfReading(backup, written + 1), kCostMax);
+  Split({KeyOf(1), ""});
+  EXPECT_LT(CostOfReading(backup, written), kCostMax);
+  EXPECT_EQ(Read(backup + 3s, true, 100), Read(backup + 3s, false));
+}
+
+TEST_F(Journal, SparesTheUnchangedKeysThatAMergeBrings) {
+  Fill(20'000);
+  const Timestamp backup = now_;
+  Write({KeyOf(5), KeyOf(5000)});
+  SplitAndMerge(KeyOf(100), [this] { Write({KeyOf(9000)}); });
+  const Timestamp merged = now_;
+  EXPECT_EQ(journal_->bound(), merged);
+  EXPECT_LT(CostOfReading(backup, 3), 1000U);
+  Write({KeyOf(19'000)});
+  Checkpoint();
+  Restart();
+  EXPECT_LT(CostOfReading(backup, 4), 1000U);
+  EXPECT_LT(CostOfReading(merged, 1), 1000U);
+}
+
+TEST_F(Journal, PagesThroughManyKeysAndRanges) {
+  const Timestamp start = now_;
+  Fill(9000);
+  storage::KeyList keys;
+  JournalEntry entry{.previous = start, .bound = now_};
+  size_t listed = 0;
+  for (int64_t i = 8990; i >= 0; i -= 5, listed += 3) {
+    keys.Add(KeyOf(i));
+    entry.ranges += ListOfRange({KeyOf(i + 2), KeyOf(i + 4)});
+  }
+  entry.keys = keys.bytes();
+  JournalReader reader({std::make_shared<const JournalEntry>(entry)}, start, Timestamp::Max());
+  storage::View view = rig_.NewView();
+  size_t found = 0;
+  std::optional query = storage::VersionQuery{.ranges = {KeyRange{}}, .after = start};
+  while (query) {
+    storage::VersionPage page = reader.Scan(&view, *query, now_).value();
+    found += page.versions.size();
+    query = std::move(page.rest);
+  }
+  EXPECT_EQ(found, listed);
+}
+
+TEST(JournalRecords, StaySafeForAReaderWithoutRanges) {
+  const JournalEntry entry{
+      .previous = Timestamp(1), .bound = Timestamp(2), .ranges = ListOfRange({"c", "d"})};
+  storage::StateEntry stored{JournalKey(entry.bound), EncodeJournalEntry(entry)};
+  EXPECT_EQ(DecodeJournalEntry(stored)->ranges, entry.ranges);
+  auto record = wire::Parse<wire::proto::JournalRecord>(stored.value).value();
+  record.DiscardUnknownFields();
+  stored.value = record.SerializeAsString();
+  EXPECT_EQ(DecodeJournalEntry(stored)->ranges, ListOfRange({}));
+}
+
+// Coarsens an entry with these keys, checks that it still lists each, and returns what it lists.
+std::vector<KeyRange> Coarsened(const std::vector<Key>& keys, size_t bytes_max) {
+  storage::KeyList list;
+  for (const Key& key : keys) list.Add(key);
+  JournalEntry entry{.previous = {}, .bound = {}, .keys = list.bytes()};
+  EXPECT_TRUE(Coarsen(bytes_max, &entry).ok());
+  EXPECT_LE(entry.keys.size() + entry.ranges.size(), bytes_max);
+  std::vector<KeyRange> ranges;
+  const auto add_key = [&](absl::string_view key) { ranges.push_back(PointRange(Key(key))); };
+  EXPECT_TRUE(storage::ForEachKey(entry.keys, add_key).ok());
+  EXPECT_TRUE(ForEachRange(entry.ranges, [&](const KeyRange& one) { ranges.push_back(one); }).ok());
+  UniteRanges(&ranges);
+  for (const Key& key : keys) {
+    const auto behind = std::ranges::upper_bound(ranges, key, {}, &KeyRange::start);
+    EXPECT_TRUE(behind != ranges.begin() && behind[-1].Contains(key));
+  }
+  return ranges;
+}
+
+Key RandomBytes(runtime::Random* random, int64_t count) {
+  Key key;
+  for (int64_t i = 0; i < count; ++i) key.push_back(static_cast<char>(random->Next()));
+  return key;
+}
+
+TEST(CoarseKeys, ListFewOtherKeysThanThoseWritten) {
+  runtime::Random random(1);
+  // One table gets random UUIDs. Another has two keys, which share a longer prefix than those.
+  const Key far = "b-long-common-prefix-";
+  std::vector<Key> keys = {far + "1", far + "9"};
+  for (int i = 0; i < 2000; ++i) keys.push_back("a" + RandomBytes(&random, 16));
+  const std::vector<KeyRange> ranges = Coarsened(keys, 17'000);
+  const auto is_listed = [&ranges](const Key& key) {
+    const auto behind = std::ranges::upper_bound(ranges, key, {}, &KeyRange::start);
+    return behind != ranges.begin() && behind[-1].Contains(key);
+  };
+  EXPECT_FALSE(is_listed(far + "5"));
+  int others = 0;
+  for (int i = 0; i < 1000; ++i) others += is_listed("a" + RandomBytes(&random, 16)) ? 1 : 0;
+  EXPECT_LT(others, 20);
+}
+
+TEST(CoarseKeys, FitAndListEveryKey) {
+  runtime::Random random(2);
+  for (int round = 0; round < 40; ++round) {
+    const Key prefix(random.Chance(0.2) ? 3000 : 0, random.Chance(0.5) ? '\xff' : 'p');
+    std::vector<Key> keys(static_cast<size_t>(random.Uniform(1, 300)), prefix);
+    for (Key& key : keys) {
+      key.append(static_cast<size_t>(random.Uniform(0, 9)), random.Chance(0.5) ? '\xff' : '\0');
+      key += RandomBytes(&random, random.Uniform(0, 30));
+    }
+    Coarsened(keys, 1024);
+  }
 }
 
 TEST(KeyLists, RefuseMalformedBytes) {

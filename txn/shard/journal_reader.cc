@@ -7,11 +7,12 @@
 #include <iterator>
 #include <limits>
 #include <ranges>
-#include <set>
 
 #include "runtime/status_macros.h"
 #include "storage/store/key_list.h"
+#include "txn/journal.pb.h"
 #include "txn/kernel/lock.h"
+#include "txn/shard/coarse_keys.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
 
@@ -22,7 +23,7 @@ using runtime::Timestamp;
 namespace {
 
 constexpr uint64_t kJournalSignBit = uint64_t{1} << 63;
-// Limits on the listed keys that one page visits.
+// The number of listed keys and ranges that one page may visit lies between these limits.
 constexpr size_t kListedKeysMin = 1024;
 constexpr size_t kListedKeysMax = 16 << 10;
 
@@ -38,32 +39,66 @@ bool IsQueried(const storage::VersionQuery& query, absl::string_view key) {
   return behind != query.ranges.begin() && std::prev(behind)->Contains(key);
 }
 
+bool IsQueried(const storage::VersionQuery& query, const KeyRange& listed) {
+  const auto first = std::ranges::partition_point(query.ranges, [&listed](const KeyRange& range) {
+    return !range.end.empty() && range.end <= listed.start;
+  });
+  return first != query.ranges.end() && Overlap(*first, listed);
+}
+
+// Keeps the lowest `count` ranges, and leaves the others to the next page.
+void KeepLowest(size_t count, ListedKeys* listed) {
+  std::vector<KeyRange>& ranges = listed->ranges;
+  UniteRanges(&ranges);
+  if (ranges.size() <= count) return;
+  listed->next = std::move(ranges[count].start);
+  ranges.resize(count);
+}
+
 // Returns the lowest keys of the query that the entries list.
 absl::StatusOr<ListedKeys> FindListedKeys(const JournalReader::Entries& entries,
                                           const storage::VersionQuery& query) {
-  const size_t keys_max = std::clamp(query.rows_max, kListedKeysMin, kListedKeysMax);
-  std::set<Key, std::less<>> keys;
-  const auto add = [&](absl::string_view key) {
-    if (keys.size() > keys_max && key >= absl::string_view(*keys.rbegin())) return;
-    if (!IsQueried(query, key)) return;
-    keys.emplace(key);
-    if (keys.size() > keys_max + 1) keys.erase(std::prev(keys.end()));
-  };
-  std::optional<Key> all_from;
-  for (const auto& entry : entries) {
-    RETURN_IF_ERROR(storage::ForEachKey(entry->keys, add));
-    if (entry->all_from && (!all_from || *entry->all_from < *all_from)) all_from = entry->all_from;
-  }
-  if (all_from) keys.erase(keys.lower_bound(*all_from), keys.end());
+  const size_t count_max = std::clamp(query.rows_max, kListedKeysMin, kListedKeysMax);
   ListedKeys listed;
-  if (keys.size() > keys_max) listed.next = std::move(keys.extract(std::prev(keys.end())).value());
-  listed.ranges.reserve(keys.size() + 1);
-  for (const Key& key : keys) listed.ranges.push_back(PointRange(key));
-  if (all_from && !listed.next) listed.ranges.push_back({*std::move(all_from), ""});
+  const auto add = [&](KeyRange range) {
+    listed.ranges.push_back(std::move(range));
+    if (listed.ranges.size() > 2 * count_max) KeepLowest(count_max, &listed);
+  };
+  const auto add_key = [&](absl::string_view key) {
+    if (listed.next && key >= absl::string_view(*listed.next)) return;
+    if (IsQueried(query, key)) add(PointRange(Key(key)));
+  };
+  const auto add_range = [&](const KeyRange& range) {
+    if (listed.next && range.start >= *listed.next) return;
+    if (IsQueried(query, range)) add(listed.next ? Intersection(range, {"", *listed.next}) : range);
+  };
+  for (const auto& entry : entries) {
+    RETURN_IF_ERROR(storage::ForEachKey(entry->keys, add_key));
+    RETURN_IF_ERROR(ForEachRange(entry->ranges, add_range));
+  }
+  KeepLowest(count_max, &listed);
   return listed;
 }
 
 }  // namespace
+
+std::string ListOfRange(const KeyRange& range) {
+  storage::KeyList list;
+  list.Add(range.start);
+  list.Add(range.end);
+  return list.bytes();
+}
+
+absl::Status ForEachRange(absl::string_view list,
+                          const std::function<void(const KeyRange&)>& visit) {
+  KeyRange range;
+  bool has_start = false;
+  RETURN_IF_ERROR(storage::ForEachKey(list, [&](absl::string_view key) {
+    (has_start ? range.end : range.start).assign(key.data(), key.size());
+    if (std::exchange(has_start, !has_start)) visit(range);
+  }));
+  return has_start ? wire::Bad("a range of the journal without an end") : absl::OkStatus();
+}
 
 std::string JournalKey(Timestamp bound) {
   std::string key(kJournalPrefix);
@@ -76,8 +111,12 @@ std::string EncodeJournalEntry(const JournalEntry& entry) {
   wire::proto::JournalRecord out;
   out.set_previous(entry.previous.nanoseconds());
   out.set_keys(entry.keys);
-  if (entry.all_from) out.set_all_from(*entry.all_from);
-  return out.SerializeAsString();
+  if (entry.ranges.empty()) return out.SerializeAsString();
+  // A reader that does not know the ranges visits all keys, and so misses none.
+  out.set_all_from("");
+  wire::proto::JournalRanges ranges;
+  ranges.set_starts_and_ends(entry.ranges);
+  return out.SerializeAsString() + ranges.SerializeAsString();
 }
 
 absl::StatusOr<JournalEntry> DecodeJournalEntry(const storage::StateEntry& stored) {
@@ -90,7 +129,10 @@ absl::StatusOr<JournalEntry> DecodeJournalEntry(const storage::StateEntry& store
   JournalEntry entry{.previous = Timestamp(in.previous()),
                      .bound = Timestamp(static_cast<int64_t>(number ^ kJournalSignBit)),
                      .keys = std::move(*in.mutable_keys())};
-  if (in.has_all_from()) entry.all_from = in.all_from();
+  if (!in.has_all_from()) return entry;
+  ASSIGN_OR_RETURN(auto ranges, wire::Parse<wire::proto::JournalRanges>(stored.value));
+  entry.ranges = std::move(*ranges.mutable_starts_and_ends());
+  if (entry.ranges.empty()) entry.ranges = ListOfRange({in.all_from(), ""});
   return entry;
 }
 

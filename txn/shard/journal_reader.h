@@ -8,6 +8,7 @@
 #ifndef TXN_SHARD_JOURNAL_READER_H_
 #define TXN_SHARD_JOURNAL_READER_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,7 +17,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/time.h"
+#include "storage/ids.h"
 #include "storage/key_range.h"
 #include "storage/store/version_scan.h"
 #include "storage/store/view.h"
@@ -28,9 +31,17 @@ struct JournalEntry {
   runtime::Timestamp previous;  // No version of an earlier batch is above it.
   runtime::Timestamp bound;     // Nor is one of these batches above this, which is higher.
   std::string keys = {};        // A storage::KeyList.
-  // If set, all keys from this one on count as listed.
-  std::optional<storage::Key> all_from = {};
+  // A storage::KeyList with the start and the end of each range whose keys all count as listed.
+  std::string ranges = {};
+  // In the entry of a merge, the shard that had the keys of `ranges`. It is not stored.
+  std::optional<storage::GroupId> merged = {};
 };
+
+// Returns the list for JournalEntry::ranges that has one range. Lists may be concatenated.
+std::string ListOfRange(const storage::KeyRange& range);
+// Calls `visit` with each range of such a list. Returns DATA_LOSS if it is malformed.
+absl::Status ForEachRange(absl::string_view list,
+                          const std::function<void(const storage::KeyRange&)>& visit);
 
 // An entry's key and value in the group's state. The keys sort by `bound`.
 std::string JournalKey(runtime::Timestamp bound);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,6 +11,8 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "storage/store/key_list.h"
+#include "txn/kernel/lock.h"
+#include "txn/shard/coarse_keys.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
 
@@ -18,14 +22,88 @@ using runtime::Timestamp;
 
 namespace {
 
-constexpr size_t kJournalBytesMax = 1 << 20;
-// What an entry counts for, besides its keys.
+constexpr size_t kJournalBytesMax = 2 << 20;
+// The newest entries stay as they are, up to this size.
+constexpr size_t kExactJournalBytes = 1 << 20;
+// Older entries are joined in runs of this size, and each run shrinks to a half of it.
+constexpr size_t kJournalRunBytes = 256 << 10;
+// An entry counts for this number of bytes, besides its keys.
 constexpr size_t kJournalEntryBytes = 48;
-// The limits of a journal that is not stored.
+// A journal that is not stored forgets its entries beyond this age and this size.
 constexpr runtime::Duration kUnstoredJournalAge = std::chrono::minutes(1);
 constexpr size_t kUnstoredJournalBytesMax = 256 << 10;
 
-size_t JournalBytesOf(const JournalEntry& entry) { return kJournalEntryBytes + entry.keys.size(); }
+size_t JournalBytesOf(const JournalEntry& entry) {
+  return kJournalEntryBytes + entry.keys.size() + entry.ranges.size();
+}
+
+// Returns the entry with only what it lists within `keys`.
+JournalEntry PartOfEntry(const JournalEntry& entry, const KeyRange& keys) {
+  storage::KeyList points;
+  storage::KeyList ranges;
+  absl::Status read = storage::ForEachKey(entry.keys, [&](absl::string_view key) {
+    if (keys.Contains(key)) points.Add(key);
+  });
+  read.Update(ForEachRange(entry.ranges, [&](const KeyRange& range) {
+    const KeyRange both = Intersection(range, keys);
+    if (both.empty()) return;
+    ranges.Add(both.start);
+    ranges.Add(both.end);
+  }));
+  return {.previous = entry.previous,
+          .bound = entry.bound,
+          .keys = points.bytes(),
+          .ranges = read.ok() ? ranges.bytes() : ListOfRange(keys)};
+}
+
+bool ListsNothing(const JournalEntry& entry) { return entry.keys.empty() && entry.ranges.empty(); }
+
+// Makes `entry` list what `other` lists too.
+void AddListsOf(const JournalEntry& other, JournalEntry* entry) {
+  entry->keys += other.keys;
+  entry->ranges += other.ranges;
+}
+
+void ShrinkEntry(size_t bytes_max, JournalEntry* entry) {
+  if (Coarsen(bytes_max, entry).ok()) return;
+  entry->keys.clear();
+  entry->ranges = ListOfRange({});
+}
+
+// Consecutive entries of a journal.
+struct JournalRun {
+  size_t first = 0;
+  size_t end = 0;
+};
+
+// Returns the run that is best joined, of a journal that is too large. A read that reaches into a
+// joined entry pays for all of it. So this takes the run whose time is the shortest for its age.
+JournalRun ChooseRun(const JournalReader::Entries& entries) {
+  size_t old = entries.size();
+  for (size_t exact = 0; old > 0; --old) {
+    exact += JournalBytesOf(*entries[old - 1]);
+    if (exact > kExactJournalBytes) break;
+  }
+  // The start of a journal may be Timestamp::Min(), whose distance to others overflows.
+  const auto age = [&entries](Timestamp time) {
+    return static_cast<double>(entries.back()->bound.nanoseconds()) -
+           static_cast<double>(time.nanoseconds());
+  };
+  JournalRun best{0, old};
+  double least = std::numeric_limits<double>::infinity();
+  size_t bytes = 0;
+  for (JournalRun run; run.end < old;) {
+    bytes += JournalBytesOf(*entries[run.end++]);
+    for (; bytes >= kJournalRunBytes; bytes -= JournalBytesOf(*entries[run.first++])) {
+      const double ratio =
+          age(entries[run.first]->previous) / (1 + age(entries[run.end - 1]->bound));
+      if (ratio >= least) continue;
+      least = ratio;
+      best = run;
+    }
+  }
+  return best;
+}
 
 }  // namespace
 
@@ -65,8 +143,8 @@ void KeyJournal::Add(const storage::ApplyBatch& batch) {
   Append({.previous = bound_, .bound = batch.newest(), .keys = batch.versioned_keys()});
 }
 
-void KeyJournal::AddAllFrom(storage::Key first, Timestamp newest) {
-  Append({.previous = bound_, .bound = newest, .all_from = std::move(first)});
+void KeyJournal::AddMerged(storage::GroupId other, const KeyRange& keys, Timestamp newest) {
+  Append({.previous = bound_, .bound = newest, .ranges = ListOfRange(keys), .merged = other});
 }
 
 void KeyJournal::Append(JournalEntry entry) {
@@ -89,8 +167,7 @@ void KeyJournal::Seal() {
   };
   for (auto entry = first; entry != entries_.end(); ++entry) {
     CHECK(storage::ForEachKey((*entry)->keys, add).ok());
-    const std::optional<Key>& from = (*entry)->all_from;
-    if (from && (!sealed.all_from || *from < *sealed.all_from)) sealed.all_from = from;
+    sealed.ranges += (*entry)->ranges;
   }
   std::vector<absl::string_view> keys;
   keys.reserve(sizes.size());
@@ -102,13 +179,48 @@ void KeyJournal::Seal() {
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
   storage::KeyList list;
   for (const absl::string_view key : keys) list.Add(key);
-  if (list.bytes().size() <= kJournalBytesMax) {
-    sealed.keys = list.bytes();
-  } else {
-    sealed.all_from = Key();
-  }
+  sealed.keys = list.bytes();
+  if (sealed.keys.size() > kExactJournalBytes) ShrinkEntry(kExactJournalBytes / 2, &sealed);
   entries_.erase(first, entries_.end());
   entries_.push_back(std::make_shared<const JournalEntry>(std::move(sealed)));
+}
+
+absl::Status KeyJournal::TakeOverMerged(storage::Store* store) {
+  const std::shared_ptr<const JournalEntry> merge = entries_.back();
+  KeyRange gained;
+  RETURN_IF_ERROR(ForEachRange(merge->ranges, [&gained](const KeyRange& one) { gained = one; }));
+  KeyJournal other(*merge->merged);
+  RETURN_IF_ERROR(other.Restore(store, merge->bound));
+  JournalReader theirs = other.ReaderAfter(Timestamp::Min());
+  ASSIGN_OR_RETURN(storage::View their_view, store->NewView(other.group_));
+  RETURN_IF_ERROR(theirs.Load(&their_view, Timestamp::Min()));
+  JournalReader own = ReaderAfter(Timestamp::Min());
+  ASSIGN_OR_RETURN(storage::View own_view, store->NewView(group_));
+  RETURN_IF_ERROR(own.Load(&own_view, Timestamp::Min()));
+
+  // Each entry keeps its bound, so the stored ones are overwritten.
+  std::map<Timestamp, JournalEntry> by_bound;
+  for (const auto& entry : own.entries()) {
+    if (entry != merge) AddListsOf(*entry, &by_bound[entry->bound]);
+  }
+  // The other journal does not list the versions up to its start.
+  AddListsOf(*merge, &by_bound[theirs.start()]);
+  for (const auto& entry : theirs.entries()) {
+    const JournalEntry part = PartOfEntry(*entry, gained);
+    if (!ListsNothing(part)) AddListsOf(part, &by_bound[entry->bound]);
+  }
+  entries_.clear();
+  unsealed_ = 0;
+  bound_ = head_.bound = own.start();
+  head_.bytes = 0;
+  expires_ = Timestamp::Min();
+  for (auto& [bound, entry] : by_bound) {
+    if (bound <= bound_) continue;
+    entry.previous = std::exchange(bound_, bound);
+    entry.bound = bound;
+    entries_.push_back(std::make_shared<const JournalEntry>(std::move(entry)));
+  }
+  return absl::OkStatus();
 }
 
 void KeyJournal::ForgetOld() {
@@ -123,13 +235,16 @@ void KeyJournal::ForgetOld() {
 }
 
 void KeyJournal::Checkpoint(storage::Store* store, Timestamp horizon, storage::ApplyBatch* batch) {
+  const Stored before = head_;
+  // After an error, the entry of the merge stays, and lists all keys that were gained.
+  if (stored_ && unsealed_ > 0 && entries_.back()->merged) TakeOverMerged(store).IgnoreError();
   Seal();
   if (!stored_ && (may_store_ == nullptr || !may_store_())) return ForgetOld();
-  const Stored before = head_;
   // Views have the last checkpoint by now. They lack this one until its batch is written.
   while (!entries_.empty() && entries_.front()->bound <= head_.bound) entries_.pop_front();
   // An error only leaves old entries in place, and the store reports its own failures.
   if (stored_) TrimStored(store, horizon, batch).IgnoreError();
+  if (head_.bytes > kJournalBytesMax) ShrinkStored(store, batch).IgnoreError();
   for (const auto& entry : entries_) head_.Put(group_, *entry, batch);
   head_.bound = bound_;
   if (!std::exchange(stored_, true) || head_ != before) head_.PutHead(group_, batch);
@@ -137,9 +252,7 @@ void KeyJournal::Checkpoint(storage::Store* store, Timestamp horizon, storage::A
 
 absl::Status KeyJournal::TrimStored(storage::Store* store, Timestamp horizon,
                                     storage::ApplyBatch* batch) {
-  if (head_.bytes == 0 || (head_.bytes <= kJournalBytesMax && horizon < expires_)) {
-    return absl::OkStatus();
-  }
+  if (head_.bytes == 0 || horizon < expires_) return absl::OkStatus();
   ASSIGN_OR_RETURN(storage::View view, store->NewView(group_));
   for (size_t count = 2;; count *= 2) {
     ASSIGN_OR_RETURN(
@@ -148,7 +261,7 @@ absl::Status KeyJournal::TrimStored(storage::Store* store, Timestamp horizon,
     for (const storage::StateEntry& stored : oldest) {
       ASSIGN_OR_RETURN(const JournalEntry entry, DecodeJournalEntry(stored));
       expires_ = entry.bound;
-      if (entry.bound > horizon && head_.bytes <= kJournalBytesMax) return absl::OkStatus();
+      if (entry.bound > horizon) return absl::OkStatus();
       batch->DeleteState(group_, stored.key);
       head_.start = entry.bound;
       head_.bytes -= std::min(head_.bytes, JournalBytesOf(entry));
@@ -156,6 +269,40 @@ absl::Status KeyJournal::TrimStored(storage::Store* store, Timestamp horizon,
     if (oldest.size() < count) break;
   }
   head_.bytes = 0;
+  return absl::OkStatus();
+}
+
+absl::Status KeyJournal::ShrinkStored(storage::Store* store, storage::ApplyBatch* batch) {
+  ASSIGN_OR_RETURN(storage::View view, store->NewView(group_));
+  JournalReader stored({}, head_.bound, head_.start);
+  // No reader gets past a gap or a damaged entry, so all before those can go.
+  const absl::Status loaded = stored.Load(&view, Timestamp::Min());
+  if (!absl::IsDataLoss(loaded)) RETURN_IF_ERROR(loaded);
+  ASSIGN_OR_RETURN(const std::vector<storage::StateEntry> unreachable,
+                   view.ScanState({storage::KeyAfter(JournalKey(head_.start)),
+                                   storage::KeyAfter(JournalKey(stored.start()))},
+                                  std::numeric_limits<size_t>::max()));
+  for (const storage::StateEntry& entry : unreachable) batch->DeleteState(group_, entry.key);
+  head_.start = std::max(head_.start, stored.start());
+  JournalReader::Entries entries = stored.entries();
+  head_.bytes = 0;
+  for (const auto& entry : entries) head_.bytes += JournalBytesOf(*entry);
+  while (head_.bytes > kJournalBytesMax) {
+    const JournalRun run = ChooseRun(entries);
+    const auto first = entries.begin() + static_cast<ptrdiff_t>(run.first);
+    const auto last = entries.begin() + static_cast<ptrdiff_t>(run.end - 1);
+    JournalEntry joined{.previous = (*first)->previous, .bound = (*last)->bound};
+    for (auto entry = first; entry <= last; ++entry) {
+      AddListsOf(**entry, &joined);
+      head_.bytes -= JournalBytesOf(**entry);
+      if (entry != last) batch->DeleteState(group_, JournalKey((*entry)->bound));
+    }
+    ShrinkEntry(kJournalRunBytes / 2, &joined);
+    batch->PutState(group_, JournalKey(joined.bound), EncodeJournalEntry(joined));
+    head_.bytes += JournalBytesOf(joined);
+    *last = std::make_shared<const JournalEntry>(std::move(joined));
+    entries.erase(first, last);
+  }
   return absl::OkStatus();
 }
 
@@ -168,14 +315,9 @@ void KeyJournal::HandOn(storage::Store* store, paxos::Birth* child) const {
   }
   Stored theirs{.bound = all.start()};
   for (const auto& entry : all.entries()) {
-    JournalEntry part{.previous = theirs.bound, .bound = entry->bound, .all_from = entry->all_from};
-    storage::KeyList keys;
-    const absl::Status read = storage::ForEachKey(entry->keys, [&](absl::string_view key) {
-      if (child->range.Contains(key)) keys.Add(key);
-    });
-    if (!read.ok()) part.all_from = Key();
-    part.keys = keys.bytes();
-    if (!part.keys.empty() || part.all_from) theirs.Put(child->group, part, &child->state);
+    JournalEntry part = PartOfEntry(*entry, child->range);
+    part.previous = theirs.bound;
+    if (!ListsNothing(part)) theirs.Put(child->group, part, &child->state);
   }
   theirs.PutHead(child->group, &child->state);
 }

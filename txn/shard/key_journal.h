@@ -6,8 +6,9 @@
 //              at different slots, and no command's result depends on them.
 // Invariant:   each version of the shard is at or below the `previous` of the oldest entry, or an
 //              entry lists its key and has a `bound` at or above it.
-// Size:        the newest megabyte, above the horizon. Memory has the entries of the last two
-//              checkpoints. While nothing may be stored, it has those of a minute.
+// Size:        two megabytes, above the horizon. The newest one lists keys exactly, and older
+//              entries are joined and list ranges (coarse_keys.h). Memory has the entries of the
+//              last two checkpoints. While nothing may be stored, it has those of a minute.
 // Concurrency: one loop. The methods that take a store read the disk.
 #ifndef TXN_SHARD_KEY_JOURNAL_H_
 #define TXN_SHARD_KEY_JOURNAL_H_
@@ -39,11 +40,12 @@ class KeyJournal {
 
   // Lists the keys of the versions in `batch`.
   void Add(const storage::ApplyBatch& batch);
-  // A merge has brought the keys from `first` on, with versions up to `newest`.
-  void AddAllFrom(storage::Key first, runtime::Timestamp newest);
+  // A merge has brought `keys` from the shard `other`, with versions up to `newest`. The next call
+  // must be Checkpoint(), while the store has a checkpoint of `other` that covers all its writes.
+  void AddMerged(storage::GroupId other, const storage::KeyRange& keys, runtime::Timestamp newest);
   // Gives the child of a split the entries for its keys.
   void HandOn(storage::Store* store, paxos::Birth* child) const;
-  // Stores the new entries, and deletes the old ones.
+  // Stores the new entries, and joins or deletes the old ones.
   void Checkpoint(storage::Store* store, runtime::Timestamp horizon, storage::ApplyBatch* batch);
 
   // No version of the shard is above this.
@@ -60,10 +62,15 @@ class KeyJournal {
   void Append(JournalEntry entry);
   // Joins the entries since the last checkpoint into one.
   void Seal();
+  // Replaces the last entry, which is that of a merge, by the other shard's stored entries.
+  absl::Status TakeOverMerged(storage::Store* store);
   // Drops the entries of memory that are too old or too many.
   void ForgetOld();
+  // Deletes the stored entries at or below `horizon`.
   absl::Status TrimStored(storage::Store* store, runtime::Timestamp horizon,
                           storage::ApplyBatch* batch);
+  // Joins old stored entries until all fit into the journal's size.
+  absl::Status ShrinkStored(storage::Store* store, storage::ApplyBatch* batch);
 
   // What the store has, as of the last checkpoint.
   struct Stored {

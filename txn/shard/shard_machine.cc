@@ -210,7 +210,8 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     if (const auto takeover = state_.TakeTakeover()) {
       takeovers_.push_back(*takeover);
       // A merge is applied alone, so the published range still ends where the new keys begin.
-      journal_.AddAllFrom(descriptor_.range.end, one.timestamp);
+      const KeyRange gained{descriptor_.range.end, state_.descriptor().range.end};
+      journal_.AddMerged(takeover->group, gained, one.timestamp);
     }
   }
   journal_.Add(*batch);
