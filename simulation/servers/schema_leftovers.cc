@@ -46,13 +46,10 @@ Task<absl::Status> CheckOwnersOfKeys(const sql::Catalog* catalog, txn::Gateway* 
   const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
   const storage::Key end = sql::FoundingRanges(1).front().end;
   for (storage::Key start = sql::TableRange(sql::TableId(0)).end; start < end;) {
-    const txn::ScanQuery query{.range = {start, end}, .rows_max = 1};
-    CO_ASSIGN_OR_RETURN(const txn::ScanPage page, co_await reads->Scan(query));
-    if (page.rows.empty()) {
-      start = page.rest ? page.rest->start : end;
-      continue;
-    }
-    const storage::Key& key = page.rows.front().key;
+    txn::RangeReader rows(reads.get(), {.range = {start, end}, .rows_max = 1});
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> first, co_await rows.NextFilled());
+    if (first.empty()) break;
+    const storage::Key& key = first.front().key;
     if (catalog->Find(sql::TableOfKey(key)) == nullptr) {
       co_return absl::DataLossError(
           absl::StrCat("key ", absl::BytesToHexString(key), " belongs to no object"));

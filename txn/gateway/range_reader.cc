@@ -18,10 +18,10 @@ namespace {
 
 // With more output than this waiting, fewer pages are read at once.
 constexpr size_t kWaitingOutputBytesMax = 3 << 20;
-// Most shards have few new versions or none, so many are asked at once.
+// A reader of versions asks this number of shards at once, because most have few new ones or none.
 constexpr size_t kVersionPagesAtOnce = 1024;
 
-// What differs between rows and versions.
+// These overloads let one template read both rows and versions.
 bool AsksForNothing(const ScanQuery& query) { return query.range.empty(); }
 bool AsksForNothing(const storage::VersionQuery& query) { return query.ranges.empty(); }
 std::vector<ScannedRow>& ItemsOfPage(ScanPage* page) { return page->rows; }

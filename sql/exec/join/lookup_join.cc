@@ -284,7 +284,8 @@ Task<absl::Status> LookupJoinCursor::Rehearse(const Source* source,
   std::vector<txn::KeyRange> ranges = source->ranges;
   ranges.resize(std::min(ranges.size(), kScansAtOnce));
   const size_t page_rows = right_.limit != nullptr ? 1 : kBatchRows;
-  co_return (co_await reader.Scan(std::move(ranges), false, page_rows)).status();
+  txn::UnreadRanges unread(std::move(ranges));
+  co_return (co_await reader.Scan(&unread, kScansAtOnce, page_rows)).status();
 }
 
 void LookupJoinCursor::ResetFound() {
@@ -356,21 +357,13 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
 }
 
 Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
-  std::vector<txn::KeyRange> all = std::exchange(source->ranges, {});
-  CountScans(context_.rows, source->scan, all.size());
-  // Use the ranges as a stack, onto which their unread parts are pushed back.
-  std::reverse(all.begin(), all.end());
-  while (!all.empty()) {
-    const auto first =
-        all.end() - static_cast<ptrdiff_t>(std::min(
-                        all.size(), found_.spilled() ? kScansWhileSpilling : kScansAtOnce));
-    std::vector<txn::KeyRange> some(std::make_move_iterator(first),
-                                    std::make_move_iterator(all.end()));
-    all.erase(first, all.end());
-    CO_ASSIGN_OR_RETURN(IndexReader::Page page,
-                        co_await source->reader.Scan(std::move(some), false, kBatchRows));
-    std::move(page.rest.begin(), page.rest.end(), std::back_inserter(all));
-    CO_RETURN_IF_ERROR(AddFound(*source, std::move(page.found)));
+  CountScans(context_.rows, source->scan, source->ranges.size());
+  txn::UnreadRanges unread(std::exchange(source->ranges, {}));
+  while (!unread.done()) {
+    const size_t at_once = found_.spilled() ? kScansWhileSpilling : kScansAtOnce;
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found,
+                        co_await source->reader.Scan(&unread, at_once, kBatchRows));
+    CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
     if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
   }
   co_return absl::OkStatus();
@@ -385,16 +378,15 @@ Task<absl::Status> LookupJoinCursor::LookUpFirstRows(Source* source) {
     for (size_t first = 0; first < all.size(); first += kScansAtOnce) {
       const absl::Span<const txn::KeyRange> some =
           absl::MakeConstSpan(all).subspan(first, kScansAtOnce);
-      std::vector<txn::KeyRange> asked(some.begin(), some.end());
-      CO_ASSIGN_OR_RETURN(IndexReader::Page page,
-                          co_await source->reader.Scan(std::move(asked), false, page_rows));
-      for (const txn::KeyRange& range : some) {
-        const auto is_within = [&range](const txn::Key& key) { return range.Contains(key); };
-        if (std::ranges::none_of(page.found.keys, is_within)) continue;
-        std::erase_if(page.rest, [&](const txn::KeyRange& rest) { return is_within(rest.start); });
+      txn::UnreadRanges unread(std::vector<txn::KeyRange>(some.begin(), some.end()));
+      CO_ASSIGN_OR_RETURN(IndexReader::Found found,
+                          co_await source->reader.Scan(&unread, kScansAtOnce, page_rows));
+      for (size_t i = unread.first(); i < some.size(); ++i) {
+        const auto is_within = [&](const txn::Key& key) { return some[i].Contains(key); };
+        const txn::KeyRange& rest = unread.parts()[i];
+        if (!rest.empty() && std::ranges::none_of(found.keys, is_within)) open.push_back(rest);
       }
-      std::ranges::move(page.rest, std::back_inserter(open));
-      CO_RETURN_IF_ERROR(AddFound(*source, std::move(page.found)));
+      CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
       if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
     }
   }

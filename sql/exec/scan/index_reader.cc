@@ -91,33 +91,31 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   co_return found;
 }
 
-Task<absl::StatusOr<IndexReader::Page>> IndexReader::Scan(std::vector<txn::KeyRange> ranges,
-                                                          bool backward, size_t rows_max) {
-  std::vector<txn::ScanQuery> queries;
-  for (txn::KeyRange& range : ranges) {
-    queries.push_back({.range = std::move(range), .backward = backward, .rows_max = rows_max});
-  }
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* unread,
+                                                           size_t ranges_max, size_t rows_max,
+                                                           bool backward) {
+  std::vector<txn::ScanQuery> queries = unread->NextQueries(ranges_max, rows_max, backward);
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(
       std::vector<txn::ScanPage> stored,
       co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_));
-  Page page;
+  Found found;
   uint64_t entries = 0;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
     if (filter_at_shards_ == nullptr) CountFigure(context_, &StepFigures::read, part.rows.size());
     entries +=
         filter_at_shards_ == nullptr ? part.rows.size() : TakeTallies(&part.rows, context_.running);
-    if (part.rest) page.rest.push_back(*std::move(part.rest));
-    page.found.keys.reserve(page.found.keys.size() + part.rows.size());
-    page.found.rows.reserve(page.found.rows.size() + part.rows.size());
+    unread->Advance(&part);
+    found.keys.reserve(found.keys.size() + part.rows.size());
+    found.rows.reserve(found.rows.size() + part.rows.size());
     for (txn::ScannedRow& row : part.rows) {
-      CO_RETURN_IF_ERROR(Add(std::move(row.key), std::move(row.value), &page.found, &row_keys));
+      CO_RETURN_IF_ERROR(Add(std::move(row.key), std::move(row.value), &found, &row_keys));
     }
   }
   CountEntries(context_.rows, counted_, entries);
-  if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &page.found));
-  co_return page;
+  if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
+  co_return found;
 }
 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {

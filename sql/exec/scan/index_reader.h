@@ -17,6 +17,7 @@
 #include "sql/exec/scan/key_spans.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
+#include "txn/gateway/unread_ranges.h"
 
 namespace sql {
 
@@ -39,13 +40,10 @@ class IndexReader {
   // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
 
-  struct Page {
-    Found found;
-    std::vector<txn::KeyRange> rest;  // The unread parts of the ranges.
-  };
-  // Reads at most `rows_max` index entries from each range.
-  runtime::Task<absl::StatusOr<Page>> Scan(std::vector<txn::KeyRange> ranges, bool backward,
-                                           size_t rows_max);
+  // Reads at most `rows_max` index entries from each of the first `ranges_max` unread ranges, and
+  // advances their position.
+  runtime::Task<absl::StatusOr<Found>> Scan(txn::UnreadRanges* unread, size_t ranges_max,
+                                            size_t rows_max, bool backward = false);
 
   // Keys and small entries can lead to large rows, so Get() and Scan() stop at about kBatchBytes.
   // More() gives the next part. All parts must be taken before another read begins.

@@ -4,6 +4,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/unread_ranges.h"
 
 namespace sql {
 
@@ -45,16 +46,16 @@ Task<absl::StatusOr<bool>> PostingMerge::Start(TermQuery query) {
 Task<absl::StatusOr<std::optional<std::deque<txn::Key>>>> PostingMerge::ReadRange(
     txn::KeyRange range) {
   std::deque<txn::Key> keys;
-  for (std::optional<txn::KeyRange> unread = std::move(range); unread;) {
+  for (txn::UnreadRanges unread({std::move(range)}); !unread.done();) {
     if (range_entries_ >= kRangeEntriesMax) co_return std::nullopt;
-    std::vector<txn::ScanQuery> queries = {{.range = *unread, .rows_max = 4 * kBatchRows}};
+    std::vector<txn::ScanQuery> queries = unread.NextQueries(1, 4 * kBatchRows);
     CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
                         co_await rows_.ScanEach(std::move(queries), lock_, nullptr));
     for (const txn::ScannedRow& entry : pages.front().rows) {
       CO_ASSIGN_OR_RETURN(keys.emplace_back(), codec_.RowKeyOf(entry.key));
     }
     range_entries_ += pages.front().rows.size();
-    unread = std::move(pages.front().rest);
+    unread.Advance(&pages.front());
   }
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());

@@ -31,7 +31,7 @@ class ScanCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
     if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
-    while (left_ > 0 && (reader_.has_more() || next_ < points_.size() + ranges_.size())) {
+    while (left_ > 0 && (reader_.has_more() || next_point_ < points_.size() || !ranges_.done())) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await Read());
       if (batch.size() > left_) batch.resize(left_);
       left_ -= batch.size();
@@ -53,17 +53,17 @@ class ScanCursor final : public Cursor {
 
  private:
   absl::Status Begin();
-  void KeepToBatch();
+  void KeepToBatch(std::vector<txn::KeyRange>* ranges);
   Task<absl::StatusOr<Batch>> Read() {
     if (reader_.has_more()) return WithLaterRanges(RestOfRead());
     if (is_long_) return NextOfLongScan();
-    range_ = next_;
+    range_ = ranges_.first();
     return points_.empty() ? WithLaterRanges(NextPage()) : NextPoints();
   }
   // Lets the first pages of the later ranges travel with a read of the current one.
   Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
     if (ahead_ == nullptr || page_rows_ < kBatchRows) return read;
-    return ahead_->Run(range_, ranges_.size(), std::move(read));
+    return ahead_->Run(range_, ranges_.parts().size(), std::move(read));
   }
   void PrepareReadAhead();
   Task<absl::Status> Rehearse(size_t range, ExecutionContext* context) const;
@@ -83,8 +83,8 @@ class ScanCursor final : public Cursor {
   uint64_t left_ = std::numeric_limits<uint64_t>::max();
   // The keys or the ranges to read (never both), in scan order.
   std::vector<txn::Key> points_;
-  std::vector<txn::KeyRange> ranges_;
-  size_t next_ = 0;
+  txn::UnreadRanges ranges_;
+  size_t next_point_ = 0;
   size_t range_ = 0;  // The range of the last page.
   size_t page_rows_ = kBatchRows;
   bool may_stop_early_ = false;
@@ -103,9 +103,10 @@ absl::Status ScanCursor::Begin() {
     page_rows_ = std::clamp<uint64_t>(*limit, 1, page_rows_);
   }
   const Evaluation in = On(&context_, nullptr);
+  std::vector<txn::KeyRange> ranges;
   if (reader_.spans().are_points()) {
     RETURN_IF_ERROR(reader_.spans().AddPoints(in, &points_));
-    KeepToBatch();
+    KeepToBatch(&ranges);
     if (points_.size() > 1) {
       std::sort(points_.begin(), points_.end());
       points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
@@ -114,25 +115,26 @@ absl::Status ScanCursor::Begin() {
     CountScans(context_.rows, plan_, points_.size());
     return absl::OkStatus();
   }
-  RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges_));
-  KeepToBatch();
-  if (ranges_.size() > 1) {
-    Unite(&ranges_);
-    if (plan_.backward) std::reverse(ranges_.begin(), ranges_.end());
+  RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges));
+  KeepToBatch(&ranges);
+  if (ranges.size() > 1) {
+    Unite(&ranges);
+    if (plan_.backward) std::reverse(ranges.begin(), ranges.end());
     PrepareReadAhead();
   }
-  CountScans(context_.rows, plan_, ranges_.size());
+  CountScans(context_.rows, plan_, ranges.size());
+  ranges_ = txn::UnreadRanges(std::move(ranges));
   return absl::OkStatus();
 }
 
-void ScanCursor::KeepToBatch() {
+void ScanCursor::KeepToBatch(std::vector<txn::KeyRange>* ranges) {
   const std::optional<BatchRange>& batch = context_.batch;
   if (!batch || batch->stored != plan_.table->id || plan_.index != &plan_.table->primary()) return;
   std::erase_if(points_, [&batch](const txn::Key& key) { return !batch->keys.Contains(key); });
-  for (txn::KeyRange& range : ranges_) {  // No range of an index has an open end.
+  for (txn::KeyRange& range : *ranges) {  // No range of an index has an open end.
     range = {std::max(range.start, batch->keys.start), std::min(range.end, batch->keys.end)};
   }
-  std::erase_if(ranges_, [](const txn::KeyRange& range) { return range.empty(); });
+  std::erase_if(*ranges, [](const txn::KeyRange& range) { return range.empty(); });
 }
 
 void ScanCursor::PrepareReadAhead() {
@@ -147,40 +149,35 @@ void ScanCursor::PrepareReadAhead() {
 
 Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context) const {
   IndexReader reader(&plan_, context);
-  std::vector<txn::KeyRange> one = {ranges_[range]};
-  CO_RETURN_IF_ERROR((co_await reader.Scan(std::move(one), plan_.backward, kBatchRows)).status());
+  txn::UnreadRanges one({ranges_.parts()[range]});
+  if (one.done()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR((co_await reader.Scan(&one, 1, kBatchRows, plan_.backward)).status());
   while (reader.has_more()) CO_RETURN_IF_ERROR((co_await reader.More()).status());
   co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {
-  const size_t end = std::min(points_.size(), next_ + kBatchRows);
+  const size_t end = std::min(points_.size(), next_point_ + kBatchRows);
   std::vector<txn::Key> keys(
-      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_)),
+      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_point_)),
       std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(end)));
-  next_ = end;
+  next_point_ = end;
   CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(std::move(keys)));
   co_return std::move(found.rows);
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
-  std::vector<txn::KeyRange> range;
-  range.push_back(std::move(ranges_[next_]));
-  CO_ASSIGN_OR_RETURN(IndexReader::Page page,
-                      co_await reader_.Scan(std::move(range), plan_.backward, page_rows_));
-  is_long_ = page_rows_ == kBatchRows && !page.rest.empty() && MayReadAhead();
+  CO_ASSIGN_OR_RETURN(IndexReader::Found found,
+                      co_await reader_.Scan(&ranges_, 1, page_rows_, plan_.backward));
+  const bool range_goes_on = ranges_.first() == range_;
+  is_long_ = page_rows_ == kBatchRows && range_goes_on && MayReadAhead();
   // If most rows pass the filter, twice the missing rows will probably reach the limit.
-  const uint64_t missing = left_ - std::min<uint64_t>(left_, page.found.rows.size());
-  const bool nearly_done = missing < page_rows_ && 2 * page.found.rows.size() > page_rows_;
+  const uint64_t missing = left_ - std::min<uint64_t>(left_, found.rows.size());
+  const bool nearly_done = missing < page_rows_ && 2 * found.rows.size() > page_rows_;
   // A short first range, as that of (a, b) > (1, 2), says nothing about the filter.
-  const size_t growth = next_ == 0 && page.rest.empty() ? 1 : 4;
+  const size_t growth = range_ == 0 && !range_goes_on ? 1 : 4;
   page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : growth * page_rows_, kBatchRows);
-  if (page.rest.empty()) {
-    ++next_;
-  } else {
-    ranges_[next_] = std::move(page.rest.front());
-  }
-  co_return std::move(page.found.rows);
+  co_return std::move(found.rows);
 }
 
 bool ScanCursor::MayReadAhead() const {
@@ -191,13 +188,14 @@ bool ScanCursor::MayReadAhead() const {
 Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
   if (long_scan_ == nullptr) {
     CO_RETURN_IF_ERROR(Guarded([&] {
-      long_scan_ =
-          OpenLongScan(plan_, {ranges_.begin() + static_cast<ptrdiff_t>(next_), ranges_.end()},
-                       std::move(hints_), &context_);
+      const std::vector<txn::KeyRange>& parts = ranges_.parts();
+      long_scan_ = OpenLongScan(
+          plan_, {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()},
+          std::move(hints_), &context_);
     }));
   }
   CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());
-  if (batch.empty()) next_ = ranges_.size();
+  if (batch.empty()) ranges_ = {};
   co_return batch;
 }
 

@@ -1,7 +1,6 @@
 #include "sql/exec/write/exclusion_check.h"
 
 #include <algorithm>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -17,6 +16,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "txn/gateway/unread_ranges.h"
 
 namespace sql {
 
@@ -34,10 +34,10 @@ absl::StatusOr<Row> ValuesOfEntry(const IndexCodec& codec, const std::vector<siz
 // The search for the conflicts of one batch of entries.
 class ConflictSearch {
  public:
-  // A range of the index that may have conflicts for one entry.
-  struct Probe {
-    size_t entry = 0;
-    txn::KeyRange range;
+  // The ranges of the index that may have conflicts.
+  struct Probes {
+    std::vector<txn::KeyRange> ranges;
+    std::vector<size_t> entries;  // For each range, the entry that it is searched for.
   };
 
   ConflictSearch(const Catalog& catalog, const Table& table, const Index& index,
@@ -53,7 +53,7 @@ class ConflictSearch {
         present_(entries_.size(), !written_) {}
 
   // `own` gets the ranges that have the entries' own keys.
-  absl::Status Plan(std::deque<Probe>* own, std::deque<Probe>* others) {
+  absl::Status Plan(Probes* own, Probes* others) {
     for (size_t i = 0; i < entries_.size(); ++i) {
       Row& entry = entries_[i];
       entry.resize(2);
@@ -61,9 +61,11 @@ class ConflictSearch {
       ASSIGN_OR_RETURN(values_[i],
                        ValuesOfEntry(codec_, columns_, entry[0].text(), entry[1].text()));
       if (std::ranges::any_of(values_[i], &Datum::is_null)) continue;
-      std::deque<Probe>* list = own;
-      for (txn::KeyRange& range : RangesFor(values_[i]))
-        std::exchange(list, others)->push_back({i, std::move(range)});
+      Probes* list = own;
+      for (txn::KeyRange& range : RangesFor(values_[i])) {
+        list->ranges.push_back(std::move(range));
+        std::exchange(list, others)->entries.push_back(i);
+      }
     }
     return absl::OkStatus();
   }
@@ -122,20 +124,19 @@ class ConflictSearch {
   absl::flat_hash_map<txn::Key, size_t> place_of_key_;
 };
 
-Task<absl::Status> RunProbes(RowAccess* rows, RowLock lock,
-                             std::deque<ConflictSearch::Probe> probes, ConflictSearch* search) {
+Task<absl::Status> RunProbes(RowAccess* rows, RowLock lock, ConflictSearch::Probes probes,
+                             ConflictSearch* search) {
   constexpr size_t kProbesAtOnce = 256, kEntriesPerPage = 64;
-  while (!probes.empty()) {
-    std::vector<txn::ScanQuery> queries;
-    for (size_t i = 0; i < std::min(probes.size(), kProbesAtOnce); ++i)
-      queries.push_back({.range = std::move(probes[i].range), .rows_max = kEntriesPerPage});
+  txn::UnreadRanges unread(std::move(probes.ranges));
+  while (!unread.done()) {
+    std::vector<txn::ScanQuery> queries = unread.NextQueries(kProbesAtOnce, kEntriesPerPage);
     CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
                         co_await rows->ScanEach(std::move(queries), lock, nullptr));
     for (txn::ScanPage& page : pages) {
-      const size_t entry = probes.front().entry;
-      probes.pop_front();
+      const size_t probe = unread.Advance(&page);
+      const size_t entry = probes.entries[probe];
       CO_RETURN_IF_ERROR(Guarded([&] { return search->Test(entry, page.rows); }));
-      if (page.rest && !search->IsSettled(entry)) probes.push_back({entry, *std::move(page.rest)});
+      if (search->IsSettled(entry)) unread.Finish(probe);
     }
   }
   co_return absl::OkStatus();
@@ -148,8 +149,8 @@ Task<absl::StatusOr<Batch>> ExcludedEntries(CheckContext context, const Table* t
   CO_ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(*context.catalog, *table));
   ConflictSearch search(*context.catalog, *table, *index, rules->Of(*index).conflict.get(),
                         std::move(entries), state);
-  std::deque<ConflictSearch::Probe> own;
-  std::deque<ConflictSearch::Probe> others;
+  ConflictSearch::Probes own;
+  ConflictSearch::Probes others;
   CO_RETURN_IF_ERROR(Guarded([&] { return search.Plan(&own, &others); }));
   // With shared locks alone, two writers of one range would each wait for the other.
   CO_RETURN_IF_ERROR(

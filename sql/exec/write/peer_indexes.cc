@@ -1,7 +1,6 @@
 #include "sql/exec/write/peer_indexes.h"
 
 #include <algorithm>
-#include <deque>
 #include <optional>
 #include <string>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/types/internal_error.h"
+#include "txn/gateway/unread_ranges.h"
 
 namespace sql {
 
@@ -71,33 +71,25 @@ Task<absl::StatusOr<std::vector<PeerIndexes::Match>>> PeerIndexes::Find(RowAcces
 Task<absl::StatusOr<std::vector<PeerIndexes::Match>>> PeerIndexes::FindInRanges(
     RowAccess* rows, const Batch* keys, RowLock lock) const {
   constexpr size_t kRangesPerRead = 256;
-  struct Probe {
-    size_t key = 0;
-    size_t peer = 0;
-    txn::KeyRange range;
-  };
+  const size_t probes = keys->size() * peers_.size();
   std::vector<Match> matches;
-  std::deque<Probe> probes;
-  for (size_t next = 0; next < keys->size() || !probes.empty();) {
+  for (size_t first = 0; first < probes; first += kRangesPerRead) {
+    std::vector<txn::KeyRange> ranges;
     CO_RETURN_IF_ERROR(Guarded([&] {
-      for (; next < keys->size() && probes.size() < kRangesPerRead; ++next) {
-        for (size_t i = 0; i < peers_.size(); ++i)
-          probes.push_back({next, i, peers_[i].codec.WithPrefix((*keys)[next])});
-      }
+      for (size_t i = first; i < std::min(first + kRangesPerRead, probes); ++i)
+        ranges.push_back(peers_[i % peers_.size()].codec.WithPrefix((*keys)[i / peers_.size()]));
     }));
-    std::vector<txn::ScanQuery> queries;
-    for (size_t i = 0; i < std::min(probes.size(), kRangesPerRead); ++i)
-      queries.push_back({.range = std::move(probes[i].range), .rows_max = 1});
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                        co_await rows->ScanEach(std::move(queries), lock, nullptr));
-    for (txn::ScanPage& page : pages) {
-      const size_t key = probes.front().key;
-      const size_t peer = probes.front().peer;
-      probes.pop_front();
-      if (!page.rows.empty()) {
-        matches.push_back({key, peer, std::move(page.rows.front())});
-      } else if (page.rest) {
-        probes.push_back({key, peer, *std::move(page.rest)});
+    for (txn::UnreadRanges unread(std::move(ranges)); !unread.done();) {
+      std::vector<txn::ScanQuery> queries = unread.NextQueries(kRangesPerRead, /*rows_max=*/1);
+      CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
+                          co_await rows->ScanEach(std::move(queries), lock, nullptr));
+      for (txn::ScanPage& page : pages) {
+        const size_t range = unread.Advance(&page);
+        if (page.rows.empty()) continue;
+        unread.Finish(range);
+        const size_t probe = first + range;
+        matches.push_back(
+            {probe / peers_.size(), probe % peers_.size(), std::move(page.rows.front())});
       }
     }
   }
