@@ -25,8 +25,7 @@ def is_calm(server: Isochron) -> bool:
 def measure_increments(server: Isochron, folder: str, rows: int) -> None:
     """Takes empty increments of a database with `rows`, and of one with a tenth of them.
 
-    They take turns, because each backup also looks at the records of those before it. Each
-    also checks a sample of its chain, which grows with the data until it is one file of 8 MB.
+    They take turns, because each backup also looks at the records of those before it.
     """
 
     def back_up(size: int) -> None:

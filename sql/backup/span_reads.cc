@@ -21,11 +21,12 @@ using runtime::Timestamp;
 
 namespace {
 
-// The first look at the shards takes one small page of each, of so many at once.
+// To find the tables that have changed, a backup looks at one small page of each shard. It asks at
+// most this number of shards at once.
 constexpr size_t kShardsPerLook = 1024;
 constexpr size_t kVersionsPerLook = 256;
 
-// Whether a page that starts at or before the read leaves open that its range has versions.
+// Whether a page that starts at or before the read has a version in its range, or ends within it.
 bool MayHaveVersions(const pb::Read& read, const storage::VersionPage& page) {
   if (page.rest && page.rest->ranges.front().start < read.end()) return true;
   const auto first =
@@ -33,11 +34,14 @@ bool MayHaveVersions(const pb::Read& read, const storage::VersionPage& page) {
   return first != page.versions.end() && first->key < read.end();
 }
 
-// Adds those of the reads that may find versions to `unread`. They are in key order.
-Task<absl::Status> AddIfChanged(txn::Gateway* gateway, std::vector<pb::Read> reads,
-                                pb::Manifest* manifest) {
+// Takes one page of each shard, and adds the reads that may find versions to the manifest. Returns
+// the reads that lie behind the end of their page. Both lists of reads are in key order.
+Task<absl::StatusOr<std::vector<pb::Read>>> AddIfChanged(txn::Gateway* gateway,
+                                                         std::vector<pb::Read> reads,
+                                                         pb::Manifest* manifest) {
   const std::unique_ptr<txn::ReadOnly> snapshot =
       gateway->BeginReadOnly(txn::ReadBound::At(Timestamp(manifest->as_of())));
+  std::vector<pb::Read> unseen;
   for (size_t next = 0; next < reads.size();) {
     size_t first = next;
     std::vector<storage::VersionQuery> queries;  // One for each shard.
@@ -53,12 +57,17 @@ Task<absl::Status> AddIfChanged(txn::Gateway* gateway, std::vector<pb::Read> rea
     CO_ASSIGN_OR_RETURN(const std::vector<storage::VersionPage> pages,
                         co_await snapshot->ScanVersionsAtOnce(queries));
     for (size_t i = 0; i < pages.size(); ++i) {
+      const std::optional<storage::VersionQuery>& rest = pages[i].rest;
       for (const size_t end = first + queries[i].ranges.size(); first < end; ++first) {
-        if (MayHaveVersions(reads[first], pages[i])) *manifest->add_unread() = reads[first];
+        if (rest && rest->ranges.front().start < reads[first].start()) {
+          unseen.push_back(std::move(reads[first]));
+        } else if (MayHaveVersions(reads[first], pages[i])) {
+          *manifest->add_unread() = std::move(reads[first]);
+        }
       }
     }
   }
-  co_return absl::OkStatus();
+  co_return unseen;
 }
 
 }  // namespace
@@ -99,7 +108,12 @@ Task<absl::Status> PlanReads(txn::Gateway* gateway, const pb::Manifest* parent,
       add(pb::Read::CHECKSUM, manifest->as_of());
     }
   }
-  co_return co_await AddIfChanged(gateway, std::move(of_versions), manifest);
+  // One busy table fills the page of its shard, and must not make the tables behind it count too.
+  while (!of_versions.empty()) {
+    CO_ASSIGN_OR_RETURN(of_versions,
+                        co_await AddIfChanged(gateway, std::move(of_versions), manifest));
+  }
+  co_return absl::OkStatus();
 }
 
 }  // namespace sql::backup

@@ -50,7 +50,8 @@ struct ReadOutput {
   std::string plain;
 };
 
-// These two take the next page of a reader, and advance or clear the output's `rest`.
+// Adds the reader's next page to the output. The output's `rest` then says where the step goes on,
+// and is cleared at the end of the range.
 Task<absl::Status> TakePage(txn::RangeReader* rows, ReadOutput* output) {
   pb::Read& rest = *output->result.mutable_rest();
   CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows->Next());
@@ -66,13 +67,14 @@ Task<absl::Status> TakePage(txn::RangeReader* rows, ReadOutput* output) {
   co_return absl::OkStatus();
 }
 
+// Adds the next page of versions to the output, and moves the output's `rest` behind it.
 Task<absl::Status> TakePage(txn::VersionReader* versions, ReadOutput* output) {
   pb::Read& rest = *output->result.mutable_rest();
   CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions->Next());
   for (const storage::KeyVersion& version : page) {
     output->Add({version.key, version.timestamp, version.value});
     if (rest.kind() != pb::Read::CHANGES) continue;
-    // BK-CHAIN: over a key's versions, only the last row and the one before the first remain.
+    // BK-CHAIN: each version adds its row to the checksum, and takes out the row that it replaced.
     if (version.value) AddRow(version.key, *version.value, output->result.mutable_read());
     if (version.previous) RemoveRow(version.key, *version.previous, output->result.mutable_read());
   }

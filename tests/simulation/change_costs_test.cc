@@ -54,9 +54,34 @@ TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
   cluster.universe().RunFor(90s);
   EXPECT_LT(CostOfIncrement(&cluster), 2 * small);
 
+  // The changes precede a merge, in the shard that ends.
+  MustSucceed(&cluster, "SELECT isochron.split_at('t', 100)");
+  MustSucceed(&cluster, "UPDATE t SET n = 2 WHERE id IN (5, 15000, 29000)");
+  MustSucceed(&cluster, "SELECT isochron.merge_at('t', 100)");
+  cluster.universe().RunFor(5s);
+  EXPECT_LT(CostOfIncrement(&cluster), 2 * small);
+
   // No increment has read all rows, and yet the chain's checksum is theirs.
   const std::string verified = cluster.Ask(1, "SELECT isochron.verify_backup('/b')");
   EXPECT_NE(verified.find("matches"), std::string::npos) << verified;
+}
+
+TEST(ChangeCosts, AnIncrementSkipsTheIdleTablesBehindABusyOne) {
+  ZonedCluster cluster(1ms);
+  MustSucceed(&cluster,
+              "CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY);"
+              "CREATE TABLE c (id int PRIMARY KEY); CREATE TABLE d (id int PRIMARY KEY);"
+              "CREATE TABLE e (id int PRIMARY KEY)");
+  CostOfIncrement(&cluster);
+  MustSucceed(&cluster, "INSERT INTO a SELECT generate_series(1, 300); INSERT INTO d VALUES (1)");
+  CostOfIncrement(&cluster);
+  // The job counts the ranges that it reads.
+  EXPECT_EQ(cluster.Ask(1,
+                        "SELECT total FROM isochron.jobs WHERE kind = 'backup' "
+                        "ORDER BY id DESC LIMIT 1"),
+            "2");
+  const std::string verified = cluster.Ask(1, "SELECT isochron.verify_backup('/b')");
+  EXPECT_NE(verified.find("301 rows"), std::string::npos) << verified;
 }
 
 TEST(ChangeCosts, AStreamAsksAHundredFarShardsInOneTrip) {

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/group.h"
 #include "runtime/status_macros.h"
 #include "storage/store/key_order.h"
 #include "tests/txn/transaction_cluster.h"
@@ -104,7 +106,21 @@ TEST(VersionScans, OfSeveralShardsSkipIdleOnesAndCarryLargeRows) {
   };
   cluster.RunFor(std::chrono::seconds(2));
   for (const int node : {1, 2, 3}) cluster.program(node)->client_work().jobs = 0;
-  EXPECT_EQ(count(first, first + std::chrono::seconds(1)), 0U);
+  const auto applied_slots = [&cluster] {
+    std::vector<storage::Slot> slots;
+    for (const uint64_t group : {1, 2, 3}) {
+      slots.push_back(
+          cluster.program(1)->host()->FindGroup(storage::GroupId(group))->applied_state().slot);
+    }
+    return slots;
+  };
+  // A stream polls for windows that end at the present.
+  const std::vector<storage::Slot> slots = applied_slots();
+  for (int poll = 0; poll < 10; ++poll) {
+    EXPECT_EQ(count(first, cluster.program(4)->truetime().Now().earliest), 0U);
+    cluster.RunFor(std::chrono::milliseconds(100));
+  }
+  EXPECT_EQ(applied_slots(), slots);
   for (const int node : {1, 2, 3}) EXPECT_EQ(cluster.program(node)->client_work().jobs, 0);
   // The last row is too large to travel with others.
   Timestamp last = first;
