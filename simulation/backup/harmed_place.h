@@ -33,7 +33,8 @@ class HarmedPlace {
   std::shared_ptr<runtime::ObjectStore> Open(const std::string& url);
   Faults& faults() { return faults_; }
 
-  // The next five functions harm a finished backup of the newest chain, and return whether there was one.
+  // The next five functions harm a finished backup of the newest chain. They return false if there
+  // is none.
   bool DeleteBackup(runtime::Random* random);
   bool DeleteFile(runtime::Random* random);
   bool FlipBit(runtime::Random* random);

@@ -136,15 +136,23 @@ class Stores(Case):
 
         del self.variables["AWS_ACCESS_KEY_ID"], self.variables["AWS_SECRET_ACCESS_KEY"]
         write_key("first")
-        self.store.token, self.store.throttles = "first", True
-        number = self.backup("--detached")
-        until("the job's wait", lambda: re.match(r"running\|.*503 SlowDown", self.job(number)), 0.5)
+        self.store.token = "first"
+        earlier = self.place.replace("/x?", "/earlier?") + "&region=north-2"
+        self.sql(f"SELECT isochron.backup('{earlier}')")
+        self.store.throttles = True
+        jobs = [self.backup("--detached"),
+                self.sql(f"SELECT isochron.restore('{earlier}', tables => '{{t}}', "
+                         "into_schema => 'waited', detached => true)")]
+        until("the jobs' wait", lambda: all(
+            re.match(r"running\|.*503 SlowDown", self.job(number)) for number in jobs), 0.5)
         seen = self.store.requests
         self.store.token, self.store.throttles = "second", False
         until("a request with the old key", lambda: self.store.requests > seen)
         write_key("second")
-        self.sql(f"SELECT isochron.await_job({number})")
-        self.assertEqual(1, len({key.split("/")[1] for key in self.store.files if "-full" in key}))
+        self.sql(*(f"SELECT isochron.await_job({number})" for number in jobs))
+        self.assertEqual("1", self.sql("TABLE waited.t"))
+        # Each of the two places has one folder, so the backup that waited did not begin again.
+        self.assertEqual(2, len({key.split("/")[1] for key in self.store.files if "-full" in key}))
         self.check_restore("1")
 
 
