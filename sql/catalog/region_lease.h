@@ -57,6 +57,7 @@ class RegionLease {
   RegionLease(Base base, RegionView view);
   runtime::Task<void> Close() { return scope_.Close(); }
 
+  bool has_other_regions() const { return view_.has_other_regions(); }
   // Null unless the node is cut off.
   const std::shared_ptr<const RegionTerm>& term() const { return term_; }
   runtime::Timestamp end() const { return end_; }

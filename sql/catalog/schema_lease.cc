@@ -195,7 +195,8 @@ Task<void> SchemaLease::Holder::RenewForever() {
     } else if (IsIdle()) {
       world_.experiments().Probe("sql.schema_lease_rests");
       wake_->Reset();
-      co_await AwaitWake();
+      // A second region may join, and nothing announces that.
+      co_await runtime::WithTimeout(kRenewEvery, AwaitWake());
     } else if (!world_.level().Allows(runtime::feature::kSchemaLeases)) {
       if (!(co_await runtime::SleepFor(kRenewalPauseMax)).ok()) co_return;
     } else if ((co_await Renew()).ok()) {
@@ -213,11 +214,12 @@ void SchemaLease::Holder::NoteUse() {
   world_.loop(0).Post([wake = wake_] { wake->Set(); });
 }
 
-// A lease that is not renewed only ends, as that of a node that has stopped.
+// A lease that is not renewed only ends, as that of a node that has stopped. With several regions,
+// a node keeps it: its next statement would need a far trip, or fail while the region is cut off.
 bool SchemaLease::Holder::IsIdle() {
   if (used_.exchange(false)) used_at_ = runtime::Now();
-  return idle_after_ > Duration(0) && !region_ && announced_.empty() &&
-         runtime::Now() >= used_at_ + idle_after_;
+  return idle_after_ > Duration(0) && !(region_ && region_->has_other_regions()) &&
+         announced_.empty() && runtime::Now() >= used_at_ + idle_after_;
 }
 
 MonotonicTime SchemaLease::Holder::NextRenewal() const {

@@ -539,8 +539,9 @@ Task<absl::StatusOr<AdvisoryQueues>> AdvisoryLocks::ListAtHome() {
 // --- The lease ---
 
 Task<void> AdvisoryLocks::KeepLease(std::shared_ptr<Lease> lease) {
-  const auto wanted = [&lease] {
-    return (lease->tickets > 0 || runtime::Now() < lease->wanted_until) && !lease->revoked;
+  const auto wanted = [this, &lease] {
+    const bool saves_a_trip = runtime::Now() < lease->wanted_until && IsFar();
+    return (lease->tickets > 0 || saves_a_trip) && !lease->revoked;
   };
   // A request may arrive before this task resumes.
   while (wanted()) {

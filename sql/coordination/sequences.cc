@@ -126,6 +126,11 @@ constexpr runtime::Duration kFarRoundTrip = std::chrono::milliseconds(10);
 constexpr uint64_t kAheadMin = 32;
 constexpr uint64_t kSizeMax = 1 << 16;
 
+bool FetchesAhead(runtime::World* world) {
+  return world->level().Allows(runtime::feature::kSequenceRecalls) &&
+         world->network().round_trip() >= kFarRoundTrip;
+}
+
 // Aims at blocks that last between an eighth and a half of their lease.
 uint64_t NextBlockSize(uint64_t size, runtime::Duration lasted) {
   if (lasted < Sequences::kLease / 8) return std::min(4 * size, kSizeMax);
@@ -273,8 +278,7 @@ Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules
 
 Task<absl::StatusOr<Sequences::Drawn>> Sequences::Reserve(const SequenceRules* rules,
                                                           Supply* supply) {
-  const bool far = world_.level().Allows(runtime::feature::kSequenceRecalls) &&
-                   world_.network().round_trip() >= kFarRoundTrip;
+  const bool far = FetchesAhead(&world_);
   const runtime::Duration lasted = home_.Now() - supply->received;
   uint64_t wanted = std::max(static_cast<uint64_t>(rules->cache), far ? kAheadMin : 1);
   if (supply->block != nullptr && supply->block->left() == 0) {
@@ -465,7 +469,8 @@ Task<void> Sequences::Maintain(storage::Key key, std::shared_ptr<Supply> supply)
     const runtime::Duration age = home_.Now() - supply->received;
     if (supply->block == nullptr) break;
     const Timestamp until = supply->block->reservation().until;
-    if (home_.Now() >= supply->ahead_until) {
+    // Near nodes seem far while they are busy. They must not go on writing when they are idle.
+    if (home_.Now() >= supply->ahead_until || !FetchesAhead(&world_)) {
       if (!truetime_.Before(until)) break;
     } else if (supply->block->left() < std::max(kAheadMin / 2, supply->DemandIn(2 * kLease)) ||
                !truetime_.Before(until - kAheadLease / 2) || (supply->quick && age > kLease)) {
