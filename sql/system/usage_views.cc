@@ -28,7 +28,7 @@ uint32_t UsedDatabase(const Frame& frame) {
   return static_cast<uint32_t>(frame.session().scope.database().value());
 }
 
-// Warns of each node that does not answer.
+// Asks all nodes for their counts, and warns of each node that does not answer.
 Task<UsageReport> UsageOfCluster(Frame* frame, UsageRequest::Kind kind, uint32_t relation = 0) {
   LoopShared& database = frame->session().database;
   const UsageRequest request{
@@ -139,6 +139,8 @@ Task<absl::Status> FillIndexUsage(Frame* frame, ViewRows* rows) {
   if (WantsAnyOf(*rows, {"idx_scan", "idx_tup_read", "idx_tup_fetch"}))
     report = co_await UsageOfCluster(frame, UsageRequest::Kind::kRelations);
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
+    // Scans count for the partitions' indexes, so that of their parent would always look unused.
+    if (table.partitioning) return;
     const Usage usage = UsageIn(report, {UsedDatabase(*frame), OidOf(table), OidOf(table, index)});
     rows->Add({{"relid", Number(OidOf(table))},
                {"indexrelid", Number(OidOf(table, index))},
