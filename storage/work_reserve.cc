@@ -48,7 +48,7 @@ Room WorkReserve::Adjust(leveldb::Env* files, uint64_t free, bool ran_out) const
   uint64_t held = 0;
   if (!files->GetFileSize(path, &held).ok()) held = 0;
   const uint64_t wanted = WantedBytes();
-  // To resume takes more space than to go on, so that the state does not change with each write.
+  // A full disk needs extra free space to take writes again, so that its state does not flap.
   const uint64_t margin = held > 0 ? wanted / 4 : wanted / 2;
   if (!ran_out && free + std::min(held, wanted) >= wanted + margin) {
     // A quota can refuse space that the disk has. The next update repeats any other failure.

@@ -18,8 +18,8 @@
 namespace cli {
 namespace {
 
-// The audit trail is no diagnosis, and has no bound. The others show only this command's session,
-// or go into the folders of the nodes.
+// The archive leaves these views out. The audit trail can be huge, node_reports goes into the
+// folders of the nodes, and the other two show only this command's own session.
 constexpr std::array kViewsNotGathered = {"audit_trail", "node_reports", "settings", "timeline"};
 constexpr std::array kGatheredCatalogViews = {"pg_replication_slots", "pg_stat_database",
                                               "pg_stat_replication",  "pg_stat_subscription",
@@ -39,8 +39,8 @@ constexpr char kQueryOfStoredSettings[] = R"(
     LEFT JOIN pg_catalog.pg_settings s ON lower(s.name) = lower(split_part(line, '=', 1))
   ORDER BY 1, 2, 3)";
 
-// The OIDs of bool, the integers, oid, xid, the floats, timestamptz, interval, numeric, pg_lsn, and
-// the arrays of int8 and oid.
+// Columns of these types are shown whole: bool, the integers, oid, xid, the floats, timestamptz,
+// interval, numeric, pg_lsn, and the arrays of int8 and oid.
 constexpr std::array<uint32_t, 14> kTypesOfFigures = {16,  20,   21,   23,   26,   28,   700,
                                                       701, 1184, 1186, 1700, 3220, 1016, 1028};
 // In every view, these columns hold names or states.
@@ -53,7 +53,7 @@ constexpr std::array kColumnsOfNames = {
     "slot_name", "slot_type", "sql_address", "state", "subname", "survive", "table_name",
     "tables", "to_region", "transaction", "used_by", "usename", "user_name", "version", "voters",
     "waiter", "wal_status", "witnesses", "zone", "zones"};
-// These hold messages from below SQL.
+// These columns hold messages from the layers below SQL.
 constexpr std::array kColumnsOfMessages = {
     "cluster_level.advice", "named_placements.unmet", "operations.reason", "pg_settings.source",
     "placements.unmet", "shard_loops.failure", "shards.not_split", "truetime.reason",

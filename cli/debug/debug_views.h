@@ -20,7 +20,7 @@ struct DebugView {
 // Lists nearly all views of schema isochron, and some of pg_catalog.
 std::vector<DebugView> ListDebugViews();
 
-// `rows` is the result of the view's query.
+// Hides the values in `rows`, the result of the view's query, that may hold rows or secrets.
 ResultTable RedactedView(const DebugView& view, ResultTable rows);
 
 }  // namespace cli

@@ -61,7 +61,7 @@ class DebugGatherer {
   DebugGatherer(SqlClient* client, TarFile* archive, std::string folder, DebugOutcome* outcome)
       : client_(*client), archive_(*archive), folder_(std::move(folder)), outcome_(*outcome) {}
 
-  // These fail only if the archive cannot be written, or if the user has pressed Ctrl-C.
+  // The Add functions fail only if the archive cannot be written, or the user has pressed Ctrl-C.
   absl::Status AddNodes(const std::vector<std::string>& nodes) {
     const absl::StatusOr<ResultTable> reports = client_.Ask(absl::StrCat(
         "SELECT node, error, settings, metrics, log FROM isochron.node_reports WHERE node IN (",
@@ -137,7 +137,7 @@ absl::StatusOr<DebugOutcome> GatherDebug(SqlClient* client, const DebugRequest& 
     next += std::min<ptrdiff_t>(kReportsAtOnce, nodes.end() - next);
     RETURN_IF_ERROR(gatherer.AddNodes({first, next}));
   }
-  // The calls above have a limit of their own, so that one silent node does not hide the others.
+  // The timeout is for views only: with it, one silent node would fail the reports of all others.
   const int64_t milliseconds =
       std::chrono::ceil<std::chrono::milliseconds>(request.timeout).count();
   RETURN_IF_ERROR(client->Ask(absl::StrCat("SET statement_timeout = ", milliseconds)).status());

@@ -14,18 +14,18 @@ namespace cli {
 
 struct DebugRequest {
   std::string path;             // If empty, the name follows from the time.
-  runtime::Duration timeout{};  // For each view.
+  runtime::Duration timeout{};  // The query of each view may take this long.
 };
 
 struct DebugOutcome {
   std::string path;
   size_t all_nodes = 0;
-  size_t nodes = 0;  // The numbers of nodes and views that the archive has.
+  size_t nodes = 0;  // `nodes` and `views` count what the archive contains.
   size_t views = 0;
-  std::vector<std::string> missing = {};  // A sentence for each of the others.
+  std::vector<std::string> missing = {};  // Each absent node or view has a sentence here.
 };
 
-// Fails, and leaves no file, if the user lacks the right or the file cannot be written.
+// Writes the archive. Fails without a file if the user lacks the right, or a write fails.
 absl::StatusOr<DebugOutcome> GatherDebug(SqlClient* client, const DebugRequest& request);
 
 }  // namespace cli

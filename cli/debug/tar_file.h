@@ -19,13 +19,13 @@ namespace cli {
 
 class TarFile {
  public:
-  // `time` is that of all members, in seconds since 1970.
+  // Creates the archive. All its members get the modification time `time`, in Unix seconds.
   static absl::StatusOr<std::unique_ptr<TarFile>> Create(const std::string& path, int64_t time);
   ~TarFile();
   TarFile(const TarFile&) = delete;
   TarFile& operator=(const TarFile&) = delete;
 
-  // `name` has fewer than 100 bytes.
+  // Appends a file to the archive. Its name must have fewer than 100 bytes.
   absl::Status Add(const std::string& name, absl::string_view content);
   absl::Status Finish();
 

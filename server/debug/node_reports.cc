@@ -37,7 +37,7 @@ constexpr runtime::Method<NodeReportRequest, NodeReports::Report> kFetchReport{
     "/isochron.server.Node/Report"};
 constexpr runtime::Duration kFetchReportTimeout = std::chrono::seconds(5);
 
-// A backup's schedule is named after its URL. This hides such a label, and those that follow it.
+// Hides the labels of a metric from the first one that holds a URL, as a backup's schedule does.
 std::string MetricsWithoutUrls(absl::string_view text) {
   std::string shown;
   for (const absl::string_view line : absl::StrSplit(text, '\n', absl::SkipEmpty())) {

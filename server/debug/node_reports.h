@@ -38,7 +38,7 @@ class NodeReports {
   void Start(ReportOptions options);
   void Close() { answering_ = {}; }
 
-  // The record of the view, for NodeBuiltins().
+  // Returns the definition of isochron.node_reports, for NodeBuiltins().
   static sql::SystemViews Views();
 
   runtime::Task<std::vector<runtime::NodeId>> ListNodes() const;

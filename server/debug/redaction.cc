@@ -22,7 +22,7 @@ namespace {
 
 using sql::syntax::kHiddenValue;
 
-// The events that start like this know nothing of rows, apart from keys in quotes.
+// Log events with these prefixes contain no values of rows, apart from keys in quotes.
 constexpr std::array kEventsBelowRows = {
     "audit.file_",        "log.",        "network.", "paxos.",    "server.", "sql.accept",
     "sql.history_holds_", "sql.region_", "storage.", "truetime.", "txn."};
@@ -40,7 +40,8 @@ std::string RedactedField(absl::string_view event, absl::string_view name,
   return is_harmless ? RedactedMessage(value) : kHiddenValue;
 }
 
-// Takes a value as FormatLogLine() writes it. Returns nullopt if the line ends within it.
+// Removes a field's value from the start of `rest`, and undoes the quoting of FormatLogLine().
+// Returns nullopt if the line ends within the value.
 std::optional<std::string> TakeLoggedValue(absl::string_view* rest) {
   const bool is_quoted = absl::ConsumePrefix(rest, "\"");
   size_t end = 0;

@@ -12,11 +12,11 @@
 
 namespace server {
 
-// For a name, or a message from below SQL, where keys always stand in quotes. It hides all from the
-// first quote to the last, and all from a word on that may begin a connection string.
+// Redacts a name, or a message from the layers below SQL, which always put keys in quotes. It hides
+// the text from the first quote to the last, and a connection string with all that follows it.
 std::string RedactedMessage(absl::string_view text);
 
-// `text` has the lines of a TextLog. Any other line is hidden whole.
+// Redacts the lines of a TextLog, field by field. A line in any other format is hidden whole.
 std::string RedactedLog(absl::string_view text);
 
 }  // namespace server

@@ -9,7 +9,7 @@ namespace sql {
 
 namespace {
 
-// Returns null for a sequential scan.
+// Returns the index that the scan counts for, or null if it is a sequential scan.
 const Index* CountedIndexOf(const ScanPlan& scan) {
   return scan.spans.empty() && scan.index == &scan.table->primary() ? nullptr : scan.index;
 }
