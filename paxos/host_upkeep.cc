@@ -1,5 +1,6 @@
 // The host's background work: it syncs the store, truncates logs and collects garbage.
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,11 @@ constexpr Duration kUnsyncedMax = std::chrono::seconds(3);
 constexpr Duration kFlushWaitMax = std::chrono::minutes(1);
 // On a full disk, a log gives up its entries sooner, and keeps fewer.
 constexpr int kSoonerWhenFull = 4;
+
+// Whether the group has no other replica, and its log could rebuild it after damage to the store.
+bool LogIsSecondCopy(const ReplicaCensus& census, storage::GroupId id) {
+  return !census.has_ended_group && census.HasWholeHistory(id) && census.replicas.at(id).lone;
+}
 
 }  // namespace
 
@@ -87,15 +93,20 @@ Task<void> Host::Core::ShrinkLogs() {
 }
 
 Task<void> Host::Core::AgeLogs(size_t bytes_min) {
-  const bool of_lone = std::ranges::any_of(groups_, [bytes_min](const auto& one) {
-    return one.second->HasAgedLog(bytes_min) && IsLone(one.second->replica().hard_state());
+  const ReplicaCensus census = TakeCensus();
+  std::vector<std::shared_ptr<Group>> aging = groups();
+  std::erase_if(aging, [&](const std::shared_ptr<Group>& group) {
+    return !disk_.IsFull() && LogIsSecondCopy(census, group->id());
+  });
+  const bool of_lone = std::ranges::any_of(aging, [bytes_min](const std::shared_ptr<Group>& group) {
+    return group->HasAgedLog(bytes_min) && IsLone(group->replica().hard_state());
   });
   // PX-LAST-COPY: only its log lets a lone replica survive damage to LevelDB's own log.
   if (of_lone) {
     if (store() == nullptr) co_return;
     if (!(co_await runtime::WithTimeout(kFlushWaitMax, store()->Flush())).ok()) co_return;
   }
-  for (const auto& [id, group] : groups_) {
+  for (const std::shared_ptr<Group>& group : aging) {
     if (group->HasAgedLog(bytes_min)) world_.experiments().Probe("paxos.log_aged");
     group->AgeLog(bytes_min);
   }
