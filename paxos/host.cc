@@ -139,6 +139,7 @@ runtime::Task<void> Host::Core::Close() {
   ticker_.Stop();
   for (const std::shared_ptr<Group>& group : groups()) co_await group->End();
   co_await scope_.Close();
+  co_await EndRest();
   instruments_.groups.Add(-static_cast<double>(groups_.size()));
   groups_.clear();
   due_.clear();

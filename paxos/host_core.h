@@ -15,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -144,6 +145,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   runtime::Task<absl::Status> ReadAccepted(storage::RecoveredGroup found, Recovered* recovered);
   // Erases what a crash during a move has left of replicas that are on another host.
   runtime::Task<absl::Status> KeepOwnGroups(std::vector<storage::RecoveredGroup>* in_log);
+  // Restores `given_` from its record. If the host was at rest, this waits for a safe clock.
+  runtime::Task<absl::Status> RecoverGiven(std::string meta);
   // PX-LEASE: a joint renewal may have extended the vote.
   void ExtendByGiven(Vote* vote) const;
   std::shared_ptr<Group> AddGroup(Group::Start start);
@@ -213,8 +216,12 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   // Saves and then counts the votes that this node's leaders gave themselves.
   runtime::Task<void> CountOwn(Asked own);
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
-  // Returns when `given_` is durable. With `tests_disk`, a recent write must also have succeeded.
+  // Returns when a restart would restore at least `given_`. With `tests_disk`, a host that does not
+  // rest must also have written recently.
   runtime::Task<absl::Status> SaveGiven(bool tests_disk);
+  bool MayRest() const;
+  // Saves `given_` as it is, so that the next start need not estimate it from the clock.
+  runtime::Task<void> EndRest();
   // Keeps the nodes that share a group with this one as the peers of `support_`.
   runtime::Task<void> FindPeers();
   void SupportWithdrawn(SupportId id, VoteEnd end) override;
@@ -285,6 +292,11 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   GivenVotes given_written_;
   GivenVotes given_saved_;
   MonotonicTime given_saved_at_ = MonotonicTime::Min();
+  // Counts the writes of `given_`. The host rests once the last one is durable and says so.
+  uint64_t given_writes_ = 0;
+  bool resting_ = false;
+  // The latest expiry of a vote that a restart could not estimate, and that rest must not skip.
+  Timestamp must_save_through_ = Timestamp::Min();
   MonotonicTime peer_renewed_at_ = MonotonicTime::Min();
   MonotonicTime entry_saved_at_ = runtime::Now();
   // Pending joint renewals, by request number.

@@ -9,6 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/experiments.h"
 #include "runtime/random.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 
@@ -19,6 +20,7 @@ using runtime::Task;
 
 // How much of a group's log is read at a time.
 constexpr size_t kReadBytesMax = 4 << 20;
+constexpr Duration kLookAtClockEvery = std::chrono::milliseconds(20);
 
 }  // namespace
 
@@ -37,7 +39,7 @@ Task<absl::Status> Host::Core::Recover() {
   // Groups are sorted by id, so kGivenVotes, which applies to all groups, comes first.
   for (storage::RecoveredGroup& found : in_log) {
     if (found.group == kGivenVotes) {
-      CO_ASSIGN_OR_RETURN(given_, DecodeGivenVotes(found.meta));
+      CO_RETURN_IF_ERROR(co_await RecoverGiven(found.meta));
       continue;
     }
     CO_ASSIGN_OR_RETURN(const GroupMeta meta, DecodeGroupMeta(found.meta));
@@ -58,6 +60,21 @@ Task<absl::Status> Host::Core::Recover() {
   for (const auto& [id, group] : stored) {
     if (!groups_.contains(id)) leaving_.insert(id);
   }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Host::Core::RecoverGiven(std::string meta) {
+  CO_ASSIGN_OR_RETURN(const GivenVotes record, DecodeGivenVotes(meta));
+  given_ = {record.held_until, record.expiry};
+  if (record.unsaved_length == Duration(0)) co_return absl::OkStatus();
+  Moment moment = Now();
+  for (; !moment.time_safe; moment = Now()) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAtClockEvery));
+  }
+  // PX-DURABLE: every vote that was renewed at rest was requested before this moment.
+  NoteGiven({moment.now.latest + record.unsaved_length, record.unsaved_length}, moment);
+  given_written_ = record;
+  world_.experiments().Probe("paxos.crashed_at_rest");
   co_return absl::OkStatus();
 }
 

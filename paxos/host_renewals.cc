@@ -8,11 +8,15 @@
 // Idle:        an idle host's record reaches one renewal further than its votes, so that it also
 //              covers those that the peers ask for meanwhile. After a crash the votes are then held
 //              that much longer, which is safe.
+// Rest:        with HostOptions::rest_after, an idle host saves once that it rests, and then writes
+//              nothing. After a crash it counts its votes as renewed at the time of its restart.
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "paxos/host_core.h"
+#include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -193,9 +197,26 @@ Task<void> Host::Core::AnswerRenewals(runtime::NodeId leader, wire::Renewed answ
 void Host::Core::NoteGiven(const VoteRequest& vote, const Moment& moment) {
   given_.held_until = std::max(given_.held_until, moment.now.latest + vote.length);
   given_.expiry = std::max(given_.expiry, vote.expiry);
+  // A restart assumes votes of the plain length, requested by a clock that is not ahead.
+  const Duration lease = options_.replica.lease;
+  if (vote.length > lease || vote.expiry > moment.now.latest + lease) {
+    must_save_through_ = std::max(must_save_through_, vote.expiry);
+  }
+}
+
+bool Host::Core::MayRest() const {
+  // Rest needs level 3: release 0.2.0 would ignore the record's mark, and forget the renewals.
+  return options_.rest_after > Duration(0) &&
+         executor_.Now() > entry_saved_at_ + options_.rest_after &&
+         world_.level().Allows(runtime::feature::kNodeLiveness);
 }
 
 Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
+  const bool rests = MayRest();
+  if (rests && resting_ && must_save_through_ <= given_saved_.expiry) {
+    world_.experiments().Probe("paxos.votes_renewed_at_rest");
+    co_return disk_.log().Check();
+  }
   const MonotonicTime begin = executor_.Now();
   const Duration period = options_.replica.renew_every;
   const bool idle = begin > entry_saved_at_ + kIdleAfter && begin < peer_renewed_at_ + 2 * period;
@@ -209,7 +230,10 @@ Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
   const Duration ahead = idle && given_.expiry != Timestamp::Min() ? period * 9 / 8 : Duration(0);
   given_written_.held_until = std::max(given_written_.held_until, given_.held_until + ahead);
   given_written_.expiry = std::max(given_written_.expiry, given_.expiry + ahead);
+  given_written_.unsaved_length = rests ? options_.replica.lease : Duration(0);
   const GivenVotes record = given_written_;
+  const uint64_t number = ++given_writes_;
+  resting_ = false;
   ++saving_given_;
   const absl::Status saved =
       co_await disk_.log().Write({.group = kGivenVotes, .meta = EncodeGivenVotes(record)});
@@ -217,9 +241,17 @@ Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
   if (saved.ok()) {
     given_saved_ = record;
     given_saved_at_ = begin;
+    resting_ = rests && number == given_writes_;
   }
   support_.NoteWrite(executor_.Now() - begin);
   co_return saved;
+}
+
+Task<void> Host::Core::EndRest() {
+  if (std::exchange(given_written_.unsaved_length, {}) == Duration(0)) co_return;
+  const storage::LogWrite write{.group = kGivenVotes, .meta = EncodeGivenVotes(given_)};
+  // If the write fails, the next start treats this stop as a crash.
+  (co_await runtime::WithTimeout(options_.replica.stall_max, log().Write(write))).IgnoreError();
 }
 
 // --- Support ---

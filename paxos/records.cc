@@ -95,12 +95,15 @@ std::string EncodeGivenVotes(const GivenVotes& given) {
   wire::GivenVotes out;
   out.set_held_until(given.held_until.nanoseconds());
   out.set_expiry(given.expiry.nanoseconds());
+  out.set_unsaved_length_ns(given.unsaved_length.count());
   return out.SerializeAsString();
 }
 
 absl::StatusOr<GivenVotes> DecodeGivenVotes(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const wire::GivenVotes in, Parse<wire::GivenVotes>(bytes, "votes given"));
-  return GivenVotes{Timestamp(in.held_until()), Timestamp(in.expiry())};
+  const Duration unsaved_length(in.unsaved_length_ns());
+  if (unsaved_length < Duration(0) || unsaved_length > kLengthMax) return NotA("votes given");
+  return GivenVotes{Timestamp(in.held_until()), Timestamp(in.expiry()), unsaved_length};
 }
 
 std::string EncodeLogEntry(const AcceptedEntry& accepted) {

@@ -74,6 +74,8 @@ absl::StatusOr<GroupMeta> DecodeGroupMeta(absl::string_view bytes);
 struct GivenVotes {
   Timestamp held_until = Timestamp::Min();
   Timestamp expiry = Timestamp::Min();
+  // If not 0, the host rests: it may have renewed votes of this length after it saved the record.
+  Duration unsaved_length{0};
 };
 // The reserved group id under which the log stores GivenVotes.
 inline constexpr storage::GroupId kGivenVotes{0};

@@ -119,6 +119,7 @@ class StartCommand final : public Command {
   int Run() override;
 
  private:
+  void DescribeModes();
   void DescribeSecurity();
   // Reads the --config file. Flags take precedence over its settings.
   absl::Status ReadConfig();
@@ -206,12 +207,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   start_->add_flag("--enforce-rights", options_.enforce_rights,
                    "Make the cluster enforce privileges for good, as the first GRANT would");
   add("--log", &options_.log_file, "Log file (default: standard error)");
-  start_->add_flag("--experiments", options_.experiments,
-                   "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
-  start_->add_flag("--wound-wait", options_.wound_wait,
-                   "In the shards that this node leads, an older transaction aborts a younger one "
-                   "instead of waiting for it");
-  start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
+  DescribeModes();
   DescribeSecurity();
   start_->add_option(
       "--config", config_path_,
@@ -222,6 +218,18 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   }
   start_->get_option("--join-secret")->type_name("SECRET");
   return start_;
+}
+
+void StartCommand::DescribeModes() {
+  start_->add_flag("--experiments", options_.experiments,
+                   "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
+  start_->add_flag("--wound-wait", options_.wound_wait,
+                   "In the shards that this node leads, an older transaction aborts a younger one "
+                   "instead of waiting for it");
+  start_->add_flag("--rest-when-idle", options_.rest_when_idle,
+                   "Write nothing while idle. After a crash, the node then trusts that its clock "
+                   "was not set back");
+  start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
 }
 
 void StartCommand::DescribeSecurity() {

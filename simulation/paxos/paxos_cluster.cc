@@ -80,6 +80,9 @@ void PaxosCluster::DrawOptions() {
   value_bytes_max_ = OneOf<int64_t>(&random, {0, 50, 1'000});
   node_options_.of_host.compares_clocks = !options_.clocks_lie || random.Chance(0.5);
   node_options_.of_host.host.log_given_bytes_max = OneOf<size_t>(&random, {0, 4 << 10, 1 << 30});
+  if (options_.rests) {
+    node_options_.of_host.host.rest_after = OneOf<runtime::Duration>(&random, {1ns, 1ns, 50ms});
+  }
   if (!options_.slow) return;
   const paxos::HostOptions real;
   paxos::HostOptions& host = node_options_.of_host.host;

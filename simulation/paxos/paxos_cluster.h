@@ -34,6 +34,8 @@ struct PaxosClusterOptions {
   bool roles = false;
   // Whether the nodes will be slow. They then have the timers of a real node, and patient clients.
   bool slow = false;
+  // Whether a host rests as soon as it has saved no entry for a moment.
+  bool rests = false;
 };
 
 class PaxosCluster {

@@ -6,6 +6,8 @@
 // leaders hand over. The Paxos invariants are checked throughout. After healing, every node must
 // write and read within three leases, the replicas must converge, and each key's history must be
 // linearizable.
+//
+// Scenario paxos-rest has the same faults, but few clients, and hosts that rest between two writes.
 #include <utility>
 
 #include "simulation/frame/nemesis.h"
@@ -25,13 +27,10 @@ std::vector<Harm> PaxosScenarioHarms(simulated::Universe* universe) {
                 DiskHarms(universe), LeadHarms(universe)});
 }
 
-}  // namespace
-
-void RunPaxosScenario(simulated::Universe* universe) {
-  PaxosClusterOptions options;
+void RunWithFixedMembers(simulated::Universe* universe, PaxosClusterOptions options) {
   options.nodes = universe->random().Chance(0.7) ? 3 : 5;
   options.voters = options.nodes;
-  options.groups = static_cast<int>(universe->random().Uniform(1, 2));
+  options.groups = static_cast<int>(universe->random().Uniform(1, options.rests ? 6 : 2));
   PaxosCluster cluster(universe, options);
   cluster.Chaos(PaxosScenarioHarms(universe), kPaxosChaos);
   cluster.Settle();
@@ -39,6 +38,14 @@ void RunPaxosScenario(simulated::Universe* universe) {
   cluster.DemandEquality();
   cluster.DemandLifeBesideAStalledDisk();
   cluster.JudgeHistory();
+}
+
+}  // namespace
+
+void RunPaxosScenario(simulated::Universe* universe) { RunWithFixedMembers(universe, {}); }
+
+void RunPaxosRestScenario(simulated::Universe* universe) {
+  RunWithFixedMembers(universe, {.clients_per_node = 1, .rests = true});
 }
 
 }  // namespace simulation

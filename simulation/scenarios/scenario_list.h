@@ -20,6 +20,7 @@ void RunPaxosReconfigScenario(simulated::Universe* universe);
 void RunPaxosWitnessScenario(simulated::Universe* universe);
 void RunPaxosLiarScenario(simulated::Universe* universe);
 void RunPaxosSlowScenario(simulated::Universe* universe);
+void RunPaxosRestScenario(simulated::Universe* universe);
 void RunBankScenario(simulated::Universe* universe);
 void RunAppendScenario(simulated::Universe* universe);
 void RunHotRowScenario(simulated::Universe* universe);

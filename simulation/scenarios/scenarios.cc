@@ -55,6 +55,10 @@ std::vector<Scenario> LowerScenarios() {
        "distant nodes with slow processors keep their leaders, and leases shrink again",
        RunPaxosSlowScenario,
        {"paxos.slack_grown", "paxos.slack_shrunk"}},
+      {"paxos-rest",
+       "idle nodes do not save their renewed lease votes, and crash",
+       RunPaxosRestScenario,
+       {"paxos.votes_renewed_at_rest", "paxos.crashed_at_rest"}},
   };
 }
 

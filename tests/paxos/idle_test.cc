@@ -2,9 +2,12 @@
 #include <gtest/gtest.h>
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 
 #include "paxos/host.h"
+#include "runtime/cluster_level.h"
 #include "tests/paxos/cluster.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
@@ -53,6 +56,20 @@ TEST(IdleLogTest, KeepsWhatAnAbsentMemberLacks) {
   for (const int node : {1, 2}) EXPECT_GT(GaugeOfLog(&cluster, node, "live_bytes"), 4e6) << node;
 }
 
+// PX-LAST-COPY: a lone replica's whole log is the second copy of its rows.
+TEST(IdleLogTest, StaysWhileItCanRebuildTheOnlyReplica) {
+  HostOptions options;
+  options.log_retained_bytes = 5 << 20;
+  Cluster cluster(1, /*seed=*/1, options);
+  cluster.CreateGroup(1);
+  WriteFourMegabytes(&cluster);
+  cluster.RunFor(60s);
+  EXPECT_LE(cluster.group(1)->truncated_before(), Slot(1));
+  WriteFourMegabytes(&cluster);
+  cluster.RunFor(60s);
+  EXPECT_LT(GaugeOfLog(&cluster, 1, "live_bytes"), 1e6) << "a log without its start is of no use";
+}
+
 // Node n leads group n. The leaders rely on the whole length of their votes.
 void LeadEverywhere(Cluster* cluster) {
   for (int node = 1; node <= 3; ++node) {
@@ -72,19 +89,23 @@ HostOptions WithWholeVotes() {
   return options;
 }
 
+uint64_t SyncsIn(runtime::Duration length, Cluster* cluster, int node) {
+  const uint64_t before = cluster->world(node).disk().counts().syncs;
+  cluster->RunFor(length);
+  return cluster->world(node).disk().counts().syncs - before;
+}
+
 TEST(IdleVotesTest, TakeOneSyncASecondWhoeverLeads) {
   Cluster cluster(3, /*seed=*/1, WithWholeVotes());
   LeadEverywhere(&cluster);
-  const uint64_t before = cluster.world(1).disk().counts().syncs;
-  cluster.RunFor(20s);
-  const uint64_t syncs = cluster.world(1).disk().counts().syncs - before;
+  const uint64_t syncs = SyncsIn(20s, &cluster, 1);
   EXPECT_GE(syncs, 19u) << "PX-STALL";
   EXPECT_LE(syncs, 21u);
 }
 
 // PX-DURABLE: a vote that an earlier record has covered outlives a crash too.
-std::string WalkIdleCrash(uint64_t seed) {
-  Cluster cluster(3, seed, WithWholeVotes());
+std::string WalkIdleCrash(const HostOptions& options, uint64_t seed) {
+  Cluster cluster(3, seed, options);
   LeadEverywhere(&cluster);
   cluster.RunFor(cluster.universe().random().Uniform(0ms, 1000ms));
   const auto vote = [&] { return cluster.group(2)->replica().hard_state().vote; };
@@ -101,7 +122,87 @@ std::string WalkIdleCrash(uint64_t seed) {
   return kept ? "" : "a vote that is counted was lost";
 }
 
-TEST(IdleVotesWalk, OutliveACrash) { tests::WalkSeeds(tests::Trials(10), WalkIdleCrash); }
+TEST(IdleVotesWalk, OutliveACrash) {
+  tests::WalkSeeds(tests::Trials(10), std::bind_front(WalkIdleCrash, WithWholeVotes()));
+}
+
+// --- Rest ---
+
+HostOptions WithRest() {
+  HostOptions options = WithWholeVotes();
+  options.rest_after = 3s;
+  return options;
+}
+
+TEST(RestWalk, UnsavedVotesOutliveACrash) {
+  tests::WalkSeeds(tests::Trials(10), std::bind_front(WalkIdleCrash, WithRest()));
+}
+
+TEST(RestTest, AHostAtRestWritesNothingAndKeepsItsLeads) {
+  Cluster cluster(3, /*seed=*/1, WithRest());
+  LeadEverywhere(&cluster);
+  const std::optional<Ballot> ballot = cluster.group(1)->leading();
+  for (const int node : {1, 2, 3}) EXPECT_EQ(SyncsIn(20s, &cluster, node), 0u) << node;
+  EXPECT_EQ(cluster.group(1)->leading(), ballot);
+  cluster.Put("a", "1");
+  EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
+  cluster.RunFor(10s);
+  EXPECT_EQ(SyncsIn(20s, &cluster, 1), 0u);
+}
+
+TEST(RestTest, WaitsForLevelThree) {
+  Cluster cluster(3, /*seed=*/1, WithRest());
+  for (const int node : {1, 2, 3}) cluster.world(node).level().Set(runtime::Level::k2);
+  LeadEverywhere(&cluster);
+  EXPECT_GE(SyncsIn(20s, &cluster, 1), 19u);
+}
+
+// PX-CEILING: after a crash, the voter's own clock would not reach the end of such a vote.
+TEST(RestTest, SavesTheVotesOfALeaderWhoseClockIsAhead) {
+  Cluster cluster(3, /*seed=*/1, WithRest());
+  for (const int node : {1, 2, 3}) cluster.world(node).network().SetClockStamper(nullptr);
+  LeadEverywhere(&cluster);
+  cluster.program(1)->truetime().Inject({.offset = 500ms});
+  EXPECT_GE(SyncsIn(20s, &cluster, 2), 9u);
+}
+
+// PX-CEILING: the promises of a lone leader go with its process, and only the clock bounds them.
+TEST(RestTest, AfterACrashTheStartWaitsForTheClockAndWritesAboveAllPromises) {
+  Cluster cluster(1, /*seed=*/1, WithRest());
+  cluster.CreateGroup(1);
+  cluster.Put("a", "1");
+  cluster.RunFor(10s);
+  EXPECT_EQ(SyncsIn(20s, &cluster, 1), 0u);
+  const Timestamp lease_end = cluster.group(1)->lease_end();
+  cluster.SetTimeIsKnown(false);
+  cluster.world(1).Crash();
+  cluster.RunFor(1ms);
+  cluster.world(1).Restart();
+  cluster.RunFor(500ms);
+  EXPECT_EQ(cluster.program(1)->host(), nullptr);
+  cluster.SetTimeIsKnown(true);
+  EXPECT_GT(cluster.group(cluster.AwaitLeader())->last_timestamp(), lease_end);
+  EXPECT_LT(cluster.group(1)->last_timestamp(), cluster.universe().true_time() + 4s);
+}
+
+runtime::Task<bool> CloseHost(Host* host) {
+  co_await host->Close();
+  co_return true;
+}
+
+TEST(RestTest, ACleanStopSavesTheVotes) {
+  Cluster cluster(1, /*seed=*/1, WithRest());
+  cluster.CreateGroup(1);
+  cluster.RunFor(20s);
+  const Vote given = cluster.group(1)->replica().hard_state().vote;
+  EXPECT_EQ(cluster.Await(1, CloseHost(cluster.program(1)->host())), true);
+  cluster.SetTimeIsKnown(false);
+  cluster.world(1).Crash();
+  cluster.RunFor(1ms);
+  cluster.world(1).Restart();
+  ASSERT_TRUE(cluster.RunUntil([&] { return cluster.group(1) != nullptr; }));
+  EXPECT_EQ(cluster.group(1)->replica().hard_state().vote, given);
+}
 
 }  // namespace
 }  // namespace paxos

@@ -24,7 +24,7 @@ namespace {
 using runtime::NodeId;
 using namespace std::chrono_literals;
 
-// Three nodes with one shard.
+// A Trio is a simulated cluster of three nodes with one shard.
 class Trio {
  public:
   Trio(uint64_t seed, const AdjustNode& adjust) : universe_(seed, {.buggify = false}) {
@@ -49,6 +49,13 @@ class Trio {
     universe_.RunFor(100ms);
     universe_.node(NodeId(node)).Restart();
     AwaitOpen(node);
+  }
+  void SetDelay(runtime::Duration one_way) {
+    for (uint32_t from = 1; from <= 3; ++from) {
+      for (uint32_t to = 1; to <= 3; ++to) {
+        if (from != to) universe_.link(NodeId(from), NodeId(to)).delay_min = one_way;
+      }
+    }
   }
   uint64_t BytesInFiles(uint32_t node, absl::string_view suffix) {
     uint64_t bytes = 0;
@@ -98,12 +105,12 @@ void UseSmallDisk(simulated::NodeWorld* world, NodeOptions* options) {
 
 bool SaysDiskFull(const std::string& answer) { return absl::StrContains(answer, "disk is full"); }
 
-// Rows that do not compress.
+// This statement inserts rows that do not compress.
 constexpr char kMoreRows[] =
     "INSERT INTO big SELECT sha512(x) || sha512(x || x) || sha512(x || x || x) "
     "FROM (SELECT random()::text::bytea AS x FROM generate_series(1, 150)) AS seeds";
 
-// Returns false if the disks do not stay full.
+// Inserts rows until the disks stay full. Returns false if they never do.
 bool FillDisks(Trio* trio) {
   EXPECT_EQ(trio->Sql("CREATE TABLE big (pad bytea); CREATE TABLE small (n int, id serial)"), "");
   EXPECT_EQ(trio->Sql("INSERT INTO small VALUES (1)"), "");
@@ -117,7 +124,7 @@ bool FillDisks(Trio* trio) {
   return false;
 }
 
-// PX-DISK-FULL
+// PX-DISK-FULL: full disks still take DROP and its kin, and then have room again.
 std::string WalkFullDisks(uint64_t seed) {
   Trio trio(seed, UseSmallDisk);
   if (!FillDisks(&trio)) return "the disks never stay full";
@@ -182,6 +189,31 @@ TEST(IdleNodeTest, WritesOnlyItsVotes) {
   trio.universe().RunFor(1s);
   Node* const second = FindNode(&trio.universe(), NodeId(2))->node();
   EXPECT_TRUE(second->front().database().core().schema_lease()->TrustedVersion().has_value());
+}
+
+// The nodes seem far from each other while they draw from a sequence and take an advisory lock.
+TEST(IdleNodeTest, WritesNothingAtRest) {
+  Trio trio(1, [](simulated::NodeWorld*, NodeOptions* options) {
+    options->self.region = "eu";
+    options->front.database.idle_after = 10s;
+    options->host.rest_after = 3s;
+  });
+  trio.SetDelay(20ms);
+  trio.universe().RunFor(15s);
+  EXPECT_EQ(trio.Sql("CREATE TABLE t (id serial, n int); INSERT INTO t (n) VALUES (1)"), "");
+  EXPECT_EQ(trio.Sql("SELECT pg_advisory_xact_lock(1)::text"), "");
+  trio.SetDelay(50us);
+  trio.universe().RunFor(30s);
+  std::vector<uint64_t> syncs;
+  syncs.reserve(3);
+  for (uint32_t node = 1; node <= 3; ++node) syncs.push_back(trio.disk(node).counts().syncs);
+  trio.universe().RunFor(30s);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    EXPECT_EQ(trio.disk(node).counts().syncs, syncs[node - 1]) << node;
+  }
+  for (uint32_t node = 1; node <= 3; ++node) trio.Restart(node);
+  EXPECT_EQ(trio.Sql("INSERT INTO t (n) VALUES (2) RETURNING id::text", 2), "2");
+  EXPECT_EQ(trio.universe().violation().message(), "");
 }
 
 // --- Usage counts ---

@@ -56,7 +56,7 @@ set(steered reshape reshape-faults forget clocks sql-clocks sql-master)
 
 # The default run takes the first seeds of each scenario, and the long run goes on from there.
 foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-reconfig paxos-liar
-        paxos-witness paxos-slow witnesses
+        paxos-witness paxos-slow paxos-rest witnesses
         ${transactional}
         hot-row reads reference large hand-over cycles wound-wait ${steered}
         truetime-leap truetime-neighbours gossip
@@ -84,6 +84,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "paxos-slow")  # Five simulated minutes for each seed.
     set(first 1-4 1-1)
     set(more 5-40 2-3)
+  elseif(scenario STREQUAL "paxos-rest")
+    set(first 1-12 1-1)
+    set(more 13-100 2-5)
   elseif(scenario IN_LIST transactional)
     set(first 1-12 1-1)
     set(more 13-100 2-30)
