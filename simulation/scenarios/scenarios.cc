@@ -200,7 +200,7 @@ std::vector<Scenario> SqlServiceScenarios() {
       {"sql-coordinate",
        "sequences and advisory locks: no value twice, one holder at a time",
        RunSqlCoordinateScenario,
-       {"sql.advisory_lease_revoked", "sql.wait.sequence_blocks",
+       {"sql.advisory_lease_revoked", "sql.advisory_release_learned", "sql.wait.sequence_blocks",
         "steered.sql.wait.sequence_commit"}},
       SqlBackupScenario(),
       SqlScheduleScenario(),

@@ -31,7 +31,8 @@
 // sql-rights: a GRANT or REVOKE that has returned is in force on every node (SC-RIGHTS).
 //
 // sql-coordinate: sequences yield no value twice, and an advisory lock has one holder, also when
-// its node is cut off for longer than its lease.
+// its node is cut off for longer than its lease. Nobody sees a lock after its release (AL-LATE).
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -61,6 +62,7 @@
 #include "workload/sql_audit.h"
 #include "workload/sql_bank.h"
 #include "workload/sql_coordination.h"
+#include "workload/sql_lock_relay.h"
 #include "workload/sql_meddler.h"
 #include "workload/sql_migrations.h"
 #include "workload/sql_rights.h"
@@ -126,6 +128,21 @@ runtime::Task<absl::Status> OpenAndWork(workload::SqlSchema* schema) {
   // instead of a missing table.
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(3s));
   co_return co_await schema->Work();
+}
+
+// Hands advisory locks from node to node, first without faults and then under them.
+void RelayLocks(Universe* universe, ServerCluster* cluster, SessionConnector* connector) {
+  workload::SqlLockRelay relay(connector, [universe] {
+    const auto hidden = universe->probes().find("sql.advisory_release_hidden");
+    return hidden != universe->probes().end() ? hidden->second : uint64_t{0};
+  });
+  cluster->Begin(relay.Work());
+  universe->RunFor(kCalm);
+  cluster->Chaos(ToleratedHarms(universe), 2 * kCalm);
+  cluster->Settle();
+  relay.Stop();
+  cluster->DemandEnd("a client waits for an advisory lock long after all has healed");
+  universe->Note(relay.locks_found_free());
 }
 
 // Splits and merges the accounts, and leaves all replicas where they are. Refusals are expected.
@@ -425,6 +442,7 @@ void RunSqlCoordinateScenario(Universe* universe) {
   universe->RunFor(2 * kCalm);
   steering.Stop();
   Live(universe, &cluster, &clients);
+  RelayLocks(universe, &cluster, &connector);
   universe->Note(clients.values_drawn());
   universe->Note(clients.holds());
 }

@@ -420,7 +420,9 @@ Task<absl::Status> AdvisoryLocks::ReleaseAtHome(std::vector<Ticket> tickets) {
   }
   const absl::Status released =
       co_await runtime::Shielded(runtime::WithTimeout(kCleanUpMax, TryRelease(&tickets)));
-  if (!released.ok()) scope_.Spawn(KeepReleasing(std::move(tickets)));
+  if (released.ok()) co_return released;
+  world_.experiments().Probe("sql.advisory_release_hidden");
+  scope_.Spawn(KeepReleasing(std::move(tickets)));
   co_return released;
 }
 
@@ -503,7 +505,10 @@ Task<AdvisoryLocks::RequestIds> AdvisoryLocks::FindReleased(AdvisoryQueue reques
   // A node that does not answer keeps its locks until its lease ends.
   for (const absl::StatusOr<AdvisoryRequests>& reply :
        co_await runtime::WhenAll(std::move(calls))) {
-    if (!reply.ok()) continue;
+    if (!reply.ok()) {
+      world_.experiments().Probe("sql.advisory_release_hidden");
+      continue;
+    }
     for (const uint64_t number : reply->numbers()) released.emplace(reply->lease(), number);
   }
   co_return released;
