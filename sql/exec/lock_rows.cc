@@ -122,7 +122,7 @@ class LockRowsCursor final : public Cursor {
   void Expect(size_t rows) override {
     constexpr size_t kLikelySkipped = 16;
     wanted_ = rows;
-    input_->Expect(rows + kLikelySkipped);
+    input_->Expect(OnlyStrengthens() ? rows : rows + kLikelySkipped);
   }
   bool Alternate() override { return input_->Alternate(); }
 
@@ -133,6 +133,12 @@ class LockRowsCursor final : public Cursor {
     size_t position = 0;  // In `rows_`.
     StoredRow stored;
   };
+
+  // Whether the scans have locked the rows already, so that none of them can have changed.
+  bool OnlyStrengthens() const {
+    return context_.rows->isolation() == Isolation::kSerializable &&
+           plan_.wait != LockRowsPlan::Wait::kSkip;
+  }
 
   static std::vector<txn::Key> KeysOf(const std::vector<Seen>& seen) {
     std::vector<txn::Key> keys;
@@ -180,6 +186,7 @@ class LockRowsCursor final : public Cursor {
       co_return co_await context_.rows->LockUnchanged(KeysOf(seen), plan_.lock);
     }
     CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(KeysOf(seen), plan_.lock));
+    if (OnlyStrengthens()) co_return absl::OkStatus();
     std::vector<bool> same(seen.size());
     for (size_t i = 0; i < seen.size(); ++i) {
       // An existence lock shows no value, and so not whether the key still has the same row.

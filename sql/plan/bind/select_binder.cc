@@ -54,7 +54,6 @@ RowLock LockOfClause(const syntax::Select& select, Isolation isolation) {
 }
 
 RowLock WithoutWaiting(RowLock lock) {
-  if (lock == RowLock::kDelete) return RowLock::kDeleteNoWait;
   return lock == RowLock::kExclusive ? RowLock::kExclusiveNoWait : RowLock::kSharedNoWait;
 }
 
@@ -64,9 +63,11 @@ bool LocksInScans(const syntax::Select& select, Isolation isolation) {
          select.lock_wait != syntax::Select::LockWait::kSkip;
 }
 
-// Returns the lock that the LockRows step of the locking clause takes on each row.
+// Returns the lock that the LockRows step of the locking clause takes on each row. Scans take no
+// delete locks, because those would keep new children from rows that the query does not return.
 RowLock RowLockOf(const syntax::Select& select, Isolation isolation) {
-  return LocksInScans(select, isolation) ? RowLock::kNone : LockOfClause(select, isolation);
+  const RowLock lock = LockOfClause(select, isolation);
+  return LocksInScans(select, isolation) && lock != RowLock::kDelete ? RowLock::kNone : lock;
 }
 
 LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
@@ -136,7 +137,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
   using Wait = syntax::Select::LockWait;
   if (select_.locking == syntax::Select::Locking::kNone) return {};
   binding_.LocksRows();
-  const RowLock lock = LockOfClause(select_, binding_.isolation());
+  const RowLock of_clause = LockOfClause(select_, binding_.isolation());
+  const RowLock lock = of_clause == RowLock::kDelete ? RowLock::kExclusive : of_clause;
   std::vector<logical::Scan*> scans;
   CollectScans(&relation_, &scans);
   std::vector<TableColumns> tables;
@@ -149,7 +151,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
     if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
     if (!relation_->attributes.Has(scan->table.first)) continue;
     const bool in_scan = LocksInScans(select_, binding_.isolation());
-    if (!in_scan || binding_.cursor().query != nullptr) tables.push_back(scan->table);
+    if (!in_scan || lock != of_clause || binding_.cursor().query != nullptr)
+      tables.push_back(scan->table);
     if (!in_scan) {
       if (binding_.isolation() == Isolation::kSerializable) scan->lock = RowLock::kNone;
       binding_.CountVolatileCall();  // A second run would find other rows.

@@ -114,6 +114,19 @@ bool ReadsOtherRows(Binding* binding) {
          (binding->resolver().traits() & kReadsRows) != 0;
 }
 
+// Lets the input of a serializable FOR UPDATE take the delete locks itself, which saves a round
+// trip. That needs a scan that returns each row that it reads, or that reads only one.
+bool TakeDeleteLocksIn(Plan* input) {
+  auto* const scan = std::get_if<ScanPlan>(&input->node);
+  if (scan == nullptr ||
+      (scan->lock != RowLock::kExclusive && scan->lock != RowLock::kExclusiveNoWait)) {
+    return false;
+  }
+  if (scan->filter != nullptr && !ReadsOneRow(*scan)) return false;
+  scan->lock = scan->lock == RowLock::kExclusive ? RowLock::kDelete : RowLock::kDeleteNoWait;
+  return true;
+}
+
 }  // namespace
 
 PlanPtr PhysicalPlanner::BuildRecheck(const logical::LockRows& node, const Layout& layout,
@@ -125,6 +138,13 @@ PlanPtr PhysicalPlanner::BuildRecheck(const logical::LockRows& node, const Layou
 }
 
 Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wanted) {
+  // The scans of a serializable FOR UPDATE have locked the rows, and the step adds delete locks.
+  const bool strengthens = binding_.isolation() == Isolation::kSerializable &&
+                           node.wait != LockRowsPlan::Wait::kSkip && node.lock == RowLock::kDelete;
+  if (strengthens && node.tables.size() == 1 && !node.skips_own_changes) {
+    Step alone = Build(*node.input, wanted);
+    if (TakeDeleteLocksIn(alone.plan.get())) return alone;
+  }
   LockRowsPlan plan{.input = nullptr, .tables = {}, .lock = node.lock, .wait = node.wait};
   Layout layout;
   for (const TableColumns& table : node.tables) {
@@ -137,7 +157,8 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
       layout.push_back(attribute);
   });
   Wanted below = wanted;
-  below.first = nullptr;  // Any number of rows may be dropped.
+  // Any number of rows may be dropped, unless the scans have locked them.
+  if (!strengthens || node.skips_own_changes) below.first = nullptr;
   for (const Attribute attribute : layout) below.attributes.Add(attribute);
 
   const bool rechecks =
@@ -160,6 +181,8 @@ Step PhysicalPlanner::BuildNode(const logical::LockRows& node, const Wanted& wan
     scan->hashed = nullptr;
     return input;
   }
+  if (strengthens && node.skips_own_changes && TakeDeleteLocksIn(input.plan.get()))
+    plan.lock = RowLock::kNone;
   plan.input = input.plan;
   plan.width = layout.size();
   plan.rechecks_deleted = node.rechecks_deleted;
