@@ -1,6 +1,5 @@
 #include "sql/exec/moved_rows.h"
 
-#include <algorithm>
 #include <iterator>
 #include <map>
 #include <optional>
@@ -10,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/range_reader.h"
@@ -92,17 +90,6 @@ bool AdvanceTrail(const std::map<txn::Key, Departures>& known, RowTrail* trail) 
   }
 }
 
-// Whether a lock's mark (lock_marks.h), without its table's prefix, covers all of `rows`.
-absl::StatusOr<bool> MarkCoversRows(absl::string_view fields, const txn::KeyRange& rows) {
-  storage::KeyReader mark(fields);
-  RETURN_IF_ERROR(mark.ReadInt64({}).status());  // The time.
-  RETURN_IF_ERROR(mark.ReadBool({}).status());   // Whether the holder has drawn a value.
-  RETURN_IF_ERROR(mark.ReadInt64({}).status());  // The mode.
-  ASSIGN_OR_RETURN(const std::optional<std::string> start, mark.ReadText({}));
-  ASSIGN_OR_RETURN(const std::optional<std::string> end, mark.ReadText({}));
-  return start && end && *start <= rows.start && rows.end <= *end;
-}
-
 }  // namespace
 
 // The numbers of the other marks start at 1.
@@ -155,37 +142,11 @@ Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Ta
     departures += found;
     if (departures > kDeparturesMax) co_return RowHasMoved(*table);
   }
-  // PostgreSQL takes its snapshot after a wait for LOCK TABLE, and so finds the holder's new rows.
-  if (std::ranges::any_of(*trails, &RowTrail::deleted)) {
-    CO_ASSIGN_OR_RETURN(const bool reloaded, co_await WasWholeTableLocked(rows, table));
-    if (reloaded) {
-      co_return absl::AbortedError(absl::StrCat("another transaction has locked \"", table->name,
-                                                "\", and deleted rows of it"));
-    }
-  }
   std::vector<size_t> moved;
   for (size_t i = 0; i < trails->size(); ++i) {
     if (advanced[i] && !(*trails)[i].deleted) moved.push_back(i);
   }
   co_return moved;
-}
-
-Task<absl::StatusOr<bool>> WasWholeTableLocked(RowAccess* rows, const Table* table) {
-  if (table == nullptr) co_return false;
-  const txn::KeyRange all = storage::PrefixRange(IndexPrefix(table->id, table->primary().id));
-  const txn::Key prefix = IndexPrefix(table->id, IndexId(0)) + "l";
-  storage::VersionQuery query{.ranges = {}, .after = Timestamp::Min()};
-  query.ranges.push_back(storage::PrefixRange(prefix));
-  txn::VersionReader marks(rows, std::move(query));
-  while (!marks.done()) {
-    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await marks.Next());
-    for (const storage::KeyVersion& mark : page) {
-      CO_ASSIGN_OR_RETURN(const bool covers,
-                          MarkCoversRows(absl::ClippedSubstr(mark.key, prefix.size()), all));
-      if (covers) co_return true;
-    }
-  }
-  co_return false;
 }
 
 absl::Status RowHasMoved(const Table& table) {

@@ -62,13 +62,9 @@ struct RowTrail {
 
 // Follows each trail through the commits so far, and returns the positions of those that have
 // advanced to a key. It reads only the versions of the keys on the way, and takes no lock. `table`
-// is for the error RowHasMoved(). It also asks for a new snapshot if a row is gone, and
-// WasWholeTableLocked().
+// is for the error RowHasMoved().
 runtime::Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,
                                                                 std::vector<RowTrail>* trails);
-
-// Whether a transaction that had locked all rows of the table has committed after the snapshot.
-runtime::Task<absl::StatusOr<bool>> WasWholeTableLocked(RowAccess* rows, const Table* table);
 
 // Returns the ABORTED with which a statement that cannot follow a row asks for a new snapshot.
 absl::Status RowHasMoved(const Table& table);

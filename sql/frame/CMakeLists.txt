@@ -69,6 +69,7 @@ add_floor(
     shared/learned_locks_keeper.cc
     passing_rows.cc
     shared/usage_counts.cc
+    transaction/readers/table_lock_waits.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination

@@ -21,6 +21,7 @@
 #include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/routine_call.h"
+#include "sql/frame/transaction/readers/query_snapshot_reader.h"
 #include "sql/migration/build_keys.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/partition_tree.h"
@@ -116,6 +117,32 @@ absl::Status WithoutHiddenValues(const absl::Status& error, const PlannedStateme
   }
   report.detail.clear();
   return SqlError(std::move(report));
+}
+
+// Returns null unless the plan changes or locks rows at READ COMMITTED, in a cluster with marks.
+TableLockWaits* TableLockWaitsFor(const PlannedStatement& plan, const Frame& frame) {
+  SqlTransaction* const transaction = frame.transaction();
+  if (!plan.writes || transaction->isolation() != Isolation::kReadCommitted ||
+      !transaction->takes_snapshots() ||
+      !frame.session().database.world().level().Allows(runtime::feature::kRowMarks)) {
+    return nullptr;
+  }
+  return &static_cast<QuerySnapshotReader&>(transaction->reader()).table_lock_waits();
+}
+
+// Returns the cursor's next batch, which it computes under `scope`, once no holder of LOCK TABLE
+// can have outdated it. A violated constraint may stem from such a holder too.
+runtime::Task<absl::StatusOr<Batch>> AfterTableHolders(runtime::CancelScope* scope, Cursor* cursor,
+                                                       TableLockWaits* waits,
+                                                       TableLockWaits::Statement statement) {
+  TableLockWaits::Statement* const outer = waits->Follow(&statement);
+  absl::StatusOr<Batch> batch = co_await runtime::Under(scope, cursor->Next());
+  runtime::ReturnToLoop();
+  if (batch.ok() || ReportOf(batch.status()).sqlstate.starts_with("23")) {
+    if (absl::Status held = co_await waits->Finish(); !held.ok()) batch = std::move(held);
+  }
+  waits->Follow(outer);
+  co_return batch;
 }
 
 // Gives the planner the same estimates, and keeps it to primary indexes.
@@ -214,6 +241,10 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
   if (!copied.ok() && ReadsStoredRows(plan)) co_return copied;
   CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
+  if (TableLockWaits* const waits = TableLockWaitsFor(plan, *caller)) {
+    CO_ASSIGN_OR_RETURN(const bool needs_new_snapshot, co_await waits->LockFirst(&plan));
+    if (needs_new_snapshot) co_return co_await Open(caller, query, std::move(options));
+  }
   CO_RETURN_IF_ERROR(transaction.stamps().Admit(plan, *run->frame_.stored_catalog()));
   if (!plan.stamped_columns.empty()) {
     CO_RETURN_IF_ERROR(
@@ -343,7 +374,14 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   scope.MarkSelfContained();
   const bool refused = transaction_.pending_checks()->RefuseTriggers(frame_.is_restricted());
-  absl::StatusOr<Batch> batch = co_await runtime::Under(&scope, cursor_->Next());
+  TableLockWaits* const waits = TableLockWaitsFor(*plan_, frame_);
+  absl::StatusOr<Batch> batch;
+  if (waits == nullptr) {
+    batch = co_await runtime::Under(&scope, cursor_->Next());
+  } else {
+    TableLockWaits::Statement statement{plan_.get(), frame_.snapshot_, /*has_read=*/!first};
+    batch = co_await AfterTableHolders(&scope, cursor_.get(), waits, std::move(statement));
+  }
   runtime::ReturnToLoop();
   transaction_.pending_checks()->RefuseTriggers(refused);
   if (plan_->changes_rows) HideValuesOfPendingChecks(frame_);

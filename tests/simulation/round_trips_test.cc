@@ -154,6 +154,18 @@ TEST_F(RoundTrips, DoNotGrowWithTheRowsOfATriggerThatRunsNoStatement) {
   EXPECT_EQ(zones_.TripsOf(zones_.Run(1, {"UPDATE stamped SET at = NULL"})), 3);
 }
 
+// TX-ROW-LOCKS: the search for a holder of LOCK TABLE costs a statement that finds a row nothing.
+TEST_F(RoundTrips, ReadCommittedReadsItsSnapshotAndLocksInOneTripEach) {
+  CreateAccounts("accounts", 2);
+  zones_.AwaitLeaders();
+  zones_.universe().RunFor(600ms);
+  const ZonedCluster::Answer answer =
+      zones_.Run(1, {"SET isochron.isolation_levels = on", "BEGIN ISOLATION LEVEL READ COMMITTED",
+                     "UPDATE accounts SET v = 1 WHERE id < 3", "ROLLBACK"});
+  EXPECT_EQ(answer.status, absl::OkStatus());
+  EXPECT_EQ(zones_.TripsOf(answer), 2);
+}
+
 TEST_F(RoundTrips, TablesDoNotStallWhenTheFirstShardsLeaderDies) {
   CreateAccounts("accounts", 1);
   zones_.CreateTable("log (id serial PRIMARY KEY)", 1);

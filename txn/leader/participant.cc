@@ -391,7 +391,7 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, id, std::move(wanted), existence_gets));
   for (auto& [position, cell] : proposed) found.cells[position] = std::move(cell);
   // An absent key may have been deleted by any commit so far, also by a proposed one.
-  Timestamp newest = MachineOf(group).newest_commit();
+  Timestamp newest = std::max(MachineOf(group).newest_commit(), proposed_.NewestUnlocked());
   if (!proposed.empty()) {
     context_.world.experiments().Probe("txn.read_proposed_commit");
     newest = std::max(newest, reply->held_at);

@@ -65,6 +65,14 @@ bool ProposedCommits::IsUnlocked(const TransactionId& id) const {
   return found != commits_.end() && found->second.unlocked;
 }
 
+runtime::Timestamp ProposedCommits::NewestUnlocked() const {
+  runtime::Timestamp newest = runtime::Timestamp::Min();
+  for (const auto& [id, entry] : commits_) {
+    if (entry.unlocked) newest = std::max(newest, entry.commit.timestamp);
+  }
+  return newest;
+}
+
 template <typename Visit>
 void ProposedCommits::ForEachKey(const KeyRange& range, Visit visit) const {
   for (auto key = written_.lower_bound(range.start);

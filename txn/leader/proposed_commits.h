@@ -70,6 +70,8 @@ class ProposedCommits {
   paxos::Signal& removed() { return removed_; }
 
   bool IsUnlocked(const TransactionId& id) const;
+  // Returns the highest timestamp of the commits whose locks are free, or Min() if there is none.
+  runtime::Timestamp NewestUnlocked() const;
 
   // --- These consider only the unlocked commits ---
 

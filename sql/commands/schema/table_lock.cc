@@ -19,6 +19,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/table_markers.h"
 #include "sql/rows/row_codec.h"
 #include "sql/syntax/resolved.h"
 #include "sql/types/error.h"
@@ -62,13 +63,9 @@ struct LockMarker {
 };
 constexpr LockMarker kLockMarkers[] = {
     {"a", TableLockMode::kAccessShare, TableLockMode::kAccessExclusive},
-    {"b", TableLockMode::kRowShare, TableLockMode::kExclusive},
-    {"c", TableLockMode::kRowExclusive, TableLockMode::kShareRowExclusive},
+    {kRowShareMarker, TableLockMode::kRowShare, TableLockMode::kExclusive},
+    {kSoleWriterMarker, TableLockMode::kRowExclusive, TableLockMode::kShareRowExclusive},
 };
-
-txn::KeyRange MarkerRange(TableId table, const std::string& name) {
-  return storage::PrefixRange(IndexPrefix(table, IndexId(0)) + name);
-}
 
 bool IsLockable(const Table& table) {
   return !table.sequence && !table.is_type() && !table.is_materialized_view();
@@ -103,8 +100,8 @@ absl::StatusOr<std::vector<const Table*>> LockedWithView(const Catalog& catalog,
   return below;
 }
 
-// `catalog` has the table, and `transaction` is not a snapshot.
-// `draws` is for LockMarks.
+// Locks the table, its partitions, and the relations that it reads if it is a view. `catalog` has
+// the table, and `transaction` is not a snapshot. `draws` is for LockMarks::Note().
 Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* catalog,
                                  SqlTransaction* transaction) {
   const auto exclusive_from = [&](TableLockMode mode) {
@@ -117,23 +114,21 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
   CO_ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(*catalog, table));
   for (const Table* inner : below)
     CO_RETURN_IF_ERROR(co_await TakeTableLock({inner->id, lock.mode}, draws, catalog, transaction));
-  for (const Table* partition : catalog->PartitionsOf(table))
-    CO_RETURN_IF_ERROR(
-        co_await TakeTableLock({partition->id, lock.mode}, draws, catalog, transaction));
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
   }
-  // SHARE excludes the two modes below it by locking the range that holds their keys. ROW EXCLUSIVE
-  // does not exclude itself, so each transaction has its own key there.
+  // From SHARE on, a mode excludes the two below SHARE by locking the range that has their keys.
   if (lock.mode == TableLockMode::kRowExclusive) {
-    CO_RETURN_IF_ERROR(
-        co_await mark("dr" + txn::ToText(*transaction->id()) + ";", RowLock::kExclusive));
+    CO_RETURN_IF_ERROR(co_await mark(RowExclusiveMarker(*transaction->id()), RowLock::kExclusive));
   } else if (lock.mode == TableLockMode::kShareUpdateExclusive) {
-    CO_RETURN_IF_ERROR(co_await mark("du", RowLock::kExclusive));
-  } else if (lock.mode == TableLockMode::kShare) {
-    CO_RETURN_IF_ERROR(co_await mark("d", RowLock::kShared));
+    CO_RETURN_IF_ERROR(co_await mark(absl::StrCat(kWritersMarker, "u"), RowLock::kExclusive));
+  } else if (lock.mode >= TableLockMode::kShare) {
+    CO_RETURN_IF_ERROR(co_await mark(kWritersMarker, RowLock::kShared));
   }
+  for (const Table* partition : catalog->PartitionsOf(table))
+    CO_RETURN_IF_ERROR(
+        co_await TakeTableLock({partition->id, lock.mode}, draws, catalog, transaction));
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();

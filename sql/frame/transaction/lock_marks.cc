@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "runtime/cluster_level.h"
@@ -16,7 +18,10 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/step_inputs.h"
+#include "sql/frame/transaction/table_markers.h"
+#include "sql/rows/row_codec.h"
 #include "storage/key_encoding.h"
+#include "txn/calls/shard_map.h"
 #include "txn/gateway/range_reader.h"
 #include "txn/gateway/write_reader.h"
 #include "txn/kernel/range_set.h"
@@ -64,7 +69,8 @@ txn::Key TableMark(const txn::Lock& lock, bool drew, Timestamp time, const txn::
   return mark;
 }
 
-// Whether a version that a search has found stems from one of the wanted holders.
+// Whether a version that a search has found stems from one of the wanted holders. A mark that
+// stands for the rows of a whole table says nothing about its markers.
 absl::StatusOr<bool> ShowsHolder(const storage::KeyVersion& version,
                                  const std::vector<txn::Lock>& locks, Holders holders) {
   const txn::Key& key = version.key;
@@ -80,19 +86,40 @@ absl::StatusOr<bool> ShowsHolder(const storage::KeyVersion& version,
   if (holders == Holders::kDrawing && !*drew) return false;
   const txn::Lock held{{*start, *end}, static_cast<txn::LockMode>(*mode)};
   return std::ranges::any_of(locks, [&held](const txn::Lock& lock) {
-    return txn::Conflicts(lock.mode, held.mode) && txn::Overlap(lock.range, held.range);
+    return txn::Conflicts(lock.mode, held.mode) && txn::Overlap(lock.range, held.range) &&
+           IsMarker(lock.range.start) == IsMarker(held.range.start);
   });
+}
+
+// Whether one of the versions in `traces` above `since` shows such a holder.
+Task<absl::StatusOr<bool>> FindHolder(txn::ReadOnly* present, txn::RangeSet traces, Timestamp since,
+                                      std::vector<txn::Lock> locks, Holders holders) {
+  constexpr size_t kVersionsOfPage = 100;
+  storage::VersionQuery query{.ranges = {}, .after = since, .rows_max = kVersionsOfPage};
+  for (const auto& [start, end] : traces.ends()) query.ranges.push_back({start, end});
+  txn::VersionReader versions(present, std::move(query));
+  while (!versions.done()) {
+    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
+    for (const storage::KeyVersion& version : page) {
+      CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version, locks, holders));
+      if (shows) co_return true;
+    }
+  }
+  co_return false;
 }
 
 // `locks` are those of one table.
 absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
                         txn::Transaction* transaction) {
-  const bool too_long = std::ranges::any_of(locks, [](const txn::Lock& lock) {
+  const auto is_marker = [](const txn::Lock& lock) { return IsMarker(lock.range.start); };
+  const auto of_rows = std::ranges::partition(locks, is_marker);
+  const bool too_long = std::ranges::any_of(of_rows, [](const txn::Lock& lock) {
     return txn::LockBytes(lock.range) > kMarkedRangeBytesMax;
   });
-  if (too_long || locks.size() > kMarksOfTableMax) {
-    const txn::Lock strongest = std::ranges::max(locks, {}, &txn::Lock::mode);
-    locks = {txn::Lock{TableRange(TableOfKey(strongest.range.start)), strongest.mode}};
+  if (too_long || of_rows.size() > kMarksOfTableMax) {
+    const txn::Lock strongest = std::ranges::max(of_rows, {}, &txn::Lock::mode);
+    locks.erase(of_rows.begin(), of_rows.end());
+    locks.push_back({TableRange(TableOfKey(strongest.range.start)), strongest.mode});
   }
   for (const txn::Lock& lock : locks) {
     const bool has_row = txn::IsPoint(lock.range) && lock.mode >= txn::LockMode::kExclusive;
@@ -102,10 +129,54 @@ absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
   return absl::OkStatus();
 }
 
+// --- Marks in the further shards of a table (TX-ROW-LOCKS) ---
+
+// Returns the rows of the table if LOCK TABLE has kept its writers out, and the commit must show
+// that in each shard. Holders of SHARE that write only other tables must not wait for each other.
+std::optional<txn::KeyRange> RowsToMark(const NotedLocks& locks, const Catalog& catalog, TableId id,
+                                        const txn::WriteBuffer& writes) {
+  const Table& table = *catalog.FindTable(id);
+  if (table.indexes.empty() ||
+      !locks.Has({MarkerRange(id, kWritersMarker), txn::LockMode::kShared})) {
+    return std::nullopt;
+  }
+  txn::KeyRange rows = IndexCodec(catalog, table, table.primary()).All();
+  const bool is_sole_holder =
+      locks.Has({MarkerRange(id, kSoleWriterMarker), txn::LockMode::kExclusive});
+  if (!is_sole_holder && !txn::WriteReader(&writes, rows, /*backward=*/false).valid())
+    return std::nullopt;
+  return rows;
+}
+
+// Writes a mark at the start of each shard of `rows`, unless that has the marks of their table.
+Task<absl::Status> MarkShards(txn::KeyRange rows, const txn::ShardMap* map,
+                              txn::Transaction* transaction) {
+  const std::vector<txn::KeyRange> shards =
+      txn::CutAtShards(*map, {{LockMarksOf(TableOfKey(rows.start)), rows.end}});
+  std::vector<txn::Key> marks;
+  for (size_t i = 1; i < shards.size(); ++i) {
+    if (shards[i].end > rows.start)
+      marks.push_back(RowMark(std::max(shards[i].start, rows.start), /*drew=*/false));
+  }
+  if (marks.empty()) co_return absl::OkStatus();
+  // A shard may start at a part of a key, and the zeros might complete it.
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await transaction->Get(marks, txn::LockMode::kShared));
+  for (size_t i = 0; i < marks.size(); ++i) {
+    if (!values[i].has_value()) CO_RETURN_IF_ERROR(transaction->Delete(std::move(marks[i])));
+  }
+  co_return absl::OkStatus();
+}
+
 }  // namespace
 
+txn::Key UnusedKeyBehind(const txn::Key& row) {
+  return storage::KeyAfter(RowMark(row, /*drew=*/false));
+}
+
 void NotedLocks::Add(txn::Lock lock) {
-  if (modes.size() >= kMax && !modes.contains({lock.range.start, lock.range.end})) {
+  if (modes.size() >= kMax && !IsMarker(lock.range.start) &&
+      !modes.contains({lock.range.start, lock.range.end})) {
     lock.range = TableRange(TableOfKey(lock.range.start));
     widened = true;
   }
@@ -166,6 +237,16 @@ Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
     unwritten[table].push_back(std::move(lock));
   }
   const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
+  std::vector<txn::KeyRange> held;
+  for (const auto& [table, locks] : unwritten) {
+    if (transaction.writes().empty()) break;
+    if (auto rows = RowsToMark(all_, committed, table, transaction.writes()))
+      held.push_back(*std::move(rows));
+  }
+  for (txn::KeyRange& rows : held) {
+    CO_RETURN_IF_ERROR(
+        co_await MarkShards(std::move(rows), &core_.schema.gateway().map(), &transaction));
+  }
   for (auto& [table, locks] : unwritten)
     CO_RETURN_IF_ERROR(WriteMarks(std::move(locks), HasDrawn(), now, &transaction));
   co_return absl::OkStatus();
@@ -188,20 +269,18 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
     }
   }
   if (traces.empty()) co_return false;
-  constexpr size_t kVersionsOfPage = 100;
-  storage::VersionQuery query{.ranges = {}, .after = since, .rows_max = kVersionsOfPage};
-  for (const auto& [start, end] : traces.ends()) query.ranges.push_back({start, end});
   const std::unique_ptr<txn::ReadOnly> newest = database->gateway().BeginReadOnly(
       txn::ReadBound::At(database->catalogs().truetime().Now().latest));
-  txn::VersionReader versions(newest.get(), std::move(query));
-  while (!versions.done()) {
-    CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
-    for (const storage::KeyVersion& version : page) {
-      CO_ASSIGN_OR_RETURN(const bool shows, ShowsHolder(version, locks, holders));
-      if (shows) co_return true;
-    }
-  }
-  co_return false;
+  co_return co_await FindHolder(newest.get(), std::move(traces), since, std::move(locks), holders);
+}
+
+Task<absl::StatusOr<bool>> HasTableHolder(txn::ReadOnly* present, std::vector<txn::Lock> markers,
+                                          Timestamp since) {
+  // A mark bears the time at which its commit began, and that may be long before `since`.
+  txn::RangeSet traces;
+  for (const txn::Lock& marker : markers)
+    traces.Add(storage::PrefixRange(LockMarksOf(TableOfKey(marker.range.start))));
+  return FindHolder(present, std::move(traces), since, std::move(markers), Holders::kMarking);
 }
 
 Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,

@@ -8,7 +8,8 @@
 // Place:       right behind a row that was locked exclusively, so that the commit needs no other
 //              shard. For other locks it is at the table's start: among the rows, it would have to
 //              wait for the readers that share the lock. Each transaction has its own keys there.
-// Bounds:      beyond NotedLocks::kMax locks, a lock stands for its whole table.
+//              A holder of LOCK TABLE also marks each further shard of its rows (TX-ROW-LOCKS).
+// Bounds:      beyond NotedLocks::kMax locks, a lock of rows stands for its whole table.
 // Owner:       a SqlTransaction, on its loop.
 #ifndef SQL_FRAME_TRANSACTION_LOCK_MARKS_H_
 #define SQL_FRAME_TRANSACTION_LOCK_MARKS_H_
@@ -28,6 +29,7 @@
 #include "sql/catalog/table.h"
 #include "sql/exec/transaction_part.h"
 #include "sql/frame/transaction/transaction_core.h"
+#include "txn/gateway/read_only.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
 
@@ -93,10 +95,18 @@ enum class Holders : uint8_t {
 runtime::Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database,
                                                    std::vector<txn::Lock> locks,
                                                    runtime::Timestamp since, Holders holders);
-// The same for rows that are locked in order to be written.
+// Like HasOtherHolder(), for the rows that the caller has locked in order to write them.
 runtime::Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,
                                                  runtime::Timestamp since,
                                                  Holders holders = Holders::kMarking);
+// Whether a holder of LOCK TABLE has committed after `since` and up to the time of `present`, in a
+// mode that conflicts with one of these locks on markers (table_markers.h).
+runtime::Task<absl::StatusOr<bool>> HasTableHolder(txn::ReadOnly* present,
+                                                   std::vector<txn::Lock> markers,
+                                                   runtime::Timestamp since);
+
+// Returns a key behind the row and its lock marks that no transaction ever writes.
+txn::Key UnusedKeyBehind(const txn::Key& row);
 
 }  // namespace sql
 

@@ -97,6 +97,45 @@ TEST_F(TableLockTest, SchemaChangesWaitForTheHolder) {
   }
 }
 
+// These are the statements of pg_dump, which relies on ACCESS SHARE to keep its tables as they are.
+TEST_F(TableLockTest, ASnapshotKeepsItsTablesWithoutAccessShare) {
+  Ada("CREATE TABLE u AS SELECT 2 AS v; CREATE TABLE w AS SELECT 3 AS v");
+  Ada("BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ, READ ONLY");
+  Ada("LOCK t, u, w IN ACCESS SHARE MODE");
+  for (const char* change : {"BEGIN; LOCK t; ALTER TABLE t ALTER v TYPE text USING 'x'; COMMIT",
+                             "TRUNCATE u", "DROP TABLE w", "CREATE TABLE w AS SELECT 4 AS other"}) {
+    EXPECT_EQ(cluster_.Run("ben", change).status(), absl::OkStatus()) << change;
+  }
+  EXPECT_EQ(cluster_.Run("ben", "SELECT pg_sleep(30)").status(), absl::OkStatus());
+  const std::string read = "SELECT t.v, u.v, w.v, pg_typeof(t.v) FROM t, u, w";
+  EXPECT_EQ(absl::StrJoin(cluster_.Run("ada", read).TakeRows(), " "), "1|2|3|integer");
+  Ada("COMMIT");
+}
+
+TEST_F(TableLockTest, AReadOnlyBlockAtAWeakerLevelHoldsAccessShare) {
+  Ada("SET isochron.isolation_levels = on");
+  Ada("BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY; LOCK t IN ACCESS SHARE MODE");
+  EXPECT_EQ(Conflict("LOCK t"), 'w');
+  EXPECT_EQ(Conflict("TRUNCATE t"), 'w');
+  Ada("COMMIT");
+}
+
+// The holder comes and goes between the statement's snapshot and its first lock, so nobody waits.
+TEST_F(TableLockTest, ReadCommittedFindsAHolderForWhichItHasNotWaited) {
+  Ada("CREATE TABLE wide (id int PRIMARY KEY, v int) WITH (split_at = '(100), (200)')");
+  Ada("INSERT INTO wide VALUES (150, 0)");
+  cluster_.Run("eve",
+               "SET isochron.isolation_levels = on; "
+               "SET default_transaction_isolation = 'read committed'");
+  cluster_.Begin("eve", "UPDATE wide SET v = v + 1 WHERE pg_sleep(20) IS NOT NULL");
+  Ada("BEGIN; LOCK wide; INSERT INTO wide SELECT 250, max(v) FROM wide; COMMIT");
+  Ada("SELECT pg_sleep(30)");
+  Ada("SELECT pg_sleep(30)");
+  ASSERT_TRUE(cluster_.Await("eve"));
+  EXPECT_EQ(absl::StrJoin(cluster_.Run("ada", "SELECT * FROM wide ORDER BY id").TakeRows(), " "),
+            "150|1 250|1");
+}
+
 TEST_F(TableLockTest, NeedsABlockAndATable) {
   EXPECT_TRUE(HasState(cluster_.Run("ada", "LOCK t").status(), sqlstate::kNoActiveTransaction));
   Ada("BEGIN READ ONLY; LOCK t IN ACCESS SHARE MODE");

@@ -1,15 +1,14 @@
 #include "sql/frame/transaction/readers/query_snapshot_reader.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
-#include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/local_reads.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "txn/gateway/session_errors.h"
@@ -148,10 +147,11 @@ AlteredTables::Source QuerySnapshotReader::SourceOf(absl::Span<const txn::Key> k
 // --- Reads ---
 
 std::optional<absl::Status> QuerySnapshotReader::MayReadSnapshot(absl::Span<const txn::Key> keys,
-                                                                 RowLock lock) const {
+                                                                 RowLock lock) {
   if (lock != RowLock::kPlain || keys.empty()) return std::nullopt;
   const AlteredTables::Source source = SourceOf(keys);
   if (source == AlteredTables::Source::kNewest) return std::nullopt;
+  table_lock_waits_.NoteSnapshotRead(keys);
   if (source != AlteredTables::Source::kNone) return CheckReach(keys);
   return SnapshotOutdated(
       "update", "This transaction has rebuilt a table from rows that its snapshot lacks.");
@@ -175,25 +175,29 @@ Task<absl::StatusOr<T>> QuerySnapshotReader::InSnapshot(absl::Status allowed, Ca
   co_return co_await call(&rows);
 }
 
+Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetNewest(std::vector<txn::Key> keys,
+                                                                 RowLock lock) {
+  const size_t count = keys.size();
+  TableLockWaits::Request request = table_lock_waits_.BeforeLocking(&keys, lock);
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await LockingReader::Get(std::move(keys), lock));
+  CO_RETURN_IF_ERROR(co_await table_lock_waits_.AfterLocking(std::move(request)));
+  values.resize(count);
+  co_return values;
+}
+
 Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetSameRows(std::vector<txn::Key> keys,
                                                                    RowLock lock) {
   // After a wrong guess, the next attempt would take whichever row has the key by then.
   if (core_.transaction.speculates()) underlying().Speculate({.follows_writers = true});
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await LockingReader::Get(keys, lock));
+  CO_ASSIGN_OR_RETURN(txn::Values values, co_await GetNewest(keys, lock));
   if (underlying().newest_read() <= read_at_) co_return values;
   for (size_t i = 0; i < keys.size(); ++i) {
     if (!values[i].has_value()) continue;
-    const TableId id = TableOfKey(keys[i]);
-    CO_ASSIGN_OR_RETURN(const bool same, co_await HasSameRow(std::move(keys[i])));
+    CO_ASSIGN_OR_RETURN(const bool same, co_await HasSameRow(keys[i]));
     if (same) continue;
-    // PostgreSQL takes its snapshot after a wait for LOCK TABLE, and so finds the holder's new row.
-    // Where holders leave no marks, there may have been one.
-    const Table* const table = core_.catalog.current()->FindTable(id);
-    if (table == nullptr || HasLocalReads(committed_catalog(), id) ||
-        !core_.schema.catalogs().world().level().Allows(runtime::feature::kRowMarks)) {
-      continue;
-    }
-    CO_ASSIGN_OR_RETURN(const bool waited, co_await WasWholeTableLocked(this, table));
+    // TX-ROW-LOCKS: the statement reads nothing else, so it need not run again to take the row.
+    CO_ASSIGN_OR_RETURN(const bool waited,
+                        co_await table_lock_waits_.MayHaveHadHolder(std::move(keys[i])));
     if (!waited) values[i].reset();
   }
   co_return values;
@@ -222,7 +226,7 @@ Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::Get(std::vector<txn::Key>
                                                            RowLock lock) {
   if (WantsSameRow(lock)) return GetSameRows(std::move(keys), lock);
   std::optional<absl::Status> allowed = MayReadSnapshot(keys, lock);
-  if (!allowed.has_value()) return LockingReader::Get(std::move(keys), lock);
+  if (!allowed.has_value()) return GetNewest(std::move(keys), lock);
   auto read = [keys = std::move(keys)](RowAccess* rows) mutable {
     return rows->Get(std::move(keys), RowLock::kPlain);
   };
@@ -275,6 +279,11 @@ Task<absl::StatusOr<storage::VersionPage>> QuerySnapshotReader::ScanVersions(
   const std::unique_ptr<txn::ReadOnly> newest =
       core_.schema.gateway().BeginReadOnly(txn::ReadBound::At(now));
   co_return co_await newest->ScanVersions(std::move(query));
+}
+
+absl::Status QuerySnapshotReader::Put(txn::Key key, std::string value) {
+  table_lock_waits_.NoteWrite(key);
+  return LockingReader::Put(std::move(key), std::move(value));
 }
 
 }  // namespace sql

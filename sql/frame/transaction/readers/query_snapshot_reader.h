@@ -9,6 +9,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,6 +20,7 @@
 #include "runtime/time.h"
 #include "sql/frame/transaction/readers/altered_tables.h"
 #include "sql/frame/transaction/readers/locking_reader.h"
+#include "sql/frame/transaction/readers/table_lock_waits.h"
 
 namespace sql {
 
@@ -58,6 +60,10 @@ class QuerySnapshotReader final : public LockingReader {
   runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) override;
+  absl::Status Put(txn::Key key, std::string value) override;
+
+  // Only READ COMMITTED uses it.
+  TableLockWaits& table_lock_waits() { return table_lock_waits_; }
 
  private:
   runtime::Task<absl::Status> TakeSnapshot(std::optional<runtime::Timestamp> repeated);
@@ -65,10 +71,11 @@ class QuerySnapshotReader final : public LockingReader {
   AlteredTables::Source SourceOf(absl::Span<const txn::Key> keys) const;
   // Returns nullopt if a read of the keys with this lock goes to the newest rows. Otherwise it goes
   // to the snapshot, unless the result is an error.
-  std::optional<absl::Status> MayReadSnapshot(absl::Span<const txn::Key> keys, RowLock lock) const;
+  std::optional<absl::Status> MayReadSnapshot(absl::Span<const txn::Key> keys, RowLock lock);
   // Runs `call`, which makes one read of the RowAccess that it gets, on the query's snapshot.
   template <typename T, typename Call>
   runtime::Task<absl::StatusOr<T>> InSnapshot(absl::Status allowed, Call call);
+  runtime::Task<absl::StatusOr<txn::Values>> GetNewest(std::vector<txn::Key> keys, RowLock lock);
   // Implements Get() for the locks of WantsSameRow().
   runtime::Task<absl::StatusOr<txn::Values>> GetSameRows(std::vector<txn::Key> keys, RowLock lock);
   // Whether the newest row at this locked key is a version of the snapshot's row there.
@@ -88,6 +95,7 @@ class QuerySnapshotReader final : public LockingReader {
   // Holds the history from the first query's snapshot, which a cursor may still use.
   std::unique_ptr<txn::ReadOnly> query_hold_;
   Joined<AlteredTables> altered_{&core_.parts, &core_.catalog};
+  TableLockWaits table_lock_waits_{&core_, this};
 };
 
 }  // namespace sql
