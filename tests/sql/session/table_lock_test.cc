@@ -122,7 +122,7 @@ TEST_F(TableLockTest, AReadOnlyBlockAtAWeakerLevelHoldsAccessShare) {
 
 // The holder comes and goes between the statement's snapshot and its first lock, so nobody waits.
 TEST_F(TableLockTest, ReadCommittedFindsAHolderForWhichItHasNotWaited) {
-  Ada("CREATE TABLE wide (id int PRIMARY KEY, v int) WITH (split_at = '(100), (200)')");
+  Ada("CREATE TABLE wide (id int PRIMARY KEY, v int)");
   Ada("INSERT INTO wide VALUES (150, 0)");
   cluster_.Run("eve",
                "SET isochron.isolation_levels = on; "
