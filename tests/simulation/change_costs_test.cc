@@ -68,12 +68,13 @@ TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
 
 TEST(ChangeCosts, AnIncrementSkipsTheIdleTablesBehindABusyOne) {
   ZonedCluster cluster(1ms);
-  MustSucceed(&cluster,
-              "CREATE TABLE a (id int PRIMARY KEY); CREATE TABLE b (id int PRIMARY KEY);"
-              "CREATE TABLE c (id int PRIMARY KEY); CREATE TABLE d (id int PRIMARY KEY);"
-              "CREATE TABLE e (id int PRIMARY KEY)");
+  // New tables take turns over the first shards, so it takes many to have several in each.
+  for (int i = 0; i < 18; ++i) {
+    MustSucceed(&cluster, absl::StrCat("CREATE TABLE t", i, " (id int PRIMARY KEY)"));
+  }
   CostOfIncrement(&cluster);
-  MustSucceed(&cluster, "INSERT INTO a SELECT generate_series(1, 300); INSERT INTO d VALUES (1)");
+  MustSucceed(&cluster,
+              "INSERT INTO t0 SELECT generate_series(1, 300); INSERT INTO t12 VALUES (1)");
   CostOfIncrement(&cluster);
   // The job counts the ranges that it reads.
   EXPECT_EQ(cluster.Ask(1,
