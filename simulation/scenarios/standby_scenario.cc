@@ -86,6 +86,8 @@ class StandbyBank {
   SessionConnector* first() { return &first_; }
   void Stop() { stopped_ = true; }
   bool started() const { return started_; }
+  // While this holds, a promotion would let a write succeed that was meant for the standby.
+  bool is_trying_writes() const { return trying_writes_ > 0; }
   int64_t tickets() const { return seen_tickets_; }
 
   Task<absl::Status> Open();
@@ -130,6 +132,7 @@ class StandbyBank {
   runtime::Random random_ = universe_.random().Fork();
   SessionConnector first_;
   SessionConnector second_;
+  int trying_writes_ = 0;
   bool started_ = false;
   bool stopped_ = false;
   int64_t seen_tickets_ = -1;  // The standby has shown this many tickets, or no state yet.
@@ -174,11 +177,12 @@ Task<absl::Status> StandbyBank::StartBesideOpenBlocks() {
   CO_RETURN_IF_ERROR(co_await Start());
   started_ = true;
   while (seen_tickets_ < 0 && !stopped_) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(100ms));
+  ++trying_writes_;
   for (size_t i = 0; i < writes.size() && !stopped_; ++i) {
-    if (!(co_await blocks[i].RunOnce(writes[i])).ok()) continue;
-    // A first cluster that dies meanwhile makes the write a legal one.
-    if (!stopped_) co_return absl::DataLossError("SB-READ-ONLY: the standby has run " + writes[i]);
+    if ((co_await blocks[i].RunOnce(writes[i])).ok())
+      co_return absl::DataLossError("SB-READ-ONLY: the standby has run " + writes[i]);
   }
+  --trying_writes_;
   co_return absl::OkStatus();
 }
 
@@ -239,11 +243,13 @@ Task<absl::Status> StandbyBank::Watch() {
     workload::PatientClient client(&second_, kPatience);
     CO_RETURN_IF_ERROR(co_await CheckState(&client));
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(seen_tickets_ < 0 ? 30ms : 600ms));
-    if (seen_tickets_ < 0 || random_.Chance(0.7)) continue;
+    if (seen_tickets_ < 0 || random_.Chance(0.7) || stopped_) continue;
+    ++trying_writes_;
     const auto wrote = co_await client.RunOnce(OneOf<const char*>(
         &random_, {"DELETE FROM bulk", "SELECT nextval('transfers_id_seq')", "DROP TABLE bulk"}));
     if (wrote.ok()) co_return absl::DataLossError("SB-READ-ONLY: the standby has taken a write");
     if (random_.Chance(0.2)) CO_RETURN_IF_ERROR(co_await Start());
+    --trying_writes_;
   }
   co_return absl::OkStatus();
 }
@@ -334,6 +340,8 @@ Task<absl::Status> NoteEndOfPromotion(Task<absl::Status> promotion, bool* ended)
 // The first cluster is down during the promotion, and returns afterwards.
 void PromoteWithoutFirstCluster(simulated::Universe* universe, ServerCluster* first,
                                 SecondCluster* standby, StandbyBank* bank) {
+  standby->frame().Demand([bank] { return !bank->is_trying_writes(); }, 60s,
+                          "a write on the standby gets no answer");
   universe->experiments().Probe("simulation.first_cluster_lost");
   for (const NodeId node : first->founding().plan.nodes) universe->node(node).Crash();
   bool promoted = false;
