@@ -130,10 +130,27 @@ Task<absl::StatusOr<bool>> IsOnePlace(PlaceSearch search, Archive* archive, pb::
   co_return std::ranges::binary_search(*listed, probe);
 }
 
+// A schedule keeps its name when it gets another address, so that name may lead elsewhere by now.
+// Fails if a new schedule at the name would end one that still writes to its own place.
+Task<absl::Status> CheckReplaceable(PlaceSearch search, Archive* archive, const KnownPlace* known) {
+  const pb::Place& own = known->schedule->place();
+  if (NameOfPlace(own) == NameOfPlace(archive->place())) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(Archive there, Archive::Open(search.world, search.options->open_store, own));
+  if (!(co_await ShowsSchedule(&there, known)).value_or(false)) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool is_one, co_await IsOnePlace(search, archive, own));
+  if (is_one) co_return absl::OkStatus();
+  co_return SqlError(
+      sqlstate::kNotInPrerequisiteState,
+      absl::StrCat("the schedule \"", known->name, "\" writes to another place, \"",
+                   NameOfPlace(own), "\": drop it and create it again to free its name"));
+}
+
 }  // namespace
 
 Task<absl::StatusOr<KnownPlace>> RecognizePlace(PlaceSearch search, Archive* archive) {
   CO_ASSIGN_OR_RETURN(KnownPlace known, co_await ReadKnownPlace(search.jobs, archive->place()));
+  if (known.schedule && search.needs_proof)
+    CO_RETURN_IF_ERROR(co_await CheckReplaceable(search, archive, &known));
   // Below level 3, a schedule cannot record that it had another endpoint.
   if (known.schedule ||
       (search.needs_proof && !search.world->level().Allows(runtime::feature::kBackupScopes)))

@@ -31,6 +31,8 @@ Task<absl::StatusOr<std::vector<std::string>>> RecountChain(Archive* archive,
     const auto backup = co_await archive->ReadManifest(name + kManifestFile);
     if (IsLastingFault(backup.status())) co_return doubted;
     CO_RETURN_IF_ERROR(backup.status());
+    // A recovered cluster may lack commits that the chain of the lost cluster has.
+    if (backup->cluster() != full->cluster()) co_return doubted;
     // A parent is older than its child, unless the manifest is false.
     if (backup->parent().empty() || backup->parent() >= name) co_return doubted;
     if (doubted.empty() && AgreesWithTables(*backup, *full)) co_return doubted;

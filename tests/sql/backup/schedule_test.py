@@ -219,6 +219,24 @@ class Chains(ScheduleCase):
         self.backup(*TABLES, "--incremental")
         self.assertRegex(self.backup(*TABLES), "-full .* bytes$")
 
+    def test_a_recovered_cluster_does_not_doubt_the_chain_of_the_lost_one(self):
+        self.backup(*TABLES, "--incremental")
+        self.node.stop()
+        older = shutil.copytree(self.node.data, self.folder / "older")
+        self.node.start()
+        changed = self.commit("UPDATE a SET n = 5")
+        self.backup(*TABLES, "--incremental")
+        self.node.stop()
+        shutil.rmtree(self.node.data)
+        self.call(ISOCHRON, "recover", "--from", older, "--to", self.node.data,
+                  "--accept-data-loss")
+        self.node.start()
+        self.assertIn("was recovered", self.backup(*TABLES, "--incremental"))
+        # The next full backup starts where the lost cluster's chain ends.
+        largest_file(self.folders()[-1]).unlink()
+        self.assertNotIn("differs from the tables", self.backup(*TABLES, "--incremental"))
+        self.assertIn("matches", self.restore("--verify", "--as-of", changed))
+
     def test_a_link_to_a_place_has_its_schedule_but_a_copy_does_not(self):
         self.schedule(*TABLES)
         first = self.place
@@ -232,6 +250,18 @@ class Chains(ScheduleCase):
         self.place = shutil.copytree(first, self.folder / "copy")
         self.schedule(*TABLES)
         self.assertEqual([str(first), str(self.place)], self.sql(names).split())
+
+    def test_a_new_place_under_the_name_of_a_moved_schedule_does_not_end_it(self):
+        link, disk = self.place, self.folder / "disk"
+        disk.mkdir()
+        link.symlink_to(disk)
+        for self.place in [link, disk, link, disk]:
+            self.assertIn("succeeded", self.schedule(*TABLES))
+        link.unlink()
+        self.place = link
+        self.assertIn("writes to another place", self.backup(*TABLES, "--every=1h", status=1))
+        shutil.rmtree(disk)
+        self.assertIn("succeeded", self.schedule(*TABLES))
 
     def test_a_backup_by_hand_leaves_no_gap(self):
         self.schedule(*TABLES)
