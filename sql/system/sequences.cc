@@ -69,6 +69,15 @@ absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
   return ReadOnlyViolation(function.name + "()");
 }
 
+// Fails with 57P03 if the node is cut off, and its region does not keep the sequence (SC-REGION).
+absl::Status CheckSequenceInReach(const Frame& frame, const Table& sequence) {
+  SqlTransaction* const transaction = frame.transaction();
+  // Reach() makes the transaction depend on the definition, which a connected one must not.
+  if (transaction == nullptr || transaction->reader().CheckConnected().ok())
+    return absl::OkStatus();
+  return transaction->Reach(sequence.id);
+}
+
 // A statement that draws a table's serial key is forwarded before it draws, if the counter and the
 // table's last rows are led in one region. It would go there anyway, and a reservation from here
 // takes several trips (TX-FORWARD).
@@ -110,6 +119,7 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
     co_return Datum(*old);
   }
   CO_RETURN_IF_ERROR(CheckSequenceWritable(*frame, *self, *sequence));
+  CO_RETURN_IF_ERROR(CheckSequenceInReach(*frame, *sequence));
   CO_RETURN_IF_ERROR(ForwardToCounter(*frame, *sequence->sequence, next.counter));
   Sequences::Drawn last = own.drawn.contains(id) ? own.drawn.at(id) : Sequences::Drawn();
   CO_ASSIGN_OR_RETURN(
@@ -136,6 +146,7 @@ Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments
     co_return *std::move(old);
   }
   absl::Status status = CheckSequenceWritable(*frame, *self, *sequence);
+  if (status.ok()) status = CheckSequenceInReach(*frame, *sequence);
   if (status.ok()) status = co_await SequencesOf(*frame).Set(RulesOfSequence(*sequence), position);
   if (status.ok() && position.called) own.Change(id) = {.value = position.value};
   call.result = status.ok() ? absl::StatusOr<Datum>(Datum(position.value)) : status;
@@ -166,6 +177,7 @@ Task<absl::StatusOr<Datum>> LastDrawnValue(const Function*, Row, Frame* frame) {
 
 // Returns null if no value has been drawn.
 Task<absl::StatusOr<Datum>> ReadLastValue(const Table* sequence, const Frame* frame) {
+  CO_RETURN_IF_ERROR(CheckSequenceInReach(*frame, *sequence));
   CO_ASSIGN_OR_RETURN(const SequencePosition position,
                       co_await SequencesOf(*frame).Read(RulesOfSequence(*sequence)));
   co_return position.called ? Datum(position.value) : Datum();

@@ -49,7 +49,7 @@ class CutOffRegion : public testing::Test {
         "CREATE TABLE users_asia PARTITION OF users FOR VALUES IN ('asia') WITH (local_reads = on);"
         "CREATE TABLE users_rest PARTITION OF users DEFAULT;"
         "CREATE UNIQUE INDEX ON users (id) WITH (across_partitions) WHERE id > 99;"
-        "INSERT INTO users VALUES ('eu', 100);"
+        "INSERT INTO users VALUES ('eu', 100), ('eu', 200);"
         "CREATE TABLE news (id int PRIMARY KEY);"
         "CREATE TABLE likes (id int PRIMARY KEY, news int REFERENCES news, stars int) "
         "WITH (zones = 'eu');"
@@ -57,6 +57,9 @@ class CutOffRegion : public testing::Test {
         "CREATE TABLE cards (region text, owner int, FOREIGN KEY (region, owner) REFERENCES users)"
         "WITH (zones = 'eu');"
         "INSERT INTO news VALUES (1); INSERT INTO likes VALUES (1, 1, 0);"
+        "CREATE SEQUENCE calls;"
+        "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';"
+        "CREATE TRIGGER pass BEFORE INSERT ON users FOR EACH ROW EXECUTE FUNCTION pass();"
         "CREATE VIEW visited AS SELECT count(*) FROM visits;"
         "CREATE FUNCTION twice(int) RETURNS int LANGUAGE sql AS 'SELECT 2 * $1'");
     // A shard whose replica is moving has four voters, and needs both sides for its majority.
@@ -104,10 +107,16 @@ TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
             "INSERT INTO users VALUES ('eu', 100)" + by_key + "DO UPDATE SET id = 100", "COMMIT"});
   }
   ExpectNoTrip(4, {"SELECT * FROM users WHERE id = 100 AND id > 99"});
+  // Under a trigger, the keys of several rows are read ahead.
+  const std::string insert_both = "INSERT INTO users VALUES ('eu', 100), ('eu', 200)";
+  ExpectNoTrip(4, {insert_both + " ON CONFLICT DO NOTHING",
+                   insert_both + by_key + "DO UPDATE SET id = excluded.id"});
+  ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 100), ('eu', 101) ON CONFLICT DO NOTHING"});
   ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 101)" + by_key + "DO NOTHING"});
   ExpectRefusedAtOnce({"SELECT * FROM users WHERE id = 101 AND id > 99"});
   ExpectRefusedAtOnce({"INSERT INTO users VALUES ('eu', 101)"});
-  ExpectNoTrip(4, {"DELETE FROM users WHERE id = 100 AND id > 99"});
+  ExpectNoTrip(4, {"DELETE FROM users WHERE id = 100 AND id > 99",
+                   "DELETE FROM users WHERE id = 200 AND id > 99"});
   for (const int node : {3, 4, 5}) {
     const std::string id = std::to_string(node);
     ExpectNoTrip(node, {"INSERT INTO visits (code) VALUES (twice(" + id + "))"});
@@ -122,7 +131,9 @@ TEST_F(CutOffRegion, ServesItsRowsForMinutes) {
   EXPECT_EQ(zones_.Ask(4, "INSERT INTO visits (code) VALUES (6)"), "23505");
 
   for (const char* text : {"SELECT * FROM news", "SELECT * FROM users", "DROP TABLE IF EXISTS t",
-                           "INSERT INTO users VALUES ('us', 1)"}) {
+                           "INSERT INTO users VALUES ('us', 1)", "SELECT nextval('calls')",
+                           "SELECT setval('calls', 7)", "SELECT pg_sequence_last_value('calls')",
+                           "SELECT * FROM calls"}) {
     ExpectRefusedAtOnce({text});
   }
 }

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sql/types/error.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {
@@ -67,6 +68,7 @@ class FarRows : public testing::Test {
   void ExpectPartitionsAskedAtOnce();
   void ExpectOnlyNeededPartitionsAsked();
   void ExpectSearchesToEndAtHome();
+  void ExpectUpsertsToFindEachConflict();
   void ExpectQuickFirstValues();
   void ExpectShortBlocks();
   void ExpectNoLostUpdate();
@@ -208,7 +210,46 @@ void FarRows::ExpectSearchesToEndAtHome() {
   EXPECT_EQ(Measure({"BEGIN", "INSERT INTO people VALUES ('eu', 7, '7@shop') RETURNING id"}, 1),
             "7 in 1");
   EXPECT_EQ(Measure({"INSERT INTO people VALUES ('eu', 8, '8@shop') RETURNING id"}, 1), "8 in 2");
-  Must("DELETE FROM people WHERE id = 8; DROP INDEX by_id, by_email");
+  Must("DELETE FROM people WHERE id = 8");
+  ExpectUpsertsToFindEachConflict();
+  Must(R"(CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+          CREATE TRIGGER pass BEFORE INSERT ON people FOR EACH ROW EXECUTE FUNCTION pass())");
+  ExpectUpsertsToFindEachConflict();
+  Must("DROP TRIGGER pass ON people; DROP INDEX by_id, by_email");
+}
+
+// A conflict at home on one key must not hide what another region has under another key.
+void FarRows::ExpectUpsertsToFindEachConflict() {
+  const std::pair<const char*, const char*> upserts[] = {
+      {"('eu', 2, '3@shop') ON CONFLICT DO NOTHING", "none"},
+      {"('eu', 3, '2@shop') ON CONFLICT (email) DO NOTHING", "none"},
+      {"('eu', 2, '3@shop') ON CONFLICT (email) DO UPDATE SET cents = 1", "3"},
+      {"('eu', 3, '2@shop') ON CONFLICT (email) DO UPDATE SET cents = 1", "2"},
+      {"('eu', 3, '2@shop') ON CONFLICT (email) DO UPDATE SET id = excluded.id", "23505"},
+      {"('eu', 3, '9@shop') ON CONFLICT (email) DO NOTHING", "23505"},
+      {"('eu', 9, '2@shop') ON CONFLICT (email) DO UPDATE SET region = 'us'", "0A000"},
+      {"('eu', 7, '2@shop'), ('eu', 8, '3@shop'), ('eu', 9, '9@shop'), ('us', 6, '9@shop') "
+       "ON CONFLICT DO NOTHING",
+       "9"},
+      {"('eu', 7, '2@shop'), ('eu', 8, '3@shop'), ('eu', 9, '9@shop') "
+       "ON CONFLICT (email) DO UPDATE SET cents = 1",
+       "2 3 9"},
+      {"('eu', 7, '2@shop'), ('us', 8, '2@shop') ON CONFLICT (email) DO UPDATE SET cents = 1",
+       "21000"},
+  };
+  for (const char* level : {"SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"}) {
+    for (const auto& [upsert, expected] : upserts) {
+      const ZonedCluster::Answer answer = cluster_.Run(
+          kClient,
+          {"SET isochron.isolation_levels = on", absl::StrCat("BEGIN ISOLATION LEVEL ", level),
+           absl::StrCat("WITH written AS (INSERT INTO people VALUES ", upsert, " RETURNING id) ",
+                        "SELECT coalesce(string_agg(id::text, ' '), 'none') FROM written")});
+      EXPECT_EQ(
+          answer.status.ok() ? answer.value : std::string(sql::ReportOf(answer.status).sqlstate),
+          expected)
+          << level << ": " << upsert;
+    }
+  }
 }
 
 TEST_F(FarRows, PartitionsAreAskedAtOnce) {

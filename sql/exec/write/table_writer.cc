@@ -304,17 +304,33 @@ absl::Status TableWriter::MarkArrival(const Entry& entry) {
 Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {
   reads_ahead_ = true;
   locked_.Forget();
-  std::vector<txn::Key> keys;
-  for (const Row& row : *rows) {
+  const auto add_keys = [this](const Row& row, bool with_peers, std::vector<txn::Key>* keys) {
     for (const Part& part : parts_) {
       // A trigger may yet mend a row that has no valid key.
       const auto is_null = [&row](const IndexColumn& key) { return row[key.column].is_null(); };
       if (part.primary && std::ranges::any_of(part.index->columns, is_null)) break;
-      const size_t valid = keys.size();
-      if (!Guarded([&] { return AddUniqueKeys(part, row, &keys); }).ok()) keys.resize(valid);
+      const size_t valid = keys->size();
+      if (!Guarded([&] { return AddUniqueKeys(part, row, keys); }).ok()) keys->resize(valid);
+      if (!with_peers) keys->resize(std::min(keys->size(), valid + 1));
     }
+  };
+  // A row that conflicts at home may never need the other regions, which may be out of reach.
+  std::vector<std::vector<txn::Key>> at_home(rows->size());
+  if (Guarded([&] { return SearchesHomeFirst(); }).value_or(false)) {
+    std::vector<txn::Key> own;
+    for (size_t i = 0; i < rows->size(); ++i) {
+      add_keys((*rows)[i], /*with_peers=*/false, &at_home[i]);
+      own.insert(own.end(), at_home[i].begin(), at_home[i].end());
+    }
+    CO_RETURN_IF_ERROR(co_await locked_.Read(std::move(own)));
   }
-  return locked_.Read(std::move(keys));
+  const auto is_taken = [this](const txn::Key& key) { return locked_.At(key).has_value(); };
+  std::vector<txn::Key> keys;
+  for (size_t i = 0; i < rows->size(); ++i) {
+    if (std::ranges::none_of(at_home[i], is_taken))
+      add_keys((*rows)[i], /*with_peers=*/true, &keys);
+  }
+  co_return co_await locked_.Read(std::move(keys));
 }
 
 // With the removed entries locked, the constraint checks of other transactions wait for this one's
