@@ -84,11 +84,21 @@ Task<absl::Status> ExplainRefusedSlot(const Source* source, absl::Status refusal
 }
 
 // Returns a timestamp from which the slot keeps all changes. An earlier try may have left the slot.
+// If that slot has lost its history, it can feed no standby, and is made anew.
 Task<absl::StatusOr<runtime::Timestamp>> CreateSlotInSource(const Source* source,
                                                             std::string slot) {
-  const auto rows = co_await source->connection->Query(
-      absl::StrCat("CREATE_REPLICATION_SLOT ", slot, " LOGICAL ", changes::kStandbyPlugin), 4);
-  if (HasState(rows.status(), sqlstate::kDuplicateObject)) co_return source->now;
+  const std::string create =
+      absl::StrCat("CREATE_REPLICATION_SLOT ", slot, " LOGICAL ", changes::kStandbyPlugin);
+  auto rows = co_await source->connection->Query(create, 4);
+  if (HasState(rows.status(), sqlstate::kDuplicateObject)) {
+    const std::string query = absl::StrCat(
+        "SELECT wal_status FROM pg_catalog.pg_replication_slots WHERE slot_name = '", slot, "'");
+    CO_ASSIGN_OR_RETURN(const std::string wal_status, co_await AskSource(source, query));
+    if (wal_status != "lost") co_return source->now;
+    CO_RETURN_IF_ERROR(
+        (co_await source->connection->Query("DROP_REPLICATION_SLOT " + slot)).status());
+    rows = co_await source->connection->Query(create, 4);
+  }
   if (!rows.ok()) co_return co_await ExplainRefusedSlot(source, rows.status());
   if (rows->size() != 1)
     co_return SqlError(sqlstate::kProtocolViolation, "the first cluster did not describe the slot");

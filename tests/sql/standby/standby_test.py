@@ -462,6 +462,21 @@ class Troubles(Case):
         self.standby("promote", self.second, "--force")
         self.assertEqual(["2"], self.second.sql("TABLE t"))
 
+    def test_a_start_replaces_the_lost_slot_of_an_earlier_try(self):
+        (first,), (second,) = self.cluster(1, "--keep-versions", "1"), self.cluster()
+        source = self.connect(first)
+        slot = "standby_" + ask(self.connect(second, replication="database"), "IDENTIFY_SYSTEM")
+        source.execute("CREATE TABLE t AS SELECT 1 AS id")
+        source.execute(f"SELECT pg_create_logical_replication_slot('{slot}', 'standby')")
+        source.execute(f"SELECT isochron.release_hold('slot {slot}')")
+        status = "UPDATE t SET id = 2; SELECT wal_status FROM pg_replication_slots"
+        until("a lost slot", lambda: ask(source, status) == "lost", every=1)
+        self.standby("start", second, "--from", place(first))
+        self.assertEqual("reserved", ask(source, status))
+        source.execute("INSERT INTO t VALUES (3)")
+        self.catch_up(source, self.connect(second))
+        self.assertEqual(["2", "3"], second.sql("SELECT id FROM t ORDER BY id"))
+
     def test_the_first_cluster_returns_after_the_promotion(self):
         self.start()
         self.first.end()
