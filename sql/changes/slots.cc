@@ -7,6 +7,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/lsn.h"
 #include "sql/changes/output_plugin.h"
@@ -67,6 +68,13 @@ Task<absl::Status> StoreOwnSlot(Frame* frame, Slot own) {
     *slot = own;
     return absl::OkStatus();
   });
+}
+
+// A lost slot must stay lost, even if its consumer names a later position (CS-SLOT). A recovery
+// keeps no history, and the consumer may have commits that the recovered cluster lacks.
+Task<absl::Status> CheckSlotHasHistory(txn::Gateway* gateway, Timestamp confirmed) {
+  const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(confirmed));
+  co_return ExplainLostHistory((co_await ReadVersion(reads.get())).status(), confirmed);
 }
 
 }  // namespace
@@ -134,7 +142,13 @@ Task<absl::StatusOr<Slot>> AcquireSlot(Frame* frame, std::string name) {
     return absl::OkStatus();
   };
   CO_RETURN_IF_ERROR(co_await EditFreeSlot(frame, name, acquire));
-  co_return acquired;
+  // CheckSlotCanFeedStandby() tests a standby's slot, and gives other advice.
+  if (acquired.plugin == kStandbyPlugin) co_return acquired;
+  const absl::Status kept =
+      co_await CheckSlotHasHistory(&frame->session().database.gateway(), acquired.confirmed);
+  if (kept.ok()) co_return acquired;
+  (co_await ReleaseSlot(frame, acquired)).IgnoreError();  // Its lease ends anyway.
+  co_return kept;
 }
 
 Task<absl::Status> RenewSlot(Frame* frame, Slot own) { return StoreOwnSlot(frame, std::move(own)); }
@@ -159,7 +173,7 @@ absl::Status ExplainLostHistory(absl::Status error, Timestamp position) {
                                            ExactText(position), " are no longer kept"),
                    .hint =
                        "Copy the tables again, with a new slot. A slot keeps changes for at most "
-                       "isochron.history_hold_limit."});
+                       "isochron.history_hold_limit, and none through isochron recover."});
 }
 
 }  // namespace sql::changes

@@ -4,6 +4,7 @@ import contextlib
 import json
 import random
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -328,6 +329,38 @@ class Subscription(unittest.TestCase):
                        INSERT INTO t1 VALUES (4, '4')""")
         catch_up(source, target)
         self.assertEqual(ask(target, "SELECT v FROM t1 ORDER BY id"), [("1",), ("3",), ("4",)])
+
+
+class Recovery(unittest.TestCase):
+    def test_a_consumer_learns_that_it_may_have_lost_commits(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        node = Node(ISOCHRON, folder, 1)
+        self.addCleanup(node.end)
+        node.start()
+        db = Database(node.sql_port)
+        ask(db, "CREATE TABLE t (id int PRIMARY KEY)")
+        ask(db, "SELECT pg_create_logical_replication_slot('s', 'test_decoding')")
+        node.stop()
+        survivor = shutil.copytree(node.data, f"{folder}/survivor")
+        node.start()
+        ask(db, "INSERT INTO t VALUES (1)")
+        position, _, _ = ask(db, "SELECT * FROM pg_logical_slot_get_changes('s', NULL, NULL)")[-1]
+        node.end()
+        shutil.rmtree(node.data)
+        db.run(ISOCHRON, "recover", "--from", survivor, "--to", node.data, "--accept-data-loss")
+        node.start()
+
+        connection = psycopg2.connect(
+            host="127.0.0.1", port=db.port, user="postgres", dbname=db.name,
+            connection_factory=psycopg2.extras.LogicalReplicationConnection)
+        self.addCleanup(connection.close)
+        with self.assertRaisesRegex(psycopg2.Error, "no longer kept"):
+            connection.cursor().start_replication("s", start_lsn=position)
+        with self.assertRaisesRegex(psycopg2.Error, "no longer kept"):
+            ask(db, f"SELECT pg_replication_slot_advance('s', '{position}')")
+        self.assertEqual(ask(db, "SELECT wal_status, active FROM pg_replication_slots"),
+                         [("lost", False)])
+        ask(db, "SELECT pg_drop_replication_slot('s')")
 
 
 class Lag(unittest.TestCase):
