@@ -10,6 +10,17 @@
 #include "sql/types/unsigned_value.h"
 
 namespace sql {
+namespace {
+
+// Whether the value is a text that starts like a position, but is none.
+bool IsMistypedLsn(const Datum& value) {
+  if (value.is_null()) return false;
+  const std::string text(value.text());
+  const size_t end = text.find_first_not_of(" 0123456789ABCDEFabcdef");
+  return end > 0 && end != std::string::npos && text[end] == '/' && !ParseLsn(text).ok();
+}
+
+}  // namespace
 
 std::optional<std::vector<Type>> FormerTypesOf(absl::Span<const Type> types) {
   const auto has_former = [](const Type& type) { return FormerTypeOf(type).has_value(); };
@@ -39,9 +50,9 @@ bool IsMeantAsLsn(const ExpressionPtr& operand) {
   const auto* const constant = As<Constant>(operand);
   if (constant == nullptr || constant->value.is_null()) return false;
   if (!IsUnknown(operand->type)) return operand->type.id == TypeId::kPgLsn;
-  const std::string text(constant->value.text());
-  const size_t end = text.find_first_not_of(" 0123456789ABCDEFabcdef");
-  return end > 0 && end != std::string::npos && text[end] == '/' && !ParseLsn(text).ok();
+  const absl::StatusOr<Datum> list = FromText(ArrayTypeOf(kTextType), constant->value.text(), {});
+  return list.ok() ? std::ranges::any_of(list->array().elements, IsMistypedLsn)
+                   : IsMistypedLsn(constant->value);
 }
 
 }  // namespace sql

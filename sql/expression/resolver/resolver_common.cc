@@ -105,7 +105,10 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
   std::vector<ExpressionPtr> all = values;
   all.push_back(operand);
   const absl::StatusOr<Type> type = CommonType(all, "IN", position);
-  if (type.ok()) {
+  // A mistyped position must not turn the list into texts. Its own comparison refuses it.
+  const bool is_mistyped = type.ok() && operand->type.id == TypeId::kPgLsn &&
+                           type->id != TypeId::kPgLsn && std::ranges::any_of(values, IsMeantAsLsn);
+  if (type.ok() && !is_mistyped) {
     const ExpressionPtr sample = MakeExpression(*type, Constant());
     if (type->collation) operand = Recollated(std::move(operand), type->collation);
     ASSIGN_OR_RETURN(const ExpressionPtr comparison,
@@ -150,7 +153,8 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
       return one->comparison != Comparison::kNone;
     });
     if (element.id == TypeId::kPgLsn &&
-        ((!compares && name != "!=") || IsLiteralButNoLsn(array, ArrayTypeOf(element))))
+        ((!compares && name != "!=") ||
+         (IsLiteralButNoLsn(array, ArrayTypeOf(element)) && !IsMeantAsLsn(array))))
       element = kTextType;
     ASSIGN_OR_RETURN(array, Cast(std::move(array), ArrayTypeOf(PlainTypeOf(element)),
                                  CastContext::kImplicit, position));
