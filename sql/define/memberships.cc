@@ -91,6 +91,7 @@ absl::Status EnforceRights(Editor* editor) {
     if (!owner.empty() && catalog.FindRole(owner) == nullptr) users.insert(owner);
   }
   ASSIGN_OR_RETURN(const ObjectId owner, MakeSuperuser(bootstrap, editor));
+  editor->Edit<Role>(owner)->attributes.replicates = true;
   for (const std::string& user : users) {
     const bool reserved = user.starts_with("pg_") || user == "public" || user == "none";
     if (user != bootstrap && !reserved) RETURN_IF_ERROR(MakeSuperuser(user, editor).status());

@@ -238,8 +238,13 @@ absl::Status RequireRightOverRole(const Editor& editor, const Role& role, const 
                alters ? "" : absl::StrCat(" to ", verb, " role"));
 }
 
-absl::Status Apply(const syntax::ChangeRole& written, Editor* editor) {
+absl::Status Apply(const syntax::ChangeRole& statement, Editor* editor) {
+  syntax::ChangeRole written = statement;
   const std::string name = editor->NameOf(written.name);
+  // The bootstrap role has REPLICATION from the start. A dump says so, and that must not turn the
+  // rights on.
+  if (name == kBootstrapRole && written.replicates == true && !editor->catalog().enforces_rights())
+    written.replicates.reset();
   if (IsAboutRights(written)) RETURN_IF_ERROR(EnforceRights(editor));
   if (written.sysid) editor->Notice("SYSID can no longer be specified");
   if (written.create) RETURN_IF_ERROR(CheckRightToCreate(*editor, written));

@@ -83,6 +83,10 @@ std::vector<Role> ListedRoles(const SessionFacts& session) {
   if (catalog.FindRole(owner) == nullptr) {
     roles.push_back({{.id = kBuiltInOwner, .name = owner}, /*can_login=*/true});
   }
+  // EnforceRights() stores this attribute, which PostgreSQL's first superuser has too.
+  const auto bootstrap = std::ranges::find(roles, kBootstrapRole, &Role::name);
+  if (bootstrap != roles.end() && !catalog.enforces_rights())
+    bootstrap->attributes.replicates = true;
   std::ranges::sort(roles, {}, &Role::name);
   std::ranges::find(roles, owner, &Role::name)->id = kBuiltInOwner;
   return roles;

@@ -404,7 +404,7 @@ void MergeRoles(const Timeline& time, const Renumbering& ids, CatalogChanges* ch
     MergeMemberships(time, ids, *old, role.get(), notes);
     role->comments.insert(old->comments.begin(), old->comments.end());
     if (role->name == kBootstrapRole && time.enforces() && !time.now->enforces_rights())
-      role->attributes.superuser = role->can_login = true;
+      role->attributes.superuser = role->attributes.replicates = role->can_login = true;
     if (EncodeObject(*role) != EncodeObject(*present)) (*changes)[role->id] = role;
   }
 }

@@ -92,6 +92,17 @@ TEST_F(RightsCluster, EveryRoleMayDoEverythingUntilThePrivilegeStatement) {
   EXPECT_EQ(LogIn("stranger"), "28000");
 }
 
+TEST_F(RightsCluster, TheBootstrapRoleHasReplication) {
+  const std::string replicating = "SELECT rolname FROM pg_roles WHERE rolreplication";
+  Do("admin", "CREATE ROLE isochron LOGIN; ALTER ROLE isochron SUPERUSER REPLICATION");
+  EXPECT_FALSE(Newest()->enforces_rights());
+  EXPECT_EQ(Ask("admin", replicating), "isochron");
+  Do("admin", "CREATE ROLE app NOSUPERUSER");
+  EXPECT_EQ(Ask("admin", replicating), "isochron");
+  Do("admin", "ALTER ROLE isochron NOREPLICATION; ALTER ROLE app REPLICATION");
+  EXPECT_EQ(Ask("admin", replicating), "app");
+}
+
 TEST_F(RightsCluster, RolesOfLevel1StaySuperusers) {
   SetLevel(runtime::Level::k1);
   Do("admin", "CREATE TABLE t (id int); CREATE ROLE old LOGIN");
