@@ -176,6 +176,41 @@ TEST_F(Journal, MissesNoVersion) {
   }
 }
 
+TEST_F(Journal, MissesNoVersionOnceEntriesAreJoined) {
+  runtime::Random random(1);
+  const Timestamp start = now_;
+  // Two keys that differ only in their last byte cannot be shortened before they are joined.
+  const auto write_from = [&](int64_t first) {
+    std::vector<Key> keys;
+    for (int i = 0; i < 20; ++i) {
+      const Key stem = LongKeyOf(random.Uniform(first, 99'999));
+      keys.insert(keys.end(), {stem + "a", stem + "b"});
+    }
+    Write(keys, random.Chance(0.3) ? random.Uniform(1, 900) * 7ms : 0ms);
+  };
+  for (int step = 1; step <= 48; ++step) {
+    write_from(0);
+    if (step % 3 != 0) Checkpoint();
+    if (step % 3 == 1) Restart(group_);
+    if (step % 14 == 0) {
+      const int64_t first = random.Uniform(1, 90'000);
+      SplitAndMerge(KeyOf(first), [&] { write_from(first); });
+    }
+    if (step < 24 || step % 6 != 0) continue;
+    for (const Timestamp after : {start, start + random.Uniform(0, int64_t{1000} * step) * 1ms}) {
+      ASSERT_TRUE(Read(after) == Read(after, /*with_journal=*/false)) << "step " << step;
+    }
+  }
+  // The reads did rely on joined entries: the chain is unbroken, and has ranges.
+  JournalReader all = journal_->ReaderAfter(start);
+  storage::View view = rig_.NewView(group_);
+  ASSERT_TRUE(all.Load(&view, start).ok());
+  EXPECT_LE(all.start(), start);
+  EXPECT_TRUE(std::ranges::any_of(all.entries(), [](const auto& entry) {
+    return entry->ranges.size() > ListOfRange({KeyOf(0), ""}).size();
+  }));
+}
+
 TEST_F(Journal, SparesTheUnchangedKeysAfterHoursARestartAndASplit) {
   Fill(20'000);
   const Timestamp backup = now_;
