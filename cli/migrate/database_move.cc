@@ -66,6 +66,35 @@ absl::StatusOr<std::vector<std::string>> OutlineOfSide(Side* side) {
   return outline;
 }
 
+// Takes a lock for the session, because a second command could resume the writes that this one has
+// stopped. The session of a command that has ended may hold the lock a little longer.
+absl::Status ExcludeOtherMoves(Side* source) {
+  constexpr int kTriesMax = 10;
+  for (int tries = 0; tries < kTriesMax; ++tries) {
+    ASSIGN_OR_RETURN(const std::string is_alone,
+                     source->Value("SELECT pg_try_advisory_lock(hashtext('isochron migrate'), 0)"));
+    if (is_alone == "t") return absl::OkStatus();
+    PauseMove(kPollMilliseconds);
+  }
+  ASSIGN_OR_RETURN(const std::string holder, source->Value(R"(
+      SELECT '; if it has died, run pg_terminate_backend(' || pid || ') in PostgreSQL'
+      FROM pg_locks JOIN pg_database d ON d.oid = database
+      WHERE datname = current_database() AND locktype = 'advisory' AND granted
+      AND classid = hashtext('isochron migrate')::oid AND objid = 0)"));
+  return absl::FailedPreconditionError("another isochron migrate is at work on this database" +
+                                       holder);
+}
+
+// Returns whether the side has the triggers of a cut-over, or is read-only by default.
+absl::StatusOr<bool> AreWritesStopped(Side* side) {
+  ASSIGN_OR_RETURN(const std::string read_only, side->Value(R"(
+      SELECT true FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+      WHERE datname = current_database() AND setrole = 0
+      AND 'default_transaction_read_only=on' = ANY (setconfig))"));
+  if (!read_only.empty()) return true;
+  return HasWriteGuard(side);
+}
+
 class DatabaseMove {
  public:
   DatabaseMove(Side* source, Side* cluster, const MoveOptions& options)
@@ -104,6 +133,7 @@ class DatabaseMove {
   // Stops the writes to `from`, gives `to` all that it lacks, and stores `stage`.
   absl::Status HandOver(Side* from, Side* to, const char* stage);
   absl::Status Drain(Side* from, Side* to);
+  absl::Status FinishCutOver();
   absl::Status OpenIsochron();
   absl::Status End();
 
@@ -129,11 +159,7 @@ absl::StatusOr<std::string> DatabaseMove::CommentOnPublication(const std::string
 }
 
 absl::Status DatabaseMove::ReadStage() {
-  // A second command could resume the writes that this one has stopped.
-  ASSIGN_OR_RETURN(const std::string is_alone,
-                   source_.Value("SELECT pg_try_advisory_lock(hashtext('isochron migrate'), 0)"));
-  if (is_alone != "t")
-    return absl::FailedPreconditionError("another isochron migrate is at work on this database");
+  RETURN_IF_ERROR(ExcludeOtherMoves(&source_));
   // A slot's name must be unique in its cluster, and has only a few characters to choose from.
   ASSIGN_OR_RETURN(name_, cluster_.Value(absl::StrCat("SELECT 'isochron_migrate_' || left(md5(",
                                                       QuotedText(source_.database()), "), 8)")));
@@ -165,7 +191,7 @@ absl::Status DatabaseMove::Advance() {
   if (stage_.empty()) return absl::OkStatus();
   if (stage_ == kStageGoingBack && (goal == Goal::kGoBack || goal == Goal::kEnd)) return End();
   if (stage_ == kStageCuttingOver && (goal == Goal::kCutOver || goal == Goal::kEnd))
-    return OpenIsochron();
+    return FinishCutOver();
   if (goal == Goal::kEnd) return End();
   if (stage_ == kStageWayBack && goal == Goal::kGoBack) return GoBack();
   if (stage_ == kStageWayBack && finished_) return absl::OkStatus();
@@ -478,6 +504,16 @@ absl::Status DatabaseMove::Drain(Side* from, Side* to) {
   return absl::OkStatus();
 }
 
+// The user may have opened the source after a failed cut-over. Isochron then lacks its new writes.
+absl::Status DatabaseMove::FinishCutOver() {
+  ASSIGN_OR_RETURN(const bool is_stopped, AreWritesStopped(&source_));
+  if (is_stopped) return OpenIsochron();
+  stage_.clear();  // The move is no longer between the sides.
+  if (options_.goal == Goal::kEnd) return End();
+  return absl::FailedPreconditionError(
+      "PostgreSQL takes writes again; give the move up with --end, drop the copy, and move again");
+}
+
 absl::Status DatabaseMove::OpenIsochron() {
   RETURN_IF_ERROR(target_->Run("DROP SUBSCRIPTION IF EXISTS " + name_));
   RETURN_IF_ERROR(source_.Run("DROP PUBLICATION IF EXISTS " + name_));
@@ -505,12 +541,8 @@ absl::Status DatabaseMove::End() {
   RETURN_IF_ERROR(source_.Run("DROP PUBLICATION IF EXISTS " + name_));
   // A command that was killed may have stopped the writes to the side that keeps them.
   Side& keeper = stays_in_isochron ? *target_ : source_;
-  ASSIGN_OR_RETURN(const std::string stopped, keeper.Value(R"(
-      SELECT true FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
-      WHERE datname = current_database() AND setrole = 0
-      AND 'default_transaction_read_only=on' = ANY (setconfig))"));
-  ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(&keeper));
-  if (has_guard || !stopped.empty()) RETURN_IF_ERROR(ResumeWrites(&keeper));
+  ASSIGN_OR_RETURN(const bool is_stopped, AreWritesStopped(&keeper));
+  if (is_stopped) RETURN_IF_ERROR(ResumeWrites(&keeper));
   finished_ = true;
   RETURN_IF_ERROR(
       target_->Run(absl::StrCat("DROP PUBLICATION IF EXISTS ", name_, ", ", WaitingConstraints())));

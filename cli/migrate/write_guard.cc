@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/substitute.h"
 #include "cli/migrate/contents.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
@@ -12,13 +13,15 @@ namespace cli {
 
 namespace {
 
-// A subscription fires no statement triggers, except those for TRUNCATE and in a first copy.
 constexpr char kGuardRefuses[] = R"(
-  IF EXISTS (SELECT FROM pg_catalog.pg_stat_subscription WHERE pid = pg_catalog.pg_backend_pid())
-    THEN RETURN NULL;
-  END IF;
   RAISE 'isochron migrate has stopped the writes to this database'
     USING ERRCODE = '25006', HINT = 'Connect to the other side of the move.';)";
+
+// These statements give the table $0 its trigger.
+constexpr char kGuardTable[] =
+    "CREATE OR REPLACE TRIGGER isochron_migrate BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE "
+    "ON $0 EXECUTE FUNCTION isochron_migrate.refuse_writes(); "
+    "ALTER TABLE ONLY $0 ENABLE ALWAYS TRIGGER isochron_migrate";
 
 std::string GuardFunction(const std::string& head, const std::string& statements) {
   return absl::StrCat("CREATE OR REPLACE FUNCTION isochron_migrate.", head, " LANGUAGE plpgsql AS ",
@@ -29,32 +32,70 @@ std::string GuardTriggerFunction(const std::string& statements) {
   return GuardFunction("refuse_writes() RETURNS trigger", statements);
 }
 
-// Creates the schema, and takes the functions that change large objects from PUBLIC. Isochron keeps
-// them, because a REVOKE would make its whole cluster enforce rights.
-absl::Status CreateGuardSchema(Side* side) {
+// Returns the statements for an event trigger that gives each new table its trigger, and refuses a
+// table that is created with rows.
+std::string GuardOfNewTables() {
+  constexpr char kBody[] = R"(
+    DECLARE created regclass; has_rows bool;
+    BEGIN
+      FOR created IN SELECT DISTINCT objid FROM pg_event_trigger_ddl_commands()
+        JOIN pg_class c ON c.oid = objid AND classid = 'pg_class'::regclass
+        WHERE relkind IN ('p', 'r') AND relpersistence <> 't' AND NOT in_extension
+        AND command_tag <> 'ALTER TABLE'
+      LOOP
+        EXECUTE format('SELECT true FROM ONLY %s LIMIT 1', created) INTO has_rows;
+        IF has_rows THEN $0 END IF;
+        EXECUTE format($1, created);
+      END LOOP;
+    END;)";
+  return absl::StrCat(
+      GuardFunction("guard_new_tables() RETURNS event_trigger SECURITY DEFINER "
+                    "SET search_path = pg_catalog, pg_temp",
+                    absl::Substitute(kBody, kGuardRefuses,
+                                     QuotedText(absl::Substitute(kGuardTable, "%1$s")))),
+      "CREATE EVENT TRIGGER isochron_migrate ON ddl_command_end "
+      "WHEN TAG IN ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA') "
+      "EXECUTE FUNCTION isochron_migrate.guard_new_tables(); "
+      "ALTER EVENT TRIGGER isochron_migrate ENABLE ALWAYS;");
+}
+
+// Returns the statements that create the schema, and take the functions that change large objects
+// from PUBLIC. Isochron keeps them, because a REVOKE would make its whole cluster enforce rights.
+// `application` is the quoted application_name of this command.
+absl::StatusOr<std::string> GuardSchema(Side* side, const std::string& application) {
   ASSIGN_OR_RETURN(const std::string functions, side->Value(R"(
       SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc
       WHERE pronamespace = 'pg_catalog'::regnamespace AND version() !~ 'Isochron'
       AND proname ~ '^(lo_(create?|from_bytea|put|truncate(64)?|unlink)|lowrite)$'
       AND has_function_privilege('public', oid, 'EXECUTE'))"));
-  std::string take;
-  std::string undo =
-      absl::StrCat("DROP SCHEMA isochron_migrate CASCADE; ALTER DATABASE ",
-                   QuotedName(side->database()), " RESET default_transaction_read_only;");
+  ASSIGN_OR_RETURN(
+      const std::string has_event_triggers,
+      side->Value("SELECT version() !~ 'Isochron' AND current_setting('is_superuser') = 'on'"));
+  std::string statements = "CREATE SCHEMA isochron_migrate;";
+  std::string grant = "NULL;";
   if (!functions.empty()) {
-    take = absl::StrCat("REVOKE EXECUTE ON FUNCTION ", functions, " FROM PUBLIC");
-    absl::StrAppend(&undo, " GRANT EXECUTE ON FUNCTION ", functions, " TO PUBLIC;");
+    absl::StrAppend(&statements, "REVOKE EXECUTE ON FUNCTION ", functions, " FROM PUBLIC;");
+    grant = absl::StrCat("GRANT EXECUTE ON FUNCTION ", functions, " TO PUBLIC;");
   }
-  return side->Run(absl::StrCat("CREATE SCHEMA isochron_migrate;",
-                                GuardFunction("allow_writes() RETURNS void", undo), take));
+  // The database may have another name by then, or be a copy that was restored from a dump.
+  constexpr char kUndo[] = R"(
+    PERFORM set_config('application_name', $0, true);
+    PERFORM isochron_migrate.allow_large_objects();
+    DROP SCHEMA isochron_migrate CASCADE;
+    EXECUTE format('ALTER DATABASE %I RESET default_transaction_read_only', current_database());)";
+  return absl::StrCat(
+      statements, GuardFunction("allow_large_objects() RETURNS void", grant),
+      GuardFunction("allow_writes() RETURNS void", absl::Substitute(kUndo, application)),
+      has_event_triggers == "t" ? GuardOfNewTables() : "");
 }
 
-// The table's users queue behind DROP TRIGGER, so each try waits only briefly for its lock.
+// The table's users queue behind DROP TRIGGER, so each try waits only briefly for its lock. It
+// waits longer than the default deadlock_timeout, after which an autovacuum gives way.
 absl::Status DropGuardTrigger(const std::string& table, Side* side) {
-  constexpr int kTriesMax = 60;
+  constexpr int kTriesMax = 40;
   for (int tries = 1;; ++tries) {
     absl::Status dropped =
-        side->Run("SET LOCAL lock_timeout = '1s'; DROP TRIGGER isochron_migrate ON " + table);
+        side->Run("SET LOCAL lock_timeout = '2s'; DROP TRIGGER isochron_migrate ON " + table);
     if (tries == kTriesMax || !sql::HasState(dropped, sql::sqlstate::kLockNotAvailable))
       return dropped;
     PauseMove(1000);
@@ -97,21 +138,32 @@ absl::StatusOr<bool> HasWriteGuard(Side* side) {
 }
 
 absl::Status StopWrites(Side* side) {
-  RETURN_IF_ERROR(side->SetWritable(false));
-  RETURN_IF_ERROR(CheckNothingIsPrepared(side));
+  // A subscription fires no statement triggers, except those for TRUNCATE and in a first copy. This
+  // command passes too, because its statements may fire an event trigger that writes to a table.
+  constexpr char kPasses[] = R"(
+    IF pg_catalog.current_setting('application_name') = $0 OR EXISTS (
+      SELECT FROM pg_catalog.pg_stat_subscription WHERE pid = pg_catalog.pg_backend_pid())
+    THEN RETURN NULL;
+    END IF;)";
+  ASSIGN_OR_RETURN(const std::string application,
+                   side->Value("SELECT quote_literal(current_setting('application_name'))"));
   ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(side));
-  if (!has_guard) RETURN_IF_ERROR(CreateGuardSchema(side));
-  RETURN_IF_ERROR(side->Run(GuardTriggerFunction(kGuardRefuses)));
+  std::string guard;
+  if (!has_guard) {
+    ASSIGN_OR_RETURN(guard, GuardSchema(side, application));
+  }
+  guard += GuardTriggerFunction(absl::Substitute(kPasses, application) + kGuardRefuses);
+  // The schema commits with the default, so the next command sees whether a killed one has set it.
+  RETURN_IF_ERROR(side->SetWritable(false, guard));
+  RETURN_IF_ERROR(CheckNothingIsPrepared(side));
   // A statement fires only the statement triggers of the table that it names.
   for (const char kind : {'p', 'r'}) {
     ASSIGN_OR_RETURN(const std::vector<std::string> tables, ListRelations(side, kind));
     // CREATE TRIGGER waits for the table's writers. One table at a time cannot deadlock with them.
     for (const std::string& table : tables) {
-      RETURN_IF_ERROR(side->Run(absl::StrCat(
-          "SET LOCAL lock_timeout = '10s'; SET LOCAL synchronous_commit = off; CREATE OR REPLACE "
-          "TRIGGER isochron_migrate BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON ",
-          table, " EXECUTE FUNCTION isochron_migrate.refuse_writes(); ALTER TABLE ONLY ", table,
-          " ENABLE ALWAYS TRIGGER isochron_migrate")));
+      RETURN_IF_ERROR(
+          side->Run("SET LOCAL lock_timeout = '10s'; SET LOCAL synchronous_commit = off;" +
+                    absl::Substitute(kGuardTable, table)));
     }
   }
   return absl::OkStatus();
@@ -121,7 +173,10 @@ absl::Status ResumeWrites(Side* side) {
   ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(side));
   if (!has_guard) return side->SetWritable(true);
   // The triggers first become harmless, so that no write waits until they are dropped.
-  RETURN_IF_ERROR(side->SetWritable(true, GuardTriggerFunction("RETURN NULL;")));
+  RETURN_IF_ERROR(side->SetWritable(
+      true, GuardTriggerFunction("RETURN NULL;") +
+                "SELECT isochron_migrate.allow_large_objects();"
+                "DROP FUNCTION IF EXISTS isochron_migrate.guard_new_tables() CASCADE"));
   ASSIGN_OR_RETURN(
       const TextRows tables,
       side->Rows("SELECT tgrelid::regclass FROM pg_trigger WHERE tgname = 'isochron_migrate'"));

@@ -1,8 +1,8 @@
 // Stops and resumes the writes to one side of a move.
 //
 // A read-only default is not enough, because any client may override it. So each table also gets a
-// trigger that refuses all changes but those of a subscription. The triggers' function is in the
-// schema isochron_migrate.
+// trigger that refuses all changes but those of a subscription and of the move itself. In
+// PostgreSQL, later tables get it too. The triggers' functions are in the schema isochron_migrate.
 //
 // Concurrency: calls block. Each may run again after it was interrupted.
 #ifndef CLI_MIGRATE_WRITE_GUARD_H_

@@ -296,6 +296,99 @@ class Schema(Case):
                    pg_has_role('guest', 'staff', 'MEMBER')"""))
 
 
+class Guard(Case):
+    def dump(self):
+        return re.sub(r"(?m)^\\.*", "", self.source.run(
+            f"{databases.POSTGRESQL}/pg_dump", "--schema-only", "--create", "--no-publications"))
+
+    def assert_refused(self, side, write):
+        with self.assertRaisesRegex(AssertionError, "has stopped the writes"):
+            side.psql("BEGIN READ WRITE;" + write)
+
+    def test_a_cut_over_that_fails_or_is_killed_leaves_the_source_as_it_was(self):
+        self.start(1)
+        self.source.psql("CREATE TABLE t (n int PRIMARY KEY); CREATE TABLE u (n int PRIMARY KEY)")
+        self.migrate()
+        before = self.dump()
+
+        self.source.psql(f"""
+            CREATE SUBSCRIPTION own CONNECTION '{self.variables["SOURCE"]}' PUBLICATION absent
+              WITH (connect = false);
+            ALTER SUBSCRIPTION own ENABLE""")
+        self.assertIn("own would go on writing", self.migrate("--cut-over", 1))
+        self.source.psql("""
+            ALTER SUBSCRIPTION own DISABLE; ALTER SUBSCRIPTION own SET (slot_name = NONE);
+            DROP SUBSCRIPTION own""")
+
+        # A table appears right after the command has compared the schema.
+        path = Path(self.folder) / "pg_dump"
+        path.write_text(f'#!/bin/sh\n{databases.POSTGRESQL}/pg_dump "$@"\n'
+                        'psql -Xq "$SOURCE" -c "CREATE TABLE late ()"\n')
+        path.chmod(0o755)
+        self.variables["PATH"] = f"{self.folder}:{self.variables['PATH']}"
+        self.assertIn("changed meanwhile", self.migrate("--cut-over", 1))
+        path.unlink()
+        self.source.psql("INSERT INTO t VALUES (1); DROP TABLE late")
+        self.assertEqual(before, self.dump())
+
+        # The cut-over spares a session with this name, and so waits for its lock on the last table.
+        command = [ISOCHRON, "migrate", "--from", self.variables["SOURCE"], "--cut-over",
+                   self.variables["NODES"]]
+        with self.source.cursor() as cursor, self.source.cursor() as watcher:
+            for session in cursor, watcher:
+                session.execute("SET application_name = isochron_migrate_test")
+            cursor.execute("BEGIN; LOCK u IN ROW EXCLUSIVE MODE")
+
+            def waiting():
+                watcher.execute(
+                    "SELECT pid FROM pg_locks WHERE relation = 'u'::regclass AND NOT granted")
+                return watcher.fetchall()
+
+            with subprocess.Popen(command, env=self.variables, stdout=subprocess.DEVNULL) as move:
+                until("the wait for the lock", waiting)
+                move.kill()
+            pid = waiting()[0][0]
+            self.assertIn(f"has died, run pg_terminate_backend({pid})", self.migrate(status=1))
+            watcher.execute("SELECT pg_terminate_backend(%s)", [pid])
+        self.assert_refused(self.source, "DELETE FROM t")
+        self.migrate()
+        self.source.psql("INSERT INTO t VALUES (2)")
+        self.assertEqual(before, self.dump())
+
+        # This is the state in which the last steps have failed, and the user has opened the source.
+        name = self.value(self.target, "SELECT pubname FROM pg_publication")
+        self.target.psql(
+            f"BEGIN READ WRITE; COMMENT ON PUBLICATION {name} IS 'Isochron has all data'; COMMIT")
+        self.assertIn("takes writes again", self.migrate("--cut-over", 1))
+        self.assertIn("PostgreSQL takes the writes", self.migrate("--end"))
+        self.assert_read_only(self.target)
+
+    def test_event_triggers_new_tables_and_a_renamed_source(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE ROLE ada; CREATE SCHEMA own AUTHORIZATION ada;
+            CREATE TABLE t (n int); CREATE TABLE audit (tag text);
+            CREATE FUNCTION audit() RETURNS event_trigger LANGUAGE plpgsql AS $$
+              BEGIN INSERT INTO public.audit VALUES (tg_tag); END $$;
+            CREATE EVENT TRIGGER audit ON ddl_command_start
+              WHEN TAG IN ('DROP PUBLICATION', 'DROP SCHEMA') EXECUTE FUNCTION audit()""")
+        self.migrate("--skip-refused --cut-over")
+        self.assert_refused(self.source, "SET ROLE ada; CREATE TABLE own.late AS SELECT 1")
+        self.source.psql("""
+            BEGIN READ WRITE; SET ROLE ada; CREATE TEMP TABLE scratch AS SELECT 1;
+            CREATE TABLE own."It's %s" (n serial PRIMARY KEY) PARTITION BY LIST (n);
+            CREATE TABLE own.part PARTITION OF own."It's %s" DEFAULT; COMMIT""")
+        for table in 'own."It\'s %s"', "own.part":
+            self.assert_refused(self.source, f"INSERT INTO {table} VALUES (1)")
+
+        databases.Database(self.target.port).psql("DROP DATABASE shop WITH (FORCE)")
+        self.assertIn("has moved before", self.migrate(status=1))
+        databases.Database(self.source.port).psql("ALTER DATABASE shop RENAME TO old_shop")
+        renamed = databases.Database(self.source.port, "old_shop")
+        renamed.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
+        renamed.psql("INSERT INTO t VALUES (1); CREATE TABLE fresh AS TABLE own.part")
+
+
 if __name__ == "__main__":
     result = unittest.main(exit=False).result
     sys.exit(1 if not result.wasSuccessful() else 77 if result.skipped else 0)
