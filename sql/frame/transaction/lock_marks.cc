@@ -129,7 +129,23 @@ absl::Status WriteMarks(std::vector<txn::Lock> locks, bool drew, Timestamp time,
   return absl::OkStatus();
 }
 
-// --- Marks in the further shards of a table (TX-ROW-LOCKS) ---
+// --- Marks of a holder of LOCK TABLE that has written (TX-ROW-LOCKS) ---
+
+// These marks bear a time that no other has, so a search for them passes no other mark.
+constexpr Timestamp kTimeOfWritingHolders = Timestamp::Min();
+
+// Marks those of the table's `locks` for which a READ COMMITTED statement waits.
+absl::Status MarkWritingHolder(TableId table, const NotedLocks& locks,
+                               txn::Transaction* transaction) {
+  for (const txn::Lock& lock :
+       {txn::Lock{MarkerRange(table, kWritersMarker), txn::LockMode::kShared},
+        txn::Lock{MarkerRange(table, kRowShareMarker), txn::LockMode::kExclusive}}) {
+    if (!locks.Has(lock)) continue;
+    RETURN_IF_ERROR(transaction->Delete(
+        TableMark(lock, /*drew=*/false, kTimeOfWritingHolders, transaction->id())));
+  }
+  return absl::OkStatus();
+}
 
 // Returns the rows of the table if LOCK TABLE has kept its writers out, and the commit must show
 // that in each shard. Holders of SHARE that write only other tables must not wait for each other.
@@ -242,6 +258,7 @@ Task<absl::Status> LockMarks::DoCommitWork(CommitStage, CommitContext* commit) {
     if (transaction.writes().empty()) break;
     if (auto rows = RowsToMark(all_, committed, table, transaction.writes()))
       held.push_back(*std::move(rows));
+    CO_RETURN_IF_ERROR(MarkWritingHolder(table, all_, &transaction));
   }
   for (txn::KeyRange& rows : held) {
     CO_RETURN_IF_ERROR(
@@ -276,10 +293,11 @@ Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database, std::vector<txn:
 
 Task<absl::StatusOr<bool>> HasTableHolder(txn::ReadOnly* present, std::vector<txn::Lock> markers,
                                           Timestamp since) {
-  // A mark bears the time at which its commit began, and that may be long before `since`.
   txn::RangeSet traces;
-  for (const txn::Lock& marker : markers)
-    traces.Add(storage::PrefixRange(LockMarksOf(TableOfKey(marker.range.start))));
+  for (const txn::Lock& marker : markers) {
+    const TableId table = TableOfKey(marker.range.start);
+    traces.Add(storage::PrefixRange(LockMarksAt(table, kTimeOfWritingHolders)));
+  }
   return FindHolder(present, std::move(traces), since, std::move(markers), Holders::kMarking);
 }
 

@@ -99,8 +99,8 @@ runtime::Task<absl::StatusOr<bool>> HasOtherHolder(LoopShared* database,
 runtime::Task<absl::StatusOr<bool>> HasLockMarks(LoopShared* database, std::vector<txn::Key> rows,
                                                  runtime::Timestamp since,
                                                  Holders holders = Holders::kMarking);
-// Whether a holder of LOCK TABLE has committed after `since` and up to the time of `present`, in a
-// mode that conflicts with one of these locks on markers (table_markers.h).
+// Whether a holder of LOCK TABLE has committed writes after `since` and up to the time of
+// `present`, in a mode that conflicts with one of these locks on markers (table_markers.h).
 runtime::Task<absl::StatusOr<bool>> HasTableHolder(txn::ReadOnly* present,
                                                    std::vector<txn::Lock> markers,
                                                    runtime::Timestamp since);
