@@ -70,7 +70,9 @@ def check_tree(root: Path) -> Iterator[Violation]:
         floor: floors.declared_floors(texts.get(f"{floor}/CMakeLists.txt", ""))
         for floor in floor_names
     }
-    stated = words.protocol_rules(texts.get("docs/protocol.md", ""))
+    stated = words.protocol_rules(
+        texts.get("docs/protocol.md", "") + texts.get("docs/protocol_sql.md", "")
+    )
     tree = pages.Tree(files, texts)
 
     for source in sources.values():

@@ -32,7 +32,7 @@ def verify(model, part):
 
 def problems_of(model):
     text = model.read_text()
-    protocol = (HERE.parent.parent / "docs/protocol.md").read_text()
+    protocol = "".join(page.read_text() for page in HERE.parent.parent.glob("docs/protocol*.md"))
     for rule in text[3 : text.index(":")].split(", "):
         if f"**{rule}**" not in protocol:
             yield f"docs/protocol.md has no rule {rule}"
