@@ -320,7 +320,7 @@ Task<absl::Status> ScheduleOperator::RestoreClaimed(std::string place, runtime::
                                                moment.time, ": ", schema.status().message()));
   }
   // A commit whose reply was lost may lie before the time or after it.
-  while (++version < history_.size() && !history_[version].time) {
+  for (++version; version < history_.size() && !history_[version].time; ++version) {
     CO_ASSIGN_OR_RETURN(const auto found, co_await ReadCopy(*schema));
     if (found == history_[version].model.Contents()) co_return absl::OkStatus();
   }

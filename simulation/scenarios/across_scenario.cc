@@ -88,9 +88,9 @@ runtime::Task<absl::Status> PlaceAcross(simulated::Universe* universe,
   NodeClient client(universe, 0);
   co_await client.Insist("SELECT count(*) FROM isochron.nodes WHERE region IS NULL", 0);
   for (size_t home = 0; home < regions.size(); ++home) {
-    std::vector<std::string> voters;
-    for (size_t step = 0; step < (regions.size() < 3 ? 1 : 3); ++step)
-      voters.push_back(regions[(home + step) % regions.size()]);
+    std::vector<std::string> voters(regions.size() < 3 ? 1 : 3);
+    for (size_t step = 0; step < voters.size(); ++step)
+      voters[step] = regions[(home + step) % regions.size()];
     co_await client.Insist(absl::StrCat(
         "SELECT isochron.create_placement('", regions[home], "', voters => '",
         absl::StrJoin(voters, ", "), voters.size() == 1 ? "', survive => 'nothing" : "",
