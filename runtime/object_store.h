@@ -8,9 +8,12 @@
 #ifndef RUNTIME_OBJECT_STORE_H_
 #define RUNTIME_OBJECT_STORE_H_
 
+#include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,6 +21,14 @@
 #include "absl/strings/string_view.h"
 
 namespace runtime {
+
+struct ListedFile {
+  std::string name;
+  std::optional<uint64_t> bytes = {};  // Some stores do not list sizes.
+  // The stamp is a text that changes whenever the file is written, such as its time or its ETag.
+  // It may also change for other reasons. It is empty if the store lists no such thing.
+  std::string stamp = {};
+};
 
 class ObjectStore {
  public:
@@ -29,7 +40,17 @@ class ObjectStore {
   // A missing file is no error. A folder ends with its last file.
   virtual absl::Status Delete(const std::string& name) = 0;
   // Returns the entries of a folder, or those at the top for "", in any order.
-  virtual absl::StatusOr<std::vector<std::string>> List(const std::string& folder) = 0;
+  virtual absl::StatusOr<std::vector<ListedFile>> ListFiles(const std::string& folder) = 0;
+
+  // Returns only the names of those entries.
+  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) {
+    absl::StatusOr<std::vector<ListedFile>> files = ListFiles(folder);
+    if (!files.ok()) return files.status();
+    std::vector<std::string> names;
+    names.reserve(files->size());
+    for (ListedFile& file : *files) names.push_back(std::move(file.name));
+    return names;
+  }
 };
 
 struct ObjectStoreAddress {

@@ -11,8 +11,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "runtime/executor.h"
+#include "runtime/object_store.h"
 #include "runtime/simulated/simulated_executor.h"
-#include "runtime/stamped_store.h"
 
 namespace simulation {
 namespace {
@@ -27,7 +27,7 @@ void FlipRandomBit(runtime::Random* random, std::string* bytes) {
 
 }  // namespace
 
-class HarmedPlace::View final : public runtime::StampedStore {
+class HarmedPlace::View final : public runtime::ObjectStore {
  public:
   View(HarmedPlace* place, Files* files) : place_(*place), files_(*files) {}
 

@@ -62,7 +62,7 @@ class FlakyStore final : public runtime::ObjectStore {
     files_.erase(name);
     return absl::OkStatus();
   }
-  absl::StatusOr<std::vector<std::string>> List(const std::string& folder) override {
+  absl::StatusOr<std::vector<runtime::ListedFile>> ListFiles(const std::string& folder) override {
     RETURN_IF_ERROR(Draw());
     std::set<std::string> entries;
     for (const auto& [name, bytes] : files_) {
@@ -70,7 +70,10 @@ class FlakyStore final : public runtime::ObjectStore {
       if (folder.empty() || absl::ConsumePrefix(&rest, folder + "/"))
         entries.emplace(rest.substr(0, rest.find('/')));
     }
-    return std::vector(entries.begin(), entries.end());
+    std::vector<runtime::ListedFile> listed;
+    listed.reserve(entries.size());
+    for (const std::string& entry : entries) listed.push_back({entry});
+    return listed;
   }
 
  private:

@@ -85,14 +85,9 @@ Task<absl::StatusOr<std::vector<std::string>>> Archive::List(std::string folder)
 }
 
 Task<absl::StatusOr<std::vector<runtime::ListedFile>>> Archive::ListFiles(std::string folder) {
-  absl::StatusOr<std::vector<runtime::ListedFile>> files = std::vector<runtime::ListedFile>();
-  if (auto* const stamped = dynamic_cast<runtime::StampedStore*>(store_.get())) {
-    const auto list = [&] { return (files = stamped->ListFiles(folder)).status(); };
-    CO_RETURN_IF_ERROR(co_await Try("list", folder, list));
-  } else {
-    CO_ASSIGN_OR_RETURN(const std::vector<std::string> names, co_await List(folder));
-    for (const std::string& name : names) files->push_back({name});
-  }
+  absl::StatusOr<std::vector<runtime::ListedFile>> files;
+  const auto list = [&] { return (files = store_->ListFiles(folder)).status(); };
+  CO_RETURN_IF_ERROR(co_await Try("list", folder, list));
   std::ranges::sort(*files, {}, &runtime::ListedFile::name);
   co_return files;
 }

@@ -18,7 +18,6 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/object_store.h"
-#include "runtime/stamped_store.h"
 #include "runtime/task.h"
 #include "runtime/world.h"
 #include "sql/backup/file_format.h"

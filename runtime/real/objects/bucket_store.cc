@@ -17,10 +17,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
+#include "runtime/object_store.h"
 #include "runtime/real/objects/bucket_address.h"
 #include "runtime/real/objects/bucket_replies.h"
 #include "runtime/real/objects/object_stores.h"
-#include "runtime/stamped_store.h"
 #include "runtime/status_macros.h"
 
 namespace real {
@@ -95,7 +95,7 @@ absl::Status FailureOfTransfer(CURLcode code) {
   }
 }
 
-class BucketStore final : public runtime::StampedStore {
+class BucketStore final : public runtime::ObjectStore {
  public:
   explicit BucketStore(BucketAddress address) : address_(std::move(address)) {}
 

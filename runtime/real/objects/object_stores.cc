@@ -16,14 +16,14 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "runtime/object_store.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/stamped_store.h"
 #include "runtime/status_macros.h"
 
 namespace real {
 namespace {
 
-class DirectoryStore final : public runtime::StampedStore {
+class DirectoryStore final : public runtime::ObjectStore {
  public:
   explicit DirectoryStore(std::filesystem::path root) : root_(std::move(root)) {}
 
