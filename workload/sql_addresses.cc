@@ -131,7 +131,7 @@ Task<absl::Status> SqlAddresses::Submit(PatientClient* client, Request request) 
   const runtime::MonotonicTime sent = runtime::Now();
   if (results.ok()) results = co_await client->RunOnce(text);
   if (!results.ok()) {
-    const absl::Status error = results.status();
+    const absl::Status& error = results.status();
     if (IsBroken(error)) co_return absl::OkStatus();
     // The client's own ROLLBACK may have been cancelled.
     CO_RETURN_IF_ERROR((co_await client->Run("ROLLBACK")).status());

@@ -81,14 +81,14 @@ class Journal : public testing::Test {
     range_ = range;
     Restart(child.group);
   }
-  // Splits off the keys from `first` on, and merges them back after `write` has run in the child.
+  // Splits off the keys from `first` on, and merges them back after `work` has run in the child.
   template <typename Work>
-  void SplitAndMerge(const Key& first, Work write) {
+  void SplitAndMerge(const Key& first, Work work) {
     Checkpoint();
     const storage::GroupId left = group_;
     const KeyRange all = range_;
     Split({first, ""});
-    write();
+    work();
     Checkpoint();
     const storage::GroupId right = group_;
     range_ = all;

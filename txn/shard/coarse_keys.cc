@@ -56,7 +56,7 @@ std::vector<Crowd> FindCrowds(const std::vector<size_t>& gaps, size_t size_min) 
       if (part.end - part.first >= size_min) crowds.push_back(part);
       continue;
     }
-    // Of several widest gaps, the one nearest to the middle keeps the number of cuts low.
+    // The cut takes the widest gap that is nearest to the middle, which keeps the cuts few.
     const size_t middle = (part.first + part.end) / 2;
     size_t cut = part.first;
     for (size_t i = part.first; i + 1 < part.end; ++i) {

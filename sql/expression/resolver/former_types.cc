@@ -15,7 +15,7 @@ namespace {
 // Whether the value is a text that starts like a position, but is none.
 bool IsMistypedLsn(const Datum& value) {
   if (value.is_null()) return false;
-  const std::string text(value.text());
+  const std::string& text = value.text();
   const size_t end = text.find_first_not_of(" 0123456789ABCDEFabcdef");
   return end > 0 && end != std::string::npos && text[end] == '/' && !ParseLsn(text).ok();
 }
