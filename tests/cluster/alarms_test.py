@@ -150,7 +150,8 @@ class FullDisk(Case):
         draw = random.Random(1)
         rows = "".join(f"{draw.randbytes(5000).hex()}\n" for _ in range(200))
         written, refused_since = 0, None
-        while refused_since is None or time.monotonic() < refused_since + 12:
+        # The log of a full disk shrinks within 25 s, which makes room for more rows.
+        while refused_since is None or time.monotonic() < refused_since + 30:
             if said := psql(node, "COPY big (pad) FROM STDIN", rows):
                 self.assertRegex(said, "53100|40003")
                 refused_since = refused_since or time.monotonic()
@@ -162,7 +163,7 @@ class FullDisk(Case):
     def test_a_backup_and_a_drop_need_no_more_disk(self):
         disk = self.folder / "disk"
         disk.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "isochron-test", disk],
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256m", "isochron-test", disk],
                        check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
         node = Node(ISOCHRON, disk, 1)
