@@ -13,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/entry.h"
 #include "paxos/kernel/hard_state.h"
+#include "runtime/time.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
 
@@ -75,7 +76,7 @@ struct GivenVotes {
   Timestamp held_until = Timestamp::Min();
   Timestamp expiry = Timestamp::Min();
   // If not 0, the host rests: it may have renewed votes of this length after it saved the record.
-  Duration unsaved_length{0};
+  runtime::Duration unsaved_length{0};
 };
 // The reserved group id under which the log stores GivenVotes.
 inline constexpr storage::GroupId kGivenVotes{0};
