@@ -81,12 +81,20 @@ Task<absl::StatusOr<ScanPage>> ScanBy(Gateway* gateway, ScanKind kind, ScanQuery
 TEST(SlownessWalkTest, AScanMayTakeLongerThanATry) {
   tests::WalkSeeds(12, [](uint64_t seed) -> std::string {
     BusyCluster cluster(seed);
-    if (!cluster.Store("a", "1").ok()) return "the row was not written";
+    // A scan of a few rows runs on the loop, where it cannot be slowed down.
+    constexpr size_t kRows = 300;
+    Transaction* const writer = cluster.Begin();
+    for (size_t i = 0; i < kRows; ++i) {
+      if (!writer->Put(absl::StrCat("a", i), "1").ok()) return "a row was not written";
+    }
+    if (!cluster.Await(writer->Commit()).ok()) return "the rows were not committed";
+    const int scans_before = cluster.Scans();
     cluster.SlowDownScans(2100ms + static_cast<int64_t>(seed % 7) * 1s);
     const int node = static_cast<int>(seed % 4) + 1;
     const auto kind = static_cast<ScanKind>(seed % 3);
     const auto page = cluster.Await(ScanBy(cluster->gateway(node), kind, {{"a", "b"}}), node);
-    if (page.ok() && page->rows.size() == 1) return "";
+    if (cluster.Scans() == scans_before) return "the scan was not slowed down";
+    if (page.ok() && page->rows.size() == kRows) return "";
     return absl::StrCat("TX-PATIENT: a slow scan ended with ", page.status().ToString());
   });
 }
