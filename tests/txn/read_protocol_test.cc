@@ -157,6 +157,25 @@ TEST_F(Protocol, AReadTakesTheLastCommitUnlessSomethingIsPreparedThere) {
   EXPECT_EQ(refusal->safe_time, prepared - Duration(1));
 }
 
+// Another commit may have built on the open one, and may have been acknowledged (TX-READ-ONLY).
+TEST_F(Protocol, AReadDoesNotTakeTheLastCommitWhileAnotherIsOpenThere) {
+  const Timestamp last = MustCommit(2, {Put("k", "1")});
+  Caller caller = calls.Begin();
+  ASSERT_TRUE(calls.LockKey(&caller, 2, "k").ok());
+  const int leader = cluster.AwaitLeader(2);
+  const auto node = [](int number) { return runtime::NodeId(static_cast<uint32_t>(number)); };
+  cluster.universe().Partition(
+      {{node(leader)}, {node(leader % 3 + 1), node((leader + 1) % 3 + 1)}});
+  calls.BeginCommit(caller, 2, {Put("k", "2")}, {});
+  cluster.RunFor(50ms);
+  const auto beside = calls.Read(leader, 2, "l", std::nullopt);
+  ASSERT_TRUE(beside.ok()) << beside.status();
+  EXPECT_EQ(Timestamp(beside->timestamp()), last);
+  const absl::Status there = calls.Read(leader, 2, "k", std::nullopt).status();
+  const std::optional<Refusal> refusal = RefusalOf(there);
+  EXPECT_TRUE(refusal && refusal->kind == Refusal::Kind::kNotSafeYet) << there;
+}
+
 // 4.1.3: t_TM_safe, tracked per key.
 TEST_F(Protocol, SafeTimeIsHeldBackForTheKeysConcernedOnly) {
   Caller caller = calls.Begin();
