@@ -508,7 +508,7 @@ absl::Status DatabaseMove::Drain(Side* from, Side* to) {
 absl::Status DatabaseMove::FinishCutOver() {
   ASSIGN_OR_RETURN(const bool is_stopped, AreWritesStopped(&source_));
   if (is_stopped) return OpenIsochron();
-  stage_.clear();  // The move is no longer between the sides.
+  stage_.clear();  // No cut-over is half done now.
   if (options_.goal == Goal::kEnd) return End();
   return absl::FailedPreconditionError(
       "PostgreSQL takes writes again; give the move up with --end, drop the copy, and move again");

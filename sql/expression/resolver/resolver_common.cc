@@ -105,7 +105,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
   std::vector<ExpressionPtr> all = values;
   all.push_back(operand);
   const absl::StatusOr<Type> type = CommonType(all, "IN", position);
-  // A mistyped position must not turn the list into texts. Its own comparison refuses it.
+  // A malformed LSN must fail in its comparison, and not make the whole list text.
   const bool is_mistyped = type.ok() && operand->type.id == TypeId::kPgLsn &&
                            type->id != TypeId::kPgLsn && std::ranges::any_of(values, IsMeantAsLsn);
   if (type.ok() && !is_mistyped) {
