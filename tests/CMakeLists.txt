@@ -42,11 +42,13 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
                      --tests-regex "^sql_(session|wire)_test")
     set_tests_properties(sanitizer.sql PROPERTIES LABELS "sanitizer;long" TIMEOUT 3600
                                                   RUN_SERIAL TRUE)
-    # A few of the bugs; scripts/planted without arguments plants them all.
-    add_test(NAME planted.slice COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 8)
+    # A few of the bugs; scripts/planted without arguments plants them all. A slice records its
+    # catches, so the next one takes other bugs.
+    add_test(NAME planted.slice.1 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
+    add_test(NAME planted.slice.2 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
     add_test(NAME planted.explorer COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer)
     set_tests_properties(
-      planted.slice planted.explorer
+      planted.slice.1 planted.slice.2 planted.explorer
       PROPERTIES LABELS "planted;long" TIMEOUT 3600 RUN_SERIAL TRUE)
   endif()
 endif()

@@ -36,9 +36,12 @@ target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)
 target_compile_options(own_code_only PRIVATE -O0 -fno-rtti)
 add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --since ${linted})
 set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 3600 RUN_SERIAL TRUE)
-add_test(NAME house_rules.tidy.deep COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep)
-set_tests_properties(house_rules.tidy.deep PROPERTIES LABELS "tidy;long" TIMEOUT 7200
-                                                      RUN_SERIAL TRUE)
+foreach(part RANGE 1 12)
+  add_test(NAME house_rules.tidy.deep.${part} COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep
+                                                      --part ${part}/12)
+  set_tests_properties(house_rules.tidy.deep.${part} PROPERTIES LABELS "tidy;long" TIMEOUT 3600
+                                                                RUN_SERIAL TRUE)
+endforeach()
 add_test(NAME house_rules.tidy.itself COMMAND ${Python3_EXECUTABLE} -B ${here}/tidy_test.py
                                               $<TARGET_FILE:own_code_only>)
 set_tests_properties(house_rules.tidy.itself PROPERTIES LABELS tidy TIMEOUT 3600)

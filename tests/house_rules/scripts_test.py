@@ -63,6 +63,7 @@ class ScriptsTest(unittest.TestCase):
         self.refuses("planted", "--only", "no-such-bug")
         self.refuses("planted", "--oldest", "none")
         self.refuses("tidy", "no_such_file.cc")
+        self.refuses("tidy", "--part", "4/3")
         self.refuses("tidy", "--since", "no-such-commit")
 
     def test_setup_is_silent_when_there_is_nothing_to_do(self):

@@ -124,9 +124,14 @@ def main() -> int:
     parser.add_argument("files", nargs="*")
     parser.add_argument("--since", default=LAST_RELEASE)
     parser.add_argument("--deep", action="store_true")
+    parser.add_argument("--part", default="1/1", help="2/3 checks the second of three parts")
     options = parser.parse_intermixed_args()
     wanted = ({path: all_lines(ROOT, path) for path in options.files}
               or new_lines(ROOT, options.since, ["*.cc", "*.h"]))
+    # A part has neighbouring files, because those share a batch.
+    part, parts = map(int, options.part.split("/"))
+    paths = sorted(wanted)[len(wanted) * (part - 1) // parts : len(wanted) * part // parts]
+    wanted = {path: wanted[path] for path in paths}
     build = options.build.resolve()
     plugin = f"--load={build}/tests/house_rules/libown_code_only.so"
     findings = find(ROOT, build, wanted, (plugin,) if options.deep else (plugin, *SHALLOW))
