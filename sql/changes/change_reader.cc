@@ -31,6 +31,18 @@ bool DiffersForStream(const Catalog& before, const Catalog& after, ObjectId data
   return std::ranges::any_of(after.objects().ChangesSince(before.objects()), matters);
 }
 
+// A table may join a publication and get new keys in one commit. The versions of its former keys
+// tell which rows of that commit were passing ones.
+void AddFormerRanges(const PublishedTables& before, const PublishedTables& after,
+                     std::map<storage::Key, storage::Key>* ranges) {
+  for (const auto& [id, table] : after.all()) {
+    const Table* const old = before.all().contains(id) ? nullptr : before.catalog().FindTable(id);
+    if (old == nullptr || old->indexes.empty()) continue;
+    storage::KeyRange range = IndexCodec(before.catalog(), *old, old->primary()).All();
+    ranges->emplace(std::move(range.start), std::move(range.end));
+  }
+}
+
 // Returns the catalog at a timestamp, and reads only what has changed since `earlier`. The node
 // keeps few versions, and would read each other one whole.
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> AdvanceCatalog(
@@ -68,7 +80,8 @@ Task<absl::Status> ChangeReader::TryWindow(Timestamp through) {
   CO_ASSIGN_OR_RETURN(through, co_await ReadCatalogs(through));
   CO_RETURN_IF_ERROR(co_await ReadRows(through));
   const auto tables_at = [this](Timestamp at) -> const PublishedTables& { return *TablesAt(at); };
-  PassingRowCheck passing(frame_.memory_limits(), &frame_, tables_at, reads_messages_, &*changes_);
+  PassingRowCheck passing(frame_.memory_limits(), &frame_, tables_at, &publications_,
+                          reads_messages_, &*changes_);
   CO_RETURN_IF_ERROR(events_->Finish(&passing));
   events_.reset();
   CO_RETURN_IF_ERROR(co_await passing.Finish(&frame_.session().database.gateway()));
@@ -163,6 +176,7 @@ Task<absl::Status> ChangeReader::ReadRows(Timestamp through) {
   for (const auto& [start, tables] : eras_) {
     for (storage::KeyRange& range : tables->Ranges())
       ranges.emplace(std::move(range.start), std::move(range.end));
+    if (start > end_) AddFormerRanges(*TablesAt(start - runtime::Duration(1)), *tables, &ranges);
   }
   if (reads_messages_) {
     storage::KeyRange range = EventsOf(frame_.session().scope.database());
@@ -218,7 +232,8 @@ absl::StatusOr<std::optional<CommittedTransaction>> ChangeReader::Next() {
 
 absl::StatusOr<RowChange> ChangeReader::Take(const CommittedTransaction& transaction,
                                              size_t index) {
-  return changes_->Take(index, *TablesAt(transaction.timestamp));
+  return changes_->Take(index, *TablesAt(transaction.timestamp),
+                        *TablesAt(transaction.timestamp - runtime::Duration(1)));
 }
 
 }  // namespace sql::changes

@@ -261,14 +261,17 @@ absl::StatusOr<size_t> ChangeSorter::Open(runtime::Timestamp committed) {
   return current_.size();
 }
 
-absl::StatusOr<RowChange> ChangeSorter::Take(size_t index, const PublishedTables& tables) {
+absl::StatusOr<RowChange> ChangeSorter::Take(size_t index, const PublishedTables& tables,
+                                             const PublishedTables& earlier) {
   ASSIGN_OR_RETURN(const Row entry, current_.Take(index));
   if (entry[kTable].integer() == kTableOfMessages) {
     return RowChange{.message = LogicalMessage{entry[kPhase].integer() == kEvents,
                                                entry[kBefore].text(), entry[kAfter].text()}};
   }
-  return RowChange{&tables.all().at(TableId(static_cast<uint64_t>(entry[kTable].integer()))),
-                   UnpackRow(entry[kBefore]), UnpackRow(entry[kAfter])};
+  const TableId id(static_cast<uint64_t>(entry[kTable].integer()));
+  // A passing row may belong to a table that has left the publications with this commit.
+  const PublishedTables& defining = tables.all().contains(id) ? tables : earlier;
+  return RowChange{&defining.all().at(id), UnpackRow(entry[kBefore]), UnpackRow(entry[kAfter])};
 }
 
 }  // namespace sql::changes

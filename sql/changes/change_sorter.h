@@ -44,8 +44,9 @@ class ChangeSorter {
   absl::StatusOr<size_t> Open(runtime::Timestamp committed);
   // The current changes start with this many messages that are not transactional.
   size_t lone_messages() const { return lone_messages_; }
-  // Moves a current change out. `tables` are those at its timestamp.
-  absl::StatusOr<RowChange> Take(size_t index, const PublishedTables& tables);
+  // Moves a current change out. `tables` are those at its timestamp, and `earlier` just before it.
+  absl::StatusOr<RowChange> Take(size_t index, const PublishedTables& tables,
+                                 const PublishedTables& earlier);
 
  private:
   absl::Status AddUpdate(Row entry, const RowChange& change);

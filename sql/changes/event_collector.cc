@@ -8,6 +8,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/changes/passing_row_check.h"
+#include "sql/exec/described_row.h"
 #include "sql/exec/stream_events.h"
 
 namespace sql::changes {
@@ -72,8 +73,11 @@ absl::Status EventCollector::AddEvent(Row event, PassingRowCheck* rows) {
   const runtime::Timestamp committed(event[kPieceTime].integer());
   const std::string& name = event[kPieceName].text();
   ASSIGN_OR_RETURN(StreamEvent decoded, DecodeEvent(event[kPieceBytes].text()));
-  if (auto* const message = std::get_if<LogicalMessage>(&decoded))
-    return changes_.AddMessage(committed, name, std::move(*message));
+  if (auto* const message = std::get_if<LogicalMessage>(&decoded)) {
+    ASSIGN_OR_RETURN(const std::optional<DescribedRow> described, UnwrapDescribedRow(*message));
+    return described ? rows->AddDescribed(committed, *described)
+                     : changes_.AddMessage(committed, name, std::move(*message));
+  }
   const auto& row = std::get<PassingRow>(decoded);
   if (row.refilled) return rows->Add(committed, name, row);
   has_rows_in_doubt_ = true;

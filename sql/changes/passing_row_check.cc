@@ -45,17 +45,19 @@ bool HasAllValues(const PublishedTable& table, const Row& row, const PassingText
   });
 }
 
-std::string JsonOfPassingRow(const PublishedTable& table, const PassingTexts& texts) {
+absl::StatusOr<LogicalMessage> MessageOfPassingRow(runtime::Timestamp committed,
+                                                   const DescribedRow& row) {
+  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(row.values, committed));
   std::string json = R"({"schema":)";
-  AppendJsonString(table.shown->schema, &json);
+  AppendJsonString(row.schema, &json);
   json += R"(,"table":)";
-  AppendJsonString(table.shown->name, &json);
+  AppendJsonString(row.name, &json);
   json += R"(,"new":{)";
-  for (const PublishedTable::Field& field : table.fields) {
-    const auto text = texts.find(table.stored->columns[field.position].id);
+  for (const auto& [id, name] : row.columns) {
+    const auto text = texts.find(id);
     if (text == texts.end()) continue;
     if (json.back() != '{') json += ',';
-    AppendJsonString(field.column->name, &json);
+    AppendJsonString(name, &json);
     json += ':';
     if (text->second) {
       AppendJsonString(*text->second, &json);
@@ -63,18 +65,34 @@ std::string JsonOfPassingRow(const PublishedTable& table, const PassingTexts& te
       json += "null";
     }
   }
-  return json + "}}";
+  return LogicalMessage{.prefix = kPrefixOfPassingRows, .content = json + "}}"};
 }
 
 }  // namespace
 
+std::optional<runtime::Timestamp> PassingRowCheck::TimeOfDefinition(runtime::Timestamp committed,
+                                                                    TableId id) const {
+  for (const runtime::Timestamp at : {committed, committed - runtime::Duration(1)}) {
+    if (tables_at_(at).all().contains(id)) return at;
+  }
+  return std::nullopt;
+}
+
+absl::Status PassingRowCheck::AddDescribed(runtime::Timestamp committed, const DescribedRow& row) {
+  const bool follows =
+      publications_.empty() || std::ranges::count(publications_, row.publication) > 0;
+  // A stream that has the table's definition sends the row in the usual way.
+  if (!follows || TimeOfDefinition(committed, row.table)) return absl::OkStatus();
+  ASSIGN_OR_RETURN(LogicalMessage message, MessageOfPassingRow(committed, row));
+  return changes_.AddMessage(committed, row.event, std::move(message));
+}
+
 absl::Status PassingRowCheck::Add(runtime::Timestamp committed, const std::string& name,
                                   const PassingRow& row) {
-  const PublishedTables& tables = tables_at_(committed);
-  const auto found = tables.all().find(row.table);
-  if (found == tables.all().end()) return absl::OkStatus();
-  const PublishedTable& table = found->second;
-  if (&tables == &tables_at_(committed - runtime::Duration(1)))
+  const std::optional<runtime::Timestamp> defined = TimeOfDefinition(committed, row.table);
+  if (!defined) return absl::OkStatus();
+  const PublishedTable& table = tables_at_(*defined).all().at(row.table);
+  if (&tables_at_(committed) == &tables_at_(committed - runtime::Duration(1)))
     return AddAsRow(committed, name, table, row.values);
 
   ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(row.values, committed));
@@ -96,8 +114,9 @@ absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
   const Table& stored = *table.stored;
   if (const auto known = demands_.find({committed, stored.id}); known != demands_.end())
     return &known->second;
-  const Catalog& catalog = tables_at_(committed).catalog();
+  const bool has_left = !tables_at_(committed).all().contains(stored.id);
   const Catalog& earlier = tables_at_(committed - runtime::Duration(1)).catalog();
+  const Catalog& catalog = has_left ? earlier : tables_at_(committed).catalog();
   const Table* const old = earlier.FindTable(stored.id);
   Demands demands;
   Binding binding(catalog, {});
@@ -120,7 +139,8 @@ absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
     if (IsTestable(condition)) {
       demands.checks.push_back(std::move(condition));
     } else if (old != nullptr) {
-      demands.untestable |= std::ranges::count(old->checks, check.name, &Check::name) == 0;
+      demands.untestable |=
+          has_left || std::ranges::count(old->checks, check.name, &Check::name) == 0;
     }
   }
   if (stored.partition) {
@@ -129,10 +149,10 @@ absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
   // A subscriber keeps no row of a table that is new or truncated.
   const bool keeps_rows =
       old != nullptr && old->replication.truncations == stored.replication.truncations;
-  demands.rebuilt_primary = keeps_rows && old->primary().id != stored.primary().id;
+  demands.rebuilt_primary = has_left || (keeps_rows && old->primary().id != stored.primary().id);
   for (const PublishedTable::UniqueIndex& index : table.unique) {
     if (!keeps_rows) break;
-    const Index* const before = old->FindIndex(index.definition->id);
+    const Index* const before = has_left ? nullptr : old->FindIndex(index.definition->id);
     // The rows of the other partitions are not looked up.
     demands.untestable |=
         index.shared && (before == nullptr || KeysAbove(earlier, *old, *before).empty());
@@ -178,12 +198,13 @@ runtime::Task<absl::Status> PassingRowCheck::Finish(txn::Gateway* gateway) {
     const runtime::Timestamp committed(row[kUndecidedTime].integer());
     std::vector<txn::Key> keys;
     for (const Datum& key : row[kUndecidedKeys].array().elements) keys.push_back(key.text());
-    const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(committed));
+    const TableId id(static_cast<uint64_t>(row[kUndecidedTable].integer()));
+    const runtime::Timestamp defined = TimeOfDefinition(committed, id).value_or(committed);
+    const auto reads = gateway->BeginReadOnly(txn::ReadBound::At(defined));
     CO_ASSIGN_OR_RETURN(const txn::Values found, co_await reads->Get(std::move(keys)));
     const bool is_taken =
         std::ranges::any_of(found, [](const auto& value) { return value.has_value(); });
-    const TableId id(static_cast<uint64_t>(row[kUndecidedTable].integer()));
-    const PublishedTable& table = tables_at_(committed).all().at(id);
+    const PublishedTable& table = tables_at_(defined).all().at(id);
     const std::string& name = row[kUndecidedName].text();
     const std::string& values = row[kUndecidedValues].text();
     CO_RETURN_IF_ERROR(is_taken ? AddAsMessage(committed, name, table, values)
@@ -207,8 +228,12 @@ absl::Status PassingRowCheck::AddAsMessage(runtime::Timestamp committed, const s
   absl::StatusOr<bool> passes = table.Passes(Publication::kInsert, row, session_);
   if (IsFaultOfRow(passes.status()) || !HasAllValues(table, row, texts)) passes = true;
   if (!passes.value_or(false)) return passes.status();
-  return changes_.AddMessage(
-      committed, name, {.prefix = kPrefixOfPassingRows, .content = JsonOfPassingRow(table, texts)});
+  DescribedRow described{
+      .schema = table.shown->schema, .name = table.shown->name, .values = values};
+  for (const PublishedTable::Field& field : table.fields)
+    described.columns.emplace_back(table.stored->columns[field.position].id, field.column->name);
+  ASSIGN_OR_RETURN(LogicalMessage message, MessageOfPassingRow(committed, described));
+  return changes_.AddMessage(committed, name, std::move(message));
 }
 
 }  // namespace sql::changes

@@ -2,9 +2,10 @@
 //
 // A stream sends each row in its table's definition at the commit. A transaction may remove a row
 // and then change the table so that the row breaks a type, a constraint or a unique key. Such a row
-// becomes a message, which a subscriber ignores and any other consumer can read.
+// becomes a message, which a subscriber ignores and any other consumer can read. If the table has
+// left the publications with the commit, its definition and its rows before the commit count.
 //
-// Guarantee: the choice depends only on the catalog and the rows at the commit (CS-WINDOW).
+// Guarantee: the choice depends only on the catalog and the rows around the commit (CS-WINDOW).
 // Memory:    beyond work_mem, the rows that need a lookup go to a temporary file.
 // Owner:     a ChangeReader, for one window. Add() may run beside the loop.
 #ifndef SQL_CHANGES_PASSING_ROW_CHECK_H_
@@ -21,6 +22,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/changes/change_sorter.h"
+#include "sql/exec/described_row.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/stream_events.h"
 #include "sql/plan/partition_tree.h"
@@ -32,17 +34,20 @@ namespace sql::changes {
 class PassingRowCheck {
  public:
   // `changes` gets the rows, and the messages if `sends_messages`. The pointers and `tables_at`
-  // must outlive this object.
+  // must outlive this object. No `publications` means all.
   PassingRowCheck(const MemoryLimits& limits, const SessionFacts* session, TablesAtTime tables_at,
-                  bool sends_messages, ChangeSorter* changes)
+                  const std::vector<std::string>* publications, bool sends_messages,
+                  ChangeSorter* changes)
       : session_(session),
         tables_at_(tables_at),
+        publications_(*publications),
         sends_messages_(sends_messages),
         changes_(*changes),
         budget_(limits) {}
 
   // `name` is that of the row's event.
   absl::Status Add(runtime::Timestamp committed, const std::string& name, const PassingRow& row);
+  absl::Status AddDescribed(runtime::Timestamp committed, const DescribedRow& row);
   // Decides on the rows whose unique keys must be looked up. Call it after the last Add().
   runtime::Task<absl::Status> Finish(txn::Gateway* gateway);
 
@@ -53,12 +58,17 @@ class PassingRowCheck {
     std::vector<ExpressionPtr> domains = {};  // Each fails for a value that its domain refuses.
     std::vector<ExpressionPtr> checks = {};
     std::optional<PartitionConstraint> bound = {};
-    // The commit has built these unique keys over rows that a subscriber keeps.
+    // A row that the subscriber keeps may have the row's value in these unique keys. The commit has
+    // built them, or the stream omits its other changes of the table.
     bool rebuilt_primary = false;
     std::vector<const PublishedTable::UniqueIndex*> rebuilt = {};
     bool untestable = false;  // The commit has added a demand that a stream cannot test.
   };
 
+  // Returns the time of the definition with which the commit's rows of the table are sent, or
+  // nullopt if the table is published neither before nor after the commit.
+  std::optional<runtime::Timestamp> TimeOfDefinition(runtime::Timestamp committed,
+                                                     TableId id) const;
   absl::StatusOr<const Demands*> DemandsOf(runtime::Timestamp committed,
                                            const PublishedTable& table);
   // Returns the row's keys among the rebuilt ones, or nullopt if it breaks another demand.
@@ -71,6 +81,7 @@ class PassingRowCheck {
 
   const SessionFacts* const session_;
   const TablesAtTime tables_at_;
+  const std::vector<std::string>& publications_;
   const bool sends_messages_;
   ChangeSorter& changes_;
   std::map<std::pair<runtime::Timestamp, TableId>, Demands> demands_;

@@ -36,7 +36,7 @@ struct LogicalMessage {
 // A row that a transaction has written and then removed.
 struct PassingRow {
   TableId table;
-  // After a rewrite of the table by the same transaction, this is the key in the earlier form.
+  // The key that the row had when it was removed.
   storage::Key key;
   // The transaction had freed the key before. Otherwise the row is new only if the key had no row.
   bool refilled = false;

@@ -42,17 +42,6 @@ struct RefusedRead {
   absl::Status error;
 };
 
-// Whether the key lies in a published table that the transaction has rewritten and inserted into.
-// The rewrite may have moved an old row away, so a row that arrives needs a mark (CS-EVENT).
-bool MayBeFreedByRewrite(const Frame& frame, const txn::Key& key) {
-  const TableId id = TableOfKey(key);
-  const Table* const old = frame.transaction()->committed_catalog().FindTable(id);
-  const Table* const table = frame.catalog().FindTable(id);
-  return old != nullptr && table != nullptr && old->primary().id < table->primary().id &&
-         old->replication.truncations == table->replication.truncations &&
-         MayHavePassingRows(frame, *table);
-}
-
 // Whether the actions of foreign keys lead from the statement's own tables to this one.
 bool IsReachedByActions(const Frame& frame, TableId id, std::set<TableId>* visited) {
   const Table* const table = frame.stored_catalog()->FindTable(id);
@@ -406,7 +395,7 @@ uint64_t LoopRows::NextMarkNumber() {
 
 absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
   const runtime::OnLoop on_loop;
-  if (MayBeFreedByRewrite(frame_, key)) return true;
+  if (MarksAllArrivals(frame_, key)) return true;
   if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
   ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*rows_->writes(), key));
   return written.has_value() && !written->has_value();
@@ -414,7 +403,8 @@ absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
 
 void LoopRows::NoteInsertion(TableId table) {
   const runtime::OnLoop on_loop;
-  if (!rows_->insertions().Has(table)) rows_->insertions().tables.push_back(table);
+  if (rows_->insertions().Has(table) || HasLeftPublications(frame_, table)) return;
+  rows_->insertions().tables.push_back(table);
 }
 
 bool LoopRows::RecordsPassingRows(const Table& table) const {

@@ -12,13 +12,26 @@
 
 namespace sql {
 
-// Whether the frame's transaction has inserted into the table, and a publication has the table.
+struct SchemaStep;  // Defined in sql/migration/migration.h.
+
+// Whether the frame's transaction has taken the table out of all publications.
+bool HasLeftPublications(const Frame& frame, TableId id);
+// Whether the transaction has inserted into the table, and a publication has the table, or had it
+// before the transaction.
 bool MayHavePassingRows(const Frame& frame, const Table& table);
 // Records the row at `key` if the transaction has written it. If MayHavePassingRows(), call it
 // before the row is deleted.
 absl::Status RecordIfWritten(const Frame& frame, const Table& table, const txn::Key& key);
-// Records all rows of a table that the transaction has written. Call it before TRUNCATE.
-runtime::Task<absl::Status> RecordWrittenRows(const Frame* frame, TableId id);
+// Whether a row that arrives at this key needs a mark even if no row has left the key. After a
+// rewrite, only such marks tell the new rows from the old ones.
+bool MarksAllArrivals(const Frame& frame, const txn::Key& key);
+
+// Records the new rows of the tables that the step truncates or drops, and notes those of the
+// tables that it rewrites. Call it before the step is applied.
+runtime::Task<absl::Status> KeepNewRows(const Frame* frame, const SchemaStep* step);
+// Describes the new rows of each table that has just left a publication which it joined in this
+// transaction. Call it after a step is applied to `before`, and before its work on rows.
+runtime::Task<absl::Status> DescribeLeavingRows(const Frame* frame, const Catalog* before);
 
 }  // namespace sql
 

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
+#include "sql/migration/new_row_notes.h"
 #include "sql/migration/peer_job.h"
 #include "sql/migration/sorted_entries.h"
 #include "sql/migration/table_shards.h"
@@ -351,14 +353,18 @@ Task<absl::StatusOr<bool>> Migration::HasRows(txn::KeyRange range, size_t count)
 Task<absl::Status> Migration::RunInTransaction(RowJob* job) {
   IndexProgress& progress = *job->context().progress;
   progress.Enter(IndexProgress::Phase::kScanning, 0);
+  std::optional<NewRowNotes> notes;
+  if (Rewrites(*job) && HasWritten(*job->inputs().front())) notes.emplace(*job, &rows_);
   txn::RangeReader reader(&rows_, {.range = job->range()}, RowLock::kShared);
   while (!reader.done()) {
     CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await reader.Next());
     progress.done += std::ssize(page);
+    if (notes) CO_RETURN_IF_ERROR(co_await notes->Take(&page));
     for (size_t next = 0; next < page.size();) {
       CO_ASSIGN_OR_RETURN(const RowJob::Entries entries,
                           co_await AddSomeRows(job, &rows_, &page, &next));
       CO_RETURN_IF_ERROR(co_await job->Store(&rows_, &entries));
+      if (notes) CO_RETURN_IF_ERROR(notes->Mark(entries));
     }
   }
   co_return absl::OkStatus();

@@ -301,10 +301,12 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
                         .progress = &session.record.index,
                         .lock_tables = std::bind_front(LockTablesForBuild, frame, step),
                         .session_for = std::bind_front(FrameForRowWork, frame, step, &owners)};
+  CO_RETURN_IF_ERROR(co_await KeepNewRows(frame, step));
   migration.Apply(*step);
   frame->NoteSchemaChange();
   frame->UseCatalog(migration.catalog().current());
   context.after = frame->visible_catalog();
+  CO_RETURN_IF_ERROR(co_await DescribeLeavingRows(frame, context.before.get()));
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
   CO_RETURN_IF_ERROR(co_await frame->transaction()->reader().BeforeRowWork(step));
@@ -410,8 +412,6 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_ASSIGN_OR_RETURN(step, co_await FireBeforeTruncate(frame, std::move(step)));
     CO_RETURN_IF_ERROR(CheckNotInUse(step, *frame, *portals));
   }
-  for (const TableId table : step.edit.truncated)
-    CO_RETURN_IF_ERROR(co_await RecordWrittenRows(frame, table));
   if (step.edit.skips && frame->transaction()->isolation() == Isolation::kSerializable)
     UseNamesOfStatement(frame);
   session.inputs.NoteObjectIds(step.ids_to_keep);

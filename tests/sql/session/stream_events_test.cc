@@ -79,6 +79,24 @@ TEST_F(StreamEvents, PassAtTheWeakerLevels) {
   }
 }
 
+TEST_F(StreamEvents, OutlastARewriteAtEachLevelAndInAReplay) {
+  EXPECT_EQ(Ada("SET isochron.isolation_levels = on"), "SET");
+  for (const std::string level : {"SERIALIZABLE", "READ COMMITTED", "REPEATABLE READ"}) {
+    Begin("BEGIN ISOLATION LEVEL " + level);
+    // The new row moves to the former key 3.
+    EXPECT_EQ(Ada("INSERT INTO t VALUES (0, 0); ALTER TABLE t ALTER id TYPE int USING 3 - id;"
+                  "DELETE FROM t WHERE id IN (2, 3)"),
+              "DELETE 2");
+    if (level == "SERIALIZABLE") {
+      CommitAfterReplay();
+    } else {
+      EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+    }
+    EXPECT_EQ(Sent("count(*) FILTER (WHERE line->'new'->>'n' = '0')"), "1") << level;
+    EXPECT_EQ(Ada("DELETE FROM t; INSERT INTO t VALUES (1, 10), (2, 20), (3, 30)"), "INSERT 0 3");
+  }
+}
+
 TEST_F(StreamEvents, LeaveOnlyDeletionsAndOnlyForPublishedTables) {
   const runtime::Timestamp before = cluster_.cluster().program(kNode)->truetime().Now().earliest;
   EXPECT_EQ(Ada("INSERT INTO t VALUES (4, 40); DELETE FROM t WHERE id IN (3, 4);"
