@@ -172,8 +172,10 @@ std::vector<Scenario> SqlServiceScenarios() {
   return {
       {"sql-audit", "audit triggers record each committed change once, and nothing else",
        RunSqlAuditScenario},
-      {"sql-stream", "a subscriber gets every transaction whole and in order, from any node",
-       RunSqlStreamScenario},
+      {"sql-stream",
+       "a subscriber gets every transaction whole and in order, from any node",
+       RunSqlStreamScenario,
+       {"simulation.journal_filled"}},
       {"sql-subscription",
        "a subscription applies each transaction of its publisher exactly once",
        RunSqlSubscriptionScenario,

@@ -3,15 +3,18 @@
 //
 // Writers move money, swap unique values, change keys, write large rows, let rows pass, emit
 // messages, and truncate and rewrite the table. The subscriber changes its node often, also within
-// a transaction, and in some runs stays away for longer than old versions are kept.
+// a transaction, and in some runs stays away for longer than old versions are kept. In
+// every fourth run, it stays away while large passing rows fill a shard's journal (TX-JOURNAL).
 // stream_subscriber.h checks each message. In the end the copy equals the table, and each
 // acknowledged commit came at its own timestamp, with its events.
+#include <algorithm>
 #include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -26,6 +29,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/history/snapshot_name.h"
 #include "sql/session/session.h"
+#include "txn/shard/shard_machine.h"
 #include "workload/sql_meddler.h"
 #include "workload/sql_trouble.h"
 
@@ -81,6 +85,41 @@ Task<void> ServeStream(sql::Database* database, std::shared_ptr<StreamLine> line
   if (!line->end) line->end = sql::SqlError(sql::ReportOf(end));
 }
 
+// Whether a replica's journal is about as large as it gets, and has joined some of its entries.
+bool HasFullJournal(const ServerNode& node) {
+  constexpr size_t kFullBytes = 3 << 19;
+  if (node.host() == nullptr || node.host()->store() == nullptr) return false;
+  for (const std::shared_ptr<paxos::Group>& group : node.groups()) {
+    auto* const machine = dynamic_cast<txn::ShardMachine*>(&group->state_machine());
+    absl::StatusOr<storage::View> view = node.host()->store()->NewView(group->id());
+    if (machine == nullptr || !view.ok()) continue;
+    txn::JournalReader journal = machine->journal().ReaderAfter(runtime::Timestamp::Min());
+    if (!journal.Load(&*view, runtime::Timestamp::Min()).ok()) continue;
+    size_t bytes = 0;
+    bool joined = false;
+    for (const auto& entry : journal.entries()) {
+      bytes += entry->keys.size() + entry->ranges.size();
+      joined = joined || !entry->ranges.empty();
+    }
+    if (joined && bytes >= kFullBytes) return true;
+  }
+  return false;
+}
+
+// With the drawn limits, megabytes of keys would take minutes to commit.
+void AllowLargeKeys(server::NodeOptions* options) {
+  const server::NodeOptions usual;
+  options->host.replica.open_bytes_max = usual.host.replica.open_bytes_max;
+  options->host.replica.message_bytes_max = usual.host.replica.message_bytes_max;
+  options->host.fetch_bytes_max = usual.host.fetch_bytes_max;
+  options->host.snapshot_chunk_bytes_max = usual.host.snapshot_chunk_bytes_max;
+  options->gateway.write_bytes_max = usual.gateway.write_bytes_max;
+  options->gateway.part_bytes = usual.gateway.part_bytes;
+  options->gateway.lock_bytes_max = usual.gateway.lock_bytes_max;
+  // Each checkpoint makes one entry of the journal, and one that is too large shrinks at once.
+  options->host.checkpoint_pause = 20ms;
+}
+
 class StreamWorkload {
  public:
   static constexpr int kRows = 12;
@@ -108,13 +147,31 @@ class StreamWorkload {
       const runtime::Duration rest = phase < kBurstEvery / 6 ? 0ms : kBurstEvery - phase;
       CO_RETURN_IF_ERROR(co_await runtime::SleepFor(rest + random_.Exponential(20ms)));
       const int64_t token = ++tokens_;
-      const auto done = co_await client.RunOnce(DrawChange(token));
-      if (!done.ok() && !IsExpected(done.status())) co_return done.status();
-      if (!done.ok()) continue;
-      const auto shown = co_await client.RunOnce("SHOW isochron.commit_timestamp");
-      if (!shown.ok()) continue;
-      CO_ASSIGN_OR_RETURN(acknowledged_[token], sql::ParseExactTime(*shown->at(0).rows[0][0]));
+      CO_RETURN_IF_ERROR(co_await Commit(&client, token, DrawChange(token)));
     }
+    co_return absl::OkStatus();
+  }
+
+  // Lets large rows pass until a journal is full. Their events are keys, which the journal lists.
+  Task<absl::Status> FillJournal() {
+    workload::PatientClient client(&connector_, kPatience);
+    const auto is_full = [](const auto& entry) {
+      const ServerNode* const node = FindServerNode(*entry.second);
+      return node != nullptr && HasFullJournal(*node);
+    };
+    while (!stopped_ && std::ranges::none_of(universe_.nodes(), is_full)) {
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(50ms));
+      const int64_t token = ++tokens_;
+      with_events_.insert(token);
+      std::string text = absl::Substitute(
+          "INSERT INTO streamed VALUES (1000 + $0, 0, 1000 + $0, -$0, repeat('x', 300000));"
+          "DELETE FROM streamed WHERE id = 1000 + $0;"
+          "SELECT pg_logical_emit_message(true, 'token', '$0');"
+          "UPDATE streamed SET token = $0 WHERE place = 1",
+          token);
+      CO_RETURN_IF_ERROR(co_await Commit(&client, token, std::move(text)));
+    }
+    if (!stopped_) universe_.experiments().Probe("simulation.journal_filled");
     co_return absl::OkStatus();
   }
 
@@ -164,6 +221,15 @@ class StreamWorkload {
   static bool IsExpected(const absl::Status& error) {
     return workload::IsPassing(error) || workload::IsBroken(error) ||
            sql::HasState(error, sql::sqlstate::kObjectInUse);
+  }
+
+  Task<absl::Status> Commit(workload::PatientClient* client, int64_t token, std::string text) {
+    const auto done = co_await client->RunOnce(std::move(text));
+    if (!done.ok()) co_return IsExpected(done.status()) ? absl::OkStatus() : done.status();
+    const auto shown = co_await client->RunOnce("SHOW isochron.commit_timestamp");
+    if (!shown.ok()) co_return absl::OkStatus();
+    CO_ASSIGN_OR_RETURN(acknowledged_[token], sql::ParseExactTime(*shown->at(0).rows[0][0]));
+    co_return absl::OkStatus();
   }
 
   static std::string Refill(int64_t token) {
@@ -277,6 +343,8 @@ Task<absl::Status> SubscribeAndFollow(StreamWorkload* stream, runtime::Duration 
 void RunSqlStreamScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   cluster.node_options().shards.machine.version_retention = 15s;
+  const bool fills_journal = universe->seed() % 4 == 0;
+  if (fills_journal) AllowLargeKeys(&cluster.node_options());
   SessionConnector connector(universe);
   runtime::Random& random = universe->random();
   StreamWorkload stream(universe, &connector);
@@ -288,7 +356,9 @@ void RunSqlStreamScenario(simulated::Universe* universe) {
   cluster.DemandEnd("the publication cannot be made although nothing has happened");
   for (int i = 0; i < 3; ++i) cluster.Begin(stream.Write());
   cluster.Begin(meddler.Work());
-  cluster.Begin(SubscribeAndFollow(&stream, random.Chance(0.25) ? 40s : 0s));
+  const runtime::Duration least_away = fills_journal ? 12s : 0s;
+  cluster.Begin(SubscribeAndFollow(&stream, random.Chance(0.25) ? 40s : least_away));
+  if (fills_journal) cluster.Begin(stream.FillJournal());
   universe->RunFor(6s);
   cluster.Chaos(AllOf({ProcessHarms(universe), ClockHarms(universe), NetworkHarms(universe),
                        DiskHarms(universe), LeadHarms(universe)}),
