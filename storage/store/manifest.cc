@@ -1,6 +1,7 @@
 #include "storage/store/manifest.h"
 
 #include <algorithm>
+#include <set>
 #include <vector>
 
 #include "absl/strings/numbers.h"
@@ -32,7 +33,7 @@ std::string TakeUserKey(Decoder* decoder) {
   return std::string(key.substr(0, key.size() - std::min(key.size(), kKeyTagBytes)));
 }
 
-void ApplyEdit(absl::string_view record, Manifest* manifest) {
+void ApplyEdit(absl::string_view record, Manifest* manifest, std::set<uint64_t>* removed) {
   Decoder decoder(record);
   while (!decoder.at_end() && !decoder.failed()) {
     const uint64_t field = decoder.TakeVarint();
@@ -40,7 +41,11 @@ void ApplyEdit(absl::string_view record, Manifest* manifest) {
     const uint64_t number = field == kComparatorName ? 0 : decoder.TakeVarint();
     if (field == kComparatorName || field == kCompactionPointer) decoder.TakeBytes();
     if (field == kFirstLog) manifest->first_log = number;
-    if (field == kRemovedTable) manifest->tables.erase(decoder.TakeVarint());
+    if (field == kRemovedTable) {
+      const uint64_t table = decoder.TakeVarint();
+      manifest->tables.erase(table);
+      if (removed != nullptr) removed->insert(table);
+    }
     if (field != kAddedTable) continue;
     KeyRange& keys = manifest->tables[decoder.TakeVarint()];
     decoder.TakeVarint();  // The size of the file.
@@ -67,9 +72,10 @@ std::map<uint64_t, std::string> NumberedFiles(const std::string& directory,
 // What a bad sector does to the reading of a file.
 enum class BadSector : uint8_t { kFails, kEndsFile };
 
-// Reads the copy whose name begins with `prefix`.
+// Reads the copy whose name begins with `prefix`. `removed` gets the tables that were once live.
 absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string& directory,
-                                          absl::string_view prefix, BadSector bad_sector) {
+                                          absl::string_view prefix, BadSector bad_sector,
+                                          std::set<uint64_t>* removed = nullptr) {
   // Returns whether the file was read to its end.
   const auto load = [&](const std::string& path, std::string* content) -> absl::StatusOr<bool> {
     const leveldb::Status status = ReadWholeFile(files, path, content);
@@ -98,8 +104,15 @@ absl::StatusOr<Manifest> ReadManifestCopy(leveldb::Env* files, const std::string
   const IntactRecords edits = ReadIntactRecords(content);
   manifest.records = edits.prefix;
   manifest.clean = whole && edits.clean;
-  for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest);
+  for (size_t i = 0; i < edits.prefix; ++i) ApplyEdit(edits.records[i], &manifest, removed);
   return manifest;
+}
+
+bool HasAllFiles(const Manifest& manifest) {
+  return manifest.log_files.contains(manifest.first_log) &&
+         std::ranges::all_of(manifest.tables, [&manifest](const auto& table) {
+           return manifest.table_files.contains(table.first);
+         });
 }
 
 }  // namespace
@@ -128,6 +141,22 @@ absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::stri
                    ReadManifestCopy(files, directory, kTwinPrefix, BadSector::kEndsFile));
   if (twin.records > manifest.records) return twin;
   return manifest;
+}
+
+void RemoveUnfinishedTables(leveldb::Env* files, const std::string& directory) {
+  leveldb::FileLock* lock = nullptr;
+  if (!files->LockFile(directory + "/LOCK", &lock).ok()) return;
+  std::set<uint64_t> removed;
+  const absl::StatusOr<Manifest> manifest =
+      ReadManifestCopy(files, directory, kManifestPrefix, BadSector::kFails, &removed);
+  if (manifest.ok() && manifest->clean && HasAllFiles(*manifest)) {
+    for (const auto& [number, path] : manifest->table_files) {
+      // A removed table stays, because the record of its removal may not be durable.
+      if (manifest->tables.contains(number) || removed.contains(number)) continue;
+      files->RemoveFile(path);
+    }
+  }
+  files->UnlockFile(lock);
 }
 
 }  // namespace storage

@@ -1,7 +1,7 @@
 // The files of a LevelDB directory and what its MANIFEST says about them.
 //
-// LevelDB has no call that reads a MANIFEST without also changing the directory. These functions
-// change nothing. They block on the disk.
+// LevelDB has no call that reads a MANIFEST without also changing the directory. The readers here
+// change nothing. All functions block on the disk.
 #ifndef STORAGE_STORE_MANIFEST_H_
 #define STORAGE_STORE_MANIFEST_H_
 
@@ -43,6 +43,11 @@ absl::StatusOr<Manifest> ReadManifest(leveldb::Env* files, const std::string& di
 // Like ReadManifest(), but reads the twin instead if that has more intact records. A bad sector
 // counts as damage.
 absl::StatusOr<Manifest> ReadManifestOrTwin(leveldb::Env* files, const std::string& directory);
+
+// Removes the tables of a flush or compaction that has failed. LevelDB removes them only at the end
+// of an opening, for which they may leave no room (PX-DISK-FULL). Does nothing if the database is
+// open, or shows any damage.
+void RemoveUnfinishedTables(leveldb::Env* files, const std::string& directory);
 
 }  // namespace storage
 

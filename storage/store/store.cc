@@ -16,6 +16,7 @@
 #include "runtime/world.h"
 #include "storage/store/database.h"
 #include "storage/store/generation.h"
+#include "storage/store/manifest.h"
 #include "storage/store/range_work.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_groups.h"
@@ -44,6 +45,12 @@ absl::StatusOr<std::shared_ptr<Database>> OpenNewest(leveldb::Env* files,
   if (set_aside) {
     return absl::DataLossError(absl::StrCat(options.directory, " is set aside as damaged"));
   }
+  if (!options.in_memory) {
+    absl::StatusOr<std::shared_ptr<Database>> opened = Database::Open(files, options);
+    if (!absl::IsResourceExhausted(opened.status())) return opened;
+  }
+  // The disk is full, perhaps of the output of a compaction that ran out of space.
+  RemoveUnfinishedTables(files, options.directory);
   return Database::Open(files, std::move(options));
 }
 
