@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/records.h"
+#include "runtime/backoff.h"
 #include "runtime/blocking.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
@@ -46,6 +47,10 @@ constexpr Duration kMeasurePeriod = std::chrono::seconds(1);
 constexpr Duration kStoreSwitchMax = std::chrono::seconds(2);
 // How long the log and the store may take to recover, once the work reserve has been released.
 constexpr Duration kRecoveryMax = std::chrono::seconds(2);
+// How long a store stays in memory before it tries a disk that is still short of space. An attempt
+// that fails interrupts reads, so the pauses grow.
+constexpr Duration kInMemoryMin = std::chrono::seconds(1);
+constexpr Duration kInMemoryMax = std::chrono::seconds(30);
 // Reads that began before the store was closed hold its lock for a moment.
 constexpr int kTakeBackAttempts = 5;
 constexpr Duration kTakeBackPause = std::chrono::milliseconds(200);
@@ -456,36 +461,56 @@ Task<void> Disk::ReleaseReserve() {
                                 });
 }
 
+Task<bool> Disk::RetakeReserve() {
+  if (log_->state() == storage::LogState::kFull) co_return false;
+  if (options_.work_reserve && !options_.work_reserve->HasRoomForReserve()) co_return false;
+  co_return (co_await TakeReserve()).ok();
+}
+
 Task<absl::Status> Disk::AnnounceFullDisk() {
   listener_.AnnounceFullDisk();
   co_return co_await runtime::SleepFor(kSpacePeriod);
 }
 
-Task<absl::Status> Disk::OutlastFullDisk() {
+Task<absl::Status> Disk::OutlastFullDisk(Duration pause) {
   SetDiskFull(true);
   const MonotonicTime end = runtime::Now() + kStoreSwitchMax;
   while (store_usable_ && !store_->status().ok() && runtime::Now() < end) {
     CO_RETURN_IF_ERROR(co_await AnnounceFullDisk());
   }
   co_await ReleaseReserve();
+  // Only a store on the disk frees space, and lets the log shrink.
+  const auto may_try_disk = [this, from = runtime::Now() + pause] {
+    return options_.work_reserve != nullptr && options_.work_reserve->HasRoomForStores() &&
+           log_->state() != storage::LogState::kFull && runtime::Now() >= from;
+  };
   do {
     co_await UpdateRoom(/*ran_out=*/true);
     CO_RETURN_IF_ERROR(co_await AnnounceFullDisk());
-  } while (log_->state() == storage::LogState::kFull || !(co_await TakeReserve()).ok());
+  } while (!(co_await RetakeReserve()) && !may_try_disk());
   SetDiskFull(false);
   co_return absl::OkStatus();
 }
 
 Task<void> Disk::WatchSpace() {
+  runtime::Backoff in_memory(kInMemoryMin, kInMemoryMax);
+  bool has_log_reserve = true;
   do {
-    co_await UpdateRoom(RanOutOfSpace());
+    // The log's reserve comes before the work reserve, and so before new rows.
+    co_await UpdateRoom(RanOutOfSpace() || !has_log_reserve);
     const bool may_recover = options_.work_reserve != nullptr &&
                              reserve_room_ != storage::Room::kNone &&
                              runtime::Now() < released_at_ + kRecoveryMax;
     if (disk_full_ || (RanOutOfSpace() && !may_recover)) {
-      if (!(co_await OutlastFullDisk()).ok()) co_return;
+      if (!(co_await OutlastFullDisk(in_memory.Next())).ok()) co_return;
+      has_log_reserve = false;
     }
-    if (IsFull()) listener_.AnnounceFullDisk();
+    if (!has_log_reserve) has_log_reserve = co_await RetakeReserve();
+    if (IsFull()) {
+      listener_.AnnounceFullDisk();
+    } else {
+      in_memory.Reset();
+    }
   } while ((co_await runtime::SleepFor(kSpacePeriod)).ok());
 }
 

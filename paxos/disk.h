@@ -6,8 +6,9 @@
 //              lasts while the rest of the disk works.
 // Space:       a full disk first gets the work reserve, with which deletions and compactions free
 //              space. If that runs out too, the store stops writing, and the log gets its own
-//              reserve, because reads need lease votes. The peers are told, and refuse the writes
-//              for which their majority has no room (PX-DISK-FULL).
+//              reserve, because reads need lease votes. The store tries the disk again while some
+//              of that is free. The peers are told, and refuse the writes for which their majority
+//              has no room (PX-DISK-FULL).
 // Concurrency: one loop.
 #ifndef PAXOS_DISK_H_
 #define PAXOS_DISK_H_
@@ -119,10 +120,12 @@ class Disk {
   runtime::Task<void> UpdateRoom(bool ran_out);
   runtime::Task<absl::Status> TakeReserve();
   runtime::Task<void> ReleaseReserve();
+  // Takes the log's reserve again, if compactions can spare it. Returns whether it did.
+  runtime::Task<bool> RetakeReserve();
   // Announces the full disk, and waits until the next announcement is due.
   runtime::Task<absl::Status> AnnounceFullDisk();
-  // Waits until the disk has room again.
-  runtime::Task<absl::Status> OutlastFullDisk();
+  // Keeps the store in memory until the log has its reserve again. After `pause`, it needs less.
+  runtime::Task<absl::Status> OutlastFullDisk(runtime::Duration pause);
   runtime::Task<void> WatchSpace();
 
   runtime::World& world_;

@@ -43,7 +43,8 @@ void ReserveDisk(const std::string& data, const SizeFlags& flags, int shard_loop
       storage::WorkReserveOptions{.directory = data,
                                   .bytes_min = std::min(kWorkReserveMin, most / 2),
                                   .bytes_max = most,
-                                  .free_bytes = [data] { return FreeBytesOf(data); }});
+                                  .free_bytes = [data] { return FreeBytesOf(data); },
+                                  .used_bytes = [data] { return real::BytesInDirectory(data); }});
 }
 
 }  // namespace server

@@ -43,21 +43,32 @@ Room WorkReserve::Update(leveldb::Env* files, bool ran_out) {
   return room_;
 }
 
-Room WorkReserve::Adjust(leveldb::Env* files, uint64_t free, bool ran_out) const {
+uint64_t WorkReserve::FloorOfDeletions(uint64_t free) {
+  const uint64_t used = options_.used_bytes();
+  const uint64_t least = std::min(used, least_used_.value_or(used));
+  least_used_ = least;
+  // The node works in the free space, and in what it has filled since the release.
+  const uint64_t space = free + (used - least);
+  return std::min(WantedBytes(), std::max(space, options_.bytes_min)) / 2;
+}
+
+Room WorkReserve::Adjust(leveldb::Env* files, uint64_t free, bool ran_out) {
   const std::string path = options_.directory + "/work.spare";
   uint64_t held = 0;
   if (!files->GetFileSize(path, &held).ok()) held = 0;
+  available_ = free + held;
   const uint64_t wanted = WantedBytes();
   // A full disk needs extra free space to take writes again, so that its state does not flap.
   const uint64_t margin = held > 0 ? wanted / 4 : wanted / 2;
   if (!ran_out && free + std::min(held, wanted) >= wanted + margin) {
     // A quota can refuse space that the disk has. The next update repeats any other failure.
     if (held >= wanted || !absl::IsResourceExhausted(ExtendSpare(files, path, wanted - held))) {
+      least_used_.reset();
       return Room::kAll;
     }
   }
   if (files->FileExists(path) && files->RemoveFile(path).ok()) free += held;
-  if (free >= wanted / 2) return Room::kDeletions;
+  if (free >= FloorOfDeletions(free)) return Room::kDeletions;
   return free >= options_.bytes_min / 4 ? Room::kRecords : Room::kNone;
 }
 

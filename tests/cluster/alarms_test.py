@@ -163,7 +163,7 @@ class FullDisk(Case):
     def test_a_backup_and_a_drop_need_no_more_disk(self):
         disk = self.folder / "disk"
         disk.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256m", "isochron-test", disk],
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=128m", "isochron-test", disk],
                        check=True)
         self.addCleanup(subprocess.run, ["umount", "--lazy", disk], check=True)
         node = Node(ISOCHRON, disk, 1)

@@ -17,6 +17,7 @@ import tempfile
 import unittest
 import urllib.error
 import urllib.request
+from pathlib import Path
 
 from node_process import LIMIT, Node, start_cluster, until
 
@@ -289,6 +290,29 @@ class SmallDisks(unittest.TestCase):
         self.assertEqual("1", psql(node, "SELECT min(n) FROM t"))
         with open(node.log, encoding="utf-8") as log:
             self.assertNotIn("paxos.reserve_spent", log.read())
+
+    def test_a_drop_frees_a_disk_whose_work_reserve_another_program_took(self):
+        node = self.node_on_small_disk(1)
+        node.start("--shards", "1")
+        node.sql("CREATE TABLE t AS SELECT sha512(random()::text::bytea) "
+                 "FROM generate_series(1, 50000)")
+        node.sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'")
+
+        def spent():
+            self.fill(node)
+            psql(node, "COMMENT ON TABLE t IS 'needs room'")
+            with open(node.log, encoding="utf-8") as log:
+                return "paxos.reserve_spent" in log.read()
+
+        def stored():
+            with contextlib.suppress(FileNotFoundError):
+                return sum(path.stat().st_size for path in Path(node.data).rglob("*.ldb"))
+            return float("inf")
+
+        until("the work reserve is spent", spent)
+        self.assertGreater(stored(), 2 << 20)
+        until("room for the catalog", lambda: psql(node, "DROP TABLE IF EXISTS t") == "")
+        until("the space", lambda: stored() < 1 << 20)
 
     def test_a_read_only_disk_is_named(self):
         node = self.node_on_small_disk(1)

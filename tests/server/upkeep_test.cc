@@ -1,5 +1,7 @@
 // Tests whole nodes in the simulator: full disks, idle disks, and the usage counts of a cluster.
 #include <gtest/gtest.h>
+#include <leveldb/env.h>
+#include <leveldb/helpers/memenv.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -85,7 +87,8 @@ constexpr uint64_t kSmallDisk = 4 << 20;
 constexpr uint64_t kLeastReserve = 512 << 10;
 
 uint64_t FreeOn(const simulated::SimulatedDisk& disk) {
-  return kSmallDisk - std::min(kSmallDisk, disk.used_bytes());
+  const uint64_t size = disk.options().capacity_bytes;
+  return size - std::min(size, disk.used_bytes());
 }
 
 // The simulator has only LevelDB's own compactions, so the memtables are small.
@@ -100,7 +103,8 @@ void UseSmallDisk(simulated::NodeWorld* world, NodeOptions* options) {
       storage::WorkReserveOptions{.directory = "data",
                                   .bytes_min = kLeastReserve,
                                   .bytes_max = kSmallDisk / 2,
-                                  .free_bytes = [world] { return FreeOn(world->disk()); }});
+                                  .free_bytes = [world] { return FreeOn(world->disk()); },
+                                  .used_bytes = [world] { return world->disk().used_bytes(); }});
 }
 
 bool SaysDiskFull(const std::string& answer) { return absl::StrContains(answer, "disk is full"); }
@@ -160,6 +164,73 @@ std::string WalkFullDisks(uint64_t seed) {
 }
 
 TEST(FullDiskWalk, DroppedRowsGiveTheirSpaceBack) { tests::WalkSeeds(1, WalkFullDisks); }
+
+// Stores some rows. Another program then leaves `left` bytes on each disk, the reserve included.
+void CrowdDisks(Trio* trio, uint64_t left) {
+  EXPECT_EQ(trio->Sql("CREATE TABLE big (pad bytea)"), "");
+  for (int i = 0; i < 12; ++i) EXPECT_EQ(trio->Sql(kMoreRows), "");
+  trio->universe().RunFor(3s);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    const uint64_t reserve = trio->BytesInFiles(node, ".spare");
+    EXPECT_EQ(reserve, 2 * kLeastReserve);
+    trio->disk(node).SetCapacity(trio->disk(node).used_bytes() - reserve + left);
+  }
+  trio->universe().RunFor(3s);
+  EXPECT_TRUE(SaysDiskFull(trio->Sql(kMoreRows)));
+}
+
+TEST(FullDiskTest, DeletionsGetHalfOfWhatAnotherProgramLeaves) {
+  Trio trio(1, UseSmallDisk);
+  CrowdDisks(&trio, kLeastReserve * 7 / 8);
+  EXPECT_EQ(trio.Sql("DELETE FROM big"), "");
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM big"), "0");
+  EXPECT_EQ(trio.universe().violation().message(), "");
+}
+
+// A compaction that runs out of space leaves its output behind, and the disk without a free byte.
+TEST(FullDiskTest, AFailedCompactionGivesItsSpaceBack) {
+  Trio trio(1, UseSmallDisk);
+  CrowdDisks(&trio, 2 * kLeastReserve);
+  for (uint32_t node = 1; node <= 3; ++node) {
+    simulated::SimulatedDisk& disk = trio.disk(node);
+    ASSERT_TRUE(disk.Exists("data/store/000001/CURRENT"));
+    const std::string path = "data/store/000001/999999.ldb";
+    simulated::SimulatedDisk::FilePtr output;
+    ASSERT_TRUE(disk.Create(path, &output).ok());
+    ASSERT_TRUE(disk.Append(path, output, std::string(FreeOn(disk), 'x')).ok());
+  }
+  trio.universe().RunFor(10s);
+  ASSERT_GT(FreeOn(trio.disk(1)), kLeastReserve);
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM big"), "1800");
+  EXPECT_EQ(trio.Sql("DELETE FROM big"), "");
+  EXPECT_EQ(trio.universe().violation().message(), "");
+}
+
+TEST(WorkReserveTest, OnlyOtherProgramsLowerTheFloorOfDeletions) {
+  const std::unique_ptr<leveldb::Env> files(leveldb::NewMemEnv(nullptr));
+  uint64_t free = 0;
+  uint64_t used = 0;
+  storage::WorkReserve reserve({.directory = "data",
+                                .bytes_min = 32,
+                                .bytes_max = 256,
+                                .free_bytes = [&free] { return free; },
+                                .used_bytes = [&used] { return used; }});
+  reserve.AddStored(1000);
+  const auto room_at = [&](uint64_t now_free, uint64_t now_used) {
+    free = now_free;
+    used = now_used;
+    return reserve.Update(files.get(), /*ran_out=*/false);
+  };
+  EXPECT_EQ(room_at(256, 1000), storage::Room::kDeletions);
+  // The node's own writes leave half to compactions.
+  EXPECT_EQ(room_at(128, 1128), storage::Room::kDeletions);
+  EXPECT_EQ(room_at(127, 1129), storage::Room::kRecords);
+  // They are compacted, and another program takes all but 100.
+  EXPECT_EQ(room_at(100, 1000), storage::Room::kDeletions);
+  EXPECT_EQ(room_at(49, 1051), storage::Room::kRecords);
+  EXPECT_EQ(room_at(15, 1000), storage::Room::kRecords);
+  EXPECT_EQ(room_at(7, 1000), storage::Room::kNone);
+}
 
 // --- Idle disks ---
 
