@@ -36,6 +36,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/history/holds.h"
+#include "sql/jobs/job_rows.h"
 #include "sql/jobs/passing_error.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"
@@ -125,6 +126,7 @@ class BackupJob {
   Task<absl::Status> WarnOfCatalog();
   // Warns if the chain before this full backup differs from the tables, and gives that chain up.
   Task<absl::Status> Recount();
+  Task<absl::Status> DescribeSchedule(txn::Transaction* transaction);
   Task<absl::Status> Record(txn::Transaction* transaction);
   void Warn(const std::string& warning);
   bool is_scheduled() const { return !run_.record().schedule.empty(); }
@@ -464,7 +466,24 @@ Task<absl::Status> BackupJob::Recount() {
   co_return absl::OkStatus();
 }
 
+// Gives the job's schedule the present names of its objects, unless it has been replaced.
+Task<absl::Status> BackupJob::DescribeSchedule(txn::Transaction* transaction) {
+  if (!is_scheduled() || manifest_.contents().empty()) co_return absl::OkStatus();
+  const std::string name = run_.record().schedule;
+  const std::string description = absl::StrCat(manifest_.contents(), " to ", name);
+  if (description == run_.spec().description) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const txn::Values found,
+                      co_await transaction->Get({JobScheduleKey(name)}, txn::LockMode::kExclusive));
+  const std::optional<std::string>& stored = found.front();
+  if (!stored) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(JobSchedule schedule, DecodeJobSchedule(*stored));
+  if (schedule.spec.arguments != run_.spec().arguments) co_return absl::OkStatus();
+  schedule.spec.description = description;
+  co_return PutJobSchedule(schedule, transaction);
+}
+
 Task<absl::Status> BackupJob::Record(txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await DescribeSchedule(transaction));
   const Timestamp as_of(head_.as_of());
   pb::Summary summary = Summarize(manifest_, request_.place());
   summary.set_place(known_.name);

@@ -123,6 +123,7 @@ class Scopes(ScheduleCase):
         self.backup(*TABLES, "--every=1s", "--full-every=1s", "--keep=1s")
         self.sql("ALTER TABLE b RENAME TO c", "UPDATE c SET n = 5")
         self.assertIn("tables a, c", self.next_job())
+        self.assertIn("tables a, c", self.sql("SELECT description FROM isochron.schedules"))
         dropped = self.commit("DROP TABLE c")
         self.assertIn('table "b" no longer exists', self.next_job())
         passed = self.next_job().split()[3]
