@@ -16,6 +16,7 @@
 #include "sql/frame/loop_access.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/stopped_writes.h"
 #include "sql/frame/trigger_calls.h"
 
 namespace sql {
@@ -48,7 +49,7 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
 
 absl::Status Frame::CheckWritable(absl::string_view command) const {
   const bool read_only = transaction_ != nullptr ? transaction_->read_only() : session_.read_only();
-  return read_only ? ReadOnlyViolation(command) : absl::OkStatus();
+  return read_only ? ReadOnlyViolation(command) : CheckWritesNotStopped(session_.settings);
 }
 
 absl::Status Frame::RequireBlock(absl::string_view command) const {

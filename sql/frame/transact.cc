@@ -1,16 +1,19 @@
 #include "sql/frame/transact.h"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/client_write_id.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/running_step.h"
+#include "sql/frame/stopped_writes.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 #include "txn/gateway/write_buffer.h"
@@ -44,11 +47,14 @@ void CountTransactionEnd(SessionState* session, bool committed) {
                                   committed ? Use::kCommits : Use::kRollbacks);
 }
 
-// SB-READ-ONLY. A block that began before the cluster became a standby is not read-only, and no
-// definition guards its writes to large objects.
-absl::Status CheckNoWritesOnStandby(const SqlTransaction& transaction, SessionState* session) {
-  const txn::WriteBuffer* const writes = transaction.writes();
+// SB-READ-ONLY. A transaction that began before the cluster became a standby is not read-only. The
+// node may not know of that change yet, so the commit checks the catalog at its timestamp too.
+absl::Status AdmitWritesToCommit(SqlTransaction* transaction, SessionState* session) {
+  const txn::WriteBuffer* const writes = transaction->writes();
   if (writes == nullptr || writes->empty()) return absl::OkStatus();
+  if (session->standby_version == UINT64_MAX) return absl::OkStatus();  // It is the standby's job.
+  RETURN_IF_ERROR(CheckWritesNotStopped(session->settings));
+  transaction->Use(kClientWriteId);
   session->NoteStandby(*session->database.catalogs().LastKnown());
   return session->on_standby ? RefusedOnStandby("COMMIT") : absl::OkStatus();
 }
@@ -61,7 +67,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
     if (!fired.ok()) co_return co_await transaction.Reconsider(std::move(fired));
   }
   CO_RETURN_IF_ERROR(session.inputs.CheckLastingCalls());
-  CO_RETURN_IF_ERROR(CheckNoWritesOnStandby(transaction, &session));
+  CO_RETURN_IF_ERROR(AdmitWritesToCommit(&transaction, &session));
   if (!session.scope.temporary_schema().empty()) {
     CO_RETURN_IF_ERROR(co_await session.commands->RunOnCommitActions(frame));
   }

@@ -8,6 +8,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/catalog/client_write_id.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/homes.h"
 #include "sql/catalog/key_space.h"
@@ -290,8 +291,11 @@ Task<absl::Status> TransactionCatalog::DoCommitWork(CommitStage, CommitContext* 
 
 // SB-READ-ONLY. A session refuses such a transaction earlier, unless its node was out of touch.
 absl::Status TransactionCatalog::CheckStandby() const {
+  const auto writes = [](const Usage& usage) {
+    return usage.written || usage.id == kClientWriteId;
+  };
   if (allowed_on_standby_ || committed_ == nullptr || !committed_->is_standby() ||
-      (!has_changes() && std::ranges::none_of(uses_, &Usage::written)) ||
+      (!has_changes() && std::ranges::none_of(uses_, writes)) ||
       std::ranges::binary_search(uses_, kStandbyId, {}, &Usage::id)) {
     return absl::OkStatus();
   }
@@ -328,8 +332,16 @@ void TransactionCatalog::AfterCommit(const absl::StatusOr<Timestamp>& committed)
 Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transaction* transaction) {
   LoopLease::ObjectIds objects;
   bool logs_changes = false;
+  // SB-READ-ONLY: the initial database has the mark of a standby. A cluster with objects other than
+  // roles is not new, and so cannot get that mark any more.
+  const auto is_of_used_cluster = [](const Usage& usage) {
+    return usage.id.value() >= kFirstTableId && usage.id < IdOfRole(0);
+  };
+  const bool watches_mark = std::ranges::binary_search(uses_, kClientWriteId, {}, &Usage::id) &&
+                            std::ranges::none_of(uses_, is_of_used_cluster);
+  if (watches_mark) objects.push_back(kInitialDatabase);
   for (const Usage& usage : uses_) {
-    objects.push_back(usage.id);
+    if (usage.id != kClientWriteId) objects.push_back(usage.id);
     logs_changes = logs_changes || (usage.written && usage.build_claim != 0);
   }
   // A build locks its log and then waits for the commits under a lease, so these must not wait too.
@@ -337,7 +349,8 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
   std::optional<CommitLease> lease;
   if (std::optional<CatalogLease> kept = catalogs_.Kept()) {  // SC-REGION
     for (const Usage& usage : uses_) {
-      if (usage.relied_on) CO_RETURN_IF_ERROR(kept->CheckKeeps(usage.id));
+      if (usage.relied_on && usage.id != kClientWriteId)
+        CO_RETURN_IF_ERROR(kept->CheckKeeps(usage.id));
     }
     lease = CommitLease{std::move(kept->catalog), kept->through};
   } else if (!uses_names() && transaction->writes().bytes() <= kLeasedBytesMax &&
@@ -346,13 +359,15 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
   }
   if (!lease) {
     CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
-    if (uses_names()) CO_RETURN_IF_ERROR(co_await LockNames(transaction));
+    if (uses_names() || watches_mark) CO_RETURN_IF_ERROR(co_await LockNames(transaction));
+    CO_RETURN_IF_ERROR(CheckStandby());
     co_return Timestamp::Max();
   }
   in_flight_ = std::move(lease->in_flight);
-  const absl::Status unchanged = Advance(std::move(lease->catalog));
+  absl::Status unchanged = Advance(std::move(lease->catalog));
+  unchanged.Update(CheckStandby());
   if (unchanged.ok()) co_return lease->deadline;
-  AfterCommit(unchanged);
+  AfterCommit(absl::AbortedError("the commit was not requested"));
   co_return unchanged;
 }
 

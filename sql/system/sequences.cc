@@ -11,6 +11,7 @@
 #include "sql/coordination/coordination.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/stopped_writes.h"
 #include "sql/frame/transaction/route.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/value_coding.h"
@@ -65,7 +66,7 @@ StepInputs::Call SequenceCall(const Function& function, const Table& sequence) {
 absl::Status CheckSequenceWritable(const Frame& frame, const Function& function,
                                    const Table& sequence) {
   if (!frame.catalog().is_standby() && (sequence.temporary() || !frame.session().read_only()))
-    return absl::OkStatus();
+    return CheckWritesNotStopped(frame.session().settings);
   return ReadOnlyViolation(function.name + "()");
 }
 

@@ -50,6 +50,7 @@ add_isochron_test(
     across_partitions_test.cc
     stream_events_test.cc
     stored_bytes_test.cc
+    standby_mark_test.cc
   LINK sql_session runtime_simulated)
 target_compile_definitions(
   sql_session_test
