@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 
 #include "absl/strings/numbers.h"
@@ -83,6 +84,12 @@ absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind) {
   return names;
 }
 
+absl::StatusOr<std::string> LineOfChecksum(const MovedTable& table, Side* side) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> checksum, ChecksumOfTable(table, side));
+  if (checksum[0] == "0") return "";
+  return absl::StrCat("\n", table.name, " ", checksum[0], ":", checksum[1], ";");
+}
+
 absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables, Side* from,
                                           Side* to) {
   ProgressLine progress;
@@ -139,15 +146,20 @@ absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
                           receiver);
 }
 
-absl::Status CopySequences(Side* from, Side* to) {
+absl::Status CopySequences(Side* from, Side* to, const std::set<std::string>& used) {
   ASSIGN_OR_RETURN(const std::vector<std::string> ours, ListRelations(to, 'S'));
   const std::set<std::string> present(ours.begin(), ours.end());
   ASSIGN_OR_RETURN(const std::vector<std::string> theirs, ListRelations(from, 'S'));
   std::string reads;
   for (const std::string& sequence : theirs) {
     if (!present.contains(sequence)) continue;  // The user has chosen to leave it behind.
-    absl::StrAppend(&reads, "SELECT format('SELECT setval(%L, %s, %L);', ", QuotedText(sequence),
-                    ", last_value, is_called) FROM ", sequence, ";");
+    constexpr char kIfBehind[] = R"(FROM %4$s, pg_sequence WHERE seqrelid = %1$L::regclass
+        AND (sign(seqincrement::numeric) * last_value, is_called)
+          < (sign(seqincrement::numeric) * (%2$s), %3$L::bool))";
+    const std::string write = absl::StrCat("SELECT setval(%1$L, %2$s, %3$L) ",
+                                           used.contains(sequence) ? kIfBehind : "", ";");
+    absl::StrAppend(&reads, "SELECT format(", QuotedText(write), ", ", QuotedText(sequence),
+                    ", last_value, is_called, ", QuotedText(sequence), ") FROM ", sequence, ";");
   }
   std::string writes;
   SqlHearer collector;
@@ -166,10 +178,15 @@ absl::Status CopyLargeObjects(Side* from, Side* to) {
           CASE WHEN is_grantable THEN ' WITH GRANT OPTION' END), '')
         FROM aclexplode(lomacl) WHERE grantee <> lomowner)
       FROM pg_largeobject_metadata m)"));
+  ASSIGN_OR_RETURN(const TextRows comments, to->Rows(R"(
+      SELECT objoid, format('COMMENT ON LARGE OBJECT %s IS %L;', objoid, description)
+      FROM pg_description WHERE classoid = 2613)"));  // This is the OID of pg_largeobject.
+  std::map<std::string, std::string> comment_of;
+  for (const std::vector<std::string>& comment : comments) comment_of[comment[0]] = comment[1];
   RETURN_IF_ERROR(to->Run("SELECT lo_unlink(oid) FROM pg_largeobject_metadata"));
   for (const std::vector<std::string>& object : objects) {
     RETURN_IF_ERROR(CopyLargeObject(object[0], from, to));
-    RETURN_IF_ERROR(to->Run(object[1] + object[2]));
+    RETURN_IF_ERROR(to->Run(object[1] + object[2] + comment_of[object[0]]));
   }
   return absl::OkStatus();
 }

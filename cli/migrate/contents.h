@@ -3,6 +3,7 @@
 #ifndef CLI_MIGRATE_CONTENTS_H_
 #define CLI_MIGRATE_CONTENTS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side);
 // Returns the quoted names of the user's relations with this `relkind`.
 absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind);
 
+// Returns a line break, the table's name, a space and its checksum, or "" if it has no rows.
+absl::StatusOr<std::string> LineOfChecksum(const MovedTable& table, Side* side);
+
 // Compares the tables as the open blocks of the two sessions see them. Returns a sentence on
 // success, and otherwise names each table that differs.
 absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables, Side* from,
@@ -43,7 +47,9 @@ absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron);
 
 // These functions replace what `to` has. Nobody else may write to `to` meanwhile.
 absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to);
-absl::Status CopySequences(Side* from, Side* to);
+// Each sequence in `used` stays where it is, if it is ahead of that of `from`.
+absl::Status CopySequences(Side* from, Side* to, const std::set<std::string>& used);
+// An object that both sides have keeps its comment in `to`.
 absl::Status CopyLargeObjects(Side* from, Side* to);
 
 }  // namespace cli

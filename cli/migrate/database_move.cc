@@ -7,10 +7,12 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
+#include "cli/migrate/late_writes.h"
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
 #include "cli/migrate/write_guard.h"
@@ -83,16 +85,6 @@ absl::Status ExcludeOtherMoves(Side* source) {
       AND classid = hashtext('isochron migrate')::oid AND objid = 0)"));
   return absl::FailedPreconditionError("another isochron migrate is at work on this database" +
                                        holder);
-}
-
-// Returns whether the side has the triggers of a cut-over, or is read-only by default.
-absl::StatusOr<bool> AreWritesStopped(Side* side) {
-  ASSIGN_OR_RETURN(const std::string read_only, side->Value(R"(
-      SELECT true FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
-      WHERE datname = current_database() AND setrole = 0
-      AND 'default_transaction_read_only=on' = ANY (setconfig))"));
-  if (!read_only.empty()) return true;
-  return HasWriteGuard(side);
 }
 
 class DatabaseMove {
@@ -185,6 +177,11 @@ absl::Status DatabaseMove::Advance() {
   RETURN_IF_ERROR(ReadStage());
   const Goal goal = options_.goal;
   if (stage_.empty() && finished_) return absl::OkStatus();
+  if (stage_ != kStageGoingBack && !stage_.starts_with(kStageFollowing)) {  // PostgreSQL was left.
+    ASSIGN_OR_RETURN(const LateWrites late, FindLateWrites(&source_));
+    if (!late.report.empty()) Tell(late.report + ".");
+    if (goal == Goal::kGoBack && stage_ == kStageWayBack) RETURN_IF_ERROR(late.CheckNoneIsLost());
+  }
   if (stage_.empty() && (goal == Goal::kGoBack || goal == Goal::kEnd))
     return absl::FailedPreconditionError("no move of this database is under way");
   if (stage_.empty()) RETURN_IF_ERROR(Begin());
@@ -200,8 +197,7 @@ absl::Status DatabaseMove::Advance() {
         "that does not fit the move that is under way: ", stage_.substr(0, stage_.find(','))));
   }
   // An interrupted cut-over may have left the writes stopped.
-  ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(&source_));
-  if (has_guard) RETURN_IF_ERROR(ResumeWrites(&source_));
+  RETURN_IF_ERROR(ResumeWrites(&source_));
   RETURN_IF_ERROR(ChooseTables(&source_, &*target_));
   RETURN_IF_ERROR(Subscribe());
   RETURN_IF_ERROR(AwaitFirstCopy());
@@ -362,15 +358,33 @@ absl::Status DatabaseMove::AddWaitingConstraints() {
   return target_->Run(absl::StrCat(waiting, "DROP PUBLICATION ", WaitingConstraints()));
 }
 
+// No comparison finds a write to what is copied whole. So the comment on the subscription has the
+// checksums that these tables had after their last copy.
 absl::Status DatabaseMove::CopyUnpublishedTables() {
+  ASSIGN_OR_RETURN(const std::string large_object,
+                   target_->Value("SELECT oid FROM pg_largeobject_metadata LIMIT 1"));
+  if (!large_object.empty()) Tell("The cut-over replaces the large objects that Isochron has.");
   if (std::ranges::all_of(tables_, &MovedTable::IsPublished)) return absl::OkStatus();
   ASSIGN_OR_RETURN(Side session, target_->NewSession());
   RETURN_IF_ERROR(session.Run("BEGIN"));
+  ASSIGN_OR_RETURN(const std::string before,
+                   session.Value("SELECT obj_description(oid, 'pg_subscription') FROM "
+                                 "pg_subscription WHERE subname = " +
+                                 QuotedText(name_)));
   ASSIGN_OR_RETURN(const std::string additions, TakeUncheckedConstraints(&session));
+  std::string after;
   for (const MovedTable& table : tables_) {
-    if (!table.IsPublished()) RETURN_IF_ERROR(CopyWholeTable(table, &source_, &session));
+    if (table.IsPublished()) continue;
+    ASSIGN_OR_RETURN(const std::string found, LineOfChecksum(table, &session));
+    if (found.empty() ? absl::StrContains(before, "\n" + table.name + " ")
+                      : !absl::StrContains(before, found))
+      Tell("The source's rows replace changes that were made in Isochron to " + table.name + ".");
+    RETURN_IF_ERROR(CopyWholeTable(table, &source_, &session));
+    ASSIGN_OR_RETURN(const std::string copied, LineOfChecksum(table, &session));
+    after += copied;
   }
-  return session.Run(additions + "COMMIT");
+  return session.Run(absl::StrCat(additions, "COMMENT ON SUBSCRIPTION ", name_, " IS ",
+                                  QuotedText(after), "; COMMIT"));
 }
 
 absl::Status DatabaseMove::AwaitPosition(Side* from, const std::string& lsn, int polls_max) {
@@ -450,6 +464,7 @@ absl::Status DatabaseMove::CutOver() {
 }
 
 absl::Status DatabaseMove::GoBack() {
+  RETURN_IF_ERROR(ResumeWrites(&*target_));  // An interrupted command may have left half a guard.
   RETURN_IF_ERROR(ChooseTables(&*target_, &source_));
   ASSIGN_OR_RETURN(
       const std::string unknown,
@@ -487,6 +502,7 @@ absl::Status DatabaseMove::HandOver(Side* from, Side* to, const char* stage) {
 
 absl::Status DatabaseMove::Drain(Side* from, Side* to) {
   RETURN_IF_ERROR(StopWrites(from));
+  RETURN_IF_ERROR(WatchForLateWrites(from));
   ASSIGN_OR_RETURN(const std::vector<std::string> outline, OutlineOfSide(from));
   if (outline != outline_)
     return absl::FailedPreconditionError("the schema has changed meanwhile; run the command again");
@@ -497,8 +513,7 @@ absl::Status DatabaseMove::Drain(Side* from, Side* to) {
   ASSIGN_OR_RETURN(const std::string last, from->Value("SELECT pg_current_wal_lsn()"));
   RETURN_IF_ERROR(AwaitPosition(from, last, kPollsWithoutWritesMax));
   if (from == &source_) RETURN_IF_ERROR(CopyUnpublishedTables());
-  RETURN_IF_ERROR(CopyLargeObjects(from, to));
-  RETURN_IF_ERROR(CopySequences(from, to));
+  RETURN_IF_ERROR(CopyKeepingLateWrites(from, to));
   ASSIGN_OR_RETURN(last_from_, SnapshotOfSide(*from, tables_));
   ASSIGN_OR_RETURN(last_to_, SnapshotOfSide(*to, tables_));
   return absl::OkStatus();
@@ -506,7 +521,7 @@ absl::Status DatabaseMove::Drain(Side* from, Side* to) {
 
 // The user may have opened the source after a failed cut-over. Isochron then lacks its new writes.
 absl::Status DatabaseMove::FinishCutOver() {
-  ASSIGN_OR_RETURN(const bool is_stopped, AreWritesStopped(&source_));
+  ASSIGN_OR_RETURN(const bool is_stopped, HasWriteGuard(&source_));
   if (is_stopped) return OpenIsochron();
   stage_.clear();  // No cut-over is half done now.
   if (options_.goal == Goal::kEnd) return End();
@@ -540,9 +555,7 @@ absl::Status DatabaseMove::End() {
   RETURN_IF_ERROR(source_.Run("DROP SUBSCRIPTION IF EXISTS " + name_));
   RETURN_IF_ERROR(source_.Run("DROP PUBLICATION IF EXISTS " + name_));
   // A command that was killed may have stopped the writes to the side that keeps them.
-  Side& keeper = stays_in_isochron ? *target_ : source_;
-  ASSIGN_OR_RETURN(const bool is_stopped, AreWritesStopped(&keeper));
-  if (is_stopped) RETURN_IF_ERROR(ResumeWrites(&keeper));
+  RETURN_IF_ERROR(ResumeWrites(stays_in_isochron ? &*target_ : &source_));
   finished_ = true;
   RETURN_IF_ERROR(
       target_->Run(absl::StrCat("DROP PUBLICATION IF EXISTS ", name_, ", ", WaitingConstraints())));

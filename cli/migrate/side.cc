@@ -24,7 +24,7 @@ constexpr char kMoveSettings[] =
     " -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c TimeZone=UTC"
     " -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c bytea_output=hex"
     " -c search_path=pg_catalog -c row_security=off -c standard_conforming_strings=on"
-    " -c client_encoding=UTF8";
+    " -c client_encoding=UTF8 -c isochron_migrate.refuse_writes=off";
 // An older server refuses a connection that sets transaction_timeout.
 constexpr int kReleaseWithTransactionTimeout = 17;
 

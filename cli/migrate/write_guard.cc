@@ -59,34 +59,77 @@ std::string GuardOfNewTables() {
       "ALTER EVENT TRIGGER isochron_migrate ENABLE ALWAYS;");
 }
 
-// Returns the statements that create the schema, and take the functions that change large objects
-// from PUBLIC. Isochron keeps them, because a REVOKE would make its whole cluster enforce rights.
-// `application` is the quoted application_name of this command.
+// Returns the statements for an event trigger that warns of each schema change. It refuses none,
+// because the way back needs them.
+std::string GuardOfSchemaChanges(const std::string& application) {
+  constexpr char kBody[] = R"(
+    DECLARE callers text;
+    BEGIN
+      GET DIAGNOSTICS callers = PG_CONTEXT;
+      IF pg_catalog.current_setting('application_name') <> $0
+        AND callers !~ 'TRIGGER isochron_migrate'
+      THEN RAISE WARNING 'this database has moved, and % does not reach the other side', tg_tag;
+      END IF;
+    END;)";
+  return absl::StrCat(GuardFunction("warn_of_changes() RETURNS event_trigger",
+                                    absl::Substitute(kBody, application)),
+                      "CREATE EVENT TRIGGER isochron_migrate_warning ON ddl_command_end "
+                      "EXECUTE FUNCTION isochron_migrate.warn_of_changes(); "
+                      "ALTER EVENT TRIGGER isochron_migrate_warning ENABLE ALWAYS;");
+}
+
+// Returns a statement of PL/pgSQL that alters the database. That may have another name by then, or
+// be a copy that was restored from a dump.
+std::string AlterGuardedDatabase(const std::string& action) {
+  return absl::StrCat("EXECUTE format('ALTER DATABASE %I %s', current_database(), ",
+                      QuotedText(action), ");");
+}
+
+// Returns a statement of PL/pgSQL that gives the database its present default back.
+absl::StatusOr<std::string> RestoreOfReadOnlyDefault(Side* side) {
+  ASSIGN_OR_RETURN(const std::string value, side->Value(R"(
+      SELECT split_part(setting, '=', 2)
+      FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+      WHERE datname = current_database() AND setrole = 0
+      AND setting ~* '^default_transaction_read_only=')"));
+  return AlterGuardedDatabase(value.empty()
+                                  ? "RESET default_transaction_read_only"
+                                  : "SET default_transaction_read_only = " + QuotedText(value));
+}
+
+// Returns the statements that create the schema, and stop the writes that fire no trigger. Isochron
+// has a setting for that. In PostgreSQL, PUBLIC loses the functions that change large objects and
+// sequences. `application` is the quoted application_name of this command.
 absl::StatusOr<std::string> GuardSchema(Side* side, const std::string& application) {
   ASSIGN_OR_RETURN(const std::string functions, side->Value(R"(
       SELECT string_agg(oid::regprocedure::text, ', ') FROM pg_proc
       WHERE pronamespace = 'pg_catalog'::regnamespace AND version() !~ 'Isochron'
-      AND proname ~ '^(lo_(create?|from_bytea|put|truncate(64)?|unlink)|lowrite)$'
+      AND proname ~ '^(lo_(create?|from_bytea|put|truncate(64)?|unlink)|lowrite|nextval|setval)$'
       AND has_function_privilege('public', oid, 'EXECUTE'))"));
   ASSIGN_OR_RETURN(
       const std::string has_event_triggers,
       side->Value("SELECT version() !~ 'Isochron' AND current_setting('is_superuser') = 'on'"));
+  ASSIGN_OR_RETURN(const std::string is_isochron, side->Value("SELECT version() ~ 'Isochron'"));
+  ASSIGN_OR_RETURN(std::string restore, RestoreOfReadOnlyDefault(side));
   std::string statements = "CREATE SCHEMA isochron_migrate;";
-  std::string grant = "NULL;";
+  if (is_isochron == "t") {
+    absl::StrAppend(&statements, "ALTER DATABASE ", QuotedName(side->database()),
+                    " SET isochron_migrate.refuse_writes = 'on';");
+    restore += AlterGuardedDatabase("RESET isochron_migrate.refuse_writes");
+  }
   if (!functions.empty()) {
     absl::StrAppend(&statements, "REVOKE EXECUTE ON FUNCTION ", functions, " FROM PUBLIC;");
-    grant = absl::StrCat("GRANT EXECUTE ON FUNCTION ", functions, " TO PUBLIC;");
+    absl::StrAppend(&restore, "GRANT EXECUTE ON FUNCTION ", functions, " TO PUBLIC;");
   }
-  // The database may have another name by then, or be a copy that was restored from a dump.
   constexpr char kUndo[] = R"(
     PERFORM set_config('application_name', $0, true);
-    PERFORM isochron_migrate.allow_large_objects();
-    DROP SCHEMA isochron_migrate CASCADE;
-    EXECUTE format('ALTER DATABASE %I RESET default_transaction_read_only', current_database());)";
+    PERFORM set_config('isochron_migrate.refuse_writes', 'off', true);
+    PERFORM isochron_migrate.restore_settings();
+    DROP SCHEMA isochron_migrate CASCADE;)";
   return absl::StrCat(
-      statements, GuardFunction("allow_large_objects() RETURNS void", grant),
+      statements, GuardFunction("restore_settings() RETURNS void", restore),
       GuardFunction("allow_writes() RETURNS void", absl::Substitute(kUndo, application)),
-      has_event_triggers == "t" ? GuardOfNewTables() : "");
+      has_event_triggers == "t" ? GuardOfNewTables() + GuardOfSchemaChanges(application) : "");
 }
 
 // The table's users queue behind DROP TRIGGER, so each try waits only briefly for its lock. It
@@ -171,12 +214,17 @@ absl::Status StopWrites(Side* side) {
 
 absl::Status ResumeWrites(Side* side) {
   ASSIGN_OR_RETURN(const bool has_guard, HasWriteGuard(side));
-  if (!has_guard) return side->SetWritable(true);
+  if (!has_guard) return absl::OkStatus();
+  // A guard that an earlier build has left has the second name.
+  ASSIGN_OR_RETURN(const std::string restore, side->Value(R"(
+      SELECT proname FROM pg_proc JOIN pg_namespace n ON n.oid = pronamespace
+      WHERE nspname = 'isochron_migrate'
+      AND proname IN ('restore_settings', 'allow_large_objects'))"));
   // The triggers first become harmless, so that no write waits until they are dropped.
   RETURN_IF_ERROR(side->SetWritable(
-      true, GuardTriggerFunction("RETURN NULL;") +
-                "SELECT isochron_migrate.allow_large_objects();"
-                "DROP FUNCTION IF EXISTS isochron_migrate.guard_new_tables() CASCADE"));
+      true, absl::StrCat(GuardTriggerFunction("RETURN NULL;"), "SELECT isochron_migrate.", restore,
+                         "(); DROP FUNCTION IF EXISTS isochron_migrate.guard_new_tables() CASCADE;"
+                         "DROP FUNCTION IF EXISTS isochron_migrate.warn_of_changes() CASCADE")));
   ASSIGN_OR_RETURN(
       const TextRows tables,
       side->Rows("SELECT tgrelid::regclass FROM pg_trigger WHERE tgname = 'isochron_migrate'"));

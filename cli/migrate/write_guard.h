@@ -3,6 +3,7 @@
 // A read-only default is not enough, because any client may override it. So each table also gets a
 // trigger that refuses all changes but those of a subscription and of the move itself. In
 // PostgreSQL, later tables get it too. The triggers' functions are in the schema isochron_migrate.
+// Isochron refuses all other writes too. PostgreSQL cannot, so see late_writes.h.
 //
 // Concurrency: calls block. Each may run again after it was interrupted.
 #ifndef CLI_MIGRATE_WRITE_GUARD_H_
@@ -20,7 +21,8 @@ absl::Status CheckWritesCanStop(Side* side);
 // Ends the sessions of other programs. Once it succeeds, no further change of a table commits.
 absl::Status StopWrites(Side* side);
 
-// Takes back StopWrites(), and ends the sessions of other programs, which are read-only.
+// Takes back StopWrites(), and ends the sessions of other programs, which are read-only. The
+// database gets back the default that it had. Without a guard, it does nothing.
 absl::Status ResumeWrites(Side* side);
 
 // Returns whether StopWrites() has left its schema in the database.

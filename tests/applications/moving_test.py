@@ -227,7 +227,9 @@ class Schema(Case):
         writer.start()
         self.addCleanup(writer.join)
         self.addCleanup(self.stop.set)
-        self.assertEqual(2, self.migrate("--cut-over --way-back").count("checksums are equal"))
+        said = self.migrate("--cut-over --way-back")
+        self.assertEqual(2, said.count("checksums are equal"))
+        self.assertNotIn("replace", said)
         self.assert_refuses_all_writes(self.source)
         writer.join()
         self.assertLessEqual(set(committed), set(self.value(
@@ -241,8 +243,12 @@ class Schema(Case):
                    (SELECT count(*) FROM pg_constraint WHERE NOT convalidated) FROM report"""))
         self.assertEqual("ada", self.value(self.target, "SET ROLE ada; SELECT owner FROM secrets"))
         self.target.psql(self.CHANGES + "; SELECT lo_put(4711, 0, 'x')")
-        self.assertIn("checksums are equal", self.migrate("--go-back"))
+        said = self.migrate("--go-back")
+        self.assertIn("checksums are equal", said)
+        self.assertNotIn("since the cut-over", said)
         self.assert_refuses_all_writes(self.target)
+        self.assertEqual("A picture.", self.value(
+            self.source, "SELECT obj_description(4711, 'pg_largeobject')"))
         self.assertEqual("3|-9|\\x786263|", self.value(self.source, """
             SELECT n, nextval('down'), lo_get(4711), to_regnamespace('isochron_migrate')
             FROM report"""))
@@ -362,6 +368,62 @@ class Guard(Case):
         self.assertIn("takes writes again", self.migrate("--cut-over", 1))
         self.assertIn("PostgreSQL takes the writes", self.migrate("--end"))
         self.assert_read_only(self.target)
+
+    def test_no_write_to_the_abandoned_side_is_lost_in_silence(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE ROLE ada; CREATE TABLE t (n int PRIMARY KEY); SELECT lo_from_bytea(7, 'a');
+            CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1; CREATE SEQUENCE overtaken;
+            CREATE SEQUENCE reset START 5; ALTER SEQUENCE up OWNER TO ada;
+            CREATE UNLOGGED TABLE cache (n int)""")
+        self.migrate()
+        self.target.psql("BEGIN READ WRITE; SELECT lo_create(9); INSERT INTO cache VALUES (1); END")
+        self.assertRegex(self.migrate("--cut-over --way-back"),
+                         "replaces the large objects.*\n.*replace changes .* to public.cache")
+        for call in "nextval('up')", "setval('up', 9)":
+            with self.assertRaisesRegex(AssertionError, "permission denied for function"):
+                self.source.psql(f"SET ROLE ada; BEGIN READ WRITE; SELECT {call}")
+        with self.source.cursor() as cursor:
+            cursor.execute("BEGIN READ WRITE; CREATE INDEX ON t (n); COMMIT")
+            self.assertRegex("".join(cursor.connection.notices), "CREATE INDEX does not reach")
+        self.assertEqual("", self.value(self.source, "SELECT isochron_migrate.late_writes()"))
+
+        # Nothing stops a superuser of PostgreSQL.
+        self.source.psql("""
+            BEGIN READ WRITE; SELECT nextval('up'), setval('down', -20), nextval('overtaken'),
+            lo_put(7, 0, 'b'), lo_create(8); COMMIT""")
+        self.target.psql("SELECT nextval('down'), setval('overtaken', 30), setval('reset', 2)")
+        self.assertIn("large object 7, large object 8, sequence public.down, "
+                      "sequence public.overtaken, sequence public.up.", self.migrate(status=1))
+        self.assertIn("would overwrite large objects", self.migrate("--go-back", 1))
+        self.assertEqual("\\x62", self.value(self.source, """
+            BEGIN READ WRITE; SELECT lo_get(7) FROM isochron_migrate.forget_late_large_objects();
+            COMMIT"""))
+        self.assertIn("sequence public.up", self.migrate("--go-back"))
+        self.assertEqual("-21|31|3|\\x61\n2", self.value(self.source, """
+            SELECT nextval('down'), nextval('overtaken'), nextval('reset'), lo_get(7);
+            SET ROLE ada; SELECT nextval('up')"""))
+
+        writes = ["SELECT nextval('up')", "SELECT setval('up', 9)", "SELECT lo_put(7, 0, 'c')",
+                  "SELECT lo_create(0)", "CREATE TABLE late AS SELECT 1", "TRUNCATE cache",
+                  "ALTER SEQUENCE up RESTART", "DROP TABLE t", "SELECT lo_unlink(7)"]
+        for write in writes:
+            self.assert_refused(self.target, write + "; COMMIT")
+        self.target.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
+        self.target.psql(";".join(writes))
+
+    def test_a_read_only_default_of_the_user_stays(self):
+        self.start(1)
+        self.source.psql("CREATE SEQUENCE wide START 100")
+        self.migrate()
+        self.target.psql("BEGIN READ WRITE; ALTER SEQUENCE wide MAXVALUE 100; COMMIT")
+        self.source.psql("""
+            SELECT setval('wide', 200);
+            ALTER DATABASE shop SET default_transaction_read_only = on""")
+        self.assertIn("may go on", self.migrate("--cut-over", 1))
+        self.assert_read_only(self.source)
+        self.migrate("--end")
+        self.assert_read_only(self.source)
 
     def test_event_triggers_new_tables_and_a_renamed_source(self):
         self.start(1)
