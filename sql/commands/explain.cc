@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/cursor_row.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
@@ -171,6 +172,11 @@ Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
   BlockStep step{.work = std::bind_front(explain.analyze ? &ExplainRun : &ExplainPlan, &result),
                  .statement = &frame->statement(),
                  .kind = explain.analyze ? Kind::kUnrepeatable : Kind::kLookup};
+  if (explain.analyze) {
+    step.work = [work = std::move(step.work)](Frame* inner, ResultSink* results) {
+      return WorkOnCursorRow(inner, work, results);
+    };
+  }
   const runtime::MonotonicTime begun = runtime::Now();
   const bool wanted = std::exchange(session.request.wants_timeline, explain.analyze);
   const absl::Status done = co_await Transact(frame, std::move(step), writes, /*sink=*/nullptr);

@@ -70,6 +70,7 @@ add_floor(
     passing_rows.cc
     shared/usage_counts.cc
     transaction/readers/table_lock_waits.cc
+    cursor_row.cc
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination

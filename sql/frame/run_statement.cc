@@ -6,13 +6,16 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/cursor_row.h"
 #include "sql/frame/forwarding.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/attempt_cursors.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
 
@@ -70,6 +73,11 @@ Task<absl::Status> RunOnThisNode(Frame* frame, ResultSink* sink) {
   const BoundStatement& statement = frame->statement();
   if (!statement.IsQuery()) return frame->session().commands->Run(frame, sink);
   BlockStep step{.work = &SendRowsOfQuery, .statement = &statement};
+  if (statement.cursor_row != nullptr) {
+    step.work = [](Frame* inner, ResultSink* results) {
+      return WorkOnCursorRow(inner, &SendRowsOfQuery, results);
+    };
+  }
   return Transact(frame, std::move(step), /*writes=*/!statement.IsPlainSelect(), sink);
 }
 
@@ -84,6 +92,12 @@ Task<absl::Status> RunWithCursorRow(Frame* caller, const BoundStatement* written
   }
   statement.cursor_row = std::make_shared<const CursorRow>(
       caller->session().commands->RowUnderCursor(*caller, cursor));
+  // A new attempt would run the routine again, and find the client's cursor on a later row.
+  if (caller->transaction() != nullptr && caller->block().open() &&
+      !statement.cursor_row->keys.empty() &&
+      !AttemptCursors::OpeningOf(caller->transaction(), cursor).by_routine) {
+    caller->block().log().Drop(absl::StrCat("a routine has used the cursor \"", cursor, "\""));
+  }
   co_return co_await RunStatement(caller, &statement, sink);
 }
 

@@ -1,6 +1,7 @@
 #include "sql/commands/cursors/portals.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -10,13 +11,34 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/attempt_cursors.h"
 #include "sql/types/error.h"
 
 namespace sql {
 
 using runtime::Task;
 
-struct Portals::OfAttempt final : TransactionPart {
+struct Portals::OfAttempt final : AttemptCursors {
+  static OfAttempt& In(SqlTransaction* attempt) {
+    if (attempt->cursors() == nullptr) attempt->KeepCursors(std::make_unique<OfAttempt>());
+    return *static_cast<OfAttempt*>(attempt->cursors());
+  }
+
+  // Lets WHERE CURRENT OF tell the moves of rows after this moment from the earlier ones.
+  static void NoteOpening(SqlTransaction* attempt, const std::string& name, bool locks_rows,
+                          bool by_routine) {
+    OfAttempt& own = In(attempt);
+    own.openings[name] = {.mark = attempt->has_deletions() ? attempt->TakeMarkNumber() : 0,
+                          .by_routine = by_routine};
+    if (!locks_rows && attempt->isolation() == Isolation::kReadCommitted)
+      own.openings[name].snapshot = attempt->reader().query_snapshot();
+    if (own.openings.size() <= 2 * own.openings_kept) return;
+    std::erase_if(own.openings, [&own](const auto& entry) {
+      return entry.second.by_routine && !own.portals.contains(entry.first);
+    });
+    own.openings_kept = own.openings.size();
+  }
+
   Saved Save() override { return opened; }
   // Closes the cursors that were opened after the savepoint.
   void RollBackTo(const Saved& saved) override {
@@ -25,7 +47,7 @@ struct Portals::OfAttempt final : TransactionPart {
   }
 
   ByName portals;
-  uint64_t opened = 0;
+  size_t openings_kept = 0;  // How many were left when the closed ones were last dropped.
 };
 
 Portals::OfAttempt* Portals::CursorsOfAttempt(const Frame& frame) {
@@ -92,24 +114,35 @@ Task<absl::Status> Portals::Open(Frame* frame, std::string name, BoundStatement 
   CO_ASSIGN_OR_RETURN(Portal cursor, co_await Portal::Open(frame, std::move(query), options));
   // A routine in the query may have taken the name.
   CO_RETURN_IF_ERROR(CheckNameFree(*frame, name));
+  const bool locks_rows = cursor.description()->locks_rows;
   SqlTransaction* const attempt = frame->transaction();
   if (attempt == nullptr) {
+    SqlTransaction* const of_block = frame->block().transaction();
+    if (of_block != nullptr && !of_block->is_snapshot() &&
+        !cursor.description()->cursor_keys.empty()) {
+      BlockAction note{.apply = [name, locks_rows](SqlTransaction* each) {
+        OfAttempt::NoteOpening(each, name, locks_rows, /*by_routine=*/false);
+      }};
+      note.apply(of_block);
+      frame->block().log().Add(std::move(note));
+    }
     Add(std::move(name), std::move(cursor));
     co_return absl::OkStatus();
   }
   // The block logs a step only after its transaction has begun.
   if (frame->block().open() && !options.pinned) attempt->Begin();
-  if (attempt->cursors() == nullptr) attempt->KeepCursors(std::make_unique<OfAttempt>());
-  OfAttempt& own = *CursorsOfAttempt(*frame);
+  OfAttempt& own = OfAttempt::In(attempt);
   cursor.savepoint_ = own.opened++;
-  own.portals.emplace(std::move(name), std::move(cursor));
+  own.portals.emplace(name, std::move(cursor));
+  OfAttempt::NoteOpening(attempt, name, locks_rows, /*by_routine=*/true);
   co_return absl::OkStatus();
 }
 
 bool Portals::NeedsStep(const Frame& frame, const std::string& name) const {
   if (frame.transaction() != nullptr || !frame.block().open()) return false;
   if (!name.empty() && portals_.contains(name)) return false;
-  return CursorsOfAttempt(frame) != nullptr || !frame.block().loss().ok();
+  const OfAttempt* const own = CursorsOfAttempt(frame);
+  return (own != nullptr && own->opened > 0) || !frame.block().loss().ok();
 }
 
 absl::Status Portals::NoteUse(const Frame& frame, const std::string& name) const {

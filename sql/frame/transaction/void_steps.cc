@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/frame/transaction/attempt_cursors.h"
 #include "sql/frame/transaction/lock_marks.h"
 #include "txn/gateway/write_buffer.h"
 
@@ -31,7 +32,7 @@ VoidSteps::VoidSteps(LoopShared* database, BlockLog* log, KeptValues* values,
 Task<absl::StatusOr<bool>> VoidSteps::MayLeaveOut(const LoggedStep* step) {
   // No rollback takes back a call, or the move of an older cursor.
   if (step->fate == LoggedStep::Fate::kStands || step->step.kind != BlockStep::Kind::kStatement ||
-      !step->inputs.calls.empty() || attempt_.cursors() != nullptr) {
+      !step->inputs.calls.empty() || AttemptCursors::HasAnyOfRoutines(&attempt_)) {
     co_return false;
   }
   if (!attempt_.id().has_value()) co_return true;

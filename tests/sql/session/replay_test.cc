@@ -277,6 +277,26 @@ TEST_F(ReplayTest, ABlockIsNotReplayedAfterARoutineHasMovedTheClientsCursor) {
   EXPECT_THAT(Ada("COMMIT"), HasSubstr("a routine has used the cursor \"c\""));
 }
 
+TEST_F(ReplayTest, ARoutineThatChangesTheRowOfTheClientsCursorIsNotRepeated) {
+  Begin();
+  Ada("DECLARE c CURSOR FOR SELECT id FROM t ORDER BY id; MOVE c");
+  EXPECT_EQ(Ada("DO $$ BEGIN UPDATE t SET n = 0 WHERE CURRENT OF c; END $$"), "DO");
+  Ada("MOVE c");
+  Blow();
+  EXPECT_THAT(Ada("COMMIT"), HasSubstr("a routine has used the cursor \"c\""));
+}
+
+TEST_F(ReplayTest, CurrentOfFollowsItsRowAfterAReplay) {
+  Begin();
+  Ada("UPDATE t SET id = 4 WHERE id = 1; UPDATE t SET id = 1 WHERE id = 2");
+  Ada("DECLARE c CURSOR FOR SELECT id FROM t ORDER BY id; MOVE c");
+  EXPECT_EQ(Ada("UPDATE t SET id = 5 WHERE CURRENT OF c"), "UPDATE 1");
+  Blow();
+  EXPECT_EQ(Ada("UPDATE t SET n = n + 1 WHERE CURRENT OF c RETURNING id, n"), "5|21");
+  CommitAfterReplay();
+  EXPECT_EQ(Bob("SELECT id, n FROM t ORDER BY id"), "3|30 4|10 5|21");
+}
+
 TEST_F(ReplayTest, AnAbortPassesAllHandlersAndNoticesComeOnce) {
   Bob("BEGIN; UPDATE t SET n = 21 WHERE id = 2");
   EXPECT_TRUE(Waits("ada", R"(DO $$ BEGIN
