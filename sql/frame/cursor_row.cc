@@ -18,8 +18,10 @@
 #include "sql/exec/row_access.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/transaction/attempt_cursors.h"
+#include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 #include "storage/store/version_scan.h"
 #include "txn/gateway/write_reader.h"
 
@@ -112,6 +114,19 @@ Task<absl::Status> FollowOwnMoves(SqlTransaction* transaction, const Table* tabl
                                   "\" has moved too often, or its key is too long to follow"));
 }
 
+// No mark leads to the rows of a table that another transaction has rewritten or truncated.
+Task<absl::Status> CheckSameKeys(const Frame* frame, const Table* table, runtime::Timestamp since) {
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease,
+                      co_await frame->session().database.catalogs().AtOrKept(since));
+  const Table* const before = lease.catalog->FindTable(table->id);
+  const Table* const now = frame->transaction()->committed_catalog().FindTable(table->id);
+  if (table->partitioning || before == nullptr || now == nullptr ||
+      before->primary().id == now->primary().id) {
+    co_return absl::OkStatus();
+  }
+  co_return SnapshotOutdated("update", "The table was rebuilt after the cursor was opened.");
+}
+
 // As in PostgreSQL, a row that has left its partition counts as deleted.
 Task<absl::Status> UpdateIdentity(const Frame* frame, const Table* table, CursorOpening opening,
                                   Row* identity) {
@@ -119,7 +134,12 @@ Task<absl::Status> UpdateIdentity(const Frame* frame, const Table* table, Cursor
   if (identity->size() != table->IdentifyingColumns().size() || identity->front().is_null())
     co_return absl::OkStatus();
   SqlTransaction* const transaction = frame->transaction();
-  const txn::Key first = KeyOfIdentity(frame->catalog(), *table, *identity);
+  if (opening.snapshot) CO_RETURN_IF_ERROR(co_await CheckSameKeys(frame, table, *opening.snapshot));
+  // A replay may have given the key's columns other types.
+  const auto encode = [&]() -> absl::StatusOr<txn::Key> {
+    return KeyOfIdentity(frame->catalog(), *table, *identity);
+  };
+  CO_ASSIGN_OR_RETURN(const txn::Key first, Guarded(encode));
   std::vector<RowTrail> trails = {{.key = first}};
   // Nobody else can move a row after this transaction has, so the commits come first.
   if (opening.snapshot) {
