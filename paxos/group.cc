@@ -382,6 +382,28 @@ bool Group::Extend(const Renewal& renewal, const JointRequest& request, const Mo
   return true;
 }
 
+void Group::Wake() {
+  if (ended_) return;
+  home_.NoteUse();
+  if (!replica_.Wake()) return;
+  home_.world().experiments().Probe("paxos.leader_woken");
+  Changed();
+}
+
+bool Group::rests() const { return !ended_ && home_.Rests(); }
+
+bool Group::NeedsSavedRenewal() const { return !ended_ && replica_.NeedsSavedRenewal(home_.Now()); }
+
+runtime::Task<absl::Status> Group::AwaitSavedRenewal() {
+  if (ended_) co_return NoSuchGroup(id_);
+  const MonotonicTime end = HandOverDeadline();
+  for (Wake(); NeedsSavedRenewal(); Wake()) {
+    if (In(Duration(0)) >= end) co_return NotNow(id_, "the lease is being renewed");
+    CO_RETURN_IF_ERROR(co_await changed_.Wait(end));
+  }
+  co_return absl::OkStatus();
+}
+
 void Group::WasCut(Slot before) {
   truncated_before_ = std::max(truncated_before_, before);
   log_meter_.Cut(before);

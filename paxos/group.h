@@ -141,12 +141,18 @@ class Group final : private Applier::Listener {
   absl::Status PromiseToAll(Timestamp timestamp);
 
   // Promises that no other ballot assigns a timestamp at or below `timestamp`, which must be before
-  // lease_end(). It does not restrict the current leader.
+  // saved_end(). It does not restrict the current leader.
   absl::Status Guard(Timestamp timestamp);
   // Tells a waiting hand-over that StateMachine::GuardNeeded() may have fallen.
   void GuardEnded();
   // The end of the leader's lease; Min() on other replicas.
   Timestamp lease_end() const { return replica_.lease_end(); }
+  // The part of it in which the leader may assign and promise. Rest leaves it behind (PX-REST).
+  Timestamp saved_end() const { return replica_.saved_end(); }
+  // Whether this leader has rested, and has too little room to guard or assign at the present.
+  bool NeedsSavedRenewal() const;
+  // Calls Wake(), and waits while NeedsSavedRenewal(). After a timeout it returns NotNow().
+  runtime::Task<absl::Status> AwaitSavedRenewal();
   // The highest timestamp that was assigned or promised, at the leader.
   Timestamp last_timestamp() const { return replica_.last_timestamp(); }
 
@@ -186,6 +192,11 @@ class Group final : private Applier::Listener {
   // All log entries at or below this timestamp are applied here, and no more will follow (the Paxos
   // t_safe of Corbett et al. 2012, section 4.1.3).
   Timestamp PaxosSafeTime() const;
+  // Keeps the safe time moving for a while, and lets a leader that has rested renew its lease on
+  // disk (PX-REST). Proposals, promises and guards do this themselves.
+  void Wake();
+  // Whether the replica's host rests. The safe time may then stand still.
+  bool rests() const;
   // Waits until `slot` is applied here.
   runtime::Task<absl::Status> WaitUntilApplied(Slot slot);
   // The node of the leader, as far as is known here.
@@ -226,6 +237,10 @@ class Group final : private Applier::Listener {
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
                 const Moment& moment) {
     if (!ended_) replica_.Extended(voter, ballot, expiry, support, moment);
+  }
+  void ExtendedAtRest(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
+                      const Moment& moment) {
+    if (!ended_) replica_.ExtendedAtRest(voter, ballot, expiry, support, moment);
   }
   void SupportWithdrawn(SupportId id, VoteEnd end) {
     if (!ended_ && replica_.SupportWithdrawn(id, end)) Changed();

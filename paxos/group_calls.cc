@@ -176,6 +176,7 @@ runtime::Task<absl::StatusOr<Proposed>> Group::Propose(std::string command, Time
   while (true) {
     CO_RETURN_IF_ERROR(CheckWritable());
     if (under && replica_.leading_ballot() != under) co_return NotLeading();
+    Wake();
     absl::Status refusal;
     if (lead_ && !serving_) {
       refusal = absl::UnavailableError("the new leader is still applying earlier entries");
@@ -280,11 +281,13 @@ std::optional<Ballot> Group::leading() const {
 
 absl::Status Group::Pin(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
+  Wake();
   return ToPromiseError(replica_.Pin(timestamp, home_.Now()));
 }
 
 absl::Status Group::PromiseToAll(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
+  Wake();
   const absl::Status promised = replica_.PromiseToAll(timestamp, home_.Now());
   Changed();
   return ToPromiseError(promised);
@@ -292,6 +295,7 @@ absl::Status Group::PromiseToAll(Timestamp timestamp) {
 
 absl::Status Group::Guard(Timestamp timestamp) {
   if (ended_) return NoSuchGroup(id_);
+  Wake();
   return ToPromiseError(replica_.Guard(timestamp, home_.Now()));
 }
 
@@ -360,6 +364,7 @@ runtime::Task<absl::Status> Group::ChangeMembers(std::optional<Slot> since, Step
   MonotonicTime hold_again = MonotonicTime::Min();
   while (true) {
     CO_RETURN_IF_ERROR(CheckWritable());
+    Wake();
     absl::Status refusal;
     if (serving_ || !lead_) {
       if (!replica_.leads(home_.Now())) co_return NotLeading();

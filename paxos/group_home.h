@@ -114,6 +114,13 @@ class GroupHome {
   // What is known of the disk of that node, which may be this one.
   virtual storage::Room RoomOn(runtime::NodeId node) const = 0;
 
+  // --- Rest (PX-REST); see host_renewals.cc ---
+
+  // Reports that a caller needs timestamps or safe times. The host then does not rest for a while.
+  virtual void NoteUse() = 0;
+  // Whether the host has been idle for so long that it rests.
+  virtual bool Rests() const = 0;
+
  protected:
   ~GroupHome() = default;
 };

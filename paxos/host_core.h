@@ -88,6 +88,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   bool HaveBegun(const std::vector<Child>& children) const override;
   absl::StatusOr<Held> Hold(const Takeover& takeover) override;
   storage::Room RoomOn(runtime::NodeId node) const override;
+  void NoteUse() override { used_at_ = executor_.Now(); }
+  bool Rests() const override;
 
   // --- The MoveSite interface ---
   SnapshotShelf& shelf() override { return shelf_; }
@@ -205,21 +207,25 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
     };
     Timestamp expiry;
     std::vector<Voter> voters;
+    bool at_rest = false;
+
+    void Count(const Voter& voter, const HeldSupport& support, const Moment& moment) const;
   };
   runtime::Task<void> RenewQuietGroups();
   Duration JointRenewalPeriod() const;
+  // The present, or less if a leader here has no saved votes that reach so far.
+  Timestamp JointPromise(const Moment& moment) const;
   void RenewTogether();
   void ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals, SupportId rests_on);
   void ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& renewed);
   // Saves the renewed votes, and then replies to `leader`.
-  runtime::Task<void> AnswerRenewals(runtime::NodeId leader, wire::Renewed answer);
+  runtime::Task<void> AnswerRenewals(runtime::NodeId leader, wire::Renewed answer, bool at_rest);
   // Saves and then counts the votes that this node's leaders gave themselves.
   runtime::Task<void> CountOwn(Asked own);
   void NoteGiven(const VoteRequest& vote, const Moment& moment);
-  // Returns when a restart would restore at least `given_`. With `tests_disk`, a host that does not
-  // rest must also have written recently.
-  runtime::Task<absl::Status> SaveGiven(bool tests_disk);
-  bool MayRest() const;
+  // Returns when a restart would restore at least `given_`. With `tests_disk`, the host must also
+  // have written recently. For a renewal `at_rest`, only the holding of the votes must be restored.
+  runtime::Task<absl::Status> SaveGiven(bool tests_disk, bool at_rest);
   // Saves `given_` as it is, so that the next start need not estimate it from the clock.
   runtime::Task<void> EndRest();
   // Keeps the nodes that share a group with this one as the peers of `support_`.
@@ -299,6 +305,9 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   Timestamp must_save_through_ = Timestamp::Min();
   MonotonicTime peer_renewed_at_ = MonotonicTime::Min();
   MonotonicTime entry_saved_at_ = runtime::Now();
+  // When a caller here last needed timestamps or safe times, and when a voter said that of its own.
+  MonotonicTime used_at_ = MonotonicTime::Min();
+  MonotonicTime peer_used_at_ = MonotonicTime::Min();
   // Pending joint renewals, by request number.
   std::map<uint64_t, Asked> asked_;
   uint64_t requests_ = 0;

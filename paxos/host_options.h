@@ -51,8 +51,8 @@ struct HostOptions {
   Duration support_every = std::chrono::milliseconds(200);
   // The most that a node adds to its leases and supports after it has lost some (PX-SLACK).
   Duration slack_max = std::chrono::seconds(6);
-  // A host that has saved no entry for this time *rests*: it no longer saves joint renewals. After
-  // a crash it then relies on its clock for their end (PX-CEILING). With 0, a host never rests.
+  // A host that has saved no entry and had no use for this time *rests*: joint renewals are no
+  // longer saved, and safe times stand still (PX-REST). With 0, a host never rests.
   Duration rest_after{0};
 
   // Timers more than two periods away are rounded to the end of a period, so that the messages of

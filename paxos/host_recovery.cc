@@ -72,7 +72,8 @@ Task<absl::Status> Host::Core::RecoverGiven(std::string meta) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAtClockEvery));
   }
   // PX-DURABLE: every vote that was renewed at rest was requested before this moment.
-  NoteGiven({moment.now.latest + record.unsaved_length, record.unsaved_length}, moment);
+  given_.held_until = std::max(given_.held_until, moment.now.latest + record.unsaved_length);
+  if (!record.only_lease) given_.expiry = std::max(given_.expiry, given_.held_until);
   given_written_ = record;
   world_.experiments().Probe("paxos.crashed_at_rest");
   co_return absl::OkStatus();

@@ -9,7 +9,9 @@
 //              covers those that the peers ask for meanwhile. After a crash the votes are then held
 //              that much longer, which is safe.
 // Rest:        with HostOptions::rest_after, an idle host saves once that it rests, and then writes
-//              nothing. After a crash it counts its votes as renewed at the time of its restart.
+//              nothing (PX-REST). It skips only renewals that their leaders have asked for at rest.
+//              These extend the lease, and the leaders promise nothing under them. After a crash
+//              the host holds its votes as if it had renewed them at its restart.
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -41,6 +43,8 @@ constexpr size_t kFarRenewedMax = 4096;
 constexpr Duration kFindPeersEvery = std::chrono::seconds(10);
 // A host counts as idle when it has saved no entry for this time.
 constexpr Duration kIdleAfter = std::chrono::seconds(5);
+// A voter tells of a use in its replies for this time, which covers at least one renewal.
+constexpr Duration kUseToldFor = std::chrono::milliseconds(1500);
 
 bool IsWhole(const wire::Renewals& renewals) {
   const int count = renewals.group_size();
@@ -71,20 +75,31 @@ Task<void> Host::Core::RenewQuietGroups() {
   }
 }
 
+Timestamp Host::Core::JointPromise(const Moment& moment) const {
+  Timestamp end = moment.now.latest;
+  for (const auto& [id, group] : groups_) {
+    const Replica& replica = group->replica();
+    if (replica.leads(moment) && replica.NeedsSavedRenewal(moment)) {
+      end = std::min(end, replica.saved_end());
+    }
+  }
+  return end - Duration(1);
+}
+
 void Host::Core::RenewTogether() {
   const Moment moment = Now();
   std::erase_if(asked_, [&](const auto& one) { return one.second.expiry <= moment.now.latest; });
   // PX-STALL: if the last record is still unsaved, each group renews alone and detects the stall.
   if (!moment.time_safe || counting_own_) return;
   const Duration lease = options_.replica.lease + moment.lease_slack;
-  const JointRequest request{{moment.now.earliest + lease, lease}, moment.now.latest - Duration(1)};
+  const JointRequest request{{moment.now.earliest + lease, lease}, JointPromise(moment)};
   std::map<runtime::NodeId, wire::MessageBatch> batches;
   const auto send = [&](runtime::NodeId node, wire::MessageBatch* batch) {
     support_.Sign(node, batch);
     batcher_.SendNow(node, *batch).IgnoreError();
     batch->Clear();
   };
-  Asked own{request.vote.expiry, {}};
+  Asked own{request.vote.expiry, {}, Rests()};
   for (const auto& [id, group] : groups_) {
     const std::optional<Renewal> renewal = group->RenewTogether(request, moment);
     if (!renewal) {
@@ -106,7 +121,8 @@ void Host::Core::RenewTogether() {
         renewals.mutable_vote()->set_expiry(request.vote.expiry.nanoseconds());
         renewals.mutable_vote()->set_length_ns(request.vote.length.count());
         renewals.set_promise(request.promise.nanoseconds());
-        asked_[requests_].expiry = request.vote.expiry;
+        renewals.set_at_rest(own.at_rest);
+        asked_[requests_] = {request.vote.expiry, {}, own.at_rest};
       }
       renewals.add_group(id.value());
       renewals.add_to(member.replica.value());
@@ -126,14 +142,21 @@ void Host::Core::RenewTogether() {
   scope_.Spawn(CountOwn(std::move(own)));
 }
 
+void Host::Core::Asked::Count(const Voter& voter, const HeldSupport& support,
+                              const Moment& moment) const {
+  if (at_rest) {
+    voter.group->ExtendedAtRest(voter.replica, voter.ballot, expiry, support, moment);
+  } else {
+    voter.group->Extended(voter.replica, voter.ballot, expiry, support, moment);
+  }
+}
+
 Task<void> Host::Core::CountOwn(Asked own) {
-  const absl::Status saved = co_await SaveGiven(/*tests_disk=*/true);
+  const absl::Status saved = co_await SaveGiven(/*tests_disk=*/true, own.at_rest);
   counting_own_ = false;
   if (!saved.ok()) co_return;
   const Moment moment = Now();
-  for (const Asked::Voter& voter : own.voters) {
-    voter.group->Extended(voter.replica, voter.ballot, own.expiry, {}, moment);
-  }
+  for (const Asked::Voter& voter : own.voters) own.Count(voter, {}, moment);
 }
 
 void Host::Core::ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& renewed) {
@@ -141,6 +164,7 @@ void Host::Core::ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& ren
   if (found == asked_.end()) return;
   const Asked asked = std::move(found->second);
   asked_.erase(found);
+  if (renewed.in_use()) peer_used_at_ = executor_.Now();
   std::vector<bool> refused(asked.voters.size());
   for (const uint32_t place : renewed.refused()) {
     if (place < refused.size()) refused[place] = true;
@@ -153,7 +177,7 @@ void Host::Core::ReceiveRenewed(runtime::NodeId sender, const wire::Renewed& ren
     if (refused[i]) {
       voter.group->AnnounceChosen();
     } else {
-      voter.group->Extended(voter.replica, voter.ballot, asked.expiry, support, moment);
+      asked.Count(voter, support, moment);
     }
   }
 }
@@ -172,6 +196,8 @@ void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& r
   wire::Renewed answer;
   answer.set_number(renewals.number());
   answer.set_support(rests_on.value());
+  answer.set_in_use(options_.rest_after == Duration(0) ||
+                    moment.monotonic < used_at_ + std::min(options_.rest_after, kUseToldFor));
   for (int i = 0; i < renewals.group_size(); ++i) {
     const std::shared_ptr<Group> group = FindGroup(storage::GroupId(renewals.group(i)));
     const Renewal renewal{{renewals.round(i), ReplicaId(renewals.from(i))},
@@ -184,11 +210,11 @@ void Host::Core::ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& r
   // interval would make the recorded expiry infinite.
   if (answer.refused_size() < renewals.group_size()) NoteGiven(request.vote, moment);
   peer_renewed_at_ = executor_.Now();
-  scope_.Spawn(AnswerRenewals(sender, std::move(answer)));
+  scope_.Spawn(AnswerRenewals(sender, std::move(answer), renewals.at_rest()));
 }
 
-Task<void> Host::Core::AnswerRenewals(runtime::NodeId leader, wire::Renewed answer) {
-  if (!(co_await SaveGiven(/*tests_disk=*/false)).ok()) co_return;
+Task<void> Host::Core::AnswerRenewals(runtime::NodeId leader, wire::Renewed answer, bool at_rest) {
+  if (!(co_await SaveGiven(/*tests_disk=*/false, at_rest)).ok()) co_return;
   wire::MessageBatch batch;
   *batch.mutable_renewed() = std::move(answer);
   batcher_.SendNow(leader, batch).IgnoreError();
@@ -204,16 +230,18 @@ void Host::Core::NoteGiven(const VoteRequest& vote, const Moment& moment) {
   }
 }
 
-bool Host::Core::MayRest() const {
+bool Host::Core::Rests() const {
+  // Between distant nodes, waking would cost a far trip, also for a stale read.
+  if (options_.rest_after == Duration(0) || round_trip() >= kFarRoundTrip) return false;
+  const MonotonicTime busy_at = std::max({entry_saved_at_, used_at_, peer_used_at_});
   // Rest needs level 3: release 0.2.0 would ignore the record's mark, and forget the renewals.
-  return options_.rest_after > Duration(0) &&
-         executor_.Now() > entry_saved_at_ + options_.rest_after &&
+  return executor_.Now() > busy_at + options_.rest_after &&
          world_.level().Allows(runtime::feature::kNodeLiveness);
 }
 
-Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
-  const bool rests = MayRest();
-  if (rests && resting_ && must_save_through_ <= given_saved_.expiry) {
+Task<absl::Status> Host::Core::SaveGiven(bool tests_disk, bool at_rest) {
+  const bool rests = Rests();
+  if (at_rest && rests && resting_ && must_save_through_ <= given_saved_.expiry) {
     world_.experiments().Probe("paxos.votes_renewed_at_rest");
     co_return disk_.log().Check();
   }
@@ -231,6 +259,7 @@ Task<absl::Status> Host::Core::SaveGiven(bool tests_disk) {
   given_written_.held_until = std::max(given_written_.held_until, given_.held_until + ahead);
   given_written_.expiry = std::max(given_written_.expiry, given_.expiry + ahead);
   given_written_.unsaved_length = rests ? options_.replica.lease : Duration(0);
+  given_written_.only_lease = rests;
   const GivenVotes record = given_written_;
   const uint64_t number = ++given_writes_;
   resting_ = false;

@@ -96,6 +96,7 @@ std::string EncodeGivenVotes(const GivenVotes& given) {
   out.set_held_until(given.held_until.nanoseconds());
   out.set_expiry(given.expiry.nanoseconds());
   out.set_unsaved_length_ns(given.unsaved_length.count());
+  out.set_only_lease(given.only_lease);
   return out.SerializeAsString();
 }
 
@@ -103,7 +104,8 @@ absl::StatusOr<GivenVotes> DecodeGivenVotes(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const wire::GivenVotes in, Parse<wire::GivenVotes>(bytes, "votes given"));
   const Duration unsaved_length(in.unsaved_length_ns());
   if (unsaved_length < Duration(0) || unsaved_length > kLengthMax) return NotA("votes given");
-  return GivenVotes{Timestamp(in.held_until()), Timestamp(in.expiry()), unsaved_length};
+  return GivenVotes{Timestamp(in.held_until()), Timestamp(in.expiry()), unsaved_length,
+                    in.only_lease()};
 }
 
 std::string EncodeLogEntry(const AcceptedEntry& accepted) {

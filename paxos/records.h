@@ -77,6 +77,8 @@ struct GivenVotes {
   Timestamp expiry = Timestamp::Min();
   // If not 0, the host rests: it may have renewed votes of this length after it saved the record.
   runtime::Duration unsaved_length{0};
+  // No leader has promised anything under those votes. Otherwise they also raise the ceiling.
+  bool only_lease = false;
 };
 // The reserved group id under which the log stores GivenVotes.
 inline constexpr storage::GroupId kGivenVotes{0};

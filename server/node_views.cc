@@ -28,9 +28,10 @@ constexpr size_t kWaitsForMax = 100;
 
 Datum GroupNumber(storage::GroupId group) { return Datum(static_cast<int64_t>(group.value())); }
 
-// Names the cause that holds back the safe time: the log or a prepared transaction.
-std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxos_safe) {
-  if (machine.prepared().SafeTime() >= paxos_safe) return "the log";
+// Names the cause that holds back the safe time: the log, rest or a prepared transaction.
+std::string HeldBackBy(const txn::ShardMachine& machine, runtime::Timestamp paxos_safe,
+                       bool rests) {
+  if (machine.prepared().SafeTime() >= paxos_safe) return rests ? "rest" : "the log";
   const auto& entries = machine.prepared().entries();
   const auto first = std::ranges::min_element(
       entries, {}, [](const auto& entry) { return entry.second->timestamp; });
@@ -105,7 +106,7 @@ std::vector<Row> NodeViews::GroupsOf(cluster::ShardLoop* loop) const {
          Datum(static_cast<int64_t>(status.chosen_through.value())),
          leads ? ToTimestamptz(group->last_timestamp()) : Datum(), ToTimestamptz(safe),
          safe == runtime::Timestamp::Min() ? Datum() : ToInterval(now - safe),
-         Datum(HeldBackBy(machine, status.safe_time))});
+         Datum(HeldBackBy(machine, status.safe_time, group->rests()))});
   }
   return rows;
 }

@@ -490,7 +490,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.host.store = StoreOptionsFor(node->sizes_);
   ReserveDisk(node->options_.data, node->options_.sizes, node->sizes_.shard_loops, &options.host);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
-  if (node->options_.rest_when_idle) options.host.rest_after = std::chrono::seconds(3);
+  if (node->options_.rest_when_idle) options.host.rest_after = std::chrono::seconds(5);
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
   options.shards.participant.wound_wait = node->options_.wound_wait;

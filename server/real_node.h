@@ -90,8 +90,8 @@ struct RealNodeOptions {
   int keep_audit = 90;  // How long the audit trail keeps a record, in days.
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
-  bool wound_wait = false;      // See txn::ParticipantOptions.
-  bool rest_when_idle = false;  // See paxos::HostOptions::rest_after.
+  bool wound_wait = false;     // See txn::ParticipantOptions.
+  bool rest_when_idle = true;  // See paxos::HostOptions::rest_after.
   // Polled during long waits. Returns true to stop the node.
   std::function<bool()> stopped = [] { return false; };
   // If empty, the log goes to standard error.

@@ -147,6 +147,7 @@ class StartCommand final : public Command {
   std::string time_ = "chrony";
   std::vector<std::string> allow_ = AccessRules::Defaults();
   bool no_console_ = false;
+  bool no_rest_ = false;
   std::string config_path_;
   std::string config_text_;
   std::vector<ConfigSetting> settings_;
@@ -227,8 +228,9 @@ void StartCommand::DescribeModes() {
                    "In the shards that this node leads, an older transaction aborts a younger one "
                    "instead of waiting for it");
   start_->add_flag("--rest-when-idle", options_.rest_when_idle,
-                   "Write nothing while idle. After a crash, the node then trusts that its clock "
-                   "was not set back");
+                   "Write nothing while idle. This is the default");
+  start_->add_flag("--no-rest-when-idle", no_rest_,
+                   "Save the lease votes every second, so that safe times advance while idle");
   start_->add_flag("--no-console", no_console_, "Do not serve the console on the HTTP port");
 }
 
@@ -459,6 +461,7 @@ int StartCommand::Run() {
     return Refuse(absl::InvalidArgumentError("--round-trips needs --region and --experiments"));
   EscapeZone();
   options_.console = !no_console_;
+  if (no_rest_) options_.rest_when_idle = false;
   options_.shown_settings = SettingsToShow(*start_);
   const bool in_foreground = options_.log_file.empty() && UsesTerminal();
   WatchForInterrupts(in_foreground ? HangUp::kInterrupts : HangUp::kAsksToReload);

@@ -53,6 +53,8 @@ class Leadership {
   // True once the leader has proposed its opening no-op. Also true if the recovered entries end
   // with a configuration, since phase 1 restarts when that is chosen.
   bool opened = false;
+  // Whether an unsaved renewal was counted since Replica::Wake() last asked for a saved one.
+  bool rested = false;
   // Proposals not yet sent, starting at slot `unsent_from`.
   std::vector<Entry> unsent;
   Slot unsent_from;

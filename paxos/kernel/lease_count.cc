@@ -16,11 +16,22 @@ void LeaseCount::Count(ReplicaId voter, runtime::Timestamp expiry) {
 }
 
 void LeaseCount::CountWith(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support) {
-  if (support.id == SupportId()) return Count(voter, expiry);
-  if (support.expiry == nullptr) return;
+  if (support.id != SupportId() && support.expiry == nullptr) return;
   Counted& vote = votes_[voter];
-  if (support.expiry != vote.support) vote = {.firm = vote.End(), .support = support.expiry};
+  vote.saved = std::max(vote.saved, expiry);
+  if (support.id == SupportId()) return Count(voter, expiry);
+  if (support.expiry != vote.support) {
+    vote = {.firm = vote.End(), .support = support.expiry, .saved = vote.saved};
+  }
   vote.resting = std::max(vote.resting, expiry);
+}
+
+void LeaseCount::CountUnsaved(ReplicaId voter, runtime::Timestamp expiry,
+                              const HeldSupport& support) {
+  Counted& vote = votes_[voter];
+  const runtime::Timestamp saved = std::min(vote.saved, std::max(vote.firm, vote.resting));
+  CountWith(voter, expiry, support);
+  vote.saved = saved;
 }
 
 runtime::Timestamp LeaseCount::End(const Configuration& configuration) const {
@@ -40,6 +51,14 @@ runtime::Timestamp LeaseCount::End(const Configuration& configuration) const {
   const runtime::Timestamp end = end_of(configuration.majority(), /*with_pair=*/true);
   if (!configuration.joint()) return end;
   return std::max(end, end_of(configuration.majority() - 1, /*with_pair=*/false));
+}
+
+runtime::Timestamp LeaseCount::SavedEnd(const Configuration& configuration) const {
+  const auto is_saved = [](const auto& one) { return one.second.saved >= one.second.End(); };
+  if (std::ranges::all_of(votes_, is_saved)) return End(configuration);
+  LeaseCount saved;
+  for (const auto& [voter, vote] : votes_) saved.Count(voter, std::min(vote.saved, vote.End()));
+  return saved.End(configuration);
 }
 
 runtime::Timestamp LeaseCount::FullEnd(const Configuration& configuration) const {

@@ -19,9 +19,13 @@ class LeaseCount {
   // The same for a vote that may rest on `support`, and then counts only as long as that does
   // (PX-SUPPORT).
   void CountWith(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support);
+  // The same for a renewal that the voter may not have saved. It counts in all ends but SavedEnd().
+  void CountUnsaved(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support);
 
   // Returns when the votes stop forming a majority of `configuration`; Min() if they never did.
   runtime::Timestamp End(const Configuration& configuration) const;
+  // The same for the votes as far as they are on their voters' disks (PX-REST).
+  runtime::Timestamp SavedEnd(const Configuration& configuration) const;
   // What End() would become if all supports were renewed.
   runtime::Timestamp FullEnd(const Configuration& configuration) const;
   runtime::Timestamp EndOf(ReplicaId voter) const;
@@ -39,6 +43,8 @@ class LeaseCount {
     runtime::Timestamp firm = runtime::Timestamp::Min();     // The expiry that needs no support.
     runtime::Timestamp resting = runtime::Timestamp::Min();  // The one that rests on `support`.
     std::shared_ptr<const runtime::Timestamp> support;
+    // The latest expiry that the voter has saved. Max() until the first unsaved renewal.
+    runtime::Timestamp saved = runtime::Timestamp::Max();
   };
 
   std::map<ReplicaId, Counted> votes_;

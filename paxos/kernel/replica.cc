@@ -350,6 +350,14 @@ Timestamp Replica::lease_end() const {
                                     : end;
 }
 
+Timestamp Replica::saved_end() const {
+  if (!leadership_) return Timestamp::Min();
+  const LeaseCount& votes = leadership_->votes;
+  const Timestamp end = votes.SavedEnd(configuration());
+  if (!leadership_->reconfiguring) return end;
+  return std::min(end, votes.SavedEnd(*leadership_->reconfiguring->next));
+}
+
 Timestamp Replica::last_timestamp() const {
   return leadership_ ? leadership_->last_timestamp : Timestamp::Min();
 }

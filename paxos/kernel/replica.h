@@ -152,6 +152,13 @@ class Replica {
   // Reports that `voter` has durably renewed its vote until `expiry`.
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
                 const Moment& moment);
+  // The same for a renewal at rest, which the voter need not save. It does not move saved_end().
+  void ExtendedAtRest(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
+                      const Moment& moment);
+  // Starts one ordinary renewal if rest has left saved_end() behind. Returns whether it did.
+  bool Wake();
+  // Whether rest has left this leader too little room for timestamps at the present.
+  bool NeedsSavedRenewal(const Moment& moment) const;
   // Reports that the node has withdrawn a support. Returns whether the replica's vote rested on it.
   bool SupportWithdrawn(SupportId id, VoteEnd end);
 
@@ -203,6 +210,9 @@ class Replica {
   std::optional<Ballot> leading_ballot() const;
   // The end of the lease by the leader's own count; Min() if it does not lead.
   Timestamp lease_end() const;
+  // The end of the lease as far as a majority has saved it. All timestamps, promises and guards lie
+  // below it (PX-CEILING). It is lease_end(), unless the host has rested.
+  Timestamp saved_end() const;
   // The highest timestamp assigned or promised by this leader.
   Timestamp last_timestamp() const;
   // Returns a timestamp below that of every present or future entry after slot `applied`

@@ -65,7 +65,7 @@ void Replica::Renew(const Moment& moment) {
   leader.renew_at = MonotonicTime(now - now % period + period);
   if (role_ == Role::kLeading) {
     // Advance MinNextTS to now. This delays no commit, since commits use a later TT.Now().latest.
-    const Timestamp limit = std::min(moment.now.latest, lease_end()) - Duration(1);
+    const Timestamp limit = std::min(moment.now.latest, saved_end()) - Duration(1);
     leader.last_timestamp = std::max(leader.last_timestamp, limit);
   }
   if (!leader.second_wave.entries.empty()) TellChosen(moment);
@@ -172,7 +172,7 @@ void Replica::Open() {
   // is below this leader's promises (docs/paxos.md, Recovery).
   const Timestamp timestamp = leader.last_timestamp + Duration(1);
   // The no-op's timestamp must lie inside the lease (PX-WITHIN-LEASE).
-  if (timestamp >= lease_end() && !options_.without.within_lease) return;
+  if (timestamp >= saved_end() && !options_.without.within_lease) return;
   leader.opened = true;
   leader.last_timestamp = timestamp;
   leader.unsent.push_back({.kind = EntryKind::kNoOp,
@@ -332,10 +332,10 @@ absl::Status Replica::CheckMayAssign(Timestamp timestamp, const Moment& moment) 
     return absl::UnavailableError("the lead is being handed over");
   }
   // A leader assigns only timestamps inside its lease (PX-WITHIN-LEASE).
-  if (timestamp >= lease_end() && !options_.without.within_lease) {
+  if (timestamp >= saved_end() && !options_.without.within_lease) {
     return absl::UnavailableError(absl::StrCat("timestamp ", timestamp.nanoseconds(),
                                                " is not inside the lease, which ends ",
-                                               (timestamp - lease_end()).count(), " ns before"));
+                                               (timestamp - saved_end()).count(), " ns before"));
   }
   return absl::OkStatus();
 }
@@ -364,6 +364,10 @@ absl::StatusOr<Proposed> Replica::Propose(std::string command, Timestamp at_leas
   RETURN_IF_ERROR(CheckMayAssign(at_least, moment));
   if (leadership_->reconfiguring) {
     return absl::UnavailableError("the members of the group are being changed");
+  }
+  // Without a promise for so long, the leader has rested. The entry must still get a recent time.
+  if (leadership_->last_timestamp + options_.lease + moment.lease_slack < moment.now.earliest) {
+    at_least = std::max(at_least, moment.now.earliest);
   }
   return Append({.kind = EntryKind::kCommand,
                  .timestamp = {},
@@ -456,7 +460,7 @@ absl::StatusOr<Proposed> Replica::Reconfigure(Configuration next, const Moment& 
   // PX-CEILING: the votes of a new majority must expire above every promised timestamp, so that the
   // next leader learns the ceiling even without the old members.
   const bool ready = !leadership_->reconfiguring && Drained() && HasLogDurably(next, moment) &&
-                     leadership_->votes.End(next) > leadership_->s_max();
+                     leadership_->votes.SavedEnd(next) > leadership_->s_max();
   if (!ready) {
     // Renew now: the replies bring the members' progress and fresh votes.
     leadership_->renew_at = MonotonicTime::Min();

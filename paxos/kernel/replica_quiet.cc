@@ -28,6 +28,8 @@ bool Replica::IsQuiet(const Moment& moment) const {
 std::optional<Renewal> Replica::RenewTogether(const JointRequest& request, const Moment& moment) {
   // PX-WITHIN-LEASE: IsQuiet() ensures that the lease extends past the joint promise.
   if (!IsQuiet(moment)) return std::nullopt;
+  // PX-CEILING: after a rest, the saved part of the lease may not.
+  if (request.promise >= saved_end()) return std::nullopt;
   // PX-SLACK: only Renew() can ask a learner for a shorter vote than the others.
   if (request.vote.length > options_.lease &&
       std::ranges::any_of(configuration().members(), &Member::learner)) {
@@ -65,6 +67,27 @@ void Replica::Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const H
   leadership_->peers[voter].heard_at = moment.monotonic;
   leadership_->votes.CountWith(
       voter, options_.without.lease ? moment.now.latest + options_.lease : expiry, support);
+}
+
+void Replica::ExtendedAtRest(ReplicaId voter, Ballot ballot, Timestamp expiry,
+                             const HeldSupport& support, const Moment& moment) {
+  if (!leadership_ || leadership_->ballot != ballot) return;
+  if (configuration().Find(voter) == nullptr) return;
+  leadership_->peers[voter].heard_at = moment.monotonic;
+  leadership_->rested = true;
+  // PX-CEILING: a crash may erase this renewal, so no timestamp may rely on it.
+  leadership_->votes.CountUnsaved(voter, expiry, support);
+}
+
+bool Replica::Wake() {
+  if (!leadership_ || !leadership_->rested || saved_end() >= lease_end()) return false;
+  leadership_->rested = false;
+  AnnounceChosen();
+  return true;
+}
+
+bool Replica::NeedsSavedRenewal(const Moment& moment) const {
+  return saved_end() < std::min(lease_end(), moment.now.latest + options_.renew_every / 2);
 }
 
 bool Replica::SupportWithdrawn(SupportId id, VoteEnd end) {

@@ -55,6 +55,8 @@ void SentMessages::Note(runtime::NodeId node, runtime::NodeId peer,
   asked = {.number = renewals.number(),
            .expiry = runtime::Timestamp(renewals.vote().expiry()),
            .voters = {}};
+  // PX-REST: a crash may erase this expiry. PX-DISJOINT checks that the vote is still held.
+  if (renewals.at_rest()) asked.expiry = runtime::Timestamp::Min();
   for (int i = 0; i < renewals.group_size(); ++i) {
     asked.voters.push_back({GroupId(renewals.group(i)), paxos::ReplicaId(renewals.to(i)),
                             Ballot{renewals.round(i), paxos::ReplicaId(renewals.from(i))}});

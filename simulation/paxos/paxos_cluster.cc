@@ -127,6 +127,9 @@ RegisterClientOptions PaxosCluster::ClientOptions(uint64_t id) const {
   options.id = id;
   options.nodes = nodes_;
   options.value_bytes_max = value_bytes_max_;
+  // A rest must outlast the saved votes before it can matter.
+  if (options_.rests && id < kProverIds)
+    options.rest = 3 * node_options_.of_host.host.replica.lease;
   if (options_.slow && id < kProverIds) {
     options.rest = 1s;
     options.call_timeout = kRegisterClientsEnd;

@@ -29,6 +29,8 @@ bool IsTrueMajority(const paxos::Configuration& members, const std::set<paxos::R
   });
 }
 
+bool MayRest(PaxosNode* node) { return node->host()->options().rest_after > runtime::Duration(0); }
+
 }  // namespace
 
 PaxosWatchers::PaxosWatchers(simulated::Universe* universe, PaxosTruth* truth, bool clocks_lie)
@@ -39,18 +41,22 @@ PaxosWatchers::PaxosWatchers(simulated::Universe* universe, PaxosTruth* truth, b
 void PaxosWatchers::Watch() {
   for (auto& [group, leaders] : leaders_) leaders.clear();
   cut_short_.clear();
+  std::map<GroupId, std::vector<const Replica*>> may_rest;
   for (const auto& [id, world] : universe_.nodes()) {
     PaxosNode* const node = FindPaxosNode(*world);
     if (node == nullptr || node->host() == nullptr) continue;
     for (const auto& [group, founding] : truth_.beginning.groups) {
       const std::shared_ptr<paxos::Group> here = node->host()->FindGroup(group);
-      if (here != nullptr && !here->ended()) WatchReplica(node, world.get(), *here);
+      if (here == nullptr || here->ended()) continue;
+      WatchReplica(node, world.get(), *here);
+      if (MayRest(node)) may_rest[group].push_back(&here->replica());
     }
   }
   for (const auto& [group, leaders] : leaders_) {
     if (leaders.size() > 1) CheckDisjoint(group);
   }
   for (const auto& [group, voter] : cut_short_) CheckCounted(group, *voter);
+  for (const auto& [group, voters] : may_rest) CheckCeiling(group, voters);
 }
 
 void PaxosWatchers::WatchReplica(PaxosNode* node, simulated::NodeWorld* world,
@@ -152,12 +158,31 @@ void PaxosWatchers::CheckCounted(GroupId group, const Replica& voter) {
   for (const auto& [node, leader] : leaders_[group]) {
     if (leader->leading_ballot() != voter.hard_state().vote.ballot) continue;
     if (node->host()->options().replica.without.lease) continue;
-    const runtime::Duration excess =
-        leader->votes()->EndOf(voter.self()) - voter.acceptor().vote_end().expiry;
+    const paxos::VoteEnd end = voter.acceptor().vote_end();
+    // After a crash at rest, a vote is held for longer than the expiry that was saved (PX-REST).
+    const runtime::Timestamp held =
+        MayRest(node) ? std::max(end.expiry, end.held_until) : end.expiry;
+    if (MayRest(node) && clocks_lie_) continue;
+    const runtime::Duration excess = leader->votes()->EndOf(voter.self()) - held;
     if (excess <= runtime::Duration(0)) continue;
     universe_.Fail(absl::StrCat("PX-SUPPORT: replica ", leader->self().value(), " of group ",
                                 group.value(), " counts the vote of replica ", voter.self().value(),
                                 " for ", excess.count(), " ns after its support was withdrawn"));
+  }
+}
+
+void PaxosWatchers::CheckCeiling(GroupId group, const std::vector<const Replica*>& voters) {
+  for (const auto& [leader, led] : led_[group]) {
+    std::set<paxos::ReplicaId> lower;
+    for (const Replica* const voter : voters) {
+      const runtime::Timestamp ceiling =
+          std::max(voter->hard_state().ceiling, voter->acceptor().vote_end().expiry);
+      if (ceiling < led.last_timestamp) lower.insert(voter->self());
+    }
+    if (!IsTrueMajority(voters.front()->configuration(), lower)) continue;
+    universe_.Fail(absl::StrCat("PX-REST: a majority of group ", group.value(),
+                                " would let a leader start below a promise of replica ",
+                                leader.value()));
   }
 }
 

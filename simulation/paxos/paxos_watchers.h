@@ -62,6 +62,8 @@ class PaxosWatchers {
   void CheckBegin(storage::GroupId group, paxos::Ballot ballot);
   void CheckCounted(storage::GroupId group, const paxos::Replica& voter);
   void CheckDisjoint(storage::GroupId group);
+  // Checks that no majority of `voters`, which never change, has forgotten a leader's timestamp.
+  void CheckCeiling(storage::GroupId group, const std::vector<const paxos::Replica*>& voters);
 
   simulated::Universe& universe_;
   PaxosTruth& truth_;

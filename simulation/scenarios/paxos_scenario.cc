@@ -8,6 +8,7 @@
 // linearizable.
 //
 // Scenario paxos-rest has the same faults, but few clients, and hosts that rest between two writes.
+// Readers and writers wake them. In a third of its seeds the clocks lie, as in paxos-liar.
 #include <utility>
 
 #include "simulation/frame/nemesis.h"
@@ -45,7 +46,16 @@ void RunWithFixedMembers(simulated::Universe* universe, PaxosClusterOptions opti
 void RunPaxosScenario(simulated::Universe* universe) { RunWithFixedMembers(universe, {}); }
 
 void RunPaxosRestScenario(simulated::Universe* universe) {
-  RunWithFixedMembers(universe, {.clients_per_node = 1, .rests = true});
+  PaxosClusterOptions options{.clients_per_node = 1, .rests = true};
+  if (universe->random().Uniform(0, 2) > 0) return RunWithFixedMembers(universe, options);
+  options.clocks_lie = true;
+  PaxosCluster cluster(universe, options);
+  cluster.Chaos(AllOf({ProcessHarms(universe), ProcessHarms(universe), LyingHarms(universe)}),
+                kPaxosChaos);
+  cluster.Settle();
+  cluster.DemandLife();
+  cluster.DemandEquality();
+  cluster.JudgeHistory();
 }
 
 }  // namespace simulation

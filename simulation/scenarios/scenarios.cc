@@ -56,9 +56,9 @@ std::vector<Scenario> LowerScenarios() {
        RunPaxosSlowScenario,
        {"paxos.slack_grown", "paxos.slack_shrunk"}},
       {"paxos-rest",
-       "idle nodes do not save their renewed lease votes, and crash",
+       "idle nodes do not save their renewed lease votes, are woken, and crash",
        RunPaxosRestScenario,
-       {"paxos.votes_renewed_at_rest", "paxos.crashed_at_rest"}},
+       {"paxos.votes_renewed_at_rest", "paxos.crashed_at_rest", "paxos.leader_woken"}},
   };
 }
 

@@ -28,7 +28,7 @@ storage::KeyRange AllSummaries() {
 
 Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ReadWholeRange(txn::Gateway* gateway,
                                                                   storage::KeyRange range) {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
   co_return co_await txn::ReadAllRows(reads.get(), std::move(range));
 }
 

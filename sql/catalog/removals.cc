@@ -58,7 +58,7 @@ storage::Key RemovalKey(const RemovedIndex& removed) {
 
 Task<absl::StatusOr<std::vector<RemovedIndex>>> ReadRemovals(txn::Gateway* gateway) {
   std::vector<RemovedIndex> removals;
-  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({});
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
   txn::RangeReader rows(reads.get(),
                         {.range = storage::PrefixRange(SystemPrefix(SystemRows::kRemovals))});
   while (!rows.done()) {

@@ -49,10 +49,8 @@ Task<void> SlotKeeper::Run() {
 }
 
 Task<absl::Status> SlotKeeper::Inspect() {
-  // The nearest replica can answer this alone.
-  const txn::ReadBound recent = txn::ReadBound::Bounded(std::chrono::seconds(5));
   CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots,
-                      co_await ReadSlots(&database_.gateway(), recent));
+                      co_await ReadSlots(&database_.gateway(), {.single = true}));
   slowest_.reset();
   if (!slots.empty()) slowest_ = std::ranges::min(slots, {}, &Slot::confirmed).confirmed;
   for (const Slot& slot : slots) CO_RETURN_IF_ERROR(co_await Tend(slot));

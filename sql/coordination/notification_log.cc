@@ -127,7 +127,7 @@ Task<void> NotificationLog::Poll() {
 // Several calls may overlap. Each delivers only the entries that no other has delivered.
 Task<absl::Status> NotificationLog::ReadNewEntries() {
   if (subscriptions_.empty()) co_return absl::OkStatus();
-  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
+  const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly({.single = true});
   txn::RangeReader log(reads.get(), {.range = {LogEntryKey(delivered_ + 1),
                                                storage::PrefixRange(LogCounterKey()).end}});
   while (!log.done()) {

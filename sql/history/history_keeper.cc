@@ -27,6 +27,24 @@ constexpr Duration kStoreAllowance = std::chrono::seconds(2);
 
 double InSeconds(Duration length) { return std::chrono::duration<double>(length).count(); }
 
+// Like ReadHistoryState(), but reads only the newest commit, which wakes no host (PX-REST). A hold
+// that it misses commits above `now`. The rules may be newer than `now`.
+Task<absl::StatusOr<HistoryState>> PollHistoryState(txn::Gateway* gateway,
+                                                    VersionedCatalog* catalogs,
+                                                    HistoryRulesOf rules_of) {
+  const Timestamp now = catalogs->truetime().Now().earliest;
+  CO_RETURN_IF_ERROR(catalogs->truetime().CheckSafe());
+  std::unique_ptr<txn::ReadOnly> newest = gateway->BeginReadOnly({.single = true});
+  CO_ASSIGN_OR_RETURN(std::vector<HistoryHold> holds, co_await ReadHolds(newest.get()));
+  newest.reset();  // Its timestamp may be old, and an old open snapshot gets a hold.
+  // A node's hold ends with its liveness record, of which that read may miss a renewal.
+  if (std::ranges::any_of(holds, [](const HistoryHold& hold) { return hold.incarnation != 0; })) {
+    co_return co_await ReadHistoryState(gateway, catalogs, std::move(rules_of));
+  }
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await catalogs->Newest());
+  co_return HistoryState{.now = now, .rules = rules_of(*lease.catalog), .holds = std::move(holds)};
+}
+
 }  // namespace
 
 const HistoryHold* HistoryState::OldestHold() const {
@@ -101,9 +119,10 @@ Task<absl::Status> HistoryKeeper::HoldOpenSnapshots() {
 Task<absl::Status> HistoryKeeper::MoveBound() {
   co_await CheckDisk();
   CO_ASSIGN_OR_RETURN(const HistoryState state,
-                      co_await ReadHistoryState(&gateway_, &catalogs_, rules_of_));
+                      co_await PollHistoryState(&gateway_, &catalogs_, rules_of_));
   if (rules_ && state.rules.retention < rules_->retention) {
-    stays_until_ = std::max(stays_until_, state.now + 2 * Interval() + kStoreAllowance);
+    const Timestamp seen = catalogs_.truetime().Now().latest;
+    stays_until_ = std::max(stays_until_, seen + 2 * Interval() + kStoreAllowance);
   }
   rules_ = state.rules;
   // If an operator has released the hold of snapshots that are still open, it is stored again.

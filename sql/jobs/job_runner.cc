@@ -171,6 +171,7 @@ void JobRunner::Wake() const {
   loop_.Post([woken = woken_] { woken->Set(); });
 }
 
+// The polls read only the newest commit of the first shard, so that an idle host rests (PX-REST).
 Task<void> JobRunner::PollForever() {
   for (;;) {
     std::ignore = co_await runtime::WithTimeout(kPollEvery, AwaitEvent(woken_.get()));
@@ -187,7 +188,7 @@ Task<absl::Status> JobRunner::PollSchedules() {
   if (!schedules.empty()) {
     std::vector<txn::Key> keys;
     std::ranges::transform(schedules, std::back_inserter(keys), EndedRowOf);
-    const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
+    const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({.single = true});
     CO_ASSIGN_OR_RETURN(ended, co_await snapshot->Get(std::move(keys)));
   }
   const bool keeps_success = jobs_.world().level().Allows(runtime::feature::kScheduleSuccess);
@@ -207,7 +208,7 @@ Task<absl::Status> JobRunner::PollSchedules() {
 Task<absl::Status> JobRunner::Poll() {
   CO_RETURN_IF_ERROR(co_await PollSchedules());
   txn::Gateway& gateway = jobs_.gateway();
-  const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({});
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway.BeginReadOnly({.single = true});
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> unfinished,
                       co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobs, DecodeJob));
   std::map<std::string, size_t> running_by_user;

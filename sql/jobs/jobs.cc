@@ -145,7 +145,7 @@ Task<absl::Status> Jobs::DropSchedule(std::string name) {
 }
 
 Task<absl::StatusOr<std::vector<JobSchedule>>> Jobs::Schedules() {
-  const std::unique_ptr<txn::ReadOnly> snapshot = gateway_.BeginReadOnly({});
+  const std::unique_ptr<txn::ReadOnly> snapshot = gateway_.BeginReadOnly({.single = true});
   co_return co_await DecodeSystemRows(snapshot.get(), SystemRows::kJobSchedules, DecodeJobSchedule);
 }
 

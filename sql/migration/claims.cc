@@ -49,7 +49,7 @@ Task<absl::Status> GiveUpClaim(txn::Gateway* gateway, uint64_t claim) {
 
 Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* truetime,
                                      uint64_t claim) {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
   CO_ASSIGN_OR_RETURN(const txn::Values values,
                       co_await reads->Get({SystemKey(SystemRows::kClaims, claim)}));
   if (!values.front()) co_return false;
@@ -59,7 +59,7 @@ Task<absl::StatusOr<bool>> IsClaimed(txn::Gateway* gateway, truetime::TrueTime* 
 }
 
 Task<absl::Status> DeleteExpiredClaims(txn::Gateway* gateway, truetime::TrueTime* truetime) {
-  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly(txn::ReadBound::Strong());
+  const std::unique_ptr<txn::ReadOnly> reads = gateway->BeginReadOnly({.single = true});
   txn::RangeReader rows(reads.get(),
                         {.range = storage::PrefixRange(SystemPrefix(SystemRows::kClaims))});
   while (!rows.done()) {

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -118,7 +119,9 @@ std::string WalkIdleCrash(const HostOptions& options, uint64_t seed) {
   cluster.RunFor(1ms);
   cluster.world(2).Restart();
   if (!cluster.RunUntil([&] { return cluster.group(2) != nullptr; })) return "no replica";
-  const bool kept = vote().expiry >= given.expiry && vote().held_until >= given.held_until;
+  // PX-REST: a leader promises nothing under the expiry of a vote that was renewed at rest.
+  const bool has_expiry = options.rest_after > 0s || vote().expiry >= given.expiry;
+  const bool kept = has_expiry && vote().held_until >= given.held_until;
   return kept ? "" : "a vote that is counted was lost";
 }
 
@@ -132,6 +135,16 @@ HostOptions WithRest() {
   HostOptions options = WithWholeVotes();
   options.rest_after = 3s;
   return options;
+}
+
+// Returns how many of a pin and a guard at `at` are granted.
+runtime::Task<int> PromiseBothWays(std::shared_ptr<Group> group, Timestamp at) {
+  co_return (group->Pin(at).ok() ? 1 : 0) + (group->Guard(at).ok() ? 1 : 0);
+}
+
+runtime::Task<bool> WakeGroup(std::shared_ptr<Group> group) {
+  group->Wake();
+  co_return true;
 }
 
 TEST(RestWalk, UnsavedVotesOutliveACrash) {
@@ -157,7 +170,7 @@ TEST(RestTest, WaitsForLevelThree) {
   EXPECT_GE(SyncsIn(20s, &cluster, 1), 19u);
 }
 
-// PX-CEILING: after a crash, the voter's own clock would not reach the end of such a vote.
+// PX-LEASE: after a crash, the voter's own clock would not reach the end of such a vote.
 TEST(RestTest, SavesTheVotesOfALeaderWhoseClockIsAhead) {
   Cluster cluster(3, /*seed=*/1, WithRest());
   for (const int node : {1, 2, 3}) cluster.world(node).network().SetClockStamper(nullptr);
@@ -166,23 +179,76 @@ TEST(RestTest, SavesTheVotesOfALeaderWhoseClockIsAhead) {
   EXPECT_GE(SyncsIn(20s, &cluster, 2), 9u);
 }
 
-// PX-CEILING: the promises of a lone leader go with its process, and only the clock bounds them.
-TEST(RestTest, AfterACrashTheStartWaitsForTheClockAndWritesAboveAllPromises) {
-  Cluster cluster(1, /*seed=*/1, WithRest());
-  cluster.CreateGroup(1);
-  cluster.Put("a", "1");
+TEST(RestTest, SafeTimesStandStillUntilAReaderWakesTheLeader) {
+  Cluster cluster(3, /*seed=*/1, WithRest());
+  LeadEverywhere(&cluster);
+  const Timestamp safe = cluster.group(2)->PaxosSafeTime();
+  cluster.RunFor(10s);
+  EXPECT_EQ(cluster.group(2)->PaxosSafeTime(), safe);
+  EXPECT_LT(safe, cluster.group(1)->saved_end());
+
+  const Timestamp now = cluster.universe().true_time();
+  EXPECT_EQ(cluster.Await(1, PromiseBothWays(cluster.group(1), now)), 0);
+  EXPECT_EQ(cluster.Await(1, cluster.group(1)->AwaitSavedRenewal()), absl::OkStatus());
+  EXPECT_EQ(cluster.Await(1, PromiseBothWays(cluster.group(1), now)), 2);
+  EXPECT_LT(cluster.universe().true_time(), now + 100ms);
+  cluster.RunFor(3s);
+  EXPECT_GT(cluster.group(2)->PaxosSafeTime(), now);
   cluster.RunFor(10s);
   EXPECT_EQ(SyncsIn(20s, &cluster, 1), 0u);
-  const Timestamp lease_end = cluster.group(1)->lease_end();
-  cluster.SetTimeIsKnown(false);
-  cluster.world(1).Crash();
-  cluster.RunFor(1ms);
-  cluster.world(1).Restart();
-  cluster.RunFor(500ms);
-  EXPECT_EQ(cluster.program(1)->host(), nullptr);
-  cluster.SetTimeIsKnown(true);
-  EXPECT_GT(cluster.group(cluster.AwaitLeader())->last_timestamp(), lease_end);
-  EXPECT_LT(cluster.group(1)->last_timestamp(), cluster.universe().true_time() + 4s);
+}
+
+TEST(RestTest, TheReadersOfAFollowerKeepItsLeaderAwake) {
+  Cluster cluster(3, /*seed=*/1, WithRest());
+  LeadEverywhere(&cluster);
+  for (int i = 0; i < 10; ++i) {
+    EXPECT_EQ(cluster.Await(2, WakeGroup(cluster.group(2))), true);
+    cluster.RunFor(2s);
+  }
+  EXPECT_GT(cluster.group(2)->PaxosSafeTime(), cluster.universe().true_time() - 2s);
+}
+
+// Garbage collection follows the timestamps of entries.
+TEST(RestTest, TheFirstEntryAfterARestHasARecentTimestamp) {
+  Cluster cluster(1, /*seed=*/1, WithRest());
+  cluster.CreateGroup(1);
+  cluster.RunFor(60s);
+  const Timestamp now = cluster.universe().true_time();
+  EXPECT_TRUE(cluster.Await(1, cluster.group(1)->Propose("a=1", Timestamp::Min())).has_value());
+  EXPECT_GT(cluster.group(1)->applied_state().timestamp, now - 1s);
+}
+
+// Crashes a lone node at rest, and returns its last safe time. The restart takes `offset` away.
+Timestamp CrashAtRest(Cluster* cluster, runtime::Duration offset) {
+  cluster->program(1)->truetime().Inject({.offset = offset});
+  cluster->CreateGroup(1);
+  cluster->Put("a", "1");
+  cluster->RunFor(10s);
+  EXPECT_EQ(SyncsIn(20s, cluster, 1), 0u);
+  const Timestamp promised = cluster->group(1)->PaxosSafeTime();
+  cluster->SetTimeIsKnown(false);
+  cluster->world(1).Crash();
+  cluster->RunFor(1ms);
+  cluster->world(1).Restart();
+  cluster->RunFor(500ms);
+  EXPECT_EQ(cluster->program(1)->host(), nullptr) << "the start waits for the clock";
+  cluster->SetTimeIsKnown(true);
+  return promised;
+}
+
+// PX-CEILING: the promises of a lone leader go with its process, and its clock cannot bound them.
+TEST(RestTest, AfterACrashWritesAreAboveAllPromisesThoughTheClockWentBack) {
+  Cluster cluster(1, /*seed=*/1, WithRest());
+  const Timestamp promised = CrashAtRest(&cluster, /*offset=*/40s);
+  EXPECT_GT(promised, cluster.universe().true_time() + 5s);
+  EXPECT_GT(cluster.group(cluster.AwaitLeader())->last_timestamp(), promised);
+}
+
+TEST(RestTest, AfterACrashNoCommitWaitsForTheUnsavedVotes) {
+  Cluster cluster(1, /*seed=*/1, WithRest());
+  CrashAtRest(&cluster, /*offset=*/0s);
+  const Timestamp first = cluster.group(cluster.AwaitLeader())->last_timestamp();
+  EXPECT_LT(first, cluster.universe().true_time() + 100ms);
 }
 
 runtime::Task<bool> CloseHost(Host* host) {

@@ -53,7 +53,7 @@ uint64_t NumberInKey(const Key& key, size_t offset) {
 }
 
 Task<absl::StatusOr<ScanPage>> ScanNewestPage(Gateway* gateway, ScanQuery query) {
-  const std::unique_ptr<ReadOnly> snapshot = gateway->BeginReadOnly({});
+  const std::unique_ptr<ReadOnly> snapshot = gateway->BeginReadOnly({.single = true});
   co_return co_await snapshot->Scan(std::move(query));
 }
 

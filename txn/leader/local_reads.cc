@@ -32,7 +32,7 @@ void LocalReads::Promise(const GroupPtr& group) const {
   const Duration ahead =
       now.width() + context_.world.network().round_trip() + kEvery + kPromiseSlack;
   const Timestamp promise =
-      std::min(now.latest + std::min(ahead, kAheadMax), group->lease_end() - kLeaseKept);
+      std::min(now.latest + std::min(ahead, kAheadMax), group->saved_end() - kLeaseKept);
   if (group->PromiseToAll(promise).ok()) context_.world.experiments().Probe("txn.promised_ahead");
 }
 

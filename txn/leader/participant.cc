@@ -160,6 +160,8 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
     if (locks_.ballot()) return Refuse(Refusal::Kind::kNotNow, "the lease is being renewed");
     return NotLeading(group);
   }
+  // PX-REST: the keep-alives of an open transaction leave room for its guard.
+  group->Wake();
   // TX-ALIVE: an expired transaction comes back by a request that relies on no earlier lock.
   if (attempt.ballot || !HasExpired(attempt.id)) RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   // TX-EPOCH: locks are valid only within one ballot, unless they were handed over.
@@ -294,6 +296,8 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
 
 Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead read) {
   const TransactionId id = read.attempt.id;
+  // PX-REST: the locks may need a promise or a guard.
+  if (group->NeedsSavedRenewal()) CO_RETURN_IF_ERROR(co_await group->AwaitSavedRenewal());
   CO_RETURN_IF_ERROR(Enter(group, read.attempt));
   const Ballot ballot = *locks_.ballot();
   Sees sees = read.may_follow ? Sees::kProposed : Sees::kCertain;

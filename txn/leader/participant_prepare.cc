@@ -125,7 +125,7 @@ bool Participant::HoldsBesides(const TransactionId& id, const std::vector<Write>
 absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group, Duration length) const {
   // This leader keeps the locks until the guard expires. Later leaders assign timestamps above it.
   ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
-  const Timestamp until = std::min(latest + length, group->lease_end() - runtime::Duration(1));
+  const Timestamp until = std::min(latest + length, group->saved_end() - runtime::Duration(1));
   RETURN_IF_ERROR(group->Guard(until));
   return until;
 }

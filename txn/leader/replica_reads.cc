@@ -185,6 +185,8 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     CO_ASSIGN_OR_RETURN(ballot, co_await group->ReadBarrier());
     CO_ASSIGN_OR_RETURN(at, ChooseNewest(group, ranges));
   }
+  // PX-REST: a read above the last entry needs the leader's promises.
+  if (at > group->applied_state().timestamp) group->Wake();
   world_.experiments().Probe("txn.wait.safe_time");
   if (MachineOf(group).prepared().offers_keys()) {
     world_.experiments().Probe("txn.snapshot_meets_merge_offer");

@@ -74,7 +74,7 @@ Task<void> TemporarySchemas::SweepForever() {
 }
 
 Task<absl::StatusOr<std::set<uint64_t>>> TemporarySchemas::Sweep(std::set<uint64_t> suspects) {
-  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().ReadNewest());
+  CO_ASSIGN_OR_RETURN(const CatalogLease lease, co_await database_.catalogs().Newest());
   // Their sessions and claims are in the first cluster.
   if (lease.catalog->is_standby()) co_return std::set<uint64_t>();
   std::map<uint64_t, std::vector<const Object*>> by_claim;
