@@ -1,4 +1,4 @@
-// SB-READ-ONLY: the cluster becomes a standby while a transaction runs on a node that is not told.
+// SB-READ-ONLY: the cluster becomes a standby while a transaction commits.
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -7,14 +7,18 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task.h"
+#include "sql/catalog/key_space.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/migration/commits.h"
 #include "sql/migration/transaction_catalog.h"
 #include "sql/standby/standby_rows.h"
 #include "sql/types/error.h"
+#include "storage/key_encoding.h"
 #include "tests/sql/session/sql_cluster.h"
+#include "txn/gateway/range_reader.h"
 
 namespace sql {
 namespace {
@@ -26,12 +30,26 @@ runtime::Task<absl::Status> MarkAsStandby(TransactionCatalog* catalog,
   co_return (co_await catalog->PrepareCommit(transaction)).status();
 }
 
-// Returns the SQLSTATE of `write`. Its node is idle when the mark is set, and so holds no lease.
+// The writer of a new large object asks for the locks of its pages only when it commits.
+runtime::Task<absl::Status> LockPagesForAWhile(txn::Transaction* transaction) {
+  const storage::KeyRange pages = storage::PrefixRange(IndexPrefix(kInitialDatabase, IndexId(2)));
+  txn::RangeReader reader(transaction, {.range = pages}, txn::LockMode::kShared);
+  CO_RETURN_IF_ERROR((co_await reader.NextFilled()).status());
+  co_return co_await runtime::SleepFor(std::chrono::seconds(20));
+}
+
+runtime::Task<void> HoldUpCommitsOfPages(txn::Gateway* gateway) {
+  (co_await gateway->Run(LockPagesForAWhile)).status().IgnoreError();
+}
+
+// Returns the SQLSTATE of `write`, whose commit waits for a lock while the mark is set.
 std::string StateOfWriteAcrossMark(const std::string& write) {
   SqlCluster cluster;
   cluster.client("ada", 4);
-  cluster.Begin("ada", absl::StrCat("SELECT pg_sleep(60), ", write));
-  cluster.cluster().RunFor(std::chrono::milliseconds(59500));
+  cluster.cluster().Begin(1, HoldUpCommitsOfPages(cluster.cluster().gateway(1)));
+  cluster.cluster().RunFor(std::chrono::seconds(1));
+  cluster.Begin("ada", absl::StrCat("SELECT ", write));
+  cluster.cluster().RunFor(std::chrono::seconds(1));
   EXPECT_TRUE(cluster.client("ada")->running());
   LoopShared& other = cluster.database(1)->core();
   EXPECT_EQ(cluster.cluster().Await(
@@ -43,10 +61,10 @@ std::string StateOfWriteAcrossMark(const std::string& write) {
 }
 
 TEST(StandbyMarkTest, NoWriteCommitsAfterTheMark) {
-  EXPECT_EQ(StateOfWriteAcrossMark("lo_create(7)"), "25006");
+  EXPECT_EQ(StateOfWriteAcrossMark("lo_from_bytea(7, 'x')"), "25006");
   // This commit is too large for a lease.
   EXPECT_EQ(StateOfWriteAcrossMark("lo_from_bytea(7, repeat('x', 300000)::bytea)"), "25006");
-  EXPECT_EQ(StateOfWriteAcrossMark("1"), "committed");
+  EXPECT_EQ(StateOfWriteAcrossMark("pg_sleep(20)"), "committed");
 }
 
 }  // namespace
