@@ -501,7 +501,10 @@ Task<void> Disk::WatchSpace() {
     const bool may_recover = options_.work_reserve != nullptr &&
                              reserve_room_ != storage::Room::kNone &&
                              runtime::Now() < released_at_ + kRecoveryMax;
-    if (disk_full_ || (RanOutOfSpace() && !may_recover)) {
+    // An idle node may never write enough to run out, and would refuse even a DROP.
+    const bool is_taken =
+        has_log_reserve && options_.work_reserve != nullptr && options_.work_reserve->IsTaken();
+    if (disk_full_ || is_taken || (RanOutOfSpace() && !may_recover)) {
       if (!(co_await OutlastFullDisk(in_memory.Next())).ok()) co_return;
       has_log_reserve = false;
     }

@@ -49,6 +49,7 @@ uint64_t WorkReserve::FloorOfDeletions(uint64_t free) {
   least_used_ = least;
   // The node works in the free space, and in what it has filled since the release.
   const uint64_t space = free + (used - least);
+  taken_ = space < options_.bytes_min / 4;
   return std::min(WantedBytes(), std::max(space, options_.bytes_min)) / 2;
 }
 
@@ -64,6 +65,7 @@ Room WorkReserve::Adjust(leveldb::Env* files, uint64_t free, bool ran_out) {
     // A quota can refuse space that the disk has. The next update repeats any other failure.
     if (held >= wanted || !absl::IsResourceExhausted(ExtendSpare(files, path, wanted - held))) {
       least_used_.reset();
+      taken_ = false;
       return Room::kAll;
     }
   }

@@ -50,6 +50,8 @@ class WorkReserve {
   bool HasRoomForStores() const { return available_ >= options_.bytes_min / 2; }
   // Whether it found enough space to take the reserve again.
   bool HasRoomForReserve() const { return available_ >= WantedBytes() * 3 / 2; }
+  // Whether other programs have taken so much of the released reserve that no write has room.
+  bool IsTaken() const { return taken_; }
 
  private:
   uint64_t WantedBytes() const;
@@ -62,6 +64,7 @@ class WorkReserve {
   std::atomic<bool> updating_ = false;  // A second caller meanwhile gets the last result.
   std::atomic<Room> room_ = Room::kAll;
   std::atomic<uint64_t> available_ = 0;  // The free space and the reserve, at the last update.
+  std::atomic<bool> taken_ = false;
   // The least size of the node's files since the reserve was released. Guarded by `updating_`.
   std::optional<uint64_t> least_used_;
 };
