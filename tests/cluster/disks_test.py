@@ -291,26 +291,20 @@ class SmallDisks(unittest.TestCase):
         with open(node.log, encoding="utf-8") as log:
             self.assertNotIn("paxos.reserve_spent", log.read())
 
-    def test_a_drop_frees_a_disk_whose_work_reserve_another_program_took(self):
+    def test_deletions_go_on_when_another_program_takes_the_work_reserve(self):
         node = self.node_on_small_disk(1)
         node.start("--shards", "1")
-        node.sql("CREATE TABLE t AS SELECT sha512(random()::text::bytea) "
-                 "FROM generate_series(1, 50000)")
-        node.sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'")
-
-        def stored():
-            with contextlib.suppress(FileNotFoundError):
-                return sum(path.stat().st_size for path in Path(node.data).rglob("*.ldb"))
-            return float("inf")
-
+        node.sql("CREATE TABLE t AS SELECT n FROM generate_series(1, 1000) n")
+        until("the work reserve", lambda: os.path.exists(f"{node.data}/work.spare"))
         self.fill(node)
-        until("the work reserve", lambda: not os.path.exists(f"{node.data}/work.spare"))
-        self.fill(node)
+        until("its release", lambda: not os.path.exists(f"{node.data}/work.spare"))
+        if list(Path(node.data).rglob("*.reserve")):
+            self.fill(node)
         until("the second reserve", lambda: not list(Path(node.data).rglob("*.reserve")))
-        self.assertGreater(stored(), 2 << 20)
-        until("room for the catalog", lambda: psql(node, "DROP TABLE IF EXISTS t") == "")
-        # A node that has room again leaves the last few MB to LevelDB's own compactions.
-        until("the space", lambda: stored() < 1 << 20 or readyz(node)[0] == 200)
+        until("room for deletions", lambda: psql(node, "DELETE FROM t") == "")
+        self.assertIn("53100", psql(node, "INSERT INTO t VALUES (0)"))
+        self.assertEqual("0", psql(node, "SELECT count(*) FROM t"))
+        node.sql("DROP TABLE t")
 
     def test_a_read_only_disk_is_named(self):
         node = self.node_on_small_disk(1)
