@@ -100,6 +100,8 @@ class SteppingJob {
 
 void RunSqlJobsScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
+  // The polls for jobs must also work on hosts that rest (PX-REST).
+  if (universe->seed() % 2 == 1) cluster.node_options().host.rest_after = 300ms;
   SteppingJob job(universe, cluster.nodes());
   cluster.Open();
   cluster.Begin(job.Operate());
