@@ -114,6 +114,7 @@ add_floor(
     migrate/source_check.cc
     migrate/write_guard.cc
     migrate/late_writes.cc
+    migrate/differences.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
          workload/checker workload simulation simulation/explorer
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

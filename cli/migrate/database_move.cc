@@ -12,6 +12,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
+#include "cli/migrate/differences.h"
 #include "cli/migrate/late_writes.h"
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
@@ -58,14 +59,6 @@ absl::StatusOr<Side> SnapshotOfSide(const Side& side, const std::vector<MovedTab
   RETURN_IF_ERROR(session.Run(
       absl::StrCat("SAVEPOINT s; SELECT FROM ", tables[0].name, " LIMIT 1; ROLLBACK TO s")));
   return session;
-}
-
-// Returns the names of the tables with their columns, and those of the sequences.
-absl::StatusOr<std::vector<std::string>> OutlineOfSide(Side* side) {
-  ASSIGN_OR_RETURN(std::vector<std::string> outline, ListRelations(side, 'S'));
-  ASSIGN_OR_RETURN(const std::vector<MovedTable> tables, ListMovedTables(side));
-  for (const MovedTable& table : tables) outline.push_back(table.name + " " + table.columns);
-  return outline;
 }
 
 // Takes a lock for the session, because a second command could resume the writes that this one has
@@ -572,6 +565,16 @@ absl::Status DatabaseMove::CompareLastSnapshots() {
         "the writes have moved, but the last comparison failed: ", verdict.status().message()));
   }
   Tell(*verdict);
+  // The writes have moved, and these differences may be intended. So they are only remarks.
+  for (const auto report : {ReportOtherDefinitions, ReportOtherViewRows}) {
+    const absl::StatusOr<std::string> remark = report(&*last_from_, &*last_to_);
+    if (!remark.ok()) {
+      Tell(
+          absl::StrCat("Not all definitions and views were compared: ", remark.status().message()));
+      break;
+    }
+    if (!remark->empty()) Tell(*remark);
+  }
   return absl::OkStatus();
 }
 

@@ -245,7 +245,7 @@ class Schema(Case):
         self.target.psql(self.CHANGES + "; SELECT lo_put(4711, 0, 'x')")
         said = self.migrate("--go-back")
         self.assertIn("checksums are equal", said)
-        self.assertNotIn("since the cut-over", said)
+        self.assertNotRegex(said, "since the cut-over|new side lacks|Not all")
         self.assert_refuses_all_writes(self.target)
         self.assertEqual("A picture.", self.value(
             self.source, "SELECT obj_description(4711, 'pg_largeobject')"))
@@ -411,6 +411,35 @@ class Guard(Case):
             self.assert_refused(self.target, write + "; COMMIT")
         self.target.psql(re.search(r"(?s)```sql\n(.*?)```", PAGE)[1])
         self.target.psql(";".join(writes))
+
+    def test_late_changes_of_indexes_routines_and_views_are_noticed(self):
+        self.start(1)
+        routine = "CREATE OR REPLACE FUNCTION f() RETURNS int LANGUAGE sql AS 'SELECT {}'"
+        self.source.psql(routine.format(1) + """;
+            CREATE TABLE t (n int PRIMARY KEY); CREATE MATERIALIZED VIEW total AS TABLE t;
+            CREATE MATERIALIZED VIEW same AS SELECT 1 AS same, 2 AS other;
+            CREATE MATERIALIZED VIEW unfilled AS TABLE t WITH NO DATA""")
+        self.migrate()
+        self.variables["PATH"] = f"{self.folder}:{self.variables['PATH']}"
+
+        def cut_over_with(change, status):
+            """The change comes right after the command has compared the schema."""
+            path = Path(self.folder) / "pg_dump"
+            path.write_text(f'#!/bin/sh\n{databases.POSTGRESQL}/pg_dump "$@"\n'
+                            f'psql -Xq "$SOURCE" -c "{change}"\n')
+            path.chmod(0o755)
+            return self.migrate("--cut-over --way-back --accept-schema-changes", status)
+
+        for change in "CREATE INDEX late ON t (n)", routine.format(2):
+            self.assertIn("changed meanwhile", cut_over_with(change, 1))
+        said = cut_over_with("INSERT INTO t VALUES (1); REFRESH MATERIALIZED VIEW total", 0)
+        self.assertIn("another way: index public.late, routine public.f().", said)
+        self.assertIn("refresh them: public.total.", said)
+
+        self.target.psql("CREATE INDEX own ON t (n); REFRESH MATERIALIZED VIEW total")
+        said = self.migrate("--go-back")
+        self.assertIn("another way: index public.own, routine public.f().", said)
+        self.assertNotIn("refresh them", said)
 
     def test_a_read_only_default_of_the_user_stays(self):
         self.start(1)
