@@ -17,6 +17,7 @@
 #include "storage/log/disk_reserve.h"
 #include "storage/store/database.h"
 #include "storage/store/generation.h"
+#include "storage/store/manifest.h"
 #include "storage/store/read_errors.h"
 #include "storage/work_reserve.h"
 
@@ -68,6 +69,13 @@ void LogTakenBack(runtime::World* world, const absl::StatusOr<TakenBack>& taken)
   }
 }
 
+// The opening of the store reports the errors.
+void FreeUnfinishedTables(leveldb::Env* files, const std::string& directory) {
+  const absl::StatusOr<std::string> newest = storage::NewestGeneration(files, directory);
+  if (!newest.ok() || storage::IsSetAside(files, *newest).value_or(true)) return;
+  storage::RemoveUnfinishedTables(files, *newest);
+}
+
 }  // namespace
 
 // --- Opening and closing ---
@@ -97,6 +105,12 @@ Task<absl::Status> Disk::RecoverLog() {
   absl::Status opened = co_await OpenLog();
   if (absl::IsResourceExhausted(opened)) {
     co_await ReleaseReserve();
+    // A store that tried the disk again may have filled the reserve, and then crashed.
+    co_await runtime::RunBlocking(&world_.blocking(),
+                                  [files = &world_.files(), directory = options_.store.directory] {
+                                    FreeUnfinishedTables(files, directory);
+                                    return true;
+                                  });
     opened = co_await OpenLog();
   }
   if (opened.ok()) SetDiskFull(absl::IsResourceExhausted(co_await TakeReserve()));

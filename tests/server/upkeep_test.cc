@@ -206,6 +206,27 @@ TEST(FullDiskTest, AFailedCompactionGivesItsSpaceBack) {
   EXPECT_EQ(trio.universe().violation().message(), "");
 }
 
+// A store that tries the disk again has no reserve behind it.
+TEST(FullDiskTest, ANodeRestartsAfterACompactionHasFilledBothReserves) {
+  Trio trio(1, UseSmallDisk);
+  CrowdDisks(&trio, 2 * kLeastReserve);
+  simulated::SimulatedDisk& disk = trio.disk(1);
+  trio.universe().node(NodeId(1)).Crash();
+  for (const std::string& path : disk.Paths()) {
+    if (!absl::EndsWith(path, ".reserve") && !absl::EndsWith(path, ".spare")) continue;
+    ASSERT_TRUE(disk.Remove(path).ok());
+  }
+  const std::string path = "data/store/000001/999999.ldb";
+  simulated::SimulatedDisk::FilePtr output;
+  ASSERT_TRUE(disk.Create(path, &output).ok());
+  ASSERT_TRUE(disk.Append(path, output, std::string(FreeOn(disk), 'x')).ok());
+  trio.universe().node(NodeId(1)).Restart();
+  trio.universe().RunFor(10s);
+  ASSERT_FALSE(disk.Exists(path));
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM big"), "1800");
+  EXPECT_EQ(trio.universe().violation().message(), "");
+}
+
 TEST(WorkReserveTest, OnlyOtherProgramsLowerTheFloorOfDeletions) {
   const std::unique_ptr<leveldb::Env> files(leveldb::NewMemEnv(nullptr));
   uint64_t free = 0;
