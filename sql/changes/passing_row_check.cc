@@ -45,6 +45,14 @@ bool HasAllValues(const PublishedTable& table, const Row& row, const PassingText
   });
 }
 
+// Whether the row's publication has shown each column that `table` sends.
+bool ShowsAllFields(const DescribedRow& row, const PublishedTable& table) {
+  return std::ranges::all_of(table.fields, [&](const PublishedTable::Field& field) {
+    const ColumnId id = table.stored->columns[field.position].id;
+    return std::ranges::any_of(row.columns, [id](const auto& one) { return one.first == id; });
+  });
+}
+
 absl::StatusOr<LogicalMessage> MessageOfPassingRow(runtime::Timestamp committed,
                                                    const DescribedRow& row) {
   ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(row.values, committed));
@@ -81,8 +89,20 @@ std::optional<runtime::Timestamp> PassingRowCheck::TimeOfDefinition(runtime::Tim
 absl::Status PassingRowCheck::AddDescribed(runtime::Timestamp committed, const DescribedRow& row) {
   const bool follows =
       publications_.empty() || std::ranges::count(publications_, row.publication) > 0;
-  // A stream that has the table's definition sends the row in the usual way.
-  if (!follows || TimeOfDefinition(committed, row.table)) return absl::OkStatus();
+  if (!follows) return absl::OkStatus();
+  if (const std::optional<runtime::Timestamp> defined = TimeOfDefinition(committed, row.table)) {
+    // The row comes in the usual way to a stream of all tables, and to one that still covers it.
+    if (publications_.empty()) return absl::OkStatus();
+    const PublishedTable& table = tables_at_(*defined).all().at(row.table);
+    ASSIGN_OR_RETURN(const Row values, DecodePassingValues(*table.stored, row.values, committed));
+    absl::StatusOr<bool> passes = table.Passes(Publication::kInsert, values, session_);
+    if (IsFaultOfRow(passes.status())) passes = false;
+    RETURN_IF_ERROR(passes.status());
+    if (*passes && *defined == committed) return absl::OkStatus();
+    if (*passes && ShowsAllFields(row, table))
+      return AddDefined(committed, row.event, table, row.values);
+  }
+  if (!sends_messages_) return absl::OkStatus();
   ASSIGN_OR_RETURN(LogicalMessage message, MessageOfPassingRow(committed, row));
   return changes_.AddMessage(committed, row.event, std::move(message));
 }
@@ -90,22 +110,28 @@ absl::Status PassingRowCheck::AddDescribed(runtime::Timestamp committed, const D
 absl::Status PassingRowCheck::Add(runtime::Timestamp committed, const std::string& name,
                                   const PassingRow& row) {
   const std::optional<runtime::Timestamp> defined = TimeOfDefinition(committed, row.table);
-  if (!defined) return absl::OkStatus();
+  // A publication that the table has left sends only the rows that are described for it.
+  if (!defined || (*defined != committed && !publications_.empty())) return absl::OkStatus();
   const PublishedTable& table = tables_at_(*defined).all().at(row.table);
-  if (&tables_at_(committed) == &tables_at_(committed - runtime::Duration(1)))
-    return AddAsRow(committed, name, table, row.values);
+  return AddDefined(committed, name, table, row.values);
+}
 
-  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(row.values, committed));
-  ASSIGN_OR_RETURN(Row values, DecodePassingValues(*table.stored, row.values, committed));
-  if (!HasAllValues(table, values, texts)) return AddAsMessage(committed, name, table, row.values);
+absl::Status PassingRowCheck::AddDefined(runtime::Timestamp committed, const std::string& name,
+                                         const PublishedTable& table, const std::string& values) {
+  if (&tables_at_(committed) == &tables_at_(committed - runtime::Duration(1)))
+    return AddAsRow(committed, name, table, values);
+
+  ASSIGN_OR_RETURN(const PassingTexts texts, DecodePassingTexts(values, committed));
+  ASSIGN_OR_RETURN(Row row, DecodePassingValues(*table.stored, values, committed));
+  if (!HasAllValues(table, row, texts)) return AddAsMessage(committed, name, table, values);
   ASSIGN_OR_RETURN(const Demands* const demands, DemandsOf(committed, table));
-  absl::StatusOr<std::optional<Row>> tested = KeysToLookUp(*demands, table, std::move(values));
+  absl::StatusOr<std::optional<Row>> tested = KeysToLookUp(*demands, table, std::move(row));
   if (IsFaultOfRow(tested.status())) tested = std::optional<Row>();
   ASSIGN_OR_RETURN(std::optional<Row> keys, std::move(tested));
-  if (!keys) return AddAsMessage(committed, name, table, row.values);
-  if (keys->empty()) return AddAsRow(committed, name, table, row.values);
+  if (!keys) return AddAsMessage(committed, name, table, values);
+  if (keys->empty()) return AddAsRow(committed, name, table, values);
   return undecided_.Add({Datum(committed.nanoseconds()), Datum(name),
-                         Datum(static_cast<int64_t>(row.table.value())), Datum(row.values),
+                         Datum(static_cast<int64_t>(table.stored->id.value())), Datum(values),
                          Datum(Array{*std::move(keys)})});
 }
 
@@ -216,6 +242,8 @@ runtime::Task<absl::Status> PassingRowCheck::Finish(txn::Gateway* gateway) {
 absl::Status PassingRowCheck::AddAsRow(runtime::Timestamp committed, const std::string& name,
                                        const PublishedTable& table, const std::string& values) {
   ASSIGN_OR_RETURN(const Row row, DecodePassingValues(*table.stored, values, committed));
+  if (name.starts_with(kNameOfPresentRows))
+    return changes_.Add(committed, name, {.table = &table, .after = row});
   return changes_.AddPassingRow(committed, name, table, row);
 }
 

@@ -69,6 +69,9 @@ class PassingRowCheck {
   // nullopt if the table is published neither before nor after the commit.
   std::optional<runtime::Timestamp> TimeOfDefinition(runtime::Timestamp committed,
                                                      TableId id) const;
+  // Adds the row in the form that `table` allows, or leaves the choice to Finish().
+  absl::Status AddDefined(runtime::Timestamp committed, const std::string& name,
+                          const PublishedTable& table, const std::string& values);
   absl::StatusOr<const Demands*> DemandsOf(runtime::Timestamp committed,
                                            const PublishedTable& table);
   // Returns the row's keys among the rebuilt ones, or nullopt if it breaks another demand.

@@ -1,7 +1,7 @@
 // DescribedRow: a row that brings its own names to the change stream (CS-EVENT).
 //
-// A table may join and leave a publication within one transaction. No committed catalog shows that,
-// so the transaction leaves the table's new rows in this form. The stream sends them as messages.
+// No committed catalog shows which rows a table had when it left a publication. So the transaction
+// then leaves the table's new rows in this form, if they pass that publication's row filter.
 // Format: docs/formats.md, "Events".
 #ifndef SQL_EXEC_DESCRIBED_ROW_H_
 #define SQL_EXEC_DESCRIBED_ROW_H_
@@ -15,6 +15,9 @@
 #include "sql/exec/stream_events.h"
 
 namespace sql {
+
+// `event` starts with this if the row is still in its table. Such rows follow the removed ones.
+inline constexpr char kNameOfPresentRows[] = "\xff";
 
 struct DescribedRow {
   TableId table = {};

@@ -403,8 +403,7 @@ absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
 
 void LoopRows::NoteInsertion(TableId table) {
   const runtime::OnLoop on_loop;
-  if (rows_->insertions().Has(table) || HasLeftPublications(frame_, table)) return;
-  rows_->insertions().tables.push_back(table);
+  if (!rows_->insertions().Has(table)) rows_->insertions().tables.push_back(table);
 }
 
 bool LoopRows::RecordsPassingRows(const Table& table) const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <numeric>
@@ -27,6 +28,7 @@
 #include "sql/migration/new_row_notes.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/rows/row_codec.h"
+#include "sql/types/error.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
@@ -52,6 +54,39 @@ bool SendsPassingRows(const Catalog& catalog, TableId id) {
 // Returns the catalog without the transaction's changes, in the frame's database.
 Catalog CatalogBeforeTransaction(const Frame& frame) {
   return {frame.transaction()->committed_catalog(), {.database = frame.catalog().scope().database}};
+}
+
+// A transaction notes what its changes of publications have done to a table with new rows. A note
+// is an event that no stream sends, so it rolls back with a savepoint.
+constexpr uint64_t kNoteOfLeaving = 0;  // The table has left a publication.
+constexpr uint64_t kNoteOfJoining = 1;  // It has joined one, or one has changed its rules for it.
+uint64_t NoteOfJoining(const Publication& publication) { return 2 + publication.id.value(); }
+
+txn::Key KeyOfTableNote(const Frame& frame, TableId table, uint64_t note) {
+  txn::Key key;
+  const auto keep = [&key](txn::Key mark) {
+    key = std::move(mark);
+    return absl::OkStatus();
+  };
+  WriteEvent(table, frame.transaction()->underlying().id(), ~note,
+             PassingRow{.table = {}, .key = {}, .refilled = true}, keep)
+      .IgnoreError();
+  return key;
+}
+
+absl::StatusOr<bool> HasTableNote(const Frame& frame, TableId table, uint64_t note) {
+  const txn::WriteBuffer* const writes = frame.transaction()->writes();
+  if (!frame.catalog().is_draft() || writes == nullptr) return false;
+  ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*writes, KeyOfTableNote(frame, table, note)));
+  return written.has_value();
+}
+
+absl::Status RefusePassingRows(const Table& table) {
+  return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
+                   .message = absl::StrCat("changing the publications of table \"", table.name,
+                                           "\" is not supported after an insert in a transaction "
+                                           "that also removes new rows"),
+                   .hint = "Commit the change of the publication first."});
 }
 
 void WarnOfPassingRows(const Frame& frame, const Table& table) {
@@ -109,6 +144,8 @@ absl::Status LeaveEvent(const Frame& frame, ObjectId owner, const StreamEvent& e
 }
 
 absl::Status RecordPassingRow(const Frame& frame, const Table& table, const PassingRow& row) {
+  ASSIGN_OR_RETURN(const bool has_joined, HasTableNote(frame, table.id, kNoteOfJoining));
+  if (has_joined) return RefusePassingRows(table);
   if (AllowsEvents(frame)) return LeaveEvent(frame, TableOfKey(row.key), row);
   WarnOfPassingRows(frame, table);
   return absl::OkStatus();
@@ -134,8 +171,7 @@ absl::StatusOr<NamedRows> TakeWrittenRows(const Frame& frame, const Catalog& cat
       bytes += value->size();
       ASSIGN_OR_RETURN(std::optional<PassingRow> row,
                        EventOfWrittenRow(frame, codec, table, {reader.key(), *std::move(value)}));
-      // These rows follow those that are removed already.
-      if (row) rows.push_back({"\xff" + reader.key(), *std::move(row)});
+      if (row) rows.push_back({kNameOfPresentRows + reader.key(), *std::move(row)});
     }
     reader.Next();
   }
@@ -208,12 +244,45 @@ runtime::Task<absl::Status> VisitNewRows(const Frame* frame, const Catalog* cata
   co_return absl::OkStatus();
 }
 
-// Whether the catalog has both objects, and the publication has the table.
-bool IsInPublication(const Catalog& catalog, ObjectId publication, TableId id) {
+runtime::Task<absl::StatusOr<bool>> HasNewRows(const Frame* frame, const Catalog* catalog,
+                                               const Table* table, bool removed) {
+  bool found = false;
+  const auto stop = [&found](const NamedRow&) {
+    found = true;
+    return absl::CancelledError();
+  };
+  const absl::Status status = co_await VisitNewRows(frame, catalog, table, removed, stop);
+  if (!found) CO_RETURN_IF_ERROR(status);
+  co_return found;
+}
+
+// Returns how the publication sends the table's inserts. The catalog may lack either object.
+PublishedAs HowInsertsAreSent(const Catalog& catalog, ObjectId publication, TableId id) {
   const auto* const found = ObjectAs<Publication>(catalog.Find(publication));
   const Table* const table = catalog.FindTable(id);
-  return found != nullptr && table != nullptr &&
-         HowPublished(catalog, *found, *table).table != nullptr;
+  if (found == nullptr || table == nullptr || (found->actions & Publication::kInsert) == 0)
+    return {};
+  return HowPublished(catalog, *found, *table);
+}
+
+// Whether a step has added the table to a publication, or changed its row filter or column list.
+bool HasNewRules(const PublishedAs& before, const PublishedAs& after) {
+  if (before.table == nullptr || after.table == nullptr) return after.table != nullptr;
+  const auto is_same = [](const Column& a, const Column& b) {
+    return a.name == b.name && a.type == b.type;
+  };
+  // A step that changes the columns only adapts the rules to them.
+  if (before.table->id == after.table->id &&
+      !std::ranges::equal(before.table->columns, after.table->columns, is_same)) {
+    return false;
+  }
+  const auto rules = [](const PublishedAs& as) {
+    std::vector<std::string> texts = {as.filter == nullptr ? "" : as.filter->tree};
+    for (const size_t i : as.columns) texts.push_back(as.table->columns[i].name);
+    std::sort(texts.begin() + 1, texts.end());
+    return texts;
+  };
+  return rules(before) != rules(after);
 }
 
 // Whether the row filter lets the row pass. It holds back only a row that it can judge.
@@ -243,6 +312,11 @@ runtime::Task<absl::Status> DescribeNewRows(const Frame* frame, const Catalog* c
   if (as.filter != nullptr) {
     CO_ASSIGN_OR_RETURN(filter, BindTableExpression(*catalog, *as.filter, as.table, kBooleanType));
   }
+  const Catalog& committed = frame->transaction()->committed_catalog();
+  // A stream reads the events of a table only if a committed catalog publishes it.
+  const ObjectId owner = HowInsertsAreSent(committed, publication->id, table->id).table != nullptr
+                             ? RootOf(*catalog, *table).id
+                             : catalog->scope().database;
   const auto describe = [&](const NamedRow& one) -> absl::Status {
     if (filter != nullptr) {
       ASSIGN_OR_RETURN(const bool passes,
@@ -251,23 +325,80 @@ runtime::Task<absl::Status> DescribeNewRows(const Frame* frame, const Catalog* c
     }
     described.event = one.name;
     described.values = one.row.values;
-    return LeaveEvent(*frame, catalog->scope().database, WrapDescribedRow(described));
+    return LeaveEvent(*frame, owner, WrapDescribedRow(described));
   };
-  for (const bool removed : {true, false})
-    CO_RETURN_IF_ERROR(co_await VisitNewRows(frame, catalog, table, removed, describe));
+  CO_RETURN_IF_ERROR(co_await VisitNewRows(frame, catalog, table, /*removed=*/true, describe));
+  // KeepNewRows() has recorded all rows of an old table that is dropped.
+  if (frame->catalog().Find(table->id) == nullptr && committed.Find(table->id) != nullptr)
+    co_return absl::OkStatus();
+  co_return co_await VisitNewRows(frame, catalog, table, /*removed=*/false, describe);
+}
+
+// Describes the table's new rows for the publications that it has just left.
+runtime::Task<absl::Status> FollowLeaving(const Frame* frame, const Catalog* before,
+                                          const Table* table) {
+  std::vector<const Publication*> left = PublicationsOf(*before);
+  std::erase_if(left, [&](const Publication* one) {
+    return HowInsertsAreSent(*before, one->id, table->id).table == nullptr ||
+           HowInsertsAreSent(frame->catalog(), one->id, table->id).table != nullptr;
+  });
+  if (left.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool has_left, HasTableNote(*frame, table->id, kNoteOfLeaving));
+  if (has_left) {
+    // A row gets another name when it is removed, so a stream of both publications gets it twice.
+    CO_ASSIGN_OR_RETURN(const bool removed, co_await HasNewRows(frame, before, table, true));
+    if (removed) co_return RefusePassingRows(*table);
+  }
+  const bool dropped = frame->catalog().Find(table->id) == nullptr;
+  for (const Publication* publication : left) {
+    // After a join, nothing tells which of the new rows the publication has covered.
+    CO_ASSIGN_OR_RETURN(const bool has_joined,
+                        HasTableNote(*frame, table->id, NoteOfJoining(*publication)));
+    if (has_joined && dropped) co_return RefusePassingRows(*table);
+    if (!has_joined)
+      CO_RETURN_IF_ERROR(co_await DescribeNewRows(frame, before, publication, table));
+  }
+  if (dropped) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool has_rows, co_await HasNewRows(frame, before, table, false));
+  if (!has_rows) co_return absl::OkStatus();
+  co_return frame->transaction()->Delete(KeyOfTableNote(*frame, table->id, kNoteOfLeaving));
+}
+
+// A stream would judge the table's earlier passing rows by the rules that the step has made.
+runtime::Task<absl::Status> FollowJoining(const Frame* frame, const Catalog* before,
+                                          const Table* table) {
+  std::vector<uint64_t> notes;
+  for (const Publication* one : PublicationsOf(frame->catalog())) {
+    if (HasNewRules(HowInsertsAreSent(*before, one->id, table->id),
+                    HowInsertsAreSent(frame->catalog(), one->id, table->id))) {
+      notes.push_back(NoteOfJoining(*one));
+    }
+  }
+  if (notes.empty()) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool removed, co_await HasNewRows(frame, before, table, true));
+  if (removed) co_return RefusePassingRows(*table);
+  CO_ASSIGN_OR_RETURN(const bool has_rows, co_await HasNewRows(frame, before, table, false));
+  if (!has_rows) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool has_left, HasTableNote(*frame, table->id, kNoteOfLeaving));
+  CO_ASSIGN_OR_RETURN(const bool has_joined, HasTableNote(*frame, table->id, kNoteOfJoining));
+  if (!has_left && !has_joined && !SendsPassingRows(*before, table->id)) {
+    // No publication has covered these rows, so they may be removed without a trace.
+    auto& tables = frame->transaction()->insertions().tables;
+    tables.erase(std::ranges::find(tables, table->id));
+  }
+  notes.push_back(kNoteOfJoining);
+  for (const uint64_t note : notes)
+    CO_RETURN_IF_ERROR(frame->transaction()->Delete(KeyOfTableNote(*frame, table->id, note)));
   co_return absl::OkStatus();
 }
 
 }  // namespace
 
-bool HasLeftPublications(const Frame& frame, TableId id) {
-  return frame.catalog().is_draft() && !SendsPassingRows(frame.catalog(), id) &&
-         SendsPassingRows(CatalogBeforeTransaction(frame), id);
-}
-
 bool MayHavePassingRows(const Frame& frame, const Table& table) {
-  return frame.transaction()->insertions().Has(table.id) &&
-         (SendsPassingRows(frame.catalog(), table.id) || HasLeftPublications(frame, table.id));
+  if (!frame.transaction()->insertions().Has(table.id)) return false;
+  if (SendsPassingRows(frame.catalog(), table.id)) return true;
+  if (AllowsEvents(frame)) return HasTableNote(frame, table.id, kNoteOfLeaving).value_or(true);
+  return frame.catalog().is_draft() && SendsPassingRows(CatalogBeforeTransaction(frame), table.id);
 }
 
 absl::Status RecordIfWritten(const Frame& frame, const Table& table, const txn::Key& key) {
@@ -298,7 +429,7 @@ runtime::Task<absl::Status> KeepNewRows(const Frame* frame, const SchemaStep* st
       return work.rewrite && work.table == table->id;
     };
     const bool dropped = change.second == nullptr;
-    // A stream cannot decode a table that is created and dropped. DescribeLeavingRows() covers it.
+    // A stream cannot decode a table that is created and dropped. FollowLeaving() covers it.
     if (dropped && transaction->committed_catalog().Find(table->id) == nullptr) continue;
     std::function<absl::Status(const NamedRow&)> keep;
     if (dropped || std::ranges::count(step->edit.truncated, table->id) > 0) {
@@ -316,20 +447,15 @@ runtime::Task<absl::Status> KeepNewRows(const Frame* frame, const SchemaStep* st
   co_return absl::OkStatus();
 }
 
-runtime::Task<absl::Status> DescribeLeavingRows(const Frame* frame, const Catalog* before) {
-  const SqlTransaction::Insertions& insertions = frame->transaction()->insertions();
-  if (insertions.tables.empty() || !AllowsEvents(*frame)) co_return absl::OkStatus();
-  for (const Publication* publication : PublicationsOf(*before)) {
-    if ((publication->actions & Publication::kInsert) == 0) continue;
-    for (const TableId id : insertions.tables) {
-      if (IsInPublication(frame->transaction()->committed_catalog(), publication->id, id) ||
-          IsInPublication(frame->catalog(), publication->id, id) ||
-          !IsInPublication(*before, publication->id, id)) {
-        continue;
-      }
-      CO_RETURN_IF_ERROR(
-          co_await DescribeNewRows(frame, before, publication, before->FindTable(id)));
-    }
+runtime::Task<absl::Status> FollowPublications(const Frame* frame, const Catalog* before) {
+  if (!AllowsEvents(*frame)) co_return absl::OkStatus();
+  // FollowJoining() may shorten the transaction's list.
+  const auto tables = frame->transaction()->insertions().tables;
+  for (const TableId id : tables) {
+    const Table* const table = before->FindTable(id);
+    if (table == nullptr) continue;
+    CO_RETURN_IF_ERROR(co_await FollowLeaving(frame, before, table));
+    CO_RETURN_IF_ERROR(co_await FollowJoining(frame, before, table));
   }
   co_return absl::OkStatus();
 }

@@ -14,10 +14,8 @@ namespace sql {
 
 struct SchemaStep;  // Defined in sql/migration/migration.h.
 
-// Whether the frame's transaction has taken the table out of all publications.
-bool HasLeftPublications(const Frame& frame, TableId id);
-// Whether the transaction has inserted into the table, and a publication has the table, or had it
-// before the transaction.
+// Whether the transaction has inserted into the table, and a publication has the table, or has lost
+// it while it had new rows.
 bool MayHavePassingRows(const Frame& frame, const Table& table);
 // Records the row at `key` if the transaction has written it. If MayHavePassingRows(), call it
 // before the row is deleted.
@@ -29,9 +27,10 @@ bool MarksAllArrivals(const Frame& frame, const txn::Key& key);
 // Records the new rows of the tables that the step truncates or drops, and notes those of the
 // tables that it rewrites. Call it before the step is applied.
 runtime::Task<absl::Status> KeepNewRows(const Frame* frame, const SchemaStep* step);
-// Describes the new rows of each table that has just left a publication which it joined in this
-// transaction. Call it after a step is applied to `before`, and before its work on rows.
-runtime::Task<absl::Status> DescribeLeavingRows(const Frame* frame, const Catalog* before);
+// Describes the new rows of each table that has just left a publication. Refuses a change of a
+// publication after which streams would misjudge passing rows. Call it after a step is applied to
+// `before`, and before its work on rows.
+runtime::Task<absl::Status> FollowPublications(const Frame* frame, const Catalog* before);
 
 }  // namespace sql
 

@@ -306,7 +306,7 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   frame->NoteSchemaChange();
   frame->UseCatalog(migration.catalog().current());
   context.after = frame->visible_catalog();
-  CO_RETURN_IF_ERROR(co_await DescribeLeavingRows(frame, context.before.get()));
+  CO_RETURN_IF_ERROR(co_await FollowPublications(frame, context.before.get()));
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
   CO_RETURN_IF_ERROR(co_await frame->transaction()->reader().BeforeRowWork(step));
