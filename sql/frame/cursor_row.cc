@@ -127,7 +127,8 @@ Task<absl::Status> CheckSameKeys(const Frame* frame, const Table* table, runtime
   co_return SnapshotOutdated("update", "The table was rebuilt after the cursor was opened.");
 }
 
-// As in PostgreSQL, a row that has left its partition counts as deleted.
+// As in PostgreSQL, a row that has left its partition counts as deleted. But if it leaves while the
+// statement waits for it, the statement fails.
 Task<absl::Status> UpdateIdentity(const Frame* frame, const Table* table, CursorOpening opening,
                                   Row* identity) {
   // An outer join may have found no row.
@@ -143,10 +144,14 @@ Task<absl::Status> UpdateIdentity(const Frame* frame, const Table* table, Cursor
   std::vector<RowTrail> trails = {{.key = first}};
   // Nobody else can move a row after this transaction has, so the commits come first.
   if (opening.snapshot) {
+    const runtime::Timestamp begun = frame->session().database.catalogs().truetime().Now().earliest;
     const runtime::Timestamp outer = transaction->reader().UseSnapshot(*opening.snapshot);
     const absl::Status followed = co_await FollowCommittedMoves(transaction, table, &trails);
     transaction->reader().UseSnapshot(outer);
     CO_RETURN_IF_ERROR(followed);
+    const RowTrail& last = trails.front();
+    if (!last.deleted && TableOfKey(last.key) != TableOfKey(first) && last.since.first > begun)
+      co_return SnapshotOutdated("update", "The cursor's row was moved to another partition.");
   }
   CO_RETURN_IF_ERROR(co_await FollowOwnMoves(transaction, table, opening.mark, &trails));
   const RowTrail trail = std::move(trails.front());
@@ -159,11 +164,17 @@ Task<absl::Status> UpdateIdentity(const Frame* frame, const Table* table, Cursor
   co_return absl::OkStatus();
 }
 
+// Returns the query that has WHERE CURRENT OF. It may be inside EXPLAIN or COPY.
+BoundStatement QueryAtCursor(const BoundStatement& written) {
+  if (const auto* const explain = std::get_if<syntax::Explain>(&written.statement->node))
+    return written.Within(*explain->statement);
+  const auto* const copy = std::get_if<syntax::Copy>(&written.statement->node);
+  return copy != nullptr && copy->query != nullptr ? written.Within(*copy->query) : written;
+}
+
 // A statement that will be refused must lock no row.
 absl::Status CheckRightsBeforeLocks(const Frame& frame) {
-  const auto* const explain = std::get_if<syntax::Explain>(&frame.statement().statement->node);
-  const BoundStatement query =
-      explain != nullptr ? frame.statement().Within(*explain->statement) : frame.statement();
+  const BoundStatement query = QueryAtCursor(frame.statement());
   ASSIGN_OR_RETURN(const PlannedPtr plan,
                    query.Plan(frame.visible_catalog(), &frame.session().database.sizes(),
                               frame.transaction()->isolation(), &frame));

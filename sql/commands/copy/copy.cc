@@ -16,6 +16,7 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/copy/copy_format.h"
 #include "sql/exec/spill/row_store.h"
+#include "sql/frame/cursor_row.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
@@ -291,7 +292,10 @@ Task<absl::Status> RunCopyTo(Frame* frame, ResultSink* sink) {
   const absl::Cleanup ended = [&progress] { progress = {}; };
   const auto& query = frame->node<syntax::Copy>().query;
   const bool writes = query != nullptr && !std::holds_alternative<syntax::Select>(query->node);
-  BlockStep step{.work = &SendCopyData, .statement = &frame->statement()};
+  const auto send = [](Frame* inner, ResultSink* results) {
+    return WorkOnCursorRow(inner, &SendCopyData, results);
+  };
+  BlockStep step{.work = send, .statement = &frame->statement()};
   co_return co_await Transact(frame, std::move(step), writes, sink);
 }
 
