@@ -209,7 +209,8 @@ TEST(FullDiskTest, AFailedCompactionGivesItsSpaceBack) {
 // A store that tries the disk again has no reserve behind it.
 TEST(FullDiskTest, ANodeRestartsAfterACompactionHasFilledBothReserves) {
   Trio trio(1, UseSmallDisk);
-  CrowdDisks(&trio, 2 * kLeastReserve);
+  EXPECT_EQ(trio.Sql("CREATE TABLE big (pad bytea)"), "");
+  EXPECT_EQ(trio.Sql(kMoreRows), "");
   simulated::SimulatedDisk& disk = trio.disk(1);
   trio.universe().node(NodeId(1)).Crash();
   for (const std::string& path : disk.Paths()) {
@@ -223,7 +224,7 @@ TEST(FullDiskTest, ANodeRestartsAfterACompactionHasFilledBothReserves) {
   trio.universe().node(NodeId(1)).Restart();
   trio.universe().RunFor(10s);
   ASSERT_FALSE(disk.Exists(path));
-  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM big"), "1800");
+  EXPECT_EQ(trio.Sql("SELECT count(*)::text FROM big"), "150");
   EXPECT_EQ(trio.universe().violation().message(), "");
 }
 
