@@ -81,12 +81,15 @@ absl::StatusOr<bool> HasTableNote(const Frame& frame, TableId table, uint64_t no
   return written.has_value();
 }
 
-absl::Status RefusePassingRows(const Table& table) {
-  return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
-                   .message = absl::StrCat("changing the publications of table \"", table.name,
-                                           "\" is not supported after an insert in a transaction "
-                                           "that also removes new rows"),
-                   .hint = "Commit the change of the publication first."});
+// Nothing tells which rules covered a row if a publication changes between the inserts. Release
+// 0.2.0 commits such transactions, so they get a warning and no error.
+void WarnOfChangedPublications(const Frame& frame, const Table& table) {
+  if (std::exchange(frame.transaction()->insertions().warned, true)) return;
+  frame.notices().push_back(
+      {.sqlstate = sqlstate::kWarning,
+       .message = absl::StrCat("change streams may omit or repeat the rows of \"", table.name,
+                               "\" that this transaction inserts and deletes"),
+       .hint = "Commit the change of the publication before you insert."});
 }
 
 void WarnOfPassingRows(const Frame& frame, const Table& table) {
@@ -145,7 +148,10 @@ absl::Status LeaveEvent(const Frame& frame, ObjectId owner, const StreamEvent& e
 
 absl::Status RecordPassingRow(const Frame& frame, const Table& table, const PassingRow& row) {
   ASSIGN_OR_RETURN(const bool has_joined, HasTableNote(frame, table.id, kNoteOfJoining));
-  if (has_joined) return RefusePassingRows(table);
+  if (has_joined) {
+    WarnOfChangedPublications(frame, table);
+    return absl::OkStatus();
+  }
   if (AllowsEvents(frame)) return LeaveEvent(frame, TableOfKey(row.key), row);
   WarnOfPassingRows(frame, table);
   return absl::OkStatus();
@@ -347,14 +353,14 @@ runtime::Task<absl::Status> FollowLeaving(const Frame* frame, const Catalog* bef
   if (has_left) {
     // A row gets another name when it is removed, so a stream of both publications gets it twice.
     CO_ASSIGN_OR_RETURN(const bool removed, co_await HasNewRows(frame, before, table, true));
-    if (removed) co_return RefusePassingRows(*table);
+    if (removed) WarnOfChangedPublications(*frame, *table);
   }
   const bool dropped = frame->catalog().Find(table->id) == nullptr;
   for (const Publication* publication : left) {
     // After a join, nothing tells which of the new rows the publication has covered.
     CO_ASSIGN_OR_RETURN(const bool has_joined,
                         HasTableNote(*frame, table->id, NoteOfJoining(*publication)));
-    if (has_joined && dropped) co_return RefusePassingRows(*table);
+    if (has_joined && dropped) WarnOfChangedPublications(*frame, *table);
     if (!has_joined)
       CO_RETURN_IF_ERROR(co_await DescribeNewRows(frame, before, publication, table));
   }
@@ -376,7 +382,7 @@ runtime::Task<absl::Status> FollowJoining(const Frame* frame, const Catalog* bef
   }
   if (notes.empty()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const bool removed, co_await HasNewRows(frame, before, table, true));
-  if (removed) co_return RefusePassingRows(*table);
+  if (removed) WarnOfChangedPublications(*frame, *table);
   CO_ASSIGN_OR_RETURN(const bool has_rows, co_await HasNewRows(frame, before, table, false));
   if (!has_rows) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const bool has_left, HasTableNote(*frame, table->id, kNoteOfLeaving));

@@ -27,7 +27,7 @@ bool MarksAllArrivals(const Frame& frame, const txn::Key& key);
 // Records the new rows of the tables that the step truncates or drops, and notes those of the
 // tables that it rewrites. Call it before the step is applied.
 runtime::Task<absl::Status> KeepNewRows(const Frame* frame, const SchemaStep* step);
-// Describes the new rows of each table that has just left a publication. Refuses a change of a
+// Describes the new rows of each table that has just left a publication. Warns of a change of a
 // publication after which streams would misjudge passing rows. Call it after a step is applied to
 // `before`, and before its work on rows.
 runtime::Task<absl::Status> FollowPublications(const Frame* frame, const Catalog* before);

@@ -119,6 +119,24 @@ TEST_F(StreamEvents, AreOmittedWithAWarningBelowLevel3) {
               IsEmpty());
 }
 
+TEST_F(StreamEvents, AChangeOfPublicationsBetweenInsertsCommitsWithAWarning) {
+  const auto warning = ElementsAre(StartsWith("change streams may omit or repeat the rows of"));
+  EXPECT_THAT(WarningsOf("INSERT INTO t VALUES (4, 40); DELETE FROM t WHERE id = 4;"
+                         "ALTER PUBLICATION p SET TABLE t WHERE (id > 0)"),
+              warning);
+  EXPECT_EQ(Sent("line->>'action'"), "begin insert delete commit");
+  EXPECT_THAT(WarningsOf("INSERT INTO t VALUES (5, 50);"
+                         "ALTER PUBLICATION p SET TABLE t WHERE (id > 1);"
+                         "INSERT INTO t VALUES (6, 60); DELETE FROM t WHERE id = 5"),
+              warning);
+  EXPECT_EQ(Sent("line->>'action'"), "begin insert commit");
+  EXPECT_THAT(WarningsOf("CREATE PUBLICATION q FOR TABLE t; INSERT INTO t VALUES (7, 70), (8, 80);"
+                         "ALTER PUBLICATION p DROP TABLE t; DELETE FROM t WHERE id = 7;"
+                         "ALTER PUBLICATION q DROP TABLE t"),
+              warning);
+  EXPECT_EQ(Sent("line->>'action'"), "begin insert insert commit");
+}
+
 // These definitions are stored as release 0.2.0 stores them.
 TEST_F(StreamEvents, DefinitionsBelowLevel3KeepTheFormerTypes) {
   SetLevel(runtime::Level::k2);
