@@ -102,7 +102,9 @@ std::string SettingsToShow(const CLI::App& start) {
     if (name == "help") continue;
     std::string value =
         option->empty() ? option->get_default_str() : absl::StrJoin(option->results(), ", ");
-    if (option->empty() && option->get_items_expected_max() == 0) value = "false";
+    if (option->empty() && option->get_items_expected_max() == 0) {
+      value = name == "rest-when-idle" ? "true" : "false";
+    }
     if (option->get_type_name() == "SECRET" && !value.empty()) value = sql::syntax::kHiddenValue;
     absl::StrAppend(&lines, name, " = ", absl::CEscape(value), option->empty() ? " (default)" : "",
                     "\n");

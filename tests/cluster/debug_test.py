@@ -73,7 +73,8 @@ class WithMajority(ThreeNodes):
         self.assertIn("Nothing is missing", members["summary.txt"])
         self.assertEqual([], [name for name, text in members.items() if JOIN_SECRET in text])
         for line in ("zone = zone3", "keep-versions = 1234", "join-secret = <hidden>",
-                     "enforce-rights = true", "replicas = 3 (default)"):
+                     "enforce-rights = true", "replicas = 3 (default)",
+                     "rest-when-idle = true (default)"):
             self.assertIn(line, members["nodes/3/settings.txt"].splitlines())
         self.assertIn("isochron_build_info", members["nodes/3/metrics.txt"])
         for text in ("error paxos.disk_full", "log.opened", "INSERT INTO t VALUES (?)"):
