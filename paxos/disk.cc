@@ -69,7 +69,7 @@ void LogTakenBack(runtime::World* world, const absl::StatusOr<TakenBack>& taken)
   }
 }
 
-// The opening of the store reports the errors.
+// This function ignores errors, because the store reports them when it opens.
 void FreeUnfinishedTables(leveldb::Env* files, const std::string& directory) {
   const absl::StatusOr<std::string> newest = storage::NewestGeneration(files, directory);
   if (!newest.ok() || storage::IsSetAside(files, *newest).value_or(true)) return;

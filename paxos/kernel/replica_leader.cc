@@ -365,7 +365,7 @@ absl::StatusOr<Proposed> Replica::Propose(std::string command, Timestamp at_leas
   if (leadership_->reconfiguring) {
     return absl::UnavailableError("the members of the group are being changed");
   }
-  // Without a promise for so long, the leader has rested. The entry must still get a recent time.
+  // A leader that has promised nothing for a whole lease has rested. The entry needs a recent time.
   if (leadership_->last_timestamp + options_.lease + moment.lease_slack < moment.now.earliest) {
     at_least = std::max(at_least, moment.now.earliest);
   }

@@ -28,7 +28,7 @@ bool Replica::IsQuiet(const Moment& moment) const {
 std::optional<Renewal> Replica::RenewTogether(const JointRequest& request, const Moment& moment) {
   // PX-WITHIN-LEASE: IsQuiet() ensures that the lease extends past the joint promise.
   if (!IsQuiet(moment)) return std::nullopt;
-  // PX-CEILING: after a rest, the saved part of the lease may not.
+  // PX-CEILING: after a rest, the saved part of the lease may end before that promise.
   if (request.promise >= saved_end()) return std::nullopt;
   // PX-SLACK: only Renew() can ask a learner for a shorter vote than the others.
   if (request.vote.length > options_.lease &&

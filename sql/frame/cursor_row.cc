@@ -108,7 +108,7 @@ Task<absl::Status> FollowOwnMoves(SqlTransaction* transaction, const Table* tabl
   OwnDeletions deletions(transaction);
   const absl::Status followed = (co_await FollowTrails(&deletions, table, trails)).status();
   if (!absl::IsAborted(followed)) co_return followed;
-  // A new attempt would fare no better.
+  // A retry would meet the same error, so the statement fails at once.
   co_return SqlError(sqlstate::kLimitExceeded,
                      absl::StrCat("the cursor's row of \"", table->name,
                                   "\" has moved too often, or its key is too long to follow"));
