@@ -32,6 +32,8 @@ namespace {
 // How long to wait for a leader. A shard is normally leaderless for at most one lease.
 constexpr runtime::Duration kLeaderMax = std::chrono::seconds(10);
 constexpr runtime::Duration kLookAgain = std::chrono::milliseconds(100);
+// How long to wait for a change of the shard that explains a refused order.
+constexpr runtime::Duration kChangeMax = std::chrono::seconds(3);
 constexpr runtime::Duration kHoldMax = std::chrono::seconds(2);
 // The minimum must exceed the few seconds that a restart takes.
 constexpr runtime::Duration kReplaceAfterMin = std::chrono::seconds(10);
@@ -115,7 +117,7 @@ Task<absl::StatusOr<ShardFunctions::Planned>> ShardFunctions::Plan(Planner plann
     absl::StatusOr<Order> order = planner(picture);
     if (order.ok()) {
       const auto shard = std::ranges::find(picture.shards, order->group, &Picture::Shard::group);
-      co_return Planned{*std::move(order), shard->leader};
+      co_return Planned{*std::move(order), shard->leader, std::move(planner)};
     }
     if (!MayChange(order.status(), end)) co_return ToSql(order.status());
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
@@ -138,8 +140,17 @@ Task<absl::Status> ShardFunctions::Check(Checker checker) {
   }
 }
 
-Task<absl::Status> ShardFunctions::Give(Planned planned) {
-  const absl::Status done = co_await master_.Give(std::move(planned.order), planned.leader);
+Task<absl::StatusOr<Order>> ShardFunctions::Give(Planned planned) {
+  absl::Status done = co_await master_.Give(planned.order, planned.leader);
+  const runtime::MonotonicTime end = runtime::Now() + kChangeMax;
+  while (absl::IsFailedPrecondition(done) && runtime::Now() < end) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kLookAgain));
+    CO_ASSIGN_OR_RETURN(Planned next, co_await Plan(planned.planner));
+    if (next.order == planned.order && next.leader == planned.leader) continue;
+    planned = std::move(next);
+    done = co_await master_.Give(planned.order, planned.leader);
+  }
+  if (done.ok()) co_return planned.order;
   if (!absl::IsUnavailable(done) && !absl::IsDeadlineExceeded(done)) co_return ToSql(done);
   co_return ToSql(absl::UnknownError(
       absl::StrCat(done.message(), "; isochron.shards shows whether the change took effect")));
@@ -162,12 +173,12 @@ Task<ShardFunctions::Lines> ShardFunctions::SplitAt(Arguments arguments,
                       }));
   // Pin the boundary first, so that the master does not undo the split with a merge.
   CO_RETURN_IF_ERROR(co_await SetCut(key, /*wanted=*/true));
-  const absl::Status done = co_await Give(planned);
+  const absl::StatusOr<Order> done = co_await Give(planned);
   if (!done.ok()) {
     (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
-    co_return done;
+    co_return done.status();
   }
-  co_return Arguments{absl::StrCat("shard ", planned.order.group.value(), " ends there now")};
+  co_return Arguments{absl::StrCat("shard ", done->group.value(), " ends there now")};
 }
 
 Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
@@ -176,11 +187,11 @@ Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
   CO_ASSIGN_OR_RETURN(const Planned planned, co_await Plan([key](const Picture& picture) {
                         return shardmaster::MergeAt(picture, key);
                       }));
-  CO_RETURN_IF_ERROR(co_await Give(planned));
+  CO_ASSIGN_OR_RETURN(const Order done, co_await Give(planned));
   // The merge has happened. A cut that stays on record splits nothing, so this is no failure.
   (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
-  co_return Arguments{absl::StrCat("shard ", planned.order.group.value(), " has the rows of shard ",
-                                   planned.order.other.value(), ", too")};
+  co_return Arguments{absl::StrCat("shard ", done.group.value(), " has the rows of shard ",
+                                   done.other.value(), ", too")};
 }
 
 Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
@@ -195,7 +206,7 @@ Task<ShardFunctions::Lines> ShardFunctions::TransferLeader(Arguments arguments,
       }));
   // The hand-over does not need the first shard, and may be what that shard needs.
   (co_await runtime::WithTimeout(kHoldMax, master_.Hold(group))).IgnoreError();
-  CO_RETURN_IF_ERROR(co_await Give(planned));
+  CO_RETURN_IF_ERROR((co_await Give(planned)).status());
   co_return Arguments{absl::StrCat("node ", node.value(), " leads shard ", group.value())};
 }
 

@@ -43,11 +43,12 @@ class ShardFunctions {
   runtime::Task<absl::Status> CheckNodesFor(sql::NamedPlacement placement);
 
  private:
+  using Planner = std::function<absl::StatusOr<Order>(const Picture& picture)>;
   struct Planned {
     Order order;
     runtime::NodeId leader;
+    Planner planner;
   };
-  using Planner = std::function<absl::StatusOr<Order>(const Picture& picture)>;
   using Checker = std::function<absl::Status(const Picture& picture)>;
 
   // Both retry with a fresh picture while the callback returns UNAVAILABLE. A shard that was just
@@ -56,8 +57,9 @@ class ShardFunctions {
   runtime::Task<absl::Status> Check(Checker checker);
   // Checks that the shard exists, with or without a leader. Call it after taking a picture.
   absl::Status CheckKnown(storage::GroupId group) const;
-  // Sends the order to the shard's leader.
-  runtime::Task<absl::Status> Give(Planned planned);
+  // Sends the order to the shard's leader. If the shard or its leader has changed since the plan,
+  // the order is refused (SH-FENCE), and this plans it again. Returns the order that was done.
+  runtime::Task<absl::StatusOr<Order>> Give(Planned planned);
   // Adds or removes a pinned boundary, which prevents automatic merges at `key`.
   runtime::Task<absl::Status> SetCut(storage::Key key, bool wanted);
 

@@ -211,8 +211,12 @@ absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
   }
   const auto left = std::ranges::find(picture.shards, key,
                                       [](const Picture::Shard& shard) { return shard.range.end; });
-  if (key.empty() || left == picture.shards.end()) {
+  if (key.empty()) {
     return Refuse(absl::StrCat("there is no shard before ", Name(*right), " to merge it with"));
+  }
+  if (left == picture.shards.end()) {
+    return absl::UnavailableError(
+        absl::StrCat("the shard before ", Name(*right), " has no leader"));
   }
   if (MembersOf(*left) != MembersOf(*right)) {
     return Refuse(absl::StrCat(Name(*left), " is on ", ListNodes(MembersOf(*left)), " and ",

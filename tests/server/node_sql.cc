@@ -38,24 +38,32 @@ class Lines final : public sql::ResultSink {
   static Task<absl::Status> Done() { co_return absl::OkStatus(); }
 };
 
-Task<void> RunInSession(Node* node, std::string text, std::vector<std::string>* lines, bool* done) {
+Task<void> RunInSession(Node* node, std::string text, std::vector<std::string>* lines,
+                        size_t* done) {
   {
     sql::Session session(&node->front().database(), {});
     Lines sink;
     const absl::Status ran = co_await session.Run(std::move(text), &sink);
-    *lines = ran.ok() ? std::move(sink.lines) : std::vector{std::string(ran.message())};
+    if (!ran.ok()) sink.lines = {std::string(ran.message())};
+    lines->insert(lines->end(), sink.lines.begin(), sink.lines.end());
   }
-  *done = true;
+  ++*done;
 }
 
 }  // namespace
 
 std::vector<std::string> RunSql(Universe* universe, NodeId node, std::string text) {
+  return RunSqlAtOnce(universe, node, {std::move(text)});
+}
+
+std::vector<std::string> RunSqlAtOnce(Universe* universe, NodeId node,
+                                      const std::vector<std::string>& texts) {
   std::vector<std::string> lines;
-  bool done = false;
+  size_t done = 0;
   SimulatedNode* const program = FindNode(universe, node);
-  program->Spawn(RunInSession(program->node(), std::move(text), &lines, &done));
-  EXPECT_TRUE(universe->RunUntil([&] { return done; }, std::chrono::seconds(120)));
+  for (const std::string& text : texts)
+    program->Spawn(RunInSession(program->node(), text, &lines, &done));
+  EXPECT_TRUE(universe->RunUntil([&] { return done == texts.size(); }, std::chrono::seconds(120)));
   return lines;
 }
 

@@ -13,6 +13,9 @@ namespace server {
 // message of the error.
 std::vector<std::string> RunSql(simulated::Universe* universe, runtime::NodeId node,
                                 std::string text);
+// Runs each text in a session of its own. Returns their lines in the order in which they end.
+std::vector<std::string> RunSqlAtOnce(simulated::Universe* universe, runtime::NodeId node,
+                                      const std::vector<std::string>& texts);
 
 }  // namespace server
 

@@ -302,6 +302,22 @@ TEST(ShardMasterTest, SplitPointsAreRemovedWithTheirTable) {
   ExpectShardsAfter(&universe, "TRUNCATE b", kShards + 1);
 }
 
+TEST(ShardMasterTest, AnOrderByHandSurvivesAChangeOfItsShard) {
+  Universe universe(23);
+  Grow(&universe, 3);
+  ASSERT_TRUE(universe.RunUntil([&] { return AllHaveVoters(&universe, NodeId(2), 3); }, kLimit));
+  RunSql(&universe, NodeId(1), "CREATE TABLE t (id int PRIMARY KEY)");
+  const auto at_two_keys = [&universe](const char* function) {
+    return RunSqlAtOnce(&universe, NodeId(1),
+                        {absl::StrCat("SELECT isochron.", function, "('t', '3')"),
+                         absl::StrCat("SELECT isochron.", function, "('t', '6')")});
+  };
+  const auto split = testing::HasSubstr("ends there now");
+  EXPECT_THAT(at_two_keys("split_at"), ElementsAre(split, split));
+  const auto merged = testing::HasSubstr("has the rows of shard");
+  EXPECT_THAT(at_two_keys("merge_at"), ElementsAre(merged, merged));
+}
+
 TEST(ShardMasterTest, DedicatedShardsAreRemovedWithTheirTable) {
   Universe universe(22);
   Grow(&universe, 4);
