@@ -78,7 +78,8 @@ absl::string_view CutOff(char separator, absl::string_view* text) {
   const std::pair<absl::string_view, absl::string_view> parts =
       absl::StrSplit(*text, absl::MaxSplits(separator, 1));
   *text = parts.first;
-  return parts.second;
+  // A missing second part has a null pointer, which StrJoin() would pass to memcpy().
+  return parts.second.empty() ? "" : parts.second;
 }
 
 // `text` is what follows "postgresql://".
