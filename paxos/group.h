@@ -147,7 +147,7 @@ class Group final : private Applier::Listener {
   void GuardEnded();
   // The end of the leader's lease; Min() on other replicas.
   Timestamp lease_end() const { return replica_.lease_end(); }
-  // The part of it in which the leader may assign and promise. Rest leaves it behind (PX-REST).
+  // The leader assigns and promises only below this time. It stands still at rest (PX-REST).
   Timestamp saved_end() const { return replica_.saved_end(); }
   // Whether this leader has rested, and has too little room to guard or assign at the present.
   bool NeedsSavedRenewal() const;

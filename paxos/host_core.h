@@ -213,7 +213,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   };
   runtime::Task<void> RenewQuietGroups();
   Duration JointRenewalPeriod() const;
-  // The present, or less if a leader here has no saved votes that reach so far.
+  // Returns the safe time for a joint renewal: the present, or the lowest saved end of a leader.
   Timestamp JointPromise(const Moment& moment) const;
   void RenewTogether();
   void ReceiveRenewals(runtime::NodeId sender, const wire::Renewals& renewals, SupportId rests_on);
@@ -305,7 +305,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   Timestamp must_save_through_ = Timestamp::Min();
   MonotonicTime peer_renewed_at_ = MonotonicTime::Min();
   MonotonicTime entry_saved_at_ = runtime::Now();
-  // When a caller here last needed timestamps or safe times, and when a voter said that of its own.
+  // The last times at which a local caller, and a caller on a peer, needed a fresh safe time.
   MonotonicTime used_at_ = MonotonicTime::Min();
   MonotonicTime peer_used_at_ = MonotonicTime::Min();
   // Pending joint renewals, by request number.

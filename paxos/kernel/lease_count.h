@@ -19,12 +19,12 @@ class LeaseCount {
   // The same for a vote that may rest on `support`, and then counts only as long as that does
   // (PX-SUPPORT).
   void CountWith(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support);
-  // The same for a renewal that the voter may not have saved. It counts in all ends but SavedEnd().
+  // Counts a renewal that the voter may not have saved. SavedEnd() ignores it.
   void CountUnsaved(ReplicaId voter, runtime::Timestamp expiry, const HeldSupport& support);
 
   // Returns when the votes stop forming a majority of `configuration`; Min() if they never did.
   runtime::Timestamp End(const Configuration& configuration) const;
-  // The same for the votes as far as they are on their voters' disks (PX-REST).
+  // Returns when the votes that are on the voters' disks stop forming a majority (PX-REST).
   runtime::Timestamp SavedEnd(const Configuration& configuration) const;
   // What End() would become if all supports were renewed.
   runtime::Timestamp FullEnd(const Configuration& configuration) const;

@@ -152,7 +152,7 @@ class Replica {
   // Reports that `voter` has durably renewed its vote until `expiry`.
   void Extended(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
                 const Moment& moment);
-  // The same for a renewal at rest, which the voter need not save. It does not move saved_end().
+  // Reports a renewal at rest, which the voter need not save. It does not move saved_end().
   void ExtendedAtRest(ReplicaId voter, Ballot ballot, Timestamp expiry, const HeldSupport& support,
                       const Moment& moment);
   // Starts one ordinary renewal if rest has left saved_end() behind. Returns whether it did.

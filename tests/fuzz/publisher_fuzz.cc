@@ -140,7 +140,7 @@ class Subscriber {
     CHECK(Run(R"(CREATE TABLE t (id int PRIMARY KEY, s varchar(5) UNIQUE, j jsonb, a int[],
                                  n int GENERATED ALWAYS AS IDENTITY))")
               .ok());
-    // Without this check, a mock that no longer fits would keep all inputs from the stream.
+    // This check fails if the mock publisher stops the job before the input reaches the stream.
     Follow(std::string(kOneInsert));
     CHECK(Run("SELECT 1 / count(*) FROM t WHERE id = 7").ok());
   }
