@@ -21,7 +21,7 @@ set(ISOCHRON_PRECOMPILED
     <google/protobuf/generated_enum_reflection.h> <google/protobuf/io/coded_stream.h>)
 
 # Test code is not optimised, which halves its compile time. The code under test keeps its flags.
-set(ISOCHRON_TEST_OPTIONS $<$<CONFIG:Release>:-O0> $<$<CONFIG:Release>:-g0>)
+set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
 
 # All that a tool needs before it can parse a source: the precompiled and the protobuf headers.
 add_custom_target(generated_headers)
