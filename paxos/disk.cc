@@ -93,7 +93,8 @@ Task<absl::Status> Disk::OpenLog() {
     world_.log().Write(
         runtime::Severity::kError, "paxos.log_damaged",
         {{"what", log.status().message()},
-         {"remedy", "start the node with an empty directory and --join (docs/recovery.md)"}});
+         {"remedy",
+          "start the node with an empty directory and --join (docs/operate/recovery.md)"}});
   }
   CO_RETURN_IF_ERROR(log.status());
   log_ = *std::move(log);

@@ -1,5 +1,5 @@
-// The SQL functions that create, alter and drop named placements (docs/placements.md). They change
-// the catalog in the caller's transaction.
+// The SQL functions that create, alter and drop named placements (docs/develop/placements.md). They
+// change the catalog in the caller's transaction.
 #ifndef SERVER_PLACEMENT_BUILTINS_H_
 #define SERVER_PLACEMENT_BUILTINS_H_
 

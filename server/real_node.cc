@@ -369,14 +369,14 @@ void RealNode::Warn(runtime::Level level, const std::string& set_aside) {
         absl::StrCat("any host that reaches ", self_.address,
                      " can join this cluster, and read and change all its data. Run all nodes with "
                      "--join-secret or certificates, and without --allow-plain-nodes "
-                     "(docs/operations.md)."));
+                     "(docs/operate/operations.md)."));
   }
   if (level < runtime::kNewestLevel) {
     warn("server.old_level",
          absl::StrCat("the cluster is at ", runtime::DescribeLevel(level), ". Once all nodes run ",
                       runtime::ReleaseNumber(),
                       ", end the upgrade with isochron finalize. A lone node does that by "
-                      "itself when it must (docs/upgrading.md)."));
+                      "itself when it must (docs/operate/upgrading.md)."));
   }
   if (std::cmp_less(budget_.sessions, options_.max_connections)) {
     warn("server.few_descriptors",

@@ -57,7 +57,7 @@ file(GLOB story_files CONFIGURE_DEPENDS story/*.txt story/page/*)
 add_custom_command(
   OUTPUT embedded.cc
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=embedded.cc -P ${CMAKE_CURRENT_SOURCE_DIR}/story/embed.cmake
-  DEPENDS ${story_files} story/embed.cmake ${CMAKE_SOURCE_DIR}/docs/protocol.md
-          ${CMAKE_SOURCE_DIR}/docs/protocol_sql.md
+  DEPENDS ${story_files} story/embed.cmake ${CMAKE_SOURCE_DIR}/docs/internals/protocol.md
+          ${CMAKE_SOURCE_DIR}/docs/internals/protocol_sql.md
   COMMENT "Embedding the files of the stories")
 target_sources(simulation PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded.cc)

@@ -10,7 +10,7 @@
 namespace simulation {
 
 struct RuleSwitch {
-  const char* name;      // The rule's name in docs/protocol.md.
+  const char* name;      // The rule's name in docs/internals/protocol.md.
   const char* scenario;  // A scenario that fails without the rule.
   const char* lets_in;   // A one-line description of that failure.
 };

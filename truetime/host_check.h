@@ -1,5 +1,5 @@
 // Checks whether the host's chrony configuration supports a bound on the clock's error (TT-BOUND).
-// docs/truetime.md explains the recommended chrony.conf.
+// docs/operate/truetime.md explains the recommended chrony.conf.
 //
 // Each warning is one sentence that states the problem and the fix. Warnings are only advice for
 // the operator. An unreadable configuration also produces a warning.

@@ -1,4 +1,4 @@
-"""Measures how the sessions of one node share its cores (docs/performance.md).
+"""Measures how the sessions of one node share its cores (docs/operate/performance.md).
 
 Usage: sessions_bench.py ISOCHRON [--only NAME,...] [--against OTHER_ISOCHRON]
 

@@ -1,5 +1,5 @@
 // RunCommitWaitBench: measures commit latency as epsilon grows, and compares it with the model in
-// docs/transactions.md.
+// docs/internals/transactions.md.
 #include <algorithm>
 #include <cmath>
 #include <cstdio>

@@ -122,7 +122,7 @@ class CheckCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* check =
-        app->add_subcommand("check", "Check a history of transactions (docs/checker.md)");
+        app->add_subcommand("check", "Check a history of transactions (docs/internals/checker.md)");
     check->add_option("file", flags_.file,
                       "The history, in Jepsen's EDN or JSON (- is standard input)");
     check

@@ -17,7 +17,8 @@
 
 namespace paxos {
 
-// Proposals sent to the fastest members, but not yet to the rest (docs/paxos.md, "Two waves").
+// Proposals sent to the fastest members, but not yet to the rest
+// (docs/internals/paxos.md, "Two waves").
 struct SecondWave {
   Slot first;
   std::vector<Entry> entries;  // In consecutive slots from `first`.

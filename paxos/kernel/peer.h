@@ -39,7 +39,8 @@ struct Peer {
   MonotonicTime heard_at = MonotonicTime::Min();
   // All slots through this one are chosen and on the peer's disk.
   Slot durable_through = {};
-  // Whether the peer gets proposals at once, or slightly later (docs/paxos.md, "Two waves").
+  // Whether the peer gets proposals at once, or slightly later
+  // (docs/internals/paxos.md, "Two waves").
   bool first_wave = true;
   AnswerTime answers = {};
   Slot truncated_through = {};  // As in Accepted.

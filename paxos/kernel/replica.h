@@ -30,7 +30,8 @@
 // Paper:       Lamport, Paxos Made Simple, 2.2 to 3; Corbett et al. 2012, 4.1.1, 4.1.2, and its
 //              appendix A on leases; Lamport et al., Reconfiguring a State Machine (alpha = 1).
 //              Differences: a lease vote and a promise are given together; the vote carries the
-//              timestamp ceiling; a candidate first runs a pre-vote, the canvass (docs/paxos.md).
+//              timestamp ceiling; a candidate first runs a pre-vote, the canvass
+//              (docs/internals/paxos.md).
 #ifndef PAXOS_KERNEL_REPLICA_H_
 #define PAXOS_KERNEL_REPLICA_H_
 

@@ -169,7 +169,7 @@ void Replica::Open() {
   Leadership& leader = *leadership_;
   if (leader.opened) return;
   // Once this no-op is chosen, no later leader can revive an older minority entry whose timestamp
-  // is below this leader's promises (docs/paxos.md, Recovery).
+  // is below this leader's promises (docs/internals/paxos.md, Recovery).
   const Timestamp timestamp = leader.last_timestamp + Duration(1);
   // The no-op's timestamp must lie inside the lease (PX-WITHIN-LEASE).
   if (timestamp >= saved_end() && !options_.without.within_lease) return;

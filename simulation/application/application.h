@@ -1,5 +1,5 @@
 // Application: a user's schema, transactions and invariants, and how to run them in the simulator
-// (docs/your_application.md). Also the figures that runs add up. All are plain values.
+// (docs/develop/your_application.md). Also the figures that runs add up. All are plain values.
 #ifndef SIMULATION_APPLICATION_APPLICATION_H_
 #define SIMULATION_APPLICATION_APPLICATION_H_
 

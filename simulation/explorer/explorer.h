@@ -1,4 +1,4 @@
-// The explorer: a model checker whose model is the production code (docs/model_checking.md).
+// The explorer: a model checker whose model is the production code (docs/internals/simulation.md).
 //
 // A search visits every state that a kernel can reach within its bounds, breadth first. It has no
 // limit of time or depth, so a search that passes is complete. It runs on the caller's thread.

@@ -1,4 +1,5 @@
-// TimeWatchers: checks the time invariants of docs/protocol.md against true time after every event.
+// TimeWatchers: checks the time invariants of docs/internals/protocol.md against true time after
+// every event.
 #ifndef SIMULATION_FRAME_TIME_WATCHERS_H_
 #define SIMULATION_FRAME_TIME_WATCHERS_H_
 

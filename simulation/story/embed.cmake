@@ -15,7 +15,7 @@ function(embed name)
 endfunction()
 
 file(WRITE ${OUTPUT} "#include \"simulation/story/embedded.h\"\n")
-embed(kProtocol ../../docs/protocol.md ../../docs/protocol_sql.md)
+embed(kProtocol ../../docs/internals/protocol.md ../../docs/internals/protocol_sql.md)
 embed(kScripts scripts.txt)
 embed(kMoments moments.txt)
 embed(kPage page/page.html)

@@ -4,7 +4,7 @@
 
 namespace simulation::embedded {
 
-extern const char kProtocol[];  // docs/protocol.md, and then docs/protocol_sql.md.
+extern const char kProtocol[];  // docs/internals/protocol.md, and then protocol_sql.md.
 extern const char kScripts[];   // scripts.txt.
 extern const char kMoments[];   // moments.txt.
 extern const char kPage[];      // page/page.html.

@@ -29,7 +29,7 @@ std::vector<Play> ScriptedPlays();
 // Like FindScenario(), but also knows the plays.
 const Scenario* FindScenarioOrPlay(absl::string_view name);
 
-// A rule of docs/protocol.md, and where to see it.
+// A rule of docs/internals/protocol.md, and where to see it.
 struct ShownRule {
   std::string name;
   std::string wording;

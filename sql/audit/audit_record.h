@@ -13,7 +13,7 @@
 
 namespace sql {
 
-// docs/audit.md explains the fields.
+// docs/operate/audit.md explains the fields.
 struct AuditRecord {
   std::string event;
   std::string command = {};

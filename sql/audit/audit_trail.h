@@ -1,4 +1,4 @@
-// AuditTrail: one node's part of the audit trail (docs/audit.md).
+// AuditTrail: one node's part of the audit trail (docs/operate/audit.md).
 //
 // Changes:     it copies the node's new rows (audit_rows.h) to its files, and moves a row only when
 //              its line is durable. So a crash can repeat a line, but loses none. It also takes

@@ -1,4 +1,4 @@
-// Publication: a set of tables whose changes a stream sends (docs/changes.md).
+// Publication: a set of tables whose changes a stream sends (docs/develop/changes.md).
 //
 // The tables that a publication names one by one record that themselves, in a Listing (table.h).
 #ifndef SQL_CATALOG_PUBLICATION_H_

@@ -1,4 +1,4 @@
-// The errors with which a standby cluster refuses a statement (docs/standby.md).
+// The errors with which a standby cluster refuses a statement (docs/operate/standby.md).
 #ifndef SQL_CATALOG_STANDBY_ERRORS_H_
 #define SQL_CATALOG_STANDBY_ERRORS_H_
 

@@ -1,4 +1,4 @@
-// Subscription: a publisher whose changes a database applies (docs/subscriptions.md).
+// Subscription: a publisher whose changes a database applies (docs/develop/changes.md).
 //
 // Its tables and its position are not in the catalog, but in rows of their own
 // (sql/subscriptions/subscription_rows.h).

@@ -1,4 +1,4 @@
-// The storage parameter audit (docs/audit.md). Only a superuser changes it. All tables of a
+// The storage parameter audit (docs/operate/audit.md). Only a superuser changes it. All tables of a
 // partition tree have the same value, so a statement need only look at the tables that it names.
 #ifndef SQL_DEFINE_AUDITED_TABLES_H_
 #define SQL_DEFINE_AUDITED_TABLES_H_

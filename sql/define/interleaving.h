@@ -1,4 +1,4 @@
-// WITH (interleave_in = ...) on tables and indexes. The manual is docs/interleaving.md.
+// WITH (interleave_in = ...) on tables and indexes. The manual is docs/develop/placements.md.
 //
 // A table that is interleaved in a partitioned table *follows* it. It has the same partition key,
 // and for each of the parent's partitions one with the same bound, which is interleaved in that

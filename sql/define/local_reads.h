@@ -1,4 +1,4 @@
-// The storage parameter local_reads (docs/local_reads.md).
+// The storage parameter local_reads (docs/develop/placements.md).
 #ifndef SQL_DEFINE_LOCAL_READS_H_
 #define SQL_DEFINE_LOCAL_READS_H_
 

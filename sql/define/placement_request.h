@@ -21,8 +21,8 @@ struct PlacementRequest {
   std::string leaders = {};
 };
 
-// Derives what the request omits (docs/placements.md). Fails with 22023 and a sentence that says
-// what would work.
+// Derives what the request omits (docs/develop/placements.md). Fails with 22023 and a sentence
+// that says what would work.
 absl::StatusOr<NamedPlacement> DerivePlacement(const PlacementRequest& request);
 
 }  // namespace sql

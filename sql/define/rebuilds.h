@@ -1,4 +1,4 @@
-// Builds indexes again from the rows: REINDEX and REFRESH VERSION (docs/reindex.md).
+// Builds indexes again from the rows: REINDEX and REFRESH VERSION (docs/operate/checking.md).
 //
 // An index gets a new id and keeps all else. The derived work then fills it (row_work.h).
 #ifndef SQL_DEFINE_REBUILDS_H_

@@ -1,4 +1,4 @@
-// Decides what a statement puts into the audit trail (docs/audit.md), and writes it.
+// Decides what a statement puts into the audit trail (docs/operate/audit.md), and writes it.
 //
 // Changes:     their records are writes of the frame's transaction. So they commit with it, and a
 //              rollback, a savepoint or a replay treats them like its rows (AUDIT-ATOMIC).

@@ -1,4 +1,5 @@
-// Sends a statement whole to the region that leads its rows (TX-FORWARD, docs/forwarding.md).
+// Sends a statement whole to the region that leads its rows
+// (TX-FORWARD, docs/develop/placements.md).
 //
 // The statement begins here, and its Route ends that attempt at the first row of another region.
 // The leader's node then runs it as a guest (sql/session/guests.h), under transaction ids and a

@@ -1,4 +1,4 @@
-// Refuses the writes to a database that `isochron migrate` has left (docs/moving.md).
+// Refuses the writes to a database that `isochron migrate` has left (docs/develop/moving.md).
 //
 // The command gives that database a stored default. Unlike default_transaction_read_only, the
 // setting also holds after BEGIN READ WRITE. The command's own sessions turn it off, and those of

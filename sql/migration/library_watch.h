@@ -1,4 +1,5 @@
-// LibraryWatch: compares the libraries of all indexes with those of this node (docs/reindex.md).
+// LibraryWatch: compares the libraries of all indexes with those of this node
+// (docs/operate/checking.md).
 //
 // It logs each index that is outdated here. It also records this node's libraries for the indexes
 // that an earlier release has built, once the cluster's level allows that. If another node

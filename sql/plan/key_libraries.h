@@ -2,7 +2,7 @@
 //
 // An index is *outdated* on a node that would make other keys from the same rows. That node must
 // neither search it nor write it. It may still scan a primary index as a whole, in no order. The
-// manual is docs/reindex.md.
+// manual is docs/operate/checking.md.
 #ifndef SQL_PLAN_KEY_LIBRARIES_H_
 #define SQL_PLAN_KEY_LIBRARIES_H_
 

@@ -12,7 +12,7 @@
 namespace sql {
 namespace {
 
-// docs/rewrites.md describes each of them.
+// docs/develop/queries.md describes each of them.
 constexpr RewriteName kRewriteNames[] = {
     {PlanRewrite::kInlineFunctions, "inline_functions"},
     {PlanRewrite::kInlineWith, "inline_with"},

@@ -1,4 +1,4 @@
-"""Runs the programs in docs/applications.md. A language without its driver is skipped.
+"""Runs the programs in docs/develop/applications.md. A language without its driver is skipped.
 
 Usage: examples_test.py ISOCHRON [TEST...]
 """
@@ -13,7 +13,7 @@ from pathlib import Path
 from databases import HERE, install_node_libraries, isochron
 
 ISOCHRON = sys.argv.pop(1)
-PAGE = Path(HERE, "../../docs/applications.md").read_text(encoding="utf-8")
+PAGE = Path(HERE, "../../docs/develop/applications.md").read_text(encoding="utf-8")
 
 
 def example(language):

@@ -1,4 +1,4 @@
-"""Moves databases from PostgreSQL and back. The suite Manual runs the commands of docs/moving.md.
+"""Moves databases from PostgreSQL and back. The suite Manual follows docs/develop/moving.md.
 
 Usage: moving_test.py ISOCHRON [TEST...]
 """
@@ -20,7 +20,7 @@ import databases
 from node_process import Node, start_cluster, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
-PAGE = (Path(__file__).resolve().parents[2] / "docs/moving.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).resolve().parents[2] / "docs/develop/moving.md").read_text(encoding="utf-8")
 
 
 @unittest.skipUnless(databases.HAS_POSTGRESQL, "it needs PostgreSQL")

@@ -1,4 +1,4 @@
-"""Tests node admission, by the procedures of docs/operations.md for secrets and certificates.
+"""Tests node admission, as docs/operate/operations.md describes it for secrets and certificates.
 
 Usage: admission_test.py ISOCHRON
 """

@@ -1,4 +1,4 @@
-"""Real troubles raise their alerts, and a full disk is freed as docs/recovery.md says.
+"""Real troubles raise their alerts, and a full disk is freed as docs/operate/recovery.md says.
 
 Each case scrapes a node before and during a trouble, and gives both readings to promtool.
 

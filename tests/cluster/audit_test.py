@@ -1,4 +1,4 @@
-"""The audit trail and the statement log of a real node (docs/audit.md).
+"""The audit trail and the statement log of a real node (docs/operate/audit.md).
 
 Usage: audit_test.py ISOCHRON
 """

@@ -1,4 +1,4 @@
-"""Damaged files and full disks, handled as docs/recovery.md says.
+"""Damaged files and full disks, handled as docs/operate/recovery.md says.
 
 Usage: disks_test.py ISOCHRON
 """

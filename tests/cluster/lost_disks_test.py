@@ -1,4 +1,4 @@
-"""Lost disks and damaged small files, handled step by step as docs/recovery.md says."""
+"""Lost disks and damaged small files, handled step by step as docs/operate/recovery.md says."""
 
 import pathlib
 import re

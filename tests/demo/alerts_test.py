@@ -98,7 +98,7 @@ class AlertsTest(unittest.TestCase):
         run_rules([scenario(changes, ["NotReady"]) | {"alert_rule_test": [check]}])
 
     def test_each_alert_is_tested_and_explained(self):
-        for path, pattern in ((RULES, "alert: "), (ROOT / "docs/monitoring.md", "`")):
+        for path, pattern in ((RULES, "alert: "), (ROOT / "docs/operate/monitoring.md", "`")):
             names = re.findall(pattern + r"Isochron(\w+)", path.read_text("utf-8"))
             self.assertEqual(names, list(CASES), path)
 

@@ -1,4 +1,4 @@
-"""Runs the commands of docs/dumps.md: a backup, a restore into a new cluster, a dump of the past.
+"""Follows "Dumps" in docs/operate/backup.md: a dump, a restore, a dump of the past.
 
 Usage: dumps_test.py ISOCHRON [TEST...]
 """
@@ -14,8 +14,8 @@ from pathlib import Path
 from node_process import LIMIT, Node
 
 ISOCHRON = sys.argv.pop(1)
-PAGE = (Path(__file__).parents[2] / "docs/dumps.md").read_text(encoding="utf-8")
-INTERLEAVING = (Path(__file__).parents[2] / "docs/interleaving.md").read_text(encoding="utf-8")
+PAGE = (Path(__file__).parents[2] / "docs/operate/backup.md").read_text(encoding="utf-8")
+INTERLEAVING = (Path(__file__).parents[2] / "docs/develop/placements.md").read_text("utf-8")
 TABLES = """
     CREATE TABLE orders (id serial PRIMARY KEY, note text) WITH (split_at = '(2)');
     CREATE TABLE lines (id int REFERENCES orders, n int, PRIMARY KEY (id, n))

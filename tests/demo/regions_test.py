@@ -136,7 +136,7 @@ class LongTest(RegionsTest):
 
     def test_the_manual(self):
         demo = self.start("--regions", "us,eu,asia", "--nodes", "9")
-        page = (pages_test.DOCS / "regions.md").read_text("utf-8")
+        page = (pages_test.DOCS / "develop/regions.md").read_text("utf-8")
         rows = re.findall(r"(?m)^\| (\d)\..*? `(\w+)` \| `(\w+)` \|([\d |]+)\|$", page)
         step = 0
         for block in re.findall(r"```console\n(.*?)```", page, re.DOTALL):

@@ -71,7 +71,7 @@ class PlaysTest(Simulator):
         self.assertLessEqual({"She phones Bob and tells him.", "node 2", "Read", "200"}, texts)
 
     def test_every_rule_of_the_protocol_is_shown(self):
-        protocol = "".join(page.read_text() for page in ROOT.glob("docs/protocol*.md"))
+        protocol = "".join(page.read_text() for page in ROOT.glob("docs/internals/protocol*.md"))
         rules = re.findall(r"^[-|] \*\*(\S+)\*\*", protocol, re.MULTILINE)
         outside = re.findall(r"^(\S+) none$", MOMENTS, re.MULTILINE)
         self.assertCountEqual(rules, [*self.listed(1), *self.listed(3), *outside])

@@ -71,7 +71,8 @@ def check_tree(root: Path) -> Iterator[Violation]:
         for floor in floor_names
     }
     stated = words.protocol_rules(
-        texts.get("docs/protocol.md", "") + texts.get("docs/protocol_sql.md", "")
+        texts.get("docs/internals/protocol.md", "")
+        + texts.get("docs/internals/protocol_sql.md", "")
     )
     tree = pages.Tree(files, texts)
 

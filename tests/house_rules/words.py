@@ -40,7 +40,7 @@ _RULE_NAME = re.compile(r"\b(?:TT|PX|TX|SH|SC|SQ|NET)-[A-Z]+(?:-[A-Z]+)*\b")
 
 
 def protocol_rules(text: str) -> Set[str]:
-    """Returns the rule names that docs/protocol.md defines, which it prints in bold."""
+    """Returns the rule names that docs/internals/protocol.md defines, which it prints in bold."""
     return {
         name for bold in re.findall(r"\*\*([^*\n]+)\*\*", text) for name in _RULE_NAME.findall(bold)
     }
@@ -63,5 +63,5 @@ def _unknown_names(path: str, line: int, text: str, stated: Set[str]) -> Iterato
     for name in _RULE_NAME.findall(text):
         if name not in stated:
             yield Violation(
-                path, line, "protocol-name", f"{name} is not a rule of docs/protocol.md."
+                path, line, "protocol-name", f"{name} is not a rule of docs/internals/protocol.md."
             )

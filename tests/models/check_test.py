@@ -32,10 +32,11 @@ def verify(model, part):
 
 def problems_of(model):
     text = model.read_text()
-    protocol = "".join(page.read_text() for page in HERE.parent.parent.glob("docs/protocol*.md"))
+    pages = HERE.parent.parent.glob("docs/internals/protocol*.md")
+    protocol = "".join(page.read_text() for page in pages)
     for rule in text[3 : text.index(":")].split(", "):
         if f"**{rule}**" not in protocol:
-            yield f"docs/protocol.md has no rule {rule}"
+            yield f"docs/internals/protocol.md has no rule {rule}"
     output = verify(model, "nothing")
     if "errors: 0" not in output or re.search("depth too small|not completed", output):
         yield "it does not hold:\n" + output

@@ -1,4 +1,4 @@
-"""Follows docs/upgrading.md under the bank: three nodes go up, back and up, and are finalized.
+"""Follows docs/operate/upgrading.md under the bank: three nodes go up, back, up, and finalize.
 
 Usage: upgrade_test.py ISOCHRON FOLDER RELEASE [TEST...]
 

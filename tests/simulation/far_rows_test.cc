@@ -1,5 +1,5 @@
 // Counts the round trips of lookups, blocks, serial keys and advisory locks whose rows are in other
-// regions (docs/regions.md). The client is in eu.
+// regions (docs/develop/regions.md). The client is in eu.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -1,5 +1,5 @@
-// Statements that run in the region of their rows (docs/forwarding.md), and reads with bounded
-// staleness: their round trips, and that a client cannot tell where they ran.
+// Statements that run in the region of their rows (docs/develop/placements.md), and reads with
+// bounded staleness: their round trips, and that a client cannot tell where they ran.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

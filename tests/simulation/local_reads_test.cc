@@ -1,4 +1,4 @@
-// Counts the round trips for a table with local_reads (docs/local_reads.md).
+// Counts the round trips for a table with local_reads (docs/develop/placements.md).
 #include <gtest/gtest.h>
 
 #include <string>

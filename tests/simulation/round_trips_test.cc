@@ -1,5 +1,5 @@
-// Counts the round trips of ordinary statements across zones (docs/performance.md), and checks that
-// these do not depend on the first shard (SC-LEASE, SQ-AHEAD).
+// Counts the round trips of ordinary statements across zones (docs/operate/performance.md), and
+// checks that these do not depend on the first shard (SC-LEASE, SQ-AHEAD).
 #include <gtest/gtest.h>
 
 #include <string>

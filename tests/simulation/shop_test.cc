@@ -1,5 +1,5 @@
-// Counts the round trips between regions of the shop in docs/regions.md, whose rows are placed by
-// region. The client is in eu.
+// Counts the round trips between regions of the shop in docs/develop/regions.md, whose rows are
+// placed by region. The client is in eu.
 #include <gtest/gtest.h>
 
 #include <string>

@@ -20,7 +20,7 @@ using testing::StartsWith;
 using namespace std::chrono_literals;
 
 constexpr char kRecommended[] = R"(
-# What docs/truetime.md recommends.
+# What docs/operate/truetime.md recommends.
 pool pool.example iburst maxpoll 6
 maxclockerror 50
 maxslewrate 1000

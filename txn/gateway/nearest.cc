@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kRoundTripAssumed = 1ms;
 // The lag assumed for an unmeasured replica. Staler reads simply go to the nearest replica.
 constexpr Duration kLagAssumed = 1s;
-// Leaders tell distant followers of safe time more often (docs/paxos.md, "Distance").
+// Leaders tell distant followers of safe time more often (docs/internals/paxos.md, "Distance").
 constexpr Duration kFarFrom = 10ms;
 constexpr Duration kFarLagAssumed = 250ms;
 // How long a lag measurement stays valid.

@@ -135,7 +135,7 @@ TEST(PaxosMadeSimple, GapsAreFilledWithNoOps) {
   EXPECT_EQ(entries[1].kind, EntryKind::kNoOp);
   EXPECT_EQ(entries[2].kind, EntryKind::kNoOp);
   EXPECT_EQ(*entries[3].command, "138");
-  // The no-ops get timestamps just below the next entry's (docs/paxos.md, Recovery).
+  // The no-ops get timestamps just below the next entry's (docs/internals/paxos.md, Recovery).
   EXPECT_EQ(entries[1].timestamp, Timestamp(2008));
   EXPECT_EQ(entries[2].timestamp, Timestamp(2009));
 }

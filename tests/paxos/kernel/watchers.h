@@ -1,5 +1,5 @@
 // KernelWatchers: checks a group's safety rules, with knowledge of true time and of every disk
-// (docs/protocol.md).
+// (docs/internals/protocol.md).
 #ifndef TESTS_PAXOS_KERNEL_WATCHERS_H_
 #define TESTS_PAXOS_KERNEL_WATCHERS_H_
 

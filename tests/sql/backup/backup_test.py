@@ -1,4 +1,4 @@
-"""Backs up and restores real nodes. The suite Manual runs the commands of docs/backup.md.
+"""Backs up and restores real nodes. The suite Manual runs the commands of docs/operate/backup.md.
 
 Usage: backup_test.py ISOCHRON [TEST...]
 """
@@ -18,7 +18,7 @@ from node_process import LIMIT, Node, free_port, start_cluster, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
 HERE = Path(__file__).resolve().parent
-PAGE = (HERE.parents[2] / "docs/backup.md").read_text(encoding="utf-8")
+PAGE = (HERE.parents[2] / "docs/operate/backup.md").read_text(encoding="utf-8")
 # Neither the nodes nor the commands may reach a store of the person who runs the tests.
 for variable in [name for name in os.environ if name.startswith("AWS_")]:
     del os.environ[variable]

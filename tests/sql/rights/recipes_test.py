@@ -1,4 +1,4 @@
-"""Follows the recipes of docs/rights.md, and checks what the page promises for each kind of role.
+"""Follows the recipes of docs/develop/rights.md, and checks what it promises for each role.
 
 Usage: recipes_test.py ISOCHRON
 """
@@ -16,7 +16,7 @@ from node_process import LIMIT, Node
 from role_sessions import SUPERUSER, SqlSession
 
 ISOCHRON = sys.argv.pop(1)
-PAGE = Path(__file__).resolve().parents[3] / "docs" / "rights.md"
+PAGE = Path(__file__).resolve().parents[3] / "docs/develop/rights.md"
 REFUSED = "42501"
 MIGRATION = """
 CREATE TABLE orders (id serial PRIMARY KEY, total int); INSERT INTO orders (total) VALUES (5);

@@ -1,4 +1,4 @@
-"""Real clusters follow each other. The suite Manual runs the commands of docs/standby.md.
+"""Real clusters follow each other. The suite Manual runs the commands of docs/operate/standby.md.
 
 Usage: standby_test.py ISOCHRON [TEST...]
 """
@@ -22,7 +22,7 @@ from node_process import LIMIT, Node, start_cluster, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
 HERE = Path(__file__).resolve().parent
-PAGE = (HERE.parents[2] / "docs/standby.md").read_text(encoding="utf-8")
+PAGE = (HERE.parents[2] / "docs/operate/standby.md").read_text(encoding="utf-8")
 
 
 class Case(unittest.TestCase):
