@@ -26,7 +26,7 @@ JOINED = "SELECT note, n FROM orders LEFT JOIN lines USING (id) ORDER BY id"
 
 
 def commands(heading):
-    section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+    section = PAGE.partition(f"## {heading}\n")[2].partition("\n##")[0]  # Of any depth.
     return "".join(re.findall(r"(?s)```sh\n(.*?)```", section))
 
 
@@ -56,9 +56,9 @@ class Backup(unittest.TestCase):
         return self.run_on(node, "psql", "-XAtq", "-c", text, database)
 
     def test_a_new_cluster_gets_rows_sequences_and_roles(self):
-        self.run_on(self.node, "sh", "-ec", commands("Back up"))
+        self.run_on(self.node, "sh", "-ec", commands("Dump a database"))
         new = self.start(2)
-        self.run_on(new, "sh", "-ec", commands("Restore"))
+        self.run_on(new, "sh", "-ec", commands("Restore a dump"))
         self.assertEqual(["a|", "b|7"], self.sql(new, "shop_restored", JOINED))
         insert = "INSERT INTO orders DEFAULT VALUES RETURNING id > 2"
         self.assertEqual(["t"], self.sql(new, "shop_restored", insert))
@@ -105,7 +105,7 @@ class Backup(unittest.TestCase):
         _, before = self.sql(self.node, "shop", "SELECT pg_sleep(0.01); SELECT clock_timestamp()")
         self.sql(self.node, "shop", "DROP TABLE lines, orders")
         setting = "read_timestamp=" + before.replace(" ", "T")
-        script = commands("Undo a recent mistake").replace("read_staleness=10min", setting)
+        script = commands("Dump the past").replace("read_staleness=10min", setting)
         self.run_on(self.node, "sh", "-ec", script)
         self.run_on(self.node, "psql", "-v", "ON_ERROR_STOP=1", "--file", "orders.sql", "shop")
         self.assertEqual(["1|a", "2|b"], self.sql(self.node, "shop", "TABLE orders ORDER BY id"))

@@ -73,7 +73,7 @@ class Case(unittest.TestCase):
 
 class Manual(Case):
     def follow(self, heading):
-        section = PAGE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
+        section = PAGE.partition(f"## {heading}\n")[2].partition("\n##")[0]  # Of any depth.
         script = "".join(re.findall(r"(?s)```sh\n(.*?)```", section))
         self.assertIn("isochron", script)
         return self.call("sh", "-euc", script)
