@@ -199,7 +199,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
       "Size of each of a store's two write buffers, in MB; larger ones save compactions (default: "
       "16 to 64, by the memory)");
   add("--open-files", &options_.sizes.open_files,
-      "Number of table files that a store keeps open (default: 1000 to 50000, by the memory and "
+      "Number of table files that the node keeps open (default: 1000 to 50000, by the memory and "
       "the limit on open files)");
   add("--temporary", &options_.temporary,
       "Directory for the temporary files of statements (default: in the data directory)");

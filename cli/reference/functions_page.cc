@@ -20,10 +20,10 @@ namespace {
 
 constexpr char kFunctionsIntroduction[] = R"(
 These functions and operators do what PostgreSQL 15's manual says, apart from the
-[differences](../sql.md#functions). `isochron_row_id()` makes [ids](../schema.md#ids). Every type
-with an order also has `=`, `<>`, `<`, `<=`, `>` and `>=`. CASE, COALESCE, NULLIF, casts and
-`CURRENT_DATE` with its relatives are syntax, and are not listed. Types have their short names:
-`int4` is `integer`, and `float8` is `double precision`.
+[differences](../develop/sql.md#functions). `isochron_row_id()` makes
+[ids](../develop/schema.md#ids). Every type with an order also has `=`, `<>`, `<`, `<=`, `>` and
+`>=`. CASE, COALESCE, NULLIF, casts and `CURRENT_DATE` with its relatives are syntax, and are not
+listed. Types have their short names: `int4` is `integer`, and `float8` is `double precision`.
 
 | notation | meaning |
 |---|---|
@@ -39,8 +39,9 @@ with an order also has `=`, `<>`, `<`, `<=`, `>` and `>=`. CASE, COALESCE, NULLI
 )";
 
 constexpr char kClusterFunctionsIntroduction[] = R"(
-These functions are Isochron's own. [Sharding](../sharding.md#by-hand),
-[Upgrading](../upgrading.md#finalize) and [Experiments](../experiments.md#faults) explain them.
+These functions are Isochron's own. [Sharding](../internals/sharding.md#by-hand),
+[Upgrading](../operate/upgrading.md#finalize) and [Experiments](../learn/experiments.md#faults)
+explain them.
 )";
 
 // The signatures of one subject, by the name of their function or operator.

@@ -23,10 +23,10 @@ namespace cli {
 namespace {
 
 constexpr char kMetricsIntroduction[] = R"(
-Each node serves its metrics at `/metrics` of its [HTTP port](../operations.md#monitoring), in the
-text format of Prometheus. Counters start at zero with the node. A histogram `NAME` also has the
-gauge `NAME_quantile`, with the quantiles 0.5, 0.99 and 0.999 since the node started. The expiry of
-a certificate appears only on a node that has one, and the gauges of a schedule while it exists.
+Each node serves its metrics at `/metrics` of its [HTTP port](../operate/operations.md#monitoring),
+in the text format of Prometheus. Counters start at zero with the node. A histogram `NAME` also has
+the gauge `NAME_quantile`, with the quantiles 0.5, 0.99 and 0.999 since the node started. The expiry
+of a certificate appears only on a node that has one, and the gauges of a schedule while it exists.
 The metrics of a subscription appear on the nodes that have run its job.
 )";
 
