@@ -109,6 +109,16 @@ def check(root: Path, build: Path, batch: Batch, wanted: Lines, options: Flags) 
     return findings
 
 
+def with_code(root: Path, wanted: Lines) -> Lines:
+    """Leaves out the files whose wanted lines are all comments, where no check finds anything."""
+    def has_code(path: str) -> bool:
+        lines = enumerate((root / path).read_text().split("\n"), 1)
+        return any(number in wanted[path] and line.strip()[:2] not in ("", "//")
+                   for number, line in lines)
+
+    return {path: numbers for path, numbers in wanted.items() if has_code(path)}
+
+
 def find(root: Path, build: Path, wanted: Lines, options: Flags) -> list[str]:
     batches = make_batches(list(wanted), compile_flags(root, build))
     # The longest batches start first, so that the cores finish together.
@@ -127,7 +137,7 @@ def main() -> int:
     parser.add_argument("--part", default="1/1", help="2/3 checks the second of three parts")
     options = parser.parse_intermixed_args()
     wanted = ({path: all_lines(ROOT, path) for path in options.files}
-              or new_lines(ROOT, options.since, ["*.cc", "*.h"]))
+              or with_code(ROOT, new_lines(ROOT, options.since, ["*.cc", "*.h"])))
     # A part has neighbouring files, because those share a batch.
     part, parts = map(int, options.part.split("/"))
     paths = sorted(wanted)[len(wanted) * (part - 1) // parts : len(wanted) * part // parts]

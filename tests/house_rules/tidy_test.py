@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 from new_code import git, new_lines
-from tidy import SHALLOW, find
+from tidy import SHALLOW, find, with_code
 
 OPTIONS = (f"--load={sys.argv.pop(1)}", *SHALLOW)
 OLD = "#include <stddef.h>\nint* Old() { return 0; }\n"
@@ -58,6 +58,12 @@ class TidyTest(unittest.TestCase):
                           ("floor/young.cc:3", "misc-unused-using-decls"),
                           ("floor/young.cc:6", "clang-analyzer-core.NullDereference"),
                           ("other/unbuilt.cc:1", "modernize-use-nullptr")], self.findings())
+
+    def test_a_file_with_only_new_comments_is_left_out(self):
+        self.write("floor/old.cc", OLD + "\n  // A comment.\n")
+        self.write("floor/young.cc", "// A comment.\nint young;  // Another.\n")
+        wanted = with_code(self.root, new_lines(self.root, "HEAD", ["*.cc"]))
+        self.assertEqual(["floor/young.cc"], list(wanted))
 
     def test_an_error_in_an_old_line_is_reported(self):
         self.write("floor/old.cc", "int Old;\n" + OLD)
