@@ -82,6 +82,18 @@ class Packages(unittest.TestCase):
                     "--workload", f"{example}/book.sql",
                     "--invariants", f"{example}/invariants.sql")
         self.assertIn("the invariants held", shown)
+        self.run_the_bank(isochron)
+
+    def run_the_bank(self, isochron):
+        demo = subprocess.Popen([*isochron, "demo", "--processes", "--data", "bank"],
+                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+        self.enterContext(demo)
+        self.addCleanup(demo.terminate)
+        self.assertTrue(any("5433" in line for line in demo.stdout), "the demo has ended")
+        beside_the_demo = ["nsenter", f"--target={demo.pid}", "--user", "--preserve-credentials",
+                           "--net", "--root", "--wd"]
+        shown = run(*beside_the_demo, isochron[-1], "bank", "--duration", "3s")
+        self.assertIn("every acknowledged transfer is in it, once", shown)
 
     def test_the_tarball_needs_only_glibc(self):
         run("tar", "-C", self.root, "-xf", self.tarball)
