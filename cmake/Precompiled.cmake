@@ -21,7 +21,11 @@ set(ISOCHRON_PRECOMPILED
     <google/protobuf/generated_enum_reflection.h> <google/protobuf/io/coded_stream.h>)
 
 # Test code is not optimised, which halves its compile time. The code under test keeps its flags.
-set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
+# The thread sanitizer is the exception. Unoptimised code exports its own std::string functions and
+# gRPC calls these, so tests/tsan.supp could no longer tell gRPC's accesses from ours.
+if(NOT ISOCHRON_SANITIZE STREQUAL "thread")
+  set(ISOCHRON_TEST_OPTIONS -O0 $<$<CONFIG:Release>:-g0>)
+endif()
 
 # All that a tool needs before it can parse a source: the precompiled and the protobuf headers.
 add_custom_target(generated_headers)
