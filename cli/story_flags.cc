@@ -1,10 +1,12 @@
 #include "cli/story_flags.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/terminal/terminal.h"
@@ -12,26 +14,53 @@
 #include "simulation/rules.h"
 #include "simulation/story/narrator.h"
 #include "simulation/story/plays.h"
+#include "sql/types/edit_distance.h"
 
 namespace cli {
 namespace {
 
-absl::Status WriteStoryFile(const std::string& path, const std::string& text) {
-  if (std::ofstream(path) << text << std::flush) return absl::OkStatus();
-  return absl::InvalidArgumentError("cannot write " + path);
+// Ends an error with the name that differs least from `typed`, whatever its case. If none is
+// close, it says where the names are.
+std::string NearestOf(const std::vector<std::string>& names, const std::string& typed) {
+  std::string advice = "; isochron sim --list names them";
+  size_t least = std::min<size_t>(typed.size(), 3);
+  for (const std::string& name : names) {
+    const std::string known = absl::AsciiStrToLower(name);
+    const std::string word = absl::AsciiStrToLower(typed);
+    // A name without its first part, such as commit-wait, counts as one mistake.
+    const size_t distance = known.ends_with("-" + word) ? 1 : sql::EditDistance(word, known, least);
+    if (distance >= least) continue;
+    least = distance;
+    advice = absl::StrCat("; did you mean ", name, "?");
+  }
+  return advice;
 }
 
-// Tells each play about Paxos, and again without its rule if that has a switch.
-std::vector<simulation::Story> PaxosTour(uint64_t seed) {
+std::vector<std::string> RuleNames(bool with_switch) {
+  std::vector<std::string> names;
+  for (const simulation::ShownRule& rule : simulation::ShownRules()) {
+    if (!with_switch || simulation::FindSwitch(rule.name) != nullptr) names.push_back(rule.name);
+  }
+  return names;
+}
+
+// Tells the plays about Paxos, commit wait and two-phase commit. A play whose first rule has a
+// switch is told again without that rule.
+std::vector<simulation::Story> TellTour(uint64_t seed) {
+  std::vector<simulation::Play> plays = simulation::PaxosPlays();
+  for (const simulation::Play& play : simulation::SqlPlays()) {
+    const std::string name = play.scenario.name;
+    if (name == "phone-call" || name == "half-transfer") plays.push_back(play);
+  }
   std::vector<simulation::Story> stories;
-  for (const simulation::Play& play : simulation::PaxosPlays()) {
+  for (const simulation::Play& play : plays) {
     stories.push_back(TellStory(play.scenario, seed, {}));
-    for (const std::string& rule : play.rules) {
-      const std::string& wording = simulation::FindShownRule(rule)->wording;
-      stories.back().rule = wording;
-      if (!simulation::CheckRuleHasSwitch(rule).ok()) continue;
+    if (play.rules.empty()) continue;
+    const std::string& rule = play.rules.front();
+    const std::string& wording = simulation::FindShownRule(rule)->wording;
+    stories.back().rule = wording;
+    if (simulation::FindSwitch(rule) != nullptr)
       stories.emplace_back(TellStory(play.scenario, seed, {rule})).rule = wording;
-    }
   }
   return stories;
 }
@@ -51,6 +80,27 @@ uint64_t FindTellingSeed(const StorySearch& search, const std::string& cue) {
 }
 
 }  // namespace
+
+absl::Status WriteStoryFile(const std::string& path, const std::string& text) {
+  if (std::ofstream(path) << text << std::flush) return absl::OkStatus();
+  return absl::InvalidArgumentError("cannot write " + path);
+}
+
+absl::StatusOr<const simulation::Scenario*> ScenarioNamed(const std::string& name) {
+  if (const simulation::Scenario* const found = simulation::FindScenarioOrPlay(name)) return found;
+  std::vector<std::string> names;
+  for (const simulation::Scenario& scenario : simulation::Scenarios())
+    names.emplace_back(scenario.name);
+  for (const simulation::Play& play : simulation::Plays()) names.emplace_back(play.scenario.name);
+  return absl::InvalidArgumentError(
+      absl::StrCat("there is no scenario '", name, "'", NearestOf(names, name)));
+}
+
+absl::Status CheckSwitchNamed(const std::string& rule) {
+  if (simulation::FindSwitch(rule) != nullptr) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("there is no switch for a rule '", rule, "'",
+                                                 NearestOf(RuleNames(/*with_switch=*/true), rule)));
+}
 
 void StoryFlags::Describe(CLI::App* sim) {
   sim->add_flag("--story", story_,
@@ -73,11 +123,11 @@ absl::Status StoryFlags::Imply(std::string* scenarios, std::string* without) {
   if (!show_.empty() && simulation::ScenarioThatShows(show_) == nullptr) {
     if (simulation::FindShownRule(show_) != nullptr)
       return absl::InvalidArgumentError(show_ + " acts outside the simulator, so it has no story");
-    return absl::InvalidArgumentError(
-        absl::StrCat("there is no rule '", show_, "'; isochron sim --list names them"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "there is no rule '", show_, "'", NearestOf(RuleNames(/*with_switch=*/false), show_)));
   }
   if (!scenarios->empty()) return absl::OkStatus();
-  if (!without->empty()) RETURN_IF_ERROR(simulation::CheckRuleHasSwitch(*without));
+  if (!without->empty()) RETURN_IF_ERROR(CheckSwitchNamed(*without));
   const std::string& rule = show_.empty() ? *without : show_;
   if (!rule.empty()) *scenarios = simulation::ScenarioThatShows(rule)->name;
   tour_ = rule.empty() && !html_.empty();
@@ -109,7 +159,7 @@ int StoryFlags::Tell(const StorySearch& search) const {
       at_work && focus.cue.empty() ? search.seeds.first : FindTellingSeed(search, focus.cue);
   if (Interrupted()) return kExitFailed;
   std::vector<simulation::Story> stories =
-      tour_ ? PaxosTour(seed)
+      tour_ ? TellTour(seed)
             : std::vector{TellStory(scenario, seed, search.without, search.shape, focus)};
   if (!html_.empty() && !search.without.empty())
     stories.push_back(TellStory(scenario, seed, {}, search.shape, focus));

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "cli/command.h"
 #include "cli/parse.h"
 #include "simulation/scenario.h"
@@ -44,8 +45,14 @@ class StoryFlags {
   std::string svg_;
   std::string html_;
   std::string at_;
-  bool tour_ = false;  // Whether the page gets all plays about Paxos.
+  bool tour_ = false;  // Whether the page gets the plays about Paxos and commits.
 };
+
+absl::Status WriteStoryFile(const std::string& path, const std::string& text);
+
+// These two look a name up for the user. Their errors suggest the nearest one.
+absl::StatusOr<const simulation::Scenario*> ScenarioNamed(const std::string& name);
+absl::Status CheckSwitchNamed(const std::string& rule);
 
 // Prints the plays, and the rules that have no switch.
 void ListStories();

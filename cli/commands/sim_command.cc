@@ -29,7 +29,6 @@
 #include "simulation/scenario.h"
 #include "simulation/scenarios/campaign.h"
 #include "simulation/story/narrator.h"
-#include "simulation/story/plays.h"
 
 namespace cli {
 namespace {
@@ -92,17 +91,12 @@ absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
     ASSIGN_OR_RETURN(names, ParseNames(flags.scenarios));
   }
   for (const std::string& name : names) {
-    const simulation::Scenario* scenario = simulation::FindScenarioOrPlay(name);
-    if (scenario == nullptr) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("there is no scenario '", name, "': isochron sim --list names them"));
-    }
-    plan.scenarios.push_back(scenario);
+    ASSIGN_OR_RETURN(plan.scenarios.emplace_back(), ScenarioNamed(name));
   }
   if (!flags.without.empty()) {
     ASSIGN_OR_RETURN(const std::vector<std::string> rules, ParseNames(flags.without));
     for (const std::string& rule : rules) {
-      RETURN_IF_ERROR(simulation::CheckRuleHasSwitch(rule));
+      RETURN_IF_ERROR(CheckSwitchNamed(rule));
       plan.without.insert(rule);
     }
   }

@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import re
 import subprocess
 import tempfile
 import unittest
@@ -58,6 +59,17 @@ class StoryPageTest(unittest.TestCase):
         self.assertEqual(len(self.find(".entry.solid")), 12)
         self.press(webdriver.Keys.HOME)
         self.assertEqual(self.find(".entry"), [])
+
+    def test_each_story_has_its_question_and_leads_to_the_next(self):
+        self.open()
+        asked = [option.get_attribute("textContent") for option in self.find("#story option")]
+        self.assertIn("Can Bob see half of a transfer? (without TX-SAFE-TIME)", asked)
+        self.assertIn("Can Bob miss a write that Alice has told him of? (with all rules)", asked)
+        self.find("#skip")[0].click()
+        self.assertEqual(self.text("#title"), "duel, seed 1, with all rules")
+        listed = subprocess.run([ISOCHRON, "sim", "--list"], capture_output=True, text=True).stdout
+        plays = [line.split()[0] for line in listed.split("\n\n")[2].splitlines()[1:]]
+        self.assertCountEqual(re.findall(r"\n  '([\w-]+)': '.+\?',", self.page.page_source), plays)
 
     def test_it_plays_pauses_and_steps_back(self):
         self.open("--scenario", "duel")

@@ -1,10 +1,12 @@
 // The controls of the page: they choose a story, and play, pause and step through it.
 import { drawClocks, drawCluster, drawDiagram, drawLogs, escaped } from './pictures.js';
+import { questionOf } from './questions.js';
 import { Reel, seconds } from './reel.js';
 
 const PRIMER = 'Each step is one message or one decision. A ballot is one attempt to lead. ' +
   'A replica lends its lease vote to one candidate at a time, for a few seconds. ' +
   'A value is chosen, for ever, when a majority has accepted it.';
+const UNLIKE_LAMPORT = " Lamport's acceptor has no lease, and would promise any higher ballot.";
 
 const element = id => document.getElementById(id);
 const stories = JSON.parse(element('stories').textContent);
@@ -24,7 +26,8 @@ function wordsOf(step) {
   const { from, to, label, meaning } = step.event;
   switch (step.phase) {
     case 'sent':
-      return [`${from} sends ${label} to ${step.events.map(one => one.to).join(', ')}`, meaning];
+      return [`${from} sends ${label} to ${step.events.map(one => one.to).join(', ')}`,
+        step.event.detail.includes('vote is taken') ? meaning + UNLIKE_LAMPORT : meaning];
     case 'arrived': {
       const delay = ((step.time - step.event.time) * 1000).toFixed(1);
       return [`${to} gets ${label} from ${from}, after ${delay} ms`,
@@ -105,7 +108,10 @@ function advance() {
 function stepForward() {
   jump(target);
   if (target < lastStep()) return advance();
-  if (!hasNextStory()) return;
+  if (hasNextStory()) openNextStory();
+}
+
+function openNextStory() {
   element('story').selectedIndex++;
   openStory();
 }
@@ -142,6 +148,8 @@ function openStory() {
   element('shard').append(...reel.shards.map(shard => new Option(shard)));
   element('shards').hidden = reel.shards.length < 2;
   element('rule').textContent = story.rule;
+  element('title').textContent = story.title;
+  element('skip').hidden = !hasNextStory();
   document.title = `Isochron: ${story.title}`;
 }
 
@@ -167,11 +175,12 @@ document.addEventListener('click', event => {
 window.addEventListener('resize', draw);
 element('back').onclick = KEYS.ArrowLeft;
 element('next').onclick = stepForward;
+element('skip').onclick = openNextStory;
 element('play').onclick = togglePlay;
 element('position').oninput = event => jump(Number(event.target.value));
 element('story').onchange = openStory;
 for (const id of ['paxos', 'routine', 'shard']) {
   element(id).onchange = () => load(reel.timeAt(position));
 }
-element('story').append(...stories.map(story => new Option(story.title)));
+element('story').append(...stories.map(story => new Option(questionOf(story.title))));
 openStory();
