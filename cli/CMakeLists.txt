@@ -19,6 +19,7 @@ add_floor(
     commands/import_command.cc
     commands/migrate_command.cc
     commands/paper_command.cc
+    commands/playground_command.cc
     commands/recover_command.cc
     commands/repair_command.cc
     commands/shards_command.cc
@@ -116,7 +117,7 @@ add_floor(
     migrate/late_writes.cc
     migrate/differences.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
-         workload/checker workload simulation simulation/explorer
+         workload/checker workload simulation simulation/explorer simulation/playground
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})

@@ -45,6 +45,7 @@ std::unique_ptr<Command> MakeImportCommand();
 std::unique_ptr<Command> MakeInitCommand();
 std::unique_ptr<Command> MakeMigrateCommand();
 std::unique_ptr<Command> MakePaperCommand();
+std::unique_ptr<Command> MakePlaygroundCommand();
 std::unique_ptr<Command> MakeRecoverCommand();
 std::unique_ptr<Command> MakeShardsCommand();
 std::unique_ptr<Command> MakeSimCommand();

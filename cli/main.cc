@@ -64,6 +64,7 @@ int Main(int argc, char** argv) {
   commands.push_back(MakePaperCommand());
   commands.push_back(MakeCommitWaitCommand());
   commands.push_back(MakeTrueTimeCommand());
+  commands.push_back(MakePlaygroundCommand());
   commands.push_back(MakeSimCommand());
   commands.push_back(MakeCheckCommand());
   commands.push_back(MakeRepairCommand());

@@ -13,7 +13,7 @@ set(ISOCHRON_FLOORS
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
     sql/backup sql/flashback
     cluster shardmaster server/http server workload/checker workload simulation/explorer
-    simulation cli)
+    simulation/playground simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The sources in ISOCHRON_HOT_FOLDERS are optimised even within a cold floor.
@@ -22,7 +22,7 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
-      workload cli)
+      workload simulation/playground cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS

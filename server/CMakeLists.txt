@@ -24,7 +24,8 @@ set(embed ${CMAKE_SOURCE_DIR}/cmake/Embed.cmake)
 file(GLOB page_files CONFIGURE_DEPENDS ${page}/*)
 add_custom_command(
   OUTPUT page_files.cc
-  COMMAND ${CMAKE_COMMAND} -DFOLDER=${page} -DOUTPUT=page_files.cc -P ${embed}
+  COMMAND ${CMAKE_COMMAND} -DFOLDER=${page} -DOUTPUT=page_files.cc
+          -DHEADER=server/console/page_files.h -DNAMESPACE=server -P ${embed}
   DEPENDS ${page_files} ${embed}
   COMMENT "Embedding the console's page")
 target_sources(server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)

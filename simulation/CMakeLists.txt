@@ -1,4 +1,5 @@
 add_subdirectory(explorer)
+add_subdirectory(playground)
 
 add_floor(
   simulation

@@ -1,6 +1,7 @@
 find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_subdirectory(explorer)
+add_subdirectory(playground)
 
 add_isochron_test(
   simulation_test
