@@ -3,6 +3,9 @@
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 PRESETS=(release tuned profile debug quick asan tsan fuzz)
+# How the script was started, so that it can start again in a Debian 12 root.
+STARTED_IN=$PWD
+STARTED_WITH=("$@")
 
 # Reports bad input in one sentence and exits with status 2.
 refuse() {
@@ -52,6 +55,90 @@ check_preset() {
     [[ $1 == "$preset" ]] && return 0
   done
   refuse "there is no preset '$1'; the presets are: ${PRESETS[*]}."
+}
+
+# Prints Debian's name for this machine's processor.
+architecture() {
+  case $(uname -m) in
+    x86_64) echo amd64 ;;
+    aarch64) echo arm64 ;;
+    *) fail "Isochron needs an x86-64 or arm64 processor, and this is $(uname -m)." ;;
+  esac
+}
+
+is_debian_12() {
+  [[ -r /etc/os-release && $(. /etc/os-release && echo "${ID:-} ${VERSION_ID:-}") == 'debian 12' ]]
+}
+
+# Prints the folder of the Debian 12 root to work in, or nothing if this system serves.
+debian_root() {
+  [[ $(uname -s) == Linux ]] ||
+    fail "Isochron needs Linux; docs/operate/install.md says how to use a container."
+  is_debian_12 || echo "$(realpath "$ROOT")/build/debian12"
+}
+
+# check_sudo REASON ADVICE: exits unless this user is root, or can use sudo now.
+check_sudo() {
+  [[ $EUID -eq 0 ]] && return
+  command -v sudo >/dev/null || fail "$1 needs root; $2 as root."
+  [[ -t 0 ]] || sudo -n true 2>/dev/null ||
+    fail "$1 needs root, and sudo asks for a password; $2 as root or on a terminal."
+}
+
+# Prints this shell's environment as commands, without what points to this system's tools.
+environment_for_root() (
+  unset "${!LC_@}" "${!LD_@}" "${!CMAKE_@}" "${!PKG_CONFIG_@}" PYTHONHOME PYTHONPATH CPATH \
+    LIBRARY_PATH {C,CPLUS}_INCLUDE_PATH {C,CXX,CPP,LD}FLAGS PWD OLDPWD
+  [[ ! ${TMPDIR:-} =~ ^/(usr|var)/ ]] || unset TMPDIR
+  export -p
+  echo export PATH=/usr/sbin:/usr/bin SHELL=/bin/bash LANG=C.UTF-8 PYTHONNOUSERSITE=1
+)
+
+# exec_in_root FOLDER COMMAND...: replaces this script by a command in a root, as the same user.
+exec_in_root() {
+  local folder=$1 checkout home=/ saved become=()
+  local namespace=(unshare --mount --propagation unchanged)
+  shift
+  if [[ $EUID -ne 0 ]] && unshare --map-root-user --mount true 2>/dev/null; then
+    namespace+=(--map-root-user)
+    become=(unshare --map-user="$EUID" --map-group="$(id -g)")
+  elif [[ $EUID -ne 0 ]]; then
+    check_sudo "without user namespaces, entering $folder" "run this"
+    namespace=(sudo "${namespace[@]}")
+    become=(setpriv --reuid="$EUID" --regid="$(id -g)" --groups="$(id -G | tr ' ' ,)")
+  fi
+  [[ -O $folder || $EUID -eq 0 ]] || fail "$folder belongs to another user; remove it as root."
+  grep -q "^[^:]*:[^:]*:$EUID:" "$folder/etc/passwd" ||
+    echo "$(id -un 2>/dev/null):x:$EUID:$(id -g)::${HOME:-/}:/bin/bash" >>"$folder/etc/passwd"
+  # The root has its own /usr and /var, so a checkout or a home in these needs a place there.
+  checkout=$(realpath "$ROOT")
+  [[ ! -d ${HOME:-} ]] || home=$(realpath "$HOME")
+  [[ $home == /var/* ]] || home=$checkout
+  mkdir -p "$folder$checkout" "$folder$home"
+  # sudo would drop the environment, and arguments would show it to everyone.
+  saved=$(mktemp "$folder/var/tmp/environment.XXXXXX")
+  ISOCHRON_IN_ROOT=${folder##*/} environment_for_root >"$saved"
+  # shellcheck disable=SC2016 # The inner shell expands these.
+  exec "${namespace[@]}" bash "$checkout/scripts/root.sh" enter "$folder" "$checkout" "$home" \
+    "${become[@]}" env -i bash -c 'source "$0" && rm "$0" && exec "$@"' "${saved#"$folder"}" "$@"
+}
+
+# move_to_debian_12 [ARGUMENT_OF_SETUP ...]: returns if this system serves. Otherwise it sets up a
+# Debian 12 root, and the script starts again in there.
+move_to_debian_12() {
+  local folder
+  folder=$(debian_root)
+  [[ -n $folder ]] || return 0
+  "$ROOT/scripts/setup" "$@"
+  cd "$STARTED_IN" || exit
+  exec_in_root "$folder" "$(realpath "$ROOT")/scripts/$(basename "$0")" "${STARTED_WITH[@]}"
+}
+
+# set_up [ARGUMENT_OF_SETUP ...]: after this, the script runs on Debian 12 with its packages.
+# shellcheck disable=SC2120 # Most scripts give no argument.
+set_up() {
+  move_to_debian_12 "$@"
+  "$ROOT/scripts/setup" "$@"
 }
 
 # configure PRESET: runs CMake unless the preset is configured. Ninja detects later changes itself.
