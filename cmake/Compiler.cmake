@@ -40,6 +40,11 @@ target_compile_options(
   INTERFACE -fPIC -pthread -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
             -ffile-prefix-map=../../= -ffile-compilation-dir=.)
 target_link_options(isochron_compile INTERFACE -fuse-ld=lld)
+# Results and simulations must be those of x86-64. By default, arm64 has an unsigned char, and
+# rounds a * b + c only once.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+  target_compile_options(isochron_compile INTERFACE -fsigned-char -ffp-contract=off)
+endif()
 # Errors are values (absl::Status), and -fno-exceptions saves a sixth of the compile time. A target
 # whose libraries throw sets the property ISOCHRON_EXCEPTIONS and catches at the call site.
 target_compile_options(
