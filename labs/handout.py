@@ -36,9 +36,11 @@ def find_function(texts: dict[str, str], head: str) -> tuple[str, re.Match[str]]
 
 
 def with_gaps(lab: dict[str, Any], solved: int) -> dict[str, str]:
-    """Returns the lab's files without the solutions of the parts after `solved`."""
+    """Returns the lab's files without the solutions of the parts after `solved`, or of all."""
     texts = {name: (ROOT / name).read_text() for name in lab["files"]}
-    for number, part in enumerate(lab["part"][solved:], solved + 1):
+    for number, part in enumerate(lab["part"], lab.get("first_part", 1)):
+        if solved > 0 and number <= solved:
+            continue
         for head in part.get("helpers", []):
             name, match = find_function(texts, head)
             texts[name] = texts[name][: match.start()] + texts[name][match.end() :].lstrip()

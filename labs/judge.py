@@ -103,7 +103,7 @@ def main() -> int:
     deadline = time.monotonic() + SECONDS_MAX
     lab = tomllib.loads((HERE / "given/lab.toml").read_text())
     given = json.loads((HERE / "given/contents.json").read_text())
-    parts = dict(enumerate(lab["part"], 1))
+    parts = dict(enumerate(lab["part"], lab.get("first_part", 1)))
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument(
         "work", nargs="?", type=Path, default=HERE, help="take the lab's files from this directory"

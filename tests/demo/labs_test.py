@@ -58,6 +58,10 @@ class JudgeTest(unittest.TestCase):
         self.assertEqual(judge()["score"], 0)
         result = judge(ROOT)
         self.assertEqual(result["score"], 100, result)
+        if lab.get("first_part") == 0:
+            self.assertTrue(judge("--part", "0")["parts"][0]["failures"])
+            (out / lab["files"][0]).write_text((ROOT / lab["files"][0]).read_text())
+            self.assertEqual(judge("--part", "0")["parts"][0]["failures"], {})
         for solved in range(1, 5):
             for file, text in handout.with_gaps(lab, solved).items():
                 (out / file).write_text(text)

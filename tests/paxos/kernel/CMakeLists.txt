@@ -7,6 +7,8 @@ add_isochron_test(
   SOURCES
     acceptor_test.cc
     node.cc
+    one_slot_test.cc
+    ../../../labs/one_slot.cc
     parts_test.cc
     paxos_paper_test.cc
     scenario_test.cc
