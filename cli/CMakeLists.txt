@@ -30,16 +30,19 @@ add_floor(
     commands/tpcc_command.cc
     commands/truetime_command.cc
     shape_flags.cc
+    connection_flags.cc
     command.cc
     parse.cc
     client/postgres_connection.cc
     client/sql_client.cc
+    client/sql_target.cc
     clock/commit_wait_measure.cc
     clock/commit_wait_plot.cc
     clock/truetime_run.cc
     clock/truetime_view.cc
     clock/truetime_wait.cc
     demo/demo_control.cc
+    demo/demo_folder.cc
     demo/node_processes.cc
     demo/supervisor.cc
     import/column_survey.cc
@@ -61,6 +64,7 @@ add_floor(
     shell/line_editor.cc
     shell/run_shell.cc
     shell/shell.cc
+    shell/shell_cluster_commands.cc
     shell/shell_commands.cc
     shell/shell_output.cc
     shell/statement_splitter.cc
@@ -71,6 +75,7 @@ add_floor(
     terminal/shard_chart.cc
     terminal/terminal.cc
     terminal/timeline_chart.cc
+    terminal/timeline_summary.cc
     client/server_progress.cc
     reference/functions_page.cc
     reference/metrics_page.cc

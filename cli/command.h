@@ -3,6 +3,7 @@
 #define CLI_COMMAND_H_
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -56,6 +57,10 @@ std::unique_ptr<Command> MakeTrueTimeCommand();
 
 // Prints "isochron: <message>" to standard error; returns kExitUsage.
 int Refuse(const absl::Status& status);
+
+// Warns on standard error of each of these flags that was given: "FLAG has no effect <when>".
+void WarnOfIdleFlags(const CLI::App& command, const std::vector<std::string>& flags,
+                     const std::string& when);
 
 }  // namespace cli
 

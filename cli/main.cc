@@ -1,12 +1,18 @@
 // isochron: the one binary. Finds the command, lets it read its flags, runs it.
+#include <sys/prctl.h>
+
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <cerrno>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
+#include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "runtime/release.h"
 #include "sql/types/edit_distance.h"
@@ -38,53 +44,80 @@ std::string NearestCommand(const std::vector<CLI::App*>& commands, const std::st
   return nearest;
 }
 
+struct CommandGroup {
+  const char* title;
+  std::vector<std::unique_ptr<Command> (*)()> makers;
+};
+
+// The help lists the commands in this order.
+std::vector<CommandGroup> CommandGroups() {
+  return {{"First steps", {MakeDemoCommand, MakeSqlCommand, MakeShardsCommand}},
+          {"Move data", {MakeImportCommand, MakeMigrateCommand, MakeChangesCommand}},
+          {"Run a cluster",
+           {MakeStartCommand, MakeInitCommand, MakeFinalizeCommand, MakeDebugCommand,
+            MakeGenerateCommand}},
+          {"Back up and recover",
+           {MakeBackupCommand, MakeRestoreCommand, MakeStandbyCommand, MakeRepairCommand,
+            MakeRecoverCommand}},
+          {"Measure",
+           {MakeBankCommand, MakeCommitWaitCommand, MakeTpccCommand, MakeTrueTimeCommand,
+            MakePaperCommand, MakeBenchCommand}},
+          {"Simulate and check", {MakePlaygroundCommand, MakeSimCommand, MakeCheckCommand}}};
+}
+
+// Turns `help COMMAND` and `version` into the flags that they stand for.
+std::vector<std::string> WithHelpAsFlag(std::vector<std::string> words) {
+  if (words.front() == "version") words.front() = "--version";
+  if (words.front() != "help") return words;
+  std::erase_if(words, [](const std::string& word) { return word == "help" || word == "version"; });
+  words.emplace_back("--help");
+  return words;
+}
+
+absl::Status CheckCommandName(const std::vector<CLI::App*>& commands, const std::string& typed) {
+  const auto is_typed = [&typed](const CLI::App* command) { return command->check_name(typed); };
+  if (typed.starts_with('-') || std::ranges::any_of(commands, is_typed)) return absl::OkStatus();
+  const std::string nearest = NearestCommand(commands, typed);
+  return absl::InvalidArgumentError(
+      absl::StrCat("there is no command ", typed,
+                   nearest.empty() ? "; see isochron --help" : "; did you mean " + nearest + "?"));
+}
+
+// Returns the command as far as it was parsed, such as "isochron standby start".
+std::string TypedCommand(const CLI::App& app) {
+  const std::vector<CLI::App*> parsed = app.get_subcommands();
+  return parsed.empty() ? app.get_name() : app.get_name() + " " + TypedCommand(*parsed.front());
+}
+
 int Main(int argc, char** argv) {
+  // The demo starts its nodes as /proc/self/exe, which top would show as "exe".
+  prctl(PR_SET_NAME, program_invocation_short_name);
   UseBundledTimeZones();
   CLI::App app("Isochron: an externally consistent, sharded SQL database", "isochron");
   app.require_subcommand(0, 1);
   app.set_version_flag("--version", std::string("isochron ") + runtime::ReleaseNumber());
-
   std::vector<std::unique_ptr<Command>> commands;
-  commands.push_back(MakeDemoCommand());
-  commands.push_back(MakeStartCommand());
-  commands.push_back(MakeInitCommand());
-  commands.push_back(MakeSqlCommand());
-  commands.push_back(MakeImportCommand());
-  commands.push_back(MakeMigrateCommand());
-  commands.push_back(MakeChangesCommand());
-  commands.push_back(MakeShardsCommand());
-  commands.push_back(MakeBackupCommand());
-  commands.push_back(MakeRestoreCommand());
-  commands.push_back(MakeStandbyCommand());
-  commands.push_back(MakeFinalizeCommand());
-  commands.push_back(MakeRecoverCommand());
-  commands.push_back(MakeDebugCommand());
-  commands.push_back(MakeBankCommand());
-  commands.push_back(MakeTpccCommand());
-  commands.push_back(MakePaperCommand());
-  commands.push_back(MakeCommitWaitCommand());
-  commands.push_back(MakeTrueTimeCommand());
-  commands.push_back(MakePlaygroundCommand());
-  commands.push_back(MakeSimCommand());
-  commands.push_back(MakeCheckCommand());
-  commands.push_back(MakeRepairCommand());
-  commands.push_back(MakeBenchCommand());
-  commands.push_back(MakeGenerateCommand());
   std::vector<CLI::App*> parts;
-  for (const auto& command : commands) parts.push_back(command->Describe(&app));
-
+  for (const CommandGroup& group : CommandGroups()) {
+    for (const auto make : group.makers)
+      parts.push_back(commands.emplace_back(make())->Describe(&app)->group(group.title));
+  }
+  // The commands would inherit a footer that is set before them.
+  app.footer("isochron help COMMAND lists a command's flags. To begin: isochron demo --shell");
+  if (argc < 2) {
+    std::fputs(app.help().c_str(), stderr);
+    return kExitUsage;
+  }
+  std::vector<std::string> words = WithHelpAsFlag({argv + 1, argv + argc});
+  if (const absl::Status known = CheckCommandName(parts, words.front()); !known.ok())
+    return Refuse(known);
   try {
-    app.parse(argc, argv);
+    std::ranges::reverse(words);  // CLI11 takes them from the back.
+    app.parse(words);
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);  // Handles --help and --version.
-    if (app.get_subcommands().empty() && argc > 1 && argv[1][0] != '-') {
-      const std::string nearest = NearestCommand(parts, argv[1]);
-      return Refuse(absl::InvalidArgumentError(
-          std::string("there is no command ") + argv[1] +
-          (nearest.empty() ? "; see isochron --help" : "; did you mean " + nearest + "?")));
-    }
-    std::fprintf(stderr, "isochron: %s; see isochron --help\n", error.what());
-    return kExitUsage;
+    return Refuse(absl::InvalidArgumentError(
+        absl::StrCat(error.what(), "; see ", TypedCommand(app), " --help")));
   }
   for (size_t i = 0; i < commands.size(); ++i) {
     if (parts[i]->parsed()) return commands[i]->Run();

@@ -4,6 +4,8 @@ CREATE TABLE accounts (id integer PRIMARY KEY, owner text NOT NULL,
                        balance numeric(10, 2) CHECK (balance >= 0))
   WITH (split_at = '(1000), (2000)');
 INSERT INTO accounts VALUES (1, 'Ada', 100), (1001, 'Barbara', 100), (2001, 'Grace', 100);
+SELECT current_setting('isochron.commit_timestamp') AS opened \gset
+SELECT id, owner, balance FROM accounts ORDER BY id;
 SELECT shard, start_key, nodes, leader FROM isochron.shards WHERE tables = 'accounts';
 
 \echo
@@ -16,14 +18,12 @@ COMMIT;
 \timeline
 
 \echo
-\echo -- Reads can go back in time: a second ago there was no transfer yet.
-SELECT pg_sleep(1);
-UPDATE accounts SET balance = balance - 75 WHERE id = 1;
-SET isochron.read_staleness = '1s';
+\echo -- Reads can go back in time: first before the transfer, and then now.
+SET isochron.read_timestamp = :'opened';
 SELECT id, owner, balance, sum(balance) OVER () AS total FROM accounts ORDER BY id;
-RESET isochron.read_staleness;
-SELECT id, owner, balance FROM accounts ORDER BY id;
+RESET isochron.read_timestamp;
+SELECT id, owner, balance, sum(balance) OVER () AS total FROM accounts ORDER BY id;
 
 \echo
 \echo -- What each node knows of the time, which is what all of this rests on.
-SELECT node, state, epsilon, source FROM isochron.truetime;
+\truetime

@@ -2,6 +2,7 @@
 #ifndef CLI_CLIENT_CLUSTER_PICTURES_H_
 #define CLI_CLIENT_CLUSTER_PICTURES_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -13,9 +14,11 @@ namespace cli {
 // The shards are in the order of their keys.
 absl::StatusOr<ShardTables> AskShardTables(SqlClient* client);
 
-// These return lines of text. No line of the shards is cut off.
+// These return lines of text. On a screen, the long lines of the shards are folded.
 absl::StatusOr<std::string> PictureOfShards(SqlClient* client);
-absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, int width);
+// kSummary has five steps and the commit timestamp. kAll has each step and its shard.
+enum class TimelineDetail : uint8_t { kSummary, kAll };
+absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, TimelineDetail detail, int width);
 
 }  // namespace cli
 

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -198,18 +197,13 @@ absl::Status ConnectionError(const std::string& message) {
   return absl::UnavailableError(absl::StripAsciiWhitespace(message.substr(0, message.find('\n'))));
 }
 
-std::string ConnectionInfo(const std::string& address) {
-  if (absl::StrContains(address, "=") || absl::StrContains(address, "://")) return address;
-  // A lone number is a port on this machine, and a lone host has the default port.
-  const bool only_port = address.find_first_not_of("0123456789") == std::string::npos;
-  const size_t colon = address.ends_with(']') ? std::string::npos : address.rfind(':');
-  std::string host = only_port ? "" : address.substr(0, colon);
-  std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  std::string port = only_port || colon != std::string::npos ? address.substr(colon + 1) : "";
-  if (const char* const chosen = std::getenv("PGPORT"); port.empty())
-    port = chosen != nullptr ? chosen : "5433";
-  return absl::StrCat("host=", host.empty() ? "127.0.0.1" : host, " port=", port,
-                      " user=isochron dbname=isochron connect_timeout=5");
+absl::StatusOr<std::vector<std::string>> ConnectionStrings(const std::vector<SqlTarget>& targets) {
+  std::vector<std::string> strings;
+  for (const SqlTarget& target : targets) {
+    ASSIGN_OR_RETURN(const ConnectionOptions options, OptionsOfTarget(target));
+    strings.push_back(TextOfOptions(options));
+  }
+  return strings;
 }
 
 PostgresConnector::PostgresConnector(runtime::World* world, std::vector<std::string> addresses,

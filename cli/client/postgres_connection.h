@@ -13,6 +13,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "cli/client/sql_target.h"
 #include "runtime/time.h"
 #include "workload/sql_connection.h"
 
@@ -47,8 +49,8 @@ absl::Status ConnectionError(const std::string& message);
 // Converts a server's error to a status with its SQLSTATE, or to ConnectionError() if it has none.
 absl::Status ErrorOf(const pg_result* answer);
 
-// Converts a user-supplied address to a libpq connection string.
-std::string ConnectionInfo(const std::string& address);
+// Returns an address for PostgresConnector from each target.
+absl::StatusOr<std::vector<std::string>> ConnectionStrings(const std::vector<SqlTarget>& targets);
 
 }  // namespace cli
 

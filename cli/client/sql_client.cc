@@ -5,10 +5,13 @@
 #include <sys/socket.h>
 
 #include <atomic>
+#include <cerrno>
 #include <csignal>
+#include <system_error>
 #include <utility>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
@@ -130,11 +133,11 @@ bool NamesDatabase(PQconninfoOption* options) {
   return named;
 }
 
-// "isochron", or null if the address or the environment names a database.
-const char* DefaultDatabase(const std::string& info) {
+// Returns null if the address or the environment names a database.
+const char* DefaultDatabase(const SqlTarget& target, const std::string& info) {
   const bool named =
       NamesDatabase(PQconninfoParse(info.c_str(), nullptr)) || NamesDatabase(PQconndefaults());
-  return named ? nullptr : "isochron";
+  return named ? nullptr : target.default_database.c_str();
 }
 
 PGconn* OpenTarget(const SqlTarget& target) {
@@ -146,7 +149,7 @@ PGconn* OpenTarget(const SqlTarget& target) {
       "replication", nullptr};
   const char* const values[] = {
       info.c_str(),
-      target.database.empty() ? DefaultDatabase(info) : target.database.c_str(),
+      target.database.empty() ? DefaultDatabase(target, info) : target.database.c_str(),
       target.user.c_str(),
       target.host.c_str(),
       target.port.c_str(),
@@ -212,9 +215,27 @@ struct SqlClient::Connection {
 SqlClient::SqlClient(std::unique_ptr<Connection> connection) : connection_(std::move(connection)) {}
 SqlClient::~SqlClient() = default;
 
-absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string& address,
-                                                              const std::string& database) {
-  return Connect(SqlTarget{.address = address, .database = database});
+absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(const std::string& address) {
+  return Connect(SqlTarget{.address = address});
+}
+
+absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::ConnectToAny(
+    const std::vector<SqlTarget>& targets) {
+  absl::Status error;
+  std::string unheard;
+  for (const SqlTarget& target : targets) {
+    absl::StatusOr<std::unique_ptr<SqlClient>> client = Connect(target);
+    if (client.ok()) return client;
+    // libpq reports the cause only as text.
+    if (absl::EndsWith(client.status().message(), std::generic_category().message(ECONNREFUSED))) {
+      absl::StrAppend(&unheard, client.status().message(), "; ");
+    } else {
+      error.Update(client.status());
+    }
+  }
+  if (!error.ok()) return error;
+  return sql::SqlError(
+      {.sqlstate = "08001", .message = unheard + "isochron demo starts a cluster"});
 }
 
 absl::StatusOr<std::unique_ptr<SqlClient>> SqlClient::Connect(SqlTarget target) {

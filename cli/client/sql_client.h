@@ -3,7 +3,6 @@
 #ifndef CLI_CLIENT_SQL_CLIENT_H_
 #define CLI_CLIENT_SQL_CLIENT_H_
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -12,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "cli/client/sql_target.h"
 #include "cli/terminal/result_table.h"
 #include "sql/types/error.h"
 
@@ -46,20 +46,6 @@ struct SqlHearer {
 std::string QuotedName(const std::string& name);
 std::string QuotedText(const std::string& text);
 
-// Where to connect, and as whom. The parts that are not empty override those of `address`.
-struct SqlTarget {
-  enum class Prompt : uint8_t { kIfNeeded, kAlways, kNever };
-
-  std::string address;  // See ConnectionInfo().
-  std::string database = {};
-  std::string user = {};
-  std::string host = {};
-  std::string port = {};
-  std::string password = {};
-  Prompt prompt = Prompt::kIfNeeded;  // When to ask for the password.
-  bool replication = false;           // The connection also takes replication commands.
-};
-
 struct SqlNotification {
   std::string channel;
   std::string payload;
@@ -70,8 +56,10 @@ class SqlClient {
  public:
   // Fails with SQLSTATE 08001 and libpq's message.
   static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(SqlTarget target);
-  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address,
-                                                            const std::string& database = "");
+  static absl::StatusOr<std::unique_ptr<SqlClient>> Connect(const std::string& address);
+  // Tries each target once, in turn. If nobody listens, the error says how to start a cluster.
+  static absl::StatusOr<std::unique_ptr<SqlClient>> ConnectToAny(
+      const std::vector<SqlTarget>& targets);
   ~SqlClient();
   SqlClient(const SqlClient&) = delete;
   SqlClient& operator=(const SqlClient&) = delete;

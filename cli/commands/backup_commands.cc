@@ -18,9 +18,9 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/client/backup_list.h"
-#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
 #include "runtime/status_macros.h"
@@ -36,7 +36,7 @@ class ArchiveCommand : public Command {
     const absl::StatusOr<std::string> secrets = SecretSettings();
     if (!secrets.ok()) return Refuse(secrets.status());
     if (Has("--list")) return List(*secrets);
-    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
     if (!client.ok()) return Refuse(client.status());
     ProgressLine progress;
     SqlHearer hearer;
@@ -62,12 +62,11 @@ class ArchiveCommand : public Command {
 
   CLI::App* AddCommand(CLI::App* app, const char* name, const char* summary, const char* place) {
     command_ = app->add_subcommand(name, summary);
-    command_->add_option("address", address_, "Any node's SQL address")->capture_default_str();
     command_
         ->add_option(place, place_, "A directory on the nodes, or s3://bucket/path?endpoint=URL")
         ->type_name("PLACE")
         ->required();
-    AddText("database", "NAME", "Only this database");
+    AddText("database", "NAME", "Only this database", ",-d,--dbname");
     command_->add_option("--table", tables_, "Only this table; may be repeated")
         ->type_name("NAME")
         ->allow_extra_args(false);
@@ -76,16 +75,18 @@ class ArchiveCommand : public Command {
                      "Its first line is the passphrase of an encrypted backup")
         ->check(CLI::ExistingFile);
     AddSwitch("detached", "Print the job's number and do not wait");
+    connection_.Describe(command_);
     return command_;
   }
 
-  CLI::Option* AddText(const std::string& argument, const char* type, const char* help) {
+  CLI::Option* AddText(const std::string& argument, const char* type, const char* help,
+                       const char* aliases = "") {
     std::string flag = "--" + argument;
     std::ranges::replace(flag, '_', '-');
     const auto keep = [this, argument](const std::string& text) { arguments_[argument] = text; };
     // To the function, an empty argument is one that was left out.
     const auto filled = [](const std::string& text) { return text.empty() ? "it is empty" : ""; };
-    return command_->add_option_function<std::string>(flag, keep, help)
+    return command_->add_option_function<std::string>(flag + aliases, keep, help)
         ->type_name(type)
         ->check(filled);
   }
@@ -102,6 +103,7 @@ class ArchiveCommand : public Command {
     const std::set<std::string> fitting = {"--list", "--to", "--from", "--passphrase-file",
                                            "--help"};
     for (CLI::Option* other : command_->get_options()) {
+      if (other->get_group() == kConnectionGroup) continue;
       if (other->nonpositional() && !fitting.contains(other->get_name())) list->excludes(other);
     }
   }
@@ -121,14 +123,14 @@ class ArchiveCommand : public Command {
   }
 
   absl::StatusOr<ResultTable> AskForList(const std::string& secrets) const {
-    ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, SqlClient::Connect(address_));
+    ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, connection_.Connect());
     RETURN_IF_ERROR(client->Ask("SET statement_timeout = 0;" + secrets + "SELECT 1").status());
     return client->Ask("SELECT * FROM isochron.list_backups(" + QuotedText(Place()) + ")");
   }
 
   int List(const std::string& secrets) const {
     const absl::StatusOr<ResultTable> list =
-        Has("address") ? AskForList(secrets) : ReadBackupList(Place(), Passphrase());
+        connection_.given() ? AskForList(secrets) : ReadBackupList(Place(), Passphrase());
     if (!list.ok()) return Refuse(list.status());
     const std::string coverage = DescribeCoverage(*list);
     if (!list->rows.empty()) absl::PrintF("%s%s", Draw(*list, {}), coverage);
@@ -185,7 +187,7 @@ class ArchiveCommand : public Command {
   }
 
   CLI::App* command_ = nullptr;
-  std::string address_ = kDefaultClientAddress;
+  ConnectionFlags connection_{{.own_database = true}};
   std::string place_;
   std::string passphrase_file_;
   std::vector<std::string> tables_;

@@ -10,9 +10,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/client/sql_target.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/clocks.h"
@@ -35,7 +36,6 @@ using namespace std::chrono_literals;
 constexpr Duration kPatience = 60s;
 
 struct BankFlags {
-  std::string at = kDefaultClientAddress;
   std::string duration = "10s";
   int clients = 8;
   int auditors = 2;
@@ -69,10 +69,10 @@ void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::o
 
 Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random().Fork(); }
 
-// Returns the SQL addresses of the nodes in the cluster of `address` that accept a connection.
-// Returns only `address` if the cluster does not list it, as for a proxy or for PostgreSQL.
-Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, std::string address) {
-  std::vector<std::string> found = {address};
+// Returns connection strings for the nodes in the cluster of `node` that accept a connection.
+// Returns only that of `node` if the cluster does not list it, as for a proxy or for PostgreSQL.
+Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, ConnectionOptions node) {
+  std::vector<std::string> found = {TextOfOptions(node)};
   PostgresConnector first(world, found, kPatience);
   const auto connection = co_await first.Connect();
   if (!connection.ok()) co_return found;
@@ -80,12 +80,17 @@ Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, std::string 
       co_await (*connection)
           ->Run("SELECT sql_address FROM isochron.nodes WHERE sql_address <> '' ORDER BY node");
   if (!results.ok()) co_return found;
-  std::vector<std::string> others;
-  for (const auto& row : results->front().rows) others.push_back(row.front().value_or(""));
-  if (std::erase(others, address) == 0) co_return found;
-  for (const std::string& other : others) {
-    PostgresConnector probe(world, {other});
-    if ((co_await probe.Connect()).ok()) found.push_back(other);
+  std::vector<ConnectionOptions> others;
+  for (const auto& row : results->front().rows) {
+    auto place = OptionsOfTarget({.address = row.front().value_or("")});
+    if (!place.ok()) continue;
+    ConnectionOptions& other = others.emplace_back(node);
+    for (const char* const part : {"host", "port"}) other[part] = (*place)[part];
+  }
+  if (std::erase(others, node) == 0) co_return found;
+  for (const ConnectionOptions& other : others) {
+    PostgresConnector probe(world, {TextOfOptions(other)});
+    if ((co_await probe.Connect()).ok()) found.push_back(TextOfOptions(other));
   }
   co_return found;
 }
@@ -135,9 +140,6 @@ class BankCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* bank =
         app->add_subcommand("bank", "Move money from many clients and prove that none was lost");
-    bank->add_option("--at", flags_.at,
-                     "Node addresses: host:port or postgresql://..., comma-separated")
-        ->capture_default_str();
     bank->add_flag("--no-discovery", flags_.no_discovery,
                    "With one address, do not use the cluster's other nodes");
     bank->add_option("--clients", flags_.clients, "Number of clients that make transfers")
@@ -154,6 +156,7 @@ class BankCommand final : public Command {
     bank->add_option("--latencies", flags_.latencies,
                      "Write when each transfer ended and how long it took to this file, as CSV");
     bank->add_flag("--json", flags_.json, "Print the result as JSON");
+    connection_.Describe(bank);
     return bank;
   }
 
@@ -161,10 +164,13 @@ class BankCommand final : public Command {
 
  private:
   absl::Status Check() const;
+  // Fails at once if no node answers. The bank is patient only after that.
+  absl::StatusOr<std::vector<std::string>> FindNodes(real::RealWorld* world) const;
   void Print(const absl::Status& done, double seconds, workload::SqlBankFigures figures,
              int64_t total) const;
 
   BankFlags flags_;
+  ConnectionFlags connection_{{.words = ConnectionRules::Words::kSeveral, .workload = true}};
 };
 
 absl::Status BankCommand::Check() const {
@@ -183,12 +189,20 @@ absl::Status BankCommand::Check() const {
   return absl::OkStatus();
 }
 
+absl::StatusOr<std::vector<std::string>> BankCommand::FindNodes(real::RealWorld* world) const {
+  ASSIGN_OR_RETURN(const std::vector<SqlTarget> targets, connection_.Reach());
+  if (targets.size() > 1 || flags_.no_discovery || IsConnectionString(targets.front().address))
+    return ConnectionStrings(targets);
+  ASSIGN_OR_RETURN(const ConnectionOptions node, OptionsOfTarget(targets.front()));
+  std::vector<std::string> nodes = world->RunUntilDone(DiscoverNodes(world, node));
+  if (nodes.size() > 1 && !flags_.json) absl::PrintF("Using %d nodes.\n", nodes.size());
+  return nodes;
+}
+
 int BankCommand::Run() {
   if (const absl::Status checked = Check(); !checked.ok()) return Refuse(checked);
   const absl::StatusOr<Duration> length = ParseDuration(flags_.duration);
   if (!length.ok()) return Refuse(length.status());
-  absl::StatusOr<std::vector<std::string>> addresses = ParseNames(flags_.at);
-  if (!addresses.ok()) return Refuse(addresses.status());
   std::ofstream file;
   std::ofstream latencies;
   for (const auto& [name, out] :
@@ -200,10 +214,8 @@ int BankCommand::Run() {
   const absl::StatusOr<std::unique_ptr<real::RealWorld>> world =
       real::RealWorld::Create(WorldOptions());
   if (!world.ok()) return Refuse(world.status());
-  if (addresses->size() == 1 && !flags_.no_discovery) {
-    addresses = (*world)->RunUntilDone(DiscoverNodes(world->get(), addresses->front()));
-    if (addresses->size() > 1 && !flags_.json) absl::PrintF("Using %d nodes.\n", addresses->size());
-  }
+  const absl::StatusOr<std::vector<std::string>> addresses = FindNodes(world->get());
+  if (!addresses.ok()) return Refuse(addresses.status());
   WatchForInterrupts();
   PostgresConnector connector(world->get(), *addresses, kPatience);
   checker::HistoryRecorder history;

@@ -14,9 +14,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
+#include "cli/client/sql_target.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/terminal/printable.h"
 #include "runtime/status_macros.h"
 #include "sql/changes/lsn.h"
@@ -101,10 +102,7 @@ class ChangesCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* changes =
         app->add_subcommand("changes", "Print committed changes as JSON lines, in commit order");
-    changes->add_option("address", addresses_, "SQL addresses of nodes, to be tried in turn")
-        ->capture_default_str();
-    changes->add_option("-d,--dbname", target_.database, "The database");
-    changes->add_option("-U,--username", target_.user, "A role with the attribute REPLICATION");
+    changes->footer("The role needs the attribute REPLICATION.");
     changes->add_option("--publication", publications_, "Print only this publication; repeatable")
         ->allow_extra_args(false);
     CLI::Option* const slot = changes->add_option(
@@ -112,13 +110,12 @@ class ChangesCommand final : public Command {
     changes->add_option("--from", from_, "Start behind this time or LSN; the default is now")
         ->excludes(slot);
     changes->add_option("--until", until_, "End at this time or LSN, or at `now`");
+    connection_.Describe(changes);
     return changes;
   }
 
   int Run() override {
-    target_.replication = true;
-    absl::Status status = Connect();
-    for (size_t i = 1; i < addresses_.size() && !status.ok(); ++i) status = Connect();
+    absl::Status status = ConnectFirst();
     if (status.ok()) status = Prepare();
     if (!status.ok()) return Refuse(status);
     status = Follow();
@@ -128,11 +125,20 @@ class ChangesCommand final : public Command {
   }
 
  private:
-  absl::Status Connect() {
+  absl::Status ConnectFirst() {
+    ASSIGN_OR_RETURN(targets_, connection_.Targets());
+    for (SqlTarget& target : targets_) target.replication = true;
+    ASSIGN_OR_RETURN(client_, SqlClient::ConnectToAny(targets_));
+    for (size_t i = 0; i < targets_.size(); ++i) {
+      targets_[i].password = client_->target().password;
+      if (targets_[i].address == client_->target().address) next_ = i + 1;
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status ConnectToNext() {
     client_.reset();
-    target_.address = addresses_[connections_++ % addresses_.size()];
-    ASSIGN_OR_RETURN(client_, SqlClient::Connect(target_));
-    target_.password = client_->target().password;
+    ASSIGN_OR_RETURN(client_, SqlClient::Connect(targets_[next_++ % targets_.size()]));
     return absl::OkStatus();
   }
 
@@ -199,20 +205,20 @@ class ChangesCommand final : public Command {
       }
       poll(nullptr, 0, kPauseMilliseconds);
       const size_t heard = printer_->messages();
-      status = Connect();
+      status = ConnectToNext();
       if (status.ok()) status = Stream();
       tries = printer_->messages() > heard ? 0 : tries + 1;
     }
     return status;
   }
 
-  std::vector<std::string> addresses_ = {kDefaultClientAddress};
+  ConnectionFlags connection_{{.words = ConnectionRules::Words::kSeveral}};
   std::vector<std::string> publications_;
   std::string slot_;
   std::string from_ = "now";
   std::string until_;
-  SqlTarget target_;
-  size_t connections_ = 0;
+  std::vector<SqlTarget> targets_;
+  size_t next_ = 0;
   std::unique_ptr<SqlClient> client_;
   std::optional<ChangePrinter> printer_;
 };

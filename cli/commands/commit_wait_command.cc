@@ -10,9 +10,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
 #include "cli/clock/commit_wait_measure.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/json_text.h"
@@ -24,41 +24,50 @@ class CommitWaitCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* wait = app->add_subcommand(
-        "commit-wait",
-        "Measure what commits cost as the clocks' uncertainty grows (needs a cluster "
-        "that was started with --experiments)");
-    wait->add_option("--at", address_, "A node: host:port or postgresql://...")
-        ->capture_default_str();
+        "commit-wait", "Measure what commits cost as the clocks' uncertainty grows");
+    wait->footer("The cluster must have been started with --experiments.");
     wait->add_option("--epsilon", epsilons_, "Clock uncertainties to measure, comma-separated")
         ->capture_default_str();
     wait->add_option("--commits", commits_, "Number of commits for each epsilon")
         ->capture_default_str();
     wait->add_option("--svg", svg_, "Draw the plot into this file");
     wait->add_flag("--json", json_, "Print the result as JSON");
+    connection_.Describe(wait);
     return wait;
   }
 
   int Run() override;
 
  private:
-  std::string address_ = kDefaultClientAddress;
+  ConnectionFlags connection_;
   std::string epsilons_ = "0,1ms,2ms,4ms,7ms,10ms";
   int commits_ = 50;
   std::string svg_;
   bool json_ = false;
 };
 
+constexpr char kCommitWaitLegend[] = R"(
+epsilon      the uncertainty of every node's clock
+total        an UPDATE of one row, as its client sees it
+replication  that UPDATE's round of Paxos
+overlapped   its commit wait during replication, which costs nothing
+exposed      its commit wait after replication, which adds to the total
+model        max(2 epsilon, replication) plus the overhead at epsilon 0
+two shards   a transaction that updates a row in each of two shards
+read         a read right after that; it waits if its shard lacks the outcome
+quartiles    half of the totals lie in this range
+)";
+
 void PrintCommitWait(const std::vector<CommitWaitLine>& lines) {
-  std::puts(
-      "    epsilon     total  replication  overlapped   exposed    model   two shards    read  "
-      "quartiles");
+  std::puts("epsilon  total replication overlapped exposed  model two shards  read quartiles");
   bool noisy = false;
   for (const CommitWaitLine& line : lines) {
-    absl::PrintF("%8.1f ms %9.2f %12.2f %11.2f %9.2f %8.2f %12.2f %7.2f  %.2f-%.2f\n", line.epsilon,
+    absl::PrintF("%7.1f %6.2f %11.2f %10.2f %7.2f %6.2f %10.2f %5.2f %.1f-%.1f\n", line.epsilon,
                  line.total, line.replication, line.overlapped, line.exposed, line.model,
                  line.two_shards, line.read, line.total_low, line.total_high);
     noisy = noisy || line.total_high - line.total_low > std::max(1.0, line.total / 2);
   }
+  std::fputs(kCommitWaitLegend, stdout);
   if (noisy)
     std::puts("\nThe totals vary widely. The machine is probably busy, so trust them little.");
 }
@@ -91,15 +100,11 @@ int CommitWaitCommand::Run() {
     svg.open(svg_);
     if (!svg) return Refuse(absl::InvalidArgumentError(absl::StrCat("cannot write ", svg_)));
   }
-  const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+  const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
   if (!client.ok()) return Refuse(client.status());
   WatchForInterrupts();  // An interrupted measurement still restores the clocks.
   if (!json_) {
-    std::printf(
-        "Medians of %d commits of one row, in milliseconds. The epsilons take turns.\n"
-        "The model is max(2 epsilon, replication) plus overhead, from extra turns at epsilon "
-        "0.\n\n",
-        commits_);
+    std::printf("Medians of %d commits, in milliseconds. The epsilons take turns.\n\n", commits_);
     std::fflush(stdout);
   }
   const absl::StatusOr<std::vector<CommitWaitLine>> lines =

@@ -7,9 +7,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/debug/gather_debug.h"
 #include "cli/parse.h"
 #include "cli/terminal/printable.h"
@@ -23,12 +23,12 @@ class DebugCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* debug = app->add_subcommand(
         "debug", "Gather the logs, views and settings of all nodes, without rows or secrets");
-    debug->add_option("address", target_.address, "Any node's SQL address")->capture_default_str();
-    debug->add_option("-U,--username", target_.user, "A superuser, or a role with pg_monitor");
+    debug->footer("The role must be a superuser, or have pg_monitor.");
     debug->add_option("-o,--output", path_,
                       "The new file (default: isochron-debug-DATE-TIME.tar.gz)");
     debug->add_option("--timeout", timeout_, "How long to wait for each view")
         ->capture_default_str();
+    connection_.Describe(debug);
     return debug;
   }
 
@@ -37,7 +37,7 @@ class DebugCommand final : public Command {
     if (!timeout.ok()) return Refuse(timeout.status());
     if (*timeout == runtime::Duration::zero() || *timeout > std::chrono::hours(1))
       return Refuse(absl::InvalidArgumentError("--timeout must be above 0, and at most 1h"));
-    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(target_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
     if (!client.ok()) return Refuse(client.status());
     const absl::StatusOr<DebugOutcome> outcome =
         GatherDebug(client->get(), {.path = path_, .timeout = *timeout});
@@ -49,7 +49,7 @@ class DebugCommand final : public Command {
   }
 
  private:
-  SqlTarget target_{.address = kDefaultClientAddress};
+  ConnectionFlags connection_;
   std::string path_;
   std::string timeout_ = "5s";
 };

@@ -10,6 +10,8 @@
 #include "absl/strings/str_format.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/config_file.h"
+#include "cli/demo/demo_folder.h"
 #include "cli/demo/supervisor.h"
 #include "cli/parse.h"
 #include "cli/shape_flags.h"
@@ -29,6 +31,9 @@ class DemoCommand final : public Command {
   int Run() override;
 
  private:
+  // Takes the regions or zones from the last start, unless the command line has any.
+  absl::Status RecallLayout();
+  absl::StatusOr<std::vector<server::RealNodeOptions>> Prepare();
   absl::StatusOr<int> RunHere(const std::vector<server::RealNodeOptions>& nodes);
   absl::StatusOr<int> RunInProcesses(const std::vector<server::RealNodeOptions>& nodes);
   // `lines` describes the nodes.
@@ -40,17 +45,17 @@ class DemoCommand final : public Command {
   server::LocalClusterOptions options_;
   std::string epsilon_ = "100us";
   RegionFlags regions_;
-  const CLI::Option* nodes_ = nullptr;
+  CLI::App* demo_ = nullptr;
+  std::unique_ptr<DemoFolder> folder_;
   bool processes_ = false;
   bool shell_ = false;
   std::string script_;
 };
 
 CLI::App* DemoCommand::Describe(CLI::App* app) {
-  CLI::App* demo = app->add_subcommand("demo", "Run a whole cluster on this machine");
+  CLI::App* demo = demo_ = app->add_subcommand("demo", "Run a whole cluster on this machine");
   demo->add_option("--data", options_.data, "Data directory")->capture_default_str();
-  nodes_ =
-      demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
+  demo->add_option("--nodes", options_.nodes, "Nodes of a new cluster")->capture_default_str();
   demo->add_option("--shards", options_.shards, "Shards of a new cluster")->capture_default_str();
   regions_.Describe(demo);
   demo->add_option("--zones", options_.zones, "Zones over which the nodes are spread")
@@ -98,13 +103,16 @@ int DemoCommand::Serve(const std::string& address) const {
   if (const absl::Status finalized = FinalizeOldData(address); !finalized.ok()) {
     absl::FPrintF(stderr, "WARNING: %s\n", finalized.message());
   }
+  if (const absl::Status saved = folder_->SaveLayout(options_); !saved.ok()) {
+    absl::FPrintF(stderr, "WARNING: %s\n", saved.message());
+  }
   if (!script_.empty()) {
-    return RunShell({.target = {.address = address},
+    return RunShell({.targets = {SqlTarget{.address = address}},
                      .scripts = {{.is_file = true, .text = script_}},
                      .variables = {"ECHO=queries"}});
   }
   if (shell_) {
-    const int status = RunShell({.target = {.address = address}});
+    const int status = RunShell({.targets = {SqlTarget{.address = address}}});
     absl::PrintF("The cluster stops. The next start continues with the data in %s.\n",
                  options_.data);
     return status;
@@ -134,21 +142,48 @@ absl::StatusOr<int> DemoCommand::RunInProcesses(const std::vector<server::RealNo
   return Serve(nodes.front().sql_listen);
 }
 
-int DemoCommand::Run() {
-  const absl::StatusOr<runtime::Duration> epsilon = ParseDuration(epsilon_);
-  if (!epsilon.ok()) return Refuse(epsilon.status());
-  options_.epsilon = *epsilon;
-  const absl::StatusOr<runtime::Geography> geography = regions_.Parse();
-  if (!geography.ok()) return Refuse(geography.status());
-  options_.geography = *geography;
+absl::Status DemoCommand::RecallLayout() {
+  if (demo_->count("--regions") + demo_->count("--zones") > 0) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::vector<ConfigSetting> layout, folder_->ReadLayout());
+  for (const ConfigSetting& setting : layout) {
+    CLI::Option* const option = demo_->get_option("--" + setting.key);
+    if (!option->empty()) continue;
+    try {
+      option->add_result(setting.values)->run_callback();
+    } catch (const CLI::Error& error) {
+      return absl::InvalidArgumentError(absl::StrCat(folder_->layout_path(), ": ", error.what()));
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::StatusOr<std::vector<server::RealNodeOptions>> DemoCommand::Prepare() {
+  ASSIGN_OR_RETURN(options_.epsilon, ParseDuration(epsilon_));
+  ASSIGN_OR_RETURN(folder_, DemoFolder::Open(options_.data));
+  RETURN_IF_ERROR(RecallLayout());
+  ASSIGN_OR_RETURN(options_.geography, regions_.Parse());
   // Delays are an experiment, and only a region of processes can be killed.
-  if (!geography->empty()) processes_ = options_.experiments = true;
-  if (nodes_->empty())
-    options_.nodes = std::max(options_.nodes, static_cast<int>(geography->regions().size()));
+  if (!options_.geography.empty()) processes_ = options_.experiments = true;
+  if (demo_->count("--nodes") == 0) {
+    options_.nodes =
+        std::max(options_.nodes, static_cast<int>(options_.geography.regions().size()));
+  }
+  ASSIGN_OR_RETURN(std::vector<server::RealNodeOptions> nodes,
+                   server::PrepareLocalCluster(options_));
+  if (folder_->had_cluster()) {
+    const std::string when =
+        absl::StrCat("on the cluster in ", options_.data, "; another --data starts a new one");
+    if (std::ssize(nodes) != options_.nodes) WarnOfIdleFlags(*demo_, {"--nodes"}, when);
+    WarnOfIdleFlags(*demo_, {"--shards"}, when);
+  }
+  if (!script_.empty()) WarnOfIdleFlags(*demo_, {"--shell"}, "with --run");
+  return nodes;
+}
+
+int DemoCommand::Run() {
   real::SurviveBrokenStreams();
   WatchForInterrupts();
-  absl::StatusOr<std::vector<server::RealNodeOptions>> nodes =
-      server::PrepareLocalCluster(options_);
+  absl::StatusOr<std::vector<server::RealNodeOptions>> nodes = Prepare();
   if (!nodes.ok()) return Refuse(nodes.status());
   for (server::RealNodeOptions& node : *nodes) node.stopped = Interrupted;
   const absl::StatusOr<int> ran = processes_ ? RunInProcesses(*nodes) : RunHere(*nodes);

@@ -5,9 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/terminal/printable.h"
 #include "sql/types/error.h"
 
@@ -19,12 +19,12 @@ class FinalizeCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* finalize = app->add_subcommand(
         "finalize", "End an upgrade: allow the new release's formats, and close the way back");
-    finalize->add_option("address", address_, "Any node's SQL address")->capture_default_str();
+    connection_.Describe(finalize);
     return finalize;
   }
 
   int Run() override {
-    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
     if (!client.ok()) return Refuse(client.status());
     const absl::StatusOr<ResultTable> done = (*client)->Ask("SELECT isochron.finalize()");
     if (done.ok()) {
@@ -47,7 +47,7 @@ class FinalizeCommand final : public Command {
     return absl::StrCat(error.message(), "; it is safe to run isochron finalize again");
   }
 
-  std::string address_ = kDefaultClientAddress;
+  ConnectionFlags connection_;
 };
 
 }  // namespace

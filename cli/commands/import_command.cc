@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <memory>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
-#include "cli/client/client_address.h"
+#include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/import/run_import.h"
 
 namespace cli {
@@ -21,9 +23,6 @@ class ImportCommand final : public Command {
       return command->add_option(name, *value, help)->allow_extra_args(false);
     };
     option("file", &options_.file, "The file, or - for standard input")->required();
-    option("--at", &options_.address, "A node: host:port, or postgresql://...")
-        ->default_val(kDefaultClientAddress);
-    option("-d,--database", &options_.database, "The database (default: isochron)");
     option("--table", &options_.table, "The table (default: the name of the file)");
     option("--primary-key", &options_.primary_key, "The key columns of a new table")
         ->delimiter(',');
@@ -54,6 +53,7 @@ class ImportCommand final : public Command {
     option("--text", &options_.choices.text_columns, "Columns to take as written")->delimiter(',');
     option("--number", &options_.choices.number_columns, "Columns that hold numbers, not codes")
         ->delimiter(',');
+    connection_.Describe(command);
     return command;
   }
 
@@ -83,10 +83,12 @@ class ImportCommand final : public Command {
     if (dates_ == "dmy") options_.choices.dates = Notation::kDayFirst;
     if (dates_ == "mdy") options_.choices.dates = Notation::kMonthFirst;
     if (dates_ == "ymd") options_.choices.dates = Notation::kYearFirst;
-    return RunImport(options_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
+    return client.ok() ? RunImport(options_, client->get()) : Refuse(client.status());
   }
 
  private:
+  ConnectionFlags connection_;
   ImportOptions options_;
   std::string separator_;
   std::string quotes_;

@@ -6,10 +6,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
+#include "cli/client/sql_target.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/migrate/database_move.h"
 #include "cli/migrate/side.h"
 #include "cli/terminal/printable.h"
@@ -21,10 +21,8 @@ class MigrateCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
     using Goal = MoveOptions::Goal;
-    CLI::App* const migrate =
+    CLI::App* const migrate = migrate_ =
         app->add_subcommand("migrate", "Move a database from PostgreSQL while it is in use");
-    migrate->add_option("addresses", addresses_, "The SQL addresses of one or more nodes")
-        ->capture_default_str();
     migrate->add_option("--from", from_, "The database, as postgresql://user@host:port/name")
         ->type_name("URL")
         ->required();
@@ -47,17 +45,22 @@ class MigrateCommand final : public Command {
         ->add_flag("--accept-schema-changes", options_.accept_schema_changes,
                    "The source's schema has changed, and you have changed Isochron's alike")
         ->needs("--cut-over");
+    connection_.Describe(migrate);
     return migrate;
   }
 
   int Run() override {
-    if (!absl::StrContains(from_, "://") && !absl::StrContains(from_, "=")) {
+    if (!IsConnectionString(from_)) {
       return Refuse(absl::InvalidArgumentError(
           "--from wants a URL, such as postgresql://user@host:5432/shop"));
     }
-    absl::StatusOr<Side> source = Side::Connect({from_});
+    if (options_.goal == MoveOptions::Goal::kGoBack || options_.goal == MoveOptions::Goal::kEnd)
+      WarnOfIdleFlags(*migrate_, {"--skip-refused"}, "with --go-back or --end");
+    absl::StatusOr<Side> source = Side::Connect({SqlTarget{.address = from_}});
     if (!source.ok()) return Refuse(source.status());
-    absl::StatusOr<Side> cluster = Side::Connect(addresses_);
+    const absl::StatusOr<std::vector<SqlTarget>> nodes = connection_.Reach();
+    if (!nodes.ok()) return Refuse(nodes.status());
+    absl::StatusOr<Side> cluster = Side::Connect(*nodes);
     if (!cluster.ok()) return Refuse(cluster.status());
     const absl::Status moved = MoveDatabase(&*source, &*cluster, options_);
     if (moved.ok()) return kExitOk;
@@ -66,7 +69,9 @@ class MigrateCommand final : public Command {
   }
 
  private:
-  std::vector<std::string> addresses_ = {kDefaultClientAddress};
+  CLI::App* migrate_ = nullptr;
+  ConnectionFlags connection_{
+      {.words = ConnectionRules::Words::kSeveral, .foreign_variables = true}};
   std::string from_;
   MoveOptions options_;
 };

@@ -4,10 +4,10 @@
 #include <memory>
 #include <string>
 
-#include "cli/client/client_address.h"
 #include "cli/client/cluster_pictures.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/shard_chart.h"
 #include "cli/terminal/terminal.h"
@@ -23,13 +23,13 @@ class ShardsCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* shards =
         app->add_subcommand("shards", "Show the shards, their replicas and their leaders");
-    shards->add_option("address", address_, "Any node's SQL address")->capture_default_str();
     shards->add_flag("--watch", watch_, "A live view, until Ctrl-C or q");
+    connection_.Describe(shards);
     return shards;
   }
 
   int Run() override {
-    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
     if (!client.ok()) return Refuse(client.status());
     if (watch_ && !IsTerminal()) {
       return Refuse(absl::InvalidArgumentError(
@@ -61,7 +61,7 @@ class ShardsCommand final : public Command {
     return absl::OkStatus();
   }
 
-  std::string address_ = kDefaultClientAddress;
+  ConnectionFlags connection_;
   bool watch_ = false;
 };
 

@@ -1,13 +1,14 @@
 // isochron sql: the shell.
 #include <CLI/CLI.hpp>
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "cli/client/client_address.h"
+#include "absl/status/statusor.h"
+#include "cli/client/sql_target.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/shell/run_shell.h"
 #include "cli/shell/shell_output.h"
 
@@ -18,16 +19,15 @@ class SqlCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
     sql_ = app->add_subcommand("sql", "Open the SQL shell, or run SQL scripts");
-    DescribeConnection();
     DescribeScripts();
     DescribeOutput();
+    connection_.Describe(sql_);
     return sql_;
   }
 
   int Run() override;
 
  private:
-  void DescribeConnection();
   void DescribeScripts();
   void DescribeOutput();
   // Adds a flag that stands for a variable's or a print option's "name=value". Without a value
@@ -36,28 +36,10 @@ class SqlCommand final : public Command {
                              std::vector<std::string>* to);
 
   CLI::App* sql_ = nullptr;
-  RunShellOptions options_{.target = {.address = kDefaultClientAddress}};
+  ConnectionFlags connection_;
+  RunShellOptions options_;
   std::string workbook_;
 };
-
-void SqlCommand::DescribeConnection() {
-  SqlTarget& target = options_.target;
-  sql_->set_help_flag("--help", "Print this help message and exit; so does -h without a host");
-  sql_->add_option("address", target.address,
-                   "A node: host:port, or postgresql://...; after -h or -p, the database")
-      ->capture_default_str();
-  sql_->add_option("-h,--host", target.host, "The node's host")->expected(0, 1);
-  sql_->add_option("-p,--port", target.port, "The node's SQL port")->check(CLI::Range(1, 65535));
-  sql_->add_option("-U,--username", target.user, "The role (default: isochron)");
-  sql_->add_option("-d,--database,--dbname", target.database,
-                   "The database (default: isochron), or a URL");
-  sql_->add_flag_callback(
-      "-w,--no-password", [&target] { target.prompt = SqlTarget::Prompt::kNever; },
-      "Never ask for a password");
-  sql_->add_flag_callback(
-      "-W,--password", [&target] { target.prompt = SqlTarget::Prompt::kAlways; },
-      "Ask for the password before connecting");
-}
 
 void SqlCommand::DescribeScripts() {
   const auto add_script = [this](const char* flags, bool is_file, const char* help) {
@@ -120,24 +102,14 @@ CLI::Option* SqlCommand::AddAssignment(const char* flags, const std::string& ass
 }
 
 int SqlCommand::Run() {
-  SqlTarget& target = options_.target;
-  if (sql_->count("--host") > 0 && target.host.empty()) {
-    std::fputs(sql_->help("isochron").c_str(), stdout);
-    return kExitOk;
-  }
-  const auto is_url = [](const std::string& text) {
-    return text.find("://") != std::string::npos || text.find('=') != std::string::npos;
-  };
-  // As in psql, a word after -h or -p names the database, and -d takes a URL too.
-  if (sql_->count("address") > 0 && sql_->count("--host") + sql_->count("--port") > 0 &&
-      target.database.empty() && target.address.find_first_of(":=") == std::string::npos)
-    target.database = std::exchange(target.address, kDefaultClientAddress);
-  if (sql_->count("address") == 0 && is_url(target.database))
-    target.address = std::exchange(target.database, "");
+  absl::StatusOr<std::vector<SqlTarget>> targets = connection_.Targets();
+  if (!targets.ok()) return Refuse(targets.status());
+  options_.targets = *std::move(targets);
   if (sql_->count("--xlsx") > 0) {
     if (!ShellOutput::IsWorkbook(workbook_))
       return Refuse(absl::InvalidArgumentError("the file of --xlsx must end in .xlsx"));
     options_.output = workbook_;
+    WarnOfIdleFlags(*sql_, {"--csv", "--json", "-A", "-x", "-F", "-R"}, "on a workbook");
   }
   return RunShell(options_);
 }

@@ -8,9 +8,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/client/client_address.h"
 #include "cli/client/sql_client.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
 #include "sql/types/error.h"
@@ -48,7 +48,7 @@ class StandbyCommand final : public Command {
   }
 
   int Run() override {
-    const absl::StatusOr<std::unique_ptr<SqlClient>> client = SqlClient::Connect(address_);
+    const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
     if (!client.ok()) return Refuse(client.status());
     ProgressLine progress;
     SqlHearer hearer;
@@ -73,8 +73,7 @@ class StandbyCommand final : public Command {
  private:
   CLI::App* AddAction(CLI::App* standby, const char* name, const char* summary) {
     CLI::App* const action = standby->add_subcommand(name, summary);
-    action->add_option("address", address_, "The SQL address of any node of the standby")
-        ->capture_default_str();
+    connection_.Describe(action);
     return action;
   }
 
@@ -87,7 +86,7 @@ class StandbyCommand final : public Command {
 
   CLI::App* start_ = nullptr;
   CLI::App* promote_ = nullptr;
-  std::string address_ = kDefaultClientAddress;
+  ConnectionFlags connection_;
   std::string source_;
   bool force_ = false;
 };

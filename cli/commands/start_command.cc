@@ -163,6 +163,8 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
           ? app->add_subcommand("init", "Found a cluster whose nodes all have the same --join list")
           : app->add_subcommand("start",
                                 "Run one node: the first founds a cluster, others join it");
+  if (kind_ == Kind::kInit)
+    start_->footer("It takes the flags of isochron start. Give them again at each start.");
   const auto add = [this](const char* flag, auto* value, const char* what) {
     start_->add_option(flag, *value, what)->capture_default_str();
   };
@@ -449,13 +451,17 @@ int StartCommand::Init() const {
 
 // A start that a signal has cut short is an orderly stop, and no failure.
 int EndOfStart(const absl::Status& why) {
-  return Interrupted() && absl::IsCancelled(why) ? kExitOk : Refuse(why);
+  if (Interrupted() && absl::IsCancelled(why)) return kExitOk;
+  if (!absl::StrContains(why.message(), " is running at ")) return Refuse(why);
+  return Refuse({why.code(), absl::StrCat(why.message(), "; a new node needs its own --data")});
 }
 
 int StartCommand::Run() {
   real::SurviveBrokenStreams();
   // The flags are checked first, so that a later error belongs to a line of the file.
   if (const absl::Status flags = CheckSettings(); !flags.ok()) return Refuse(flags);
+  // A file keeps its settings after the first start, so only a flag is worth a warning.
+  const bool has_shards_flag = start_->count("--shards") > 0;
   if (const absl::Status read = ReadConfig(); !read.ok()) return Refuse(read);
   KeepFilesPrivate(options_.data);
   if (kind_ == Kind::kInit) return Init();
@@ -463,7 +469,12 @@ int StartCommand::Run() {
     return Refuse(absl::InvalidArgumentError("--round-trips needs --region and --experiments"));
   EscapeZone();
   options_.console = !no_console_;
-  if (no_rest_) options_.rest_when_idle = false;
+  if (has_shards_flag && IsFile(options_.data + "/identity"))
+    WarnOfIdleFlags(*start_, {"--shards"}, "on a cluster that exists");
+  if (no_rest_) {
+    WarnOfIdleFlags(*start_, {"--rest-when-idle"}, "with --no-rest-when-idle");
+    options_.rest_when_idle = false;
+  }
   options_.shown_settings = SettingsToShow(*start_);
   const bool in_foreground = options_.log_file.empty() && UsesTerminal();
   WatchForInterrupts(in_foreground ? HangUp::kInterrupts : HangUp::kAsksToReload);

@@ -10,9 +10,10 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
-#include "cli/client/client_address.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/client/sql_target.h"
 #include "cli/command.h"
+#include "cli/connection_flags.h"
 #include "cli/parse.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/executor.h"
@@ -38,15 +39,11 @@ double InSeconds(Duration length) { return std::chrono::duration<double>(length)
 class TpccCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* command = app->add_subcommand(
+    CLI::App* command = command_ = app->add_subcommand(
         "tpcc", "Run an order-entry workload derived from TPC-C, and check its tables");
-    command
-        ->add_option("steps", steps_,
-                     "Any of: load (replaces the tables in the schema tpcc), run, check")
-        ->check(CLI::IsMember({"load", "run", "check"}).description(""))
-        ->capture_default_str();
-    command->add_option("--at", at_, "Addresses: host:port or postgresql://..., comma-separated")
-        ->capture_default_str();
+    command->add_option("steps", steps_,
+                        "Any of: load (replaces the tables in the schema tpcc), run, check; by "
+                        "default all. A word with a port is an address");
     command->add_option("--warehouses", size_.warehouses, "Number of warehouses to load")
         ->capture_default_str();
     command->add_option("--items", size_.items, "Number of items to load")->capture_default_str();
@@ -61,6 +58,7 @@ class TpccCommand final : public Command {
         ->check(
             CLI::IsMember({"serializable", "repeatable-read", "read-committed"}).description(""));
     command->add_flag("--json", json_, "Print the result as JSON");
+    connection_.Describe(command);
     return command;
   }
 
@@ -68,7 +66,10 @@ class TpccCommand final : public Command {
 
  private:
   absl::Status CheckFlags() const;
-  bool Wants(const char* step) const { return std::ranges::count(steps_, step) > 0; }
+  void WarnOfSkippedSteps() const;
+  bool Wants(const char* step) const {
+    return steps_.empty() || std::ranges::count(steps_, step) > 0;
+  }
   Task<absl::Status> RunSteps(runtime::World* world, workload::SqlConnector* connector,
                               Duration length);
   Task<absl::Status> RunMix(workload::SqlConnector* connector, Duration length, uint64_t seed);
@@ -77,8 +78,9 @@ class TpccCommand final : public Command {
   void Report(tpcc::MixFigures figures);
   void Say(const std::string& line) const;
 
-  std::vector<std::string> steps_ = {"load", "run", "check"};
-  std::string at_ = kDefaultClientAddress;
+  CLI::App* command_ = nullptr;
+  ConnectionFlags connection_{{.words = ConnectionRules::Words::kNone, .workload = true}};
+  std::vector<std::string> steps_;
   tpcc::Size size_;
   int clients_ = 4;
   std::string duration_ = "10s";
@@ -90,6 +92,10 @@ class TpccCommand final : public Command {
 };
 
 absl::Status TpccCommand::CheckFlags() const {
+  for (const std::string& step : steps_) {
+    if (step == "load" || step == "run" || step == "check") continue;
+    return absl::InvalidArgumentError("there is no step '" + step + "': it is load, run or check");
+  }
   struct Bounded {
     const char* flag;
     int64_t value;
@@ -105,11 +111,22 @@ absl::Status TpccCommand::CheckFlags() const {
   return absl::OkStatus();
 }
 
+void TpccCommand::WarnOfSkippedSteps() const {
+  if (!Wants("load"))
+    WarnOfIdleFlags(*command_, {"--warehouses", "--items", "--customers"}, "without the step load");
+  if (!Wants("run"))
+    WarnOfIdleFlags(*command_, {"--clients", "--duration", "--isolation"}, "without the step run");
+}
+
 int TpccCommand::Run() {
+  connection_.TakeAddresses(&steps_);
   if (const absl::Status checked = CheckFlags(); !checked.ok()) return Refuse(checked);
   const absl::StatusOr<Duration> length = ParseDuration(duration_);
   if (!length.ok()) return Refuse(length.status());
-  const absl::StatusOr<std::vector<std::string>> addresses = ParseNames(at_);
+  WarnOfSkippedSteps();
+  const absl::StatusOr<std::vector<SqlTarget>> targets = connection_.Reach();
+  if (!targets.ok()) return Refuse(targets.status());
+  const absl::StatusOr<std::vector<std::string>> addresses = ConnectionStrings(*targets);
   if (!addresses.ok()) return Refuse(addresses.status());
   real::RealWorldOptions options;
   options.loops = 1;

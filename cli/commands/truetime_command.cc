@@ -12,7 +12,7 @@ namespace {
 class TrueTimeCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* truetime =
+    CLI::App* truetime = view_app_ =
         app->add_subcommand("truetime", "Watch the TrueTime interval; measure commit-wait");
     truetime
         ->add_option("--source", view_.source, "chrony, or fixed (this host's clock +- --epsilon)")
@@ -35,11 +35,24 @@ class TrueTimeCommand final : public Command {
     return truetime;
   }
 
-  int Run() override { return wait_app_->parsed() ? RunWait(wait_) : RunView(view_); }
+  int Run() override {
+    if (wait_app_->parsed()) {
+      WarnOfIdleFlags(*view_app_,
+                      {"--source", "--chrony", "--chrony-conf", "--epsilon", "--once", "--json"},
+                      "before the word wait");
+      return RunWait(wait_);
+    }
+    if (view_.source == "chrony")
+      WarnOfIdleFlags(*view_app_, {"--epsilon"}, "without --source fixed");
+    if (view_.source == "fixed")
+      WarnOfIdleFlags(*view_app_, {"--chrony", "--chrony-conf"}, "with --source fixed");
+    return RunView(view_);
+  }
 
  private:
   TrueTimeFlags view_;
   WaitFlags wait_;
+  CLI::App* view_app_ = nullptr;
   CLI::App* wait_app_ = nullptr;
 };
 

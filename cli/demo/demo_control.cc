@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "absl/strings/substitute.h"
 #include "cli/parse.h"
 #include "runtime/geography.h"
 #include "runtime/status_macros.h"
@@ -18,16 +19,17 @@
 namespace cli {
 namespace {
 
-constexpr char kDemoUsage[] = R"(\demo ls                list the nodes and their processes
-\demo kill NODE         end a node with SIGKILL
-\demo restart NODE      start it again
-\demo add               start one more node
-\demo cut NODE [20s]    disconnect a node from the other nodes for a while
-\demo heal NODE         reconnect it now
-\demo epsilon 50ms      set the clock uncertainty of all nodes
-\demo offset NODE 60ms  make a node's clock wrong; 0 corrects it
-\demo delay us eu 80ms  set the round trip between two regions
-\demo regions           list the round trips
+constexpr char kDemoUsage[] = R"(\demo ls                    list the nodes and their processes
+\demo kill NODE             end a node with SIGKILL
+\demo kill leader of TABLE  end the node that leads most of the table's shards
+\demo restart [NODE]        start it again, or all dead nodes
+\demo add                   start one more node
+\demo cut NODE [20s]        disconnect a node from the other nodes for a while
+\demo heal NODE             reconnect it now
+\demo epsilon 50ms          set the clock uncertainty of all nodes
+\demo offset NODE 60ms      make a node's clock wrong; 0 corrects it
+\demo delay us eu 80ms      set the round trip between two regions
+\demo regions               list the round trips
 In a demo with --regions, NODE may be a whole region, such as eu.
 )";
 
@@ -36,6 +38,57 @@ absl::StatusOr<std::string> Supervise(const SqlClient& client, const std::string
   ASSIGN_OR_RETURN(const std::string reply, world->RunUntilDone(server::AskSupervisor(
                                                 world.get(), client.address(), request)));
   return reply + "\n";
+}
+
+// Finds the node that leads most shards of the table $0 and its partitions, and lists them.
+constexpr char kLeaderQuery[] = R"(
+WITH RECURSIVE parts (relid) AS (
+  SELECT $0::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN parts ON inhparent = relid)
+SELECT leader, CASE count(*) WHEN 1 THEN 'shard ' ELSE 'shards ' END ||
+               string_agg(shard::text, ', ' ORDER BY shard)
+FROM isochron.shards
+WHERE shard IN (SELECT unnest(shards) FROM isochron.tables JOIN parts USING (relid))
+GROUP BY leader ORDER BY leader IS NULL, count(*) DESC, min(shard) LIMIT 1)";
+
+// Returns targets for the other nodes if the client is connected to `node`, and otherwise none.
+absl::StatusOr<std::vector<SqlTarget>> RefugesFrom(SqlClient* client, const std::string& node) {
+  ASSIGN_OR_RETURN(const ResultTable nodes,
+                   client->Ask("SELECT node, sql_address FROM isochron.nodes ORDER BY node"));
+  std::vector<SqlTarget> others;
+  for (const auto& row : nodes.rows) {
+    const std::string address = row[1].value_or("");
+    // The nodes of a demo differ in their ports.
+    if (row[0] == node && !address.ends_with(":" + client->port())) return std::vector<SqlTarget>();
+    if (row[0] == node) continue;
+    others.push_back({.address = address,
+                      .database = client->database(),
+                      .user = client->user(),
+                      .password = client->target().password});
+  }
+  return others;
+}
+
+absl::StatusOr<std::string> KillLeader(SqlClient* client, const std::string& table,
+                                       const ShellMover& move) {
+  RETURN_IF_ERROR(Supervise(*client, "ls").status());
+  ASSIGN_OR_RETURN(const ResultTable found,
+                   client->Ask(absl::Substitute(kLeaderQuery, QuotedText(table))));
+  if (found.rows.empty()) return absl::InvalidArgumentError(table + " has no shards");
+  if (!found.rows[0][0]) return absl::UnavailableError(table + " has no leader at the moment");
+  const std::string node = *found.rows[0][0];
+  std::string text =
+      absl::StrCat("node ", node, " leads ", found.rows[0][1].value_or(""), " of ", table, "\n");
+  ASSIGN_OR_RETURN(const std::vector<SqlTarget> refuges, RefugesFrom(client, node));
+  if (!refuges.empty()) {
+    if (client->transaction_mark() != '=') {
+      return absl::FailedPreconditionError(absl::StrCat(
+          "the leader is this shell's node; end the transaction first, or use \\demo kill ", node));
+    }
+    ASSIGN_OR_RETURN(client, move(refuges));
+    absl::StrAppend(&text, "the shell leaves it, for a new session at ", client->address(), "\n");
+  }
+  ASSIGN_OR_RETURN(const std::string reply, Supervise(*client, "kill " + node));
+  return text + reply;
 }
 
 bool IsRegion(const std::string& word) { return runtime::CheckRegionName(word).ok(); }
@@ -89,14 +142,17 @@ absl::Status InjectFault(SqlClient* client, const char* function, const std::str
 
 }  // namespace
 
-absl::StatusOr<std::string> RunDemoCommand(SqlClient* client, const std::string& arguments) {
+absl::StatusOr<std::string> RunDemoCommand(SqlClient* client, const std::string& arguments,
+                                           const ShellMover& move) {
   std::vector<std::string> words =
       absl::StrSplit(arguments, absl::ByAnyChar(" \t;"), absl::SkipEmpty());
   if (words.empty()) return kDemoUsage;
   const auto is = [&words](const char* verb, size_t count) {
     return words[0] == verb && words.size() == count + 1;
   };
-  if (is("ls", 0) || is("add", 0) || is("kill", 1) || is("restart", 1)) {
+  if (words.size() > 3 && words[0] == "kill" && words[1] == "leader" && words[2] == "of")
+    return KillLeader(client, absl::StrJoin(words.begin() + 3, words.end(), " "), move);
+  if (is("ls", 0) || is("add", 0) || is("kill", 1) || is("restart", 0) || is("restart", 1)) {
     return Supervise(*client, absl::StrJoin(words, " "));
   }
   if (is("regions", 0)) return ListRoundTrips(client);

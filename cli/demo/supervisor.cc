@@ -136,7 +136,7 @@ absl::StatusOr<std::string> Supervisor::Obey(const std::string& request) {
   if (verb == "ls") return List();
   if (verb == "add") return Add();
   if (verb != "kill" && verb != "restart") return absl::InvalidArgumentError("unknown request");
-  ASSIGN_OR_RETURN(const std::vector<size_t> indexes, Named(node));
+  ASSIGN_OR_RETURN(const std::vector<size_t> indexes, request == "restart" ? Dead() : Named(node));
   std::vector<std::string> lines;
   for (const size_t index : indexes) {
     processes_->Kill(index);
@@ -164,6 +164,15 @@ absl::StatusOr<std::vector<size_t>> Supervisor::Named(const std::string& name) c
   }
   return absl::InvalidArgumentError(
       absl::StrCat("there is no node '", name, "': the nodes are 1 to ", nodes_.size()));
+}
+
+absl::StatusOr<std::vector<size_t>> Supervisor::Dead() const {
+  std::vector<size_t> indexes;
+  for (size_t i = 0; i < nodes_.size(); ++i) {
+    if (processes_->pid(i) == 0) indexes.push_back(i);
+  }
+  if (indexes.empty()) return absl::FailedPreconditionError("no node is dead");
+  return indexes;
 }
 
 absl::StatusOr<std::string> Supervisor::Restart(size_t index) {

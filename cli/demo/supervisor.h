@@ -44,6 +44,7 @@ class Supervisor {
   absl::StatusOr<std::string> Obey(const std::string& request);
   // Returns the indexes of the nodes that a number or a region names.
   absl::StatusOr<std::vector<size_t>> Named(const std::string& name) const;
+  absl::StatusOr<std::vector<size_t>> Dead() const;
   absl::StatusOr<std::string> Restart(size_t index);
   absl::StatusOr<std::string> Add();
 

@@ -50,6 +50,14 @@ bool UserAgrees(const std::string& question) {
   return absl::StartsWithIgnoreCase(answer, "y");
 }
 
+void WarnOfFlagsForText(const LayoutOptions& layout) {
+  for (const auto& [flag, given] : {std::pair("--quotes", layout.quotes.has_value()),
+                                    {"--keep-rows", layout.keep_rows},
+                                    {"--keep-spaces", layout.keep_spaces}}) {
+    if (given) std::fprintf(stderr, "WARNING: %s has no effect on a JSON file\n", flag);
+  }
+}
+
 class Import {
  public:
   Import(const ImportOptions* options, SqlClient* client)
@@ -70,6 +78,7 @@ class Import {
       layout.is_data = [](const std::string& doubt) { return !UserAgrees(doubt + "\nSkip it?"); };
     ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text(), options_.layout, names)
                                   : ReadDelimited(file_->text(), layout));
+    if (json) WarnOfFlagsForText(options_.layout);
     ASSIGN_OR_RETURN(plan_, PlanImport(sheet_, existing_, options_.choices));
     if (existing_.empty()) RETURN_IF_ERROR(NoteNamesThatNeedQuotes());
     std::fputs(Printable(Describe()).c_str(), stdout);
@@ -240,11 +249,8 @@ class Import {
 
 }  // namespace
 
-int RunImport(const ImportOptions& options) {
-  const absl::StatusOr<std::unique_ptr<SqlClient>> client =
-      SqlClient::Connect(options.address, options.database);
-  if (!client.ok()) return Refuse(client.status());
-  const absl::Status done = Import(&options, client->get()).Run();
+int RunImport(const ImportOptions& options, SqlClient* client) {
+  const absl::Status done = Import(&options, client).Run();
   if (done.ok()) return kExitOk;
   std::fputs(
       Printable(absl::StrCat("isochron: ", options.file, ": ", done.message(), "\n")).c_str(),

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/client/sql_client.h"
 #include "cli/import/import_plan.h"
 #include "cli/import/sheet.h"
 
@@ -12,8 +13,6 @@ namespace cli {
 
 struct ImportOptions {
   std::string file;
-  std::string address;
-  std::string database;
   std::string
       table;  // An SQL name, which may have a schema. If empty, it comes from the file's name.
   std::vector<std::string> primary_key;
@@ -25,7 +24,7 @@ struct ImportOptions {
 };
 
 // Returns the process's exit status.
-int RunImport(const ImportOptions& options);
+int RunImport(const ImportOptions& options, SqlClient* client);
 
 }  // namespace cli
 

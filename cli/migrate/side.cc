@@ -1,15 +1,11 @@
 #include "cli/migrate/side.h"
 
-#include <libpq-fe.h>
-
 #include <charconv>
 #include <chrono>
 #include <optional>
 #include <thread>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_replace.h"
-#include "cli/client/postgres_connection.h"
 #include "cli/shell/user_programs.h"
 #include "runtime/status_macros.h"
 
@@ -35,38 +31,16 @@ int ReleaseOfServer(const SqlClient& client) {
   return major;
 }
 
-absl::StatusOr<std::map<std::string, std::string>> OptionsOfAddress(const std::string& address) {
-  const std::unique_ptr<PQconninfoOption, decltype(&PQconninfoFree)> parsed(
-      PQconninfoParse(ConnectionInfo(address).c_str(), nullptr), PQconninfoFree);
-  // libpq's message may quote the password.
-  if (parsed == nullptr) return absl::InvalidArgumentError("an address or URL is malformed");
-  std::map<std::string, std::string> options;
-  for (const auto* option = parsed.get(); option->keyword != nullptr; ++option) {
-    if (option->val != nullptr) options[option->keyword] = option->val;
-  }
-  return options;
-}
-
-std::string TextOfOptions(const std::map<std::string, std::string>& options) {
-  std::string text;
-  for (const auto& [keyword, value] : options) {
-    if (value.empty()) continue;
-    absl::StrAppend(&text, text.empty() ? "" : " ", keyword, "='",
-                    absl::StrReplaceAll(value, {{"\\", "\\\\"}, {"'", "\\'"}}), "'");
-  }
-  return text;
-}
-
 }  // namespace
 
 void PauseMove(int milliseconds) {
   std::this_thread::sleep_for(std::chrono::milliseconds(milliseconds));
 }
 
-absl::StatusOr<Side> Side::Connect(const std::vector<std::string>& addresses) {
-  ASSIGN_OR_RETURN(Options options, OptionsOfAddress(addresses.front()));
-  for (size_t i = 1; i < addresses.size(); ++i) {
-    ASSIGN_OR_RETURN(Options other, OptionsOfAddress(addresses[i]));
+absl::StatusOr<Side> Side::Connect(const std::vector<SqlTarget>& targets) {
+  ASSIGN_OR_RETURN(Options options, OptionsOfTarget(targets.front()));
+  for (size_t i = 1; i < targets.size(); ++i) {
+    ASSIGN_OR_RETURN(Options other, OptionsOfTarget(targets[i]));
     for (const char* const part : {"host", "port"}) options[part] += "," + other[part];
   }
   return Open(std::move(options), /*replication=*/false);

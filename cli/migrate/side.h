@@ -7,7 +7,6 @@
 #ifndef CLI_MIGRATE_SIDE_H_
 #define CLI_MIGRATE_SIDE_H_
 
-#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/client/sql_client.h"
+#include "cli/client/sql_target.h"
 
 namespace cli {
 
@@ -23,8 +23,8 @@ using TextRows = std::vector<std::vector<std::string>>;
 
 class Side {
  public:
-  // Each address is one that ConnectionInfo() accepts. Several are the nodes of one cluster.
-  static absl::StatusOr<Side> Connect(const std::vector<std::string>& addresses);
+  // Several targets are the nodes of one cluster.
+  static absl::StatusOr<Side> Connect(const std::vector<SqlTarget>& targets);
   // Opens another session, by default in the same database.
   absl::StatusOr<Side> NewSession(const std::string& database = "", bool replication = false) const;
 
@@ -49,7 +49,7 @@ class Side {
   absl::Status SetWritable(bool writable, const std::string& also = "");
 
  private:
-  using Options = std::map<std::string, std::string>;  // The keys are libpq's keywords.
+  using Options = ConnectionOptions;
 
   Side(Options options, std::unique_ptr<SqlClient> client)
       : options_(std::move(options)), client_(std::move(client)) {}

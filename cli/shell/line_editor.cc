@@ -2,19 +2,24 @@
 
 #include <editline/readline.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <clocale>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <cwchar>
 #include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/terminal/terminal.h"
 
 namespace cli {
 namespace {
@@ -25,6 +30,31 @@ constexpr int kHistoryMax = 2000;
 LineEditor::Completer completer;
 std::vector<std::string> completions;
 volatile std::sig_atomic_t line_interrupted = 0;
+
+// Reads a character for libedit, or returns EOF after Ctrl-C. libedit's own reader misses a Ctrl-C
+// that arrives together with a key, or between two keys. That key belongs to the next line.
+int ReadCharacter(std::FILE* /*input*/) {
+  constexpr int kLookMilliseconds = 100;
+  std::mbstate_t state{};
+  for (int width = TerminalWidth(); line_interrupted == 0;) {
+    pollfd input{STDIN_FILENO, POLLIN, 0};
+    const bool ready = poll(&input, 1, kLookMilliseconds) > 0;
+    if (const int now = TerminalWidth(); std::exchange(width, now) != now) rl_resize_terminal();
+    if (!ready || line_interrupted != 0) continue;
+    char byte = 0;
+    const ssize_t count = read(STDIN_FILENO, &byte, 1);
+    if (count < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+    if (count != 1) break;
+    wchar_t character = 0;
+    const size_t length = std::mbrtowc(&character, &byte, 1, &state);
+    if (length <= 1) return static_cast<int>(character);
+    if (length != static_cast<size_t>(-1)) continue;
+    // The bytes so far are not UTF-8, and are dropped. The last one may be a character itself.
+    if (absl::ascii_isascii(static_cast<unsigned char>(byte))) return byte;
+    state = {};
+  }
+  return EOF;
+}
 
 char* NextFound(const char*, int state) {
   static size_t next = 0;
@@ -66,6 +96,7 @@ LineEditor::LineEditor(std::string history_file, Completer with)
   std::setlocale(LC_CTYPE, "C.UTF-8");
   rl_readline_name = "isochron";
   rl_basic_word_break_characters = " \t\n'(),=<>+*|;";
+  rl_getc_function = ReadCharacter;
   rl_initialize();
   rl_attempted_completion_function = Complete;
   using_history();

@@ -29,7 +29,7 @@ absl::Status OpenSession(const RunShellOptions& options, ShellSession* session) 
   }
   for (const std::string& option : options.print_options)
     RETURN_IF_ERROR(session->print.Assign(option));
-  RETURN_IF_ERROR(session->Connect(options.target));
+  RETURN_IF_ERROR(session->Connect(options.targets));
   return session->output.Redirect(options.output);
 }
 

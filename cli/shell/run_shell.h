@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cli/client/sql_client.h"
+#include "cli/client/sql_target.h"
 
 namespace cli {
 
@@ -15,7 +15,7 @@ struct ShellScript {
 };
 
 struct RunShellOptions {
-  SqlTarget target;
+  std::vector<SqlTarget> targets;  // The shell connects to the first that answers.
   // They run in order. Without any, the shell reads standard input, interactively if that is a
   // terminal.
   std::vector<ShellScript> scripts = {};

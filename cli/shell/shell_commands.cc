@@ -4,7 +4,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <fstream>
-#include <functional>
 #include <iostream>
 #include <utility>
 
@@ -16,8 +15,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "cli/client/cluster_pictures.h"
-#include "cli/demo/demo_control.h"
 #include "cli/shell/command_arguments.h"
 #include "cli/shell/describe.h"
 #include "cli/shell/sql_help.h"
@@ -75,7 +72,7 @@ const std::vector<ShellCommands::Command>& ShellCommands::All() {
     {"\\dp \\z", "[PATTERN]", "list the privileges of relations", &C::Describe, 1},
     {"\\dconfig", "[PATTERN]", "list changed settings, or those that match", &C::Describe, 1},
     {"\\sv \\sf", "NAME", "show the definition of a view, a function", &C::ShowDefinition, kAny},
-    {"\\timeline", "", "show where the last transaction spent its time", &C::Timeline},
+    {"\\timeline \\timeline+", "", "show the last commit in five steps, or in all", &C::Timeline},
     {"\\shards", "", "show the shards, their keys and their replicas", &C::Shards},
     {"\\truetime", "", "show each node's clock interval", &C::TrueTime},
     {"\\demo", "[COMMAND]", "kill, restart, add or cut off nodes; change clocks", &C::Demo, kAny},
@@ -360,56 +357,6 @@ absl::Status ShellCommands::Copy() {
   return session_.Run(copy.statement, {.copy_from = &input});
 }
 
-// --- The catalog and the cluster ---
-
-absl::Status ShellCommands::Describe() {
-  ASSIGN_OR_RETURN(
-      const std::vector<Description> descriptions,
-      DescribeObjects(name_, Argument(0), std::bind_front(&ShellSession::Ask, &session_)));
-  for (const Description& one : descriptions) RETURN_IF_ERROR(session_.Print(one.table, one.title));
-  return absl::OkStatus();
-}
-
-absl::Status ShellCommands::ShowDefinition() {
-  const auto find = name_ == "\\sf" ? DefinitionOfRoutine : DefinitionOfView;
-  ASSIGN_OR_RETURN(const std::string definition,
-                   find(Joined(), std::bind_front(&ShellSession::Ask, &session_)));
-  return session_.Page(definition + "\n");
-}
-
-absl::Status ShellCommands::Shards() {
-  const TableStyle& style = session_.print.style;
-  if (style.layout == TableStyle::Layout::kAligned && !style.only_rows &&
-      style.expanded != TableStyle::Expanded::kOn) {
-    ASSIGN_OR_RETURN(const std::string picture, PictureOfShards(&session_.client()));
-    return session_.Page(picture);
-  }
-  ASSIGN_OR_RETURN(const ResultTable shards,
-                   session_.Ask("SELECT shard, start_key, end_key, tables, nodes, leader, bytes, "
-                                "round(requests) AS requests, not_split FROM isochron.shards"));
-  return session_.Print(shards);
-}
-
-absl::Status ShellCommands::Timeline() {
-  ASSIGN_OR_RETURN(const std::string picture,
-                   PictureOfTimeline(&session_.client(), TerminalWidth()));
-  std::fputs(picture.c_str(), stdout);
-  return absl::OkStatus();
-}
-
-absl::Status ShellCommands::TrueTime() {
-  ASSIGN_OR_RETURN(
-      const ResultTable clocks,
-      session_.Ask("SELECT node, state, earliest, latest, epsilon, source FROM isochron.truetime"));
-  return session_.Print(clocks);
-}
-
-absl::Status ShellCommands::Demo() {
-  ASSIGN_OR_RETURN(const std::string reply, RunDemoCommand(&session_.client(), Joined()));
-  std::fputs(reply.c_str(), stdout);
-  return absl::OkStatus();
-}
-
 // --- Output ---
 
 absl::Status ShellCommands::SetPrintOption(const std::string& name,
@@ -514,10 +461,10 @@ absl::Status ShellCommands::Connect() {
   const SqlTarget elsewhere{.address = Joined(), .prompt = target.prompt};
   const bool is_address =
       arguments_.size() == 1 && Joined().find_first_of(":=") != std::string::npos;
-  absl::Status done = session_.Connect(is_address ? elsewhere : target);
+  absl::Status done = session_.Connect({is_address ? elsewhere : target});
   // A word that names no database may be a port or a host.
   const bool no_database = absl::StrContains(done.message(), "does not exist");
-  if (!is_address && arguments_.size() == 1 && no_database && session_.Connect(elsewhere).ok())
+  if (!is_address && arguments_.size() == 1 && no_database && session_.Connect({elsewhere}).ok())
     done = absl::OkStatus();
   // The rest of a script must not run in the wrong database.
   shell_.leaving_ = !done.ok() && !session_.interactive();

@@ -51,7 +51,9 @@ class ShellCommands {
   absl::Status Reset();
   absl::Status Copy();
 
-  // --- The catalog and the cluster ---
+  // --- The catalog and the cluster (shell_cluster_commands.cc) ---
+  // Whether results are in the layout for people, which may be drawn or shortened.
+  bool ShowsPictures() const;
   absl::Status Describe();
   absl::Status ShowDefinition();
   absl::Status Shards();

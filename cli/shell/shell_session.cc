@@ -98,8 +98,8 @@ ShellSession::ShellSession(bool interactive) : interactive_(interactive) {
   variables.Set("LAST_ERROR_SQLSTATE", "00000").IgnoreError();
 }
 
-absl::Status ShellSession::Connect(const SqlTarget& target) {
-  ASSIGN_OR_RETURN(client_, SqlClient::Connect(target));
+absl::Status ShellSession::Connect(const std::vector<SqlTarget>& targets) {
+  ASSIGN_OR_RETURN(client_, SqlClient::ConnectToAny(targets));
   if (interactive_) client_->Ask("SET isochron.keep_timeline = on").status().IgnoreError();
   RETURN_IF_ERROR(variables.Set("DBNAME", client_->database()));
   RETURN_IF_ERROR(variables.Set("USER", client_->user()));

@@ -33,9 +33,9 @@ class ShellSession {
   // `interactive`: whether the input comes from a user at a terminal.
   explicit ShellSession(bool interactive);
 
-  // Keeps the present connection if the new one fails. Must succeed once before any other call that
-  // uses the node.
-  absl::Status Connect(const SqlTarget& target);
+  // Connects to the first target that answers, or keeps the present connection. Must succeed once
+  // before any other call that uses the node.
+  absl::Status Connect(const std::vector<SqlTarget>& targets);
 
   // Prints the error that it returns.
   absl::Status Run(const std::string& statement, const Redirection& redirection = {});

@@ -1,12 +1,15 @@
 #include "cli/terminal/shard_chart.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
+#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace cli {
@@ -15,6 +18,8 @@ namespace {
 using Cells = std::vector<std::optional<std::string>>;
 
 constexpr int kNodeWidth = 9;
+// The width of a shard's line without its nodes and its contents.
+constexpr int kFiguresWidth = 30;
 
 std::string Text(const Cells& row, size_t column) { return row.at(column).value_or(""); }
 
@@ -75,10 +80,54 @@ std::string ShardLine(const ResultTable& nodes, const Cells& shard) {
   for (const Cells& node : nodes.rows) {
     absl::StrAppend(&line, Middle(MarkOf(shard, Text(node, 0)), kNodeWidth));
   }
-  absl::StrAppend(&line, absl::StrFormat("%9s %7.0f/s  ", Size(Number(shard, 6)), Number(shard, 7)),
+  absl::StrAppend(&line, absl::StrFormat("%7s %6.0f/s  ", Size(Number(shard, 6)), Number(shard, 7)),
                   NameShardContents(Text(shard, 3), Text(shard, 1), Text(shard, 2)));
   const std::string whole = Text(shard, 8);
   return whole.empty() ? line : absl::StrCat(line, "  (whole: ", whole, ")");
+}
+
+// Whether the shard only waits for future tables.
+bool IsSpare(const Cells& shard) {
+  return NameShardContents(Text(shard, 3), Text(shard, 1), Text(shard, 2)) == "no tables" &&
+         !Text(shard, 5).empty() && Number(shard, 6) == 0;
+}
+
+std::string OperationLine(const Cells& operation) {
+  std::string what = Text(operation, 1);
+  // The view names a key behind a table after the number of a table that does not exist.
+  constexpr absl::string_view kAtTable = " at table ";
+  const size_t at = what.rfind(std::string(kAtTable));
+  if (uint64_t id = 0;
+      at != std::string::npos && absl::SimpleAtoi(what.substr(at + kAtTable.size()), &id))
+    what.replace(at, std::string::npos, " between tables");
+  return absl::StrCat(Text(operation, 0), ": ", what, ", because ", Text(operation, 2));
+}
+
+// Breaks a line at the spaces behind column `indent`, and indents the further lines to there.
+std::vector<std::string> FoldLine(const std::string& line, int indent, int width) {
+  constexpr int kRoomMin = 16;
+  if (CellsOf(line) <= width || width - indent < kRoomMin) return {line};
+  std::vector<std::string> lines;
+  for (const absl::string_view word : absl::StrSplit(line, ' ')) {
+    const std::string longer = lines.empty() ? "" : absl::StrCat(lines.back(), " ", word);
+    if (lines.empty()) {
+      lines.emplace_back(word);
+    } else if (CellsOf(longer) <= width || CellsOf(lines.back()) <= indent) {
+      lines.back() = longer;
+    } else {
+      lines.push_back(absl::StrCat(std::string(static_cast<size_t>(indent), ' '), word));
+    }
+  }
+  return lines;
+}
+
+std::string CutLine(std::string line, int width) {
+  while (CellsOf(line) > width) {
+    // Remove the last UTF-8 character, which may have several bytes.
+    while (line.size() > 1 && (line.back() & 0xC0) == 0x80) line.pop_back();
+    line.pop_back();
+  }
+  return line;
 }
 
 }  // namespace
@@ -88,10 +137,11 @@ std::string NameShardContents(const std::string& tables, const std::string& star
   const bool system = start_key == "the first key" || start_key == "the system's rows";
   if (tables.empty()) return system ? "the system's rows" : "no tables";
   return absl::StrCat(system ? "the system's rows, " : "", tables, Bound("from", start_key, tables),
-                      Bound("to before", end_key, tables));
+                      Bound("below", end_key, tables));
 }
 
-std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
+std::vector<std::string> DrawShards(const ShardTables& tables, int width, LongLines long_lines) {
+  width = std::max(width, 40);
   std::vector<std::string> lines = {
       NodeLine(tables.nodes, "", [](const Cells& node) { return "node " + Text(node, 0); }),
       NodeLine(tables.nodes, "zone", [](const Cells& node) { return Text(node, 1); }),
@@ -104,7 +154,20 @@ std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
     lines.push_back(NodeLine(tables.nodes, "", State));
   }
   lines.emplace_back();
-  for (const Cells& shard : tables.shards.rows) lines.push_back(ShardLine(tables.nodes, shard));
+  const auto add = [&](const std::string& line, int indent) {
+    const int room = long_lines == LongLines::kFold ? width : CellsOf(line);
+    std::ranges::move(FoldLine(line, indent, room), std::back_inserter(lines));
+  };
+  const int contents = kFiguresWidth + kNodeWidth * static_cast<int>(tables.nodes.rows.size());
+  std::vector<std::string> spare;
+  for (const Cells& shard : tables.shards.rows) {
+    if (IsSpare(shard)) {
+      spare.push_back(Text(shard, 0));
+    } else {
+      add(ShardLine(tables.nodes, shard), contents);
+    }
+  }
+  if (!spare.empty()) add("empty shards, for new tables: " + absl::StrJoin(spare, ", "), 2);
   lines.emplace_back();
   lines.emplace_back("● leads   ○ has a replica");
   if (std::ranges::any_of(tables.shards.rows, [](const Cells& shard) {
@@ -113,17 +176,9 @@ std::vector<std::string> DrawShards(const ShardTables& tables, int width) {
     lines.back() += "   w is a witness   r has a read-only replica";
   }
   if (!tables.operations.rows.empty()) lines.emplace_back();
-  for (const Cells& operation : tables.operations.rows) {
-    lines.push_back(absl::StrCat(Text(operation, 0), ": ", Text(operation, 1), ", because ",
-                                 Text(operation, 2)));
-  }
-  for (std::string& line : lines) {
-    while (CellsOf(line) > std::max(width, 40)) {
-      // Remove the last UTF-8 character, which may have several bytes.
-      while (line.size() > 1 && (line.back() & 0xC0) == 0x80) line.pop_back();
-      line.pop_back();
-    }
-  }
+  for (const Cells& operation : tables.operations.rows) add(OperationLine(operation), 2);
+  if (long_lines == LongLines::kFold) return lines;
+  for (std::string& line : lines) line = CutLine(std::move(line), width);
   return lines;
 }
 

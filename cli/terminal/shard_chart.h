@@ -19,12 +19,16 @@ struct ShardTables {
   ResultTable operations;  // Running and recent operations. Columns: state, what, reason.
 };
 
-// Turns these columns of isochron.shards into text like "accounts from (10) to before (20)".
+// Turns these columns of isochron.shards into text like "accounts from (10) below (20)".
 std::string NameShardContents(const std::string& tables, const std::string& start_key,
                               const std::string& end_key);
 
-// Truncates lines to `width` characters, but not below 40.
-std::vector<std::string> DrawShards(const ShardTables& tables, int width);
+// What happens to a line that is too long. One that cannot be folded stays as it is.
+enum class LongLines : uint8_t { kCut, kFold };
+
+// Fits the lines into `width` characters, but at least 40. Shards that hold nothing share a line.
+std::vector<std::string> DrawShards(const ShardTables& tables, int width,
+                                    LongLines long_lines = LongLines::kCut);
 
 }  // namespace cli
 

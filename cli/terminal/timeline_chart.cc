@@ -39,6 +39,16 @@ void FillLane(int begin, int end, const char* full, TimelineLane* lane) {
 
 }  // namespace
 
+bool ClientDominates(const std::vector<TimelineBar>& bars) {
+  double total = 0;
+  double client = 0;
+  for (const TimelineBar& bar : bars) {
+    total = std::max(total, bar.began_ms + bar.lasted_ms);
+    if (bar.client) client += bar.lasted_ms;
+  }
+  return client > total / 2;
+}
+
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width) {
   double total = 0;
   double client = 0;
@@ -53,7 +63,7 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
   const auto label = [&](const std::string& step, const std::string& place, double ms) {
     return absl::StrFormat("%-*s  %-*s %8.3f ms ", name_width, step, place_width, place, ms);
   };
-  const bool leaves_out = client > total / 2;
+  const bool leaves_out = ClientDominates(bars);
   const double drawn_ms = leaves_out ? total - client : total;
   const int scale =
       std::max<int>(kScaleMin, width - static_cast<int>(label("", "", total).size()) - 1);
@@ -70,6 +80,7 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
       lane->cells = {"(the client's own time)"};
       continue;
     }
+    if (bar.lasted_ms <= 0) continue;
     const double began = bar.began_ms - left_out;
     FillLane(std::clamp(cell(began), 0, scale - 1), std::min(cell(began + bar.lasted_ms), scale),
              bar.beside ? "░" : "█", lane);
@@ -77,6 +88,7 @@ std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int 
   std::vector<std::string> lines;
   lines.reserve(lanes.size());
   for (const TimelineLane& lane : lanes) {
+    if (lane.first->step.empty()) continue;
     lines.push_back(label(lane.first->step, PlaceOf(*lane.first), lane.lasted_ms) +
                     absl::StrJoin(lane.cells, ""));
   }

@@ -14,15 +14,17 @@ struct TimelineBar {
   std::string detail = {};
   // The bar overlaps other steps, like the part of commit wait that runs during replication.
   bool beside = false;
-  // The transaction waited for its client.
+  // The transaction waited for its client. Such a bar gets no line if its step has no name.
   bool client = false;
   std::string place = {};    // Where the step ran, such as "shard 2, node 1".
   std::string crossed = {};  // The regions between which it travelled, such as "us to eu".
 };
 
+// Whether the waits for the client would dwarf the rest, as a user's typing does.
+bool ClientDominates(const std::vector<TimelineBar>& bars);
+
 // Draws the bars on a common scale, with a total and a legend, in about `width` characters. Bars of
-// the same step and place share a line. Waits for the client are left out of the scale if they
-// would dwarf the rest, as a user's typing does.
+// the same step and place share a line. Waits for the client are left out of the scale if they dominate.
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width);
 
 }  // namespace cli

@@ -28,7 +28,11 @@ class WrongInput(unittest.TestCase):
     """Each row holds the arguments and the text expected in the error message."""
 
     ROWS = [
-        ([], "a command is missing"),
+        (["help", "bnak"], "did you mean bank?"),
+        (["bank", "--nosuch"], "see isochron bank --help"),
+        (["standby", "status", "--nosuch"], "see isochron standby status --help"),
+        (["shards", "127.0.0.1:1", "--at", "127.0.0.1:2"], "either --at or the address"),
+        (["sql", "-h", "127.0.0.1", "-d", "shop", "localhost"], "either -h or the host"),
         (["nosuch"], "nosuch"),
         (["--nosuch"], "--nosuch"),
         (["truetime", "--nosuch"], "--nosuch"),
@@ -180,6 +184,23 @@ class RightInput(unittest.TestCase):
                 done = run(*arguments)
                 self.assertEqual((done.returncode, done.stderr), (0, ""))
                 self.assertIn("sochron" if "--version" in arguments else "--help", done.stdout)
+
+    def test_help_and_version_are_commands_too(self):
+        alone = run()
+        self.assertEqual((2, ""), (alone.returncode, alone.stdout))
+        self.assertEqual(run("help").stdout, alone.stderr)
+        self.assertRegex(alone.stderr, r"First steps:\n +demo ")
+        self.assertEqual(run("--version").stdout, run("version").stdout)
+        for command in (["demo"], ["backup"], ["standby", "start"]):
+            shown = run(*command, "--help").stdout
+            self.assertIn(f"Usage: isochron {' '.join(command)}", shown)
+            self.assertEqual(shown, run("help", *command).stdout)
+            self.assertEqual(shown, run(*command, "-h").stdout)
+
+    def test_a_flag_without_effect_gets_a_warning(self):
+        done = run("truetime", "--source", "fixed", "--chrony-conf", "c", "--once")
+        self.assertEqual((0, "WARNING: --chrony-conf has no effect with --source fixed\n"),
+                         (done.returncode, done.stderr))
 
     def test_once_tells_programs_the_interval(self):
         done = run("truetime", "--source", "fixed", "--epsilon", "2ms", "--once", "--json")

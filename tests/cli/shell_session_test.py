@@ -4,6 +4,7 @@ Usage: shell_session_test.py ISOCHRON [TEST...]
 """
 
 import csv
+import datetime
 import json
 import os
 import pty
@@ -16,7 +17,7 @@ import sys
 import tempfile
 import unittest
 
-from node_process import LIMIT, Node, until
+from node_process import LIMIT, Node, free_port, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
 UP = "\x10"  # Ctrl-P, which is the arrow key of any terminal.
@@ -39,7 +40,9 @@ class Shell(unittest.TestCase):
 
     def open_terminal(self, *flags, **variables):
         self.terminal, side = pty.openpty()
+        # libedit passes a signal on to its whole process group.
         process = subprocess.Popen([*self.shell, *flags], stdin=side, stdout=side, stderr=side,
+                                   start_new_session=True,
                                    env={"HOME": self.folder, "TERM": "dumb", **variables})
         for descriptor in (side, self.terminal):
             self.addCleanup(os.close, descriptor)
@@ -169,7 +172,15 @@ class Shell(unittest.TestCase):
             CREATE TRIGGER guard BEFORE INSERT ON m FOR EACH ROW EXECUTE FUNCTION keep();
             CREATE ROLE staff; CREATE ROLE ada CREATEDB IN ROLE staff; GRANT SELECT ON m TO ada;
             GRANT UPDATE (b) ON m TO staff; ALTER TABLE m ENABLE ROW LEVEL SECURITY;
-            CREATE POLICY own ON m USING (b > 3); CREATE PUBLICATION news FOR TABLE low""")
+            CREATE POLICY own ON m USING (b > 3); CREATE PUBLICATION news FOR TABLE low;
+            CREATE SCHEMA sales; CREATE TYPE mood AS ENUM ('glad'); CREATE TYPE pair AS (one int);
+            CREATE DOMAIN age AS int NOT NULL DEFAULT 18 CHECK (VALUE < 150);
+            CREATE SEQUENCE tickets START 77; CREATE VIEW seen AS SELECT v FROM t;
+            CREATE MATERIALIZED VIEW kept AS SELECT 1 AS uno; CREATE PROCEDURE tidy(n int)
+            LANGUAGE sql AS 'SELECT 1'; CREATE EXTENSION pg_trgm;
+            CREATE TABLE boss (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY);
+            CREATE TABLE hand (boss int REFERENCES boss, pay numeric(7, 2) CHECK (pay > 9));
+            CREATE INDEX by_pay ON hand (pay DESC); COMMENT ON TABLE hand IS 'the crew'""")
         psql = ["psql", "-X", f"postgresql://isochron@{self.node.sql_address}"]
         for command, facts in {
             "\\d": ["partitioned table"], "\\di": ["m_pkey", "low_pkey"],
@@ -177,7 +188,17 @@ class Shell(unittest.TestCase):
             "\\d+ m": ["low", "FOR VALUES FROM (1) TO (9)"],
             "\\d low": ["FOR VALUES FROM (1) TO (9)", "news"], "\\df": ["keep"],
             "\\du": ["Superuser", "Create DB", "{staff}"], "\\sf keep": ["RETURN new"],
-            "\\dp m": ["ada=r/isochron", "staff=w/isochron", "own"],
+            "\\dp m": ["ada=r/isochron", "staff=w/isochron", "own"], "\\z m": ["ada=r/isochron"],
+            "\\dt": ["boss", "hand", "low"], "\\dt+ hand": ["the crew"], "\\dv": ["seen"],
+            "\\dm": ["kept"], "\\ds": ["tickets", "boss_id_seq"], "\\dn": ["public", "sales"],
+            "\\dT+": ["mood", "glad", "pair", "age"], "\\dD": ["age", "18", "VALUE < 150"],
+            "\\dx": ["pg_trgm"], "\\l": ["isochron"], "\\dg": ["staff"],
+            "\\dconfig work_mem": ["4MB"], "\\df tidy": ["n integer"], "\\sv seen": ["FROM t"],
+            "\\d tickets": ["Sequence", "77"], "\\d+ seen": ["View", "FROM t"],
+            "\\d kept": ["Materialized view", "uno"], "\\d pair": ["Composite type", "one"],
+            "\\d by_pay": ["Index", "btree"],
+            "\\d boss": ["generated always as identity", "boss_pkey", "hand_boss_fkey"],
+            "\\d hand": ["numeric(7,2)", "by_pay", "pay DESC", "pay > 9", "REFERENCES boss(id)"],
         }.items():
             for client in psql, self.shell:
                 with self.subTest(command=command, client=client[0]):
@@ -221,13 +242,69 @@ class Shell(unittest.TestCase):
     def test_shards_and_timeline_name_tables_and_keys(self):
         self.node.sql("CREATE TABLE a (id int PRIMARY KEY) WITH (split_at = '(20)')")
         self.node.sql("SELECT isochron.split_at('a', '10')")
-        shards = ["a to before (10)", "a from (10) to before (20)", "a from (20)"]
+        shards = ["a below (10)", "a from (10) below (20)", "a from (20)"]
         until("the shards in key order", lambda: shards == re.findall(
             r"/s  (a .*?\))(?:  .*)?$", self.run_command(*self.shell, "-c", "\\shards"), re.M))
         shown = self.run_command(*self.shell, "-c", "SET isochron.keep_timeline = on",
-                                 "-c", "INSERT INTO a VALUES (1), (21)", "-c", "\\timeline")
+                                 "-c", "INSERT INTO a VALUES (1), (21)", "-c", "\\timeline+")
         for part in (r"replication +shard \d+, node 1", r"shard \d+: a from \(20\)", "░ runs"):
             self.assertRegex(shown, part)
+
+    def test_the_timeline_has_five_steps_and_the_interval(self):
+        shown = self.run_command(*self.shell, "-qAt", input=r"""
+            SET isochron.keep_timeline = on; SELECT isochron.set_epsilon(1, '30ms') \gset
+            INSERT INTO t VALUES ('a');
+            \timeline
+            SHOW isochron.commit_timestamp""")
+        steps = dict(re.findall(r"(?m)^(\w+(?: wait)?) .* ([\d.]+) ms", shown))
+        self.assertEqual(["execute", "prepare", "replication", "commit wait", "reply", "total"],
+                         list(steps))
+        self.assertIn(re.search(r"commit timestamp +(.*) UTC", shown)[1], shown.splitlines()[-1])
+        earliest, latest = (datetime.datetime.strptime(end, "%H:%M:%S.%f")
+                            for end in re.search(r"\[(\S+), (\S+)\]", shown).groups())
+        width = (latest - earliest).microseconds / 1000
+        self.assertAlmostEqual(float(steps["commit wait"]), width, delta=0.01)
+        self.assertGreater(width, 30)
+
+    def test_every_client_takes_the_same_connection_flags(self):
+        host, port, closed = self.node.host, str(self.node.sql_port), str(free_port())
+        for command in (
+            "sql", "shards", "import /dev/null", "changes", "backup --to b", "restore --from b",
+            "standby status", "finalize", "debug", "bank", "tpcc run", "commit-wait",
+            f"migrate --from postgresql://isochron@{self.node.sql_address}",
+        ):
+            for flags, variables, said in (
+                ([f"{host}:{closed}"], {}, f"port {closed} failed.*isochron demo"),
+                (["--at", f"{closed},{port}", "-U", "ada"], {}, '"ada"'),
+                (["-h", host, "-p", port, "-U", "bob"], {"PGUSER": "eve"}, '"bob"'),
+                ([], {"PGHOST": "localhost", "PGPORT": closed},
+                 "127.0.0.1" if "migrate" in command else '"localhost"'),
+            ):
+                with self.subTest(command=command, flags=flags):
+                    self.assertRegex(
+                        self.run_command(ISOCHRON, *command.split(), *flags, cwd=self.folder,
+                                         stdin=subprocess.DEVNULL, env=variables),
+                        rf"\Aisochron: .*{said}.*\n\Z")
+        self.node.sql("CREATE ROLE ada LOGIN")
+        self.node.sql("CREATE DATABASE shop")
+        variables = {"PGPORT": port, "PGUSER": "ada", "PGDATABASE": "shop"}
+        for flags, shown in (([], "ada shop"), (["-d", "isochron"], "ada isochron"),
+                             ([self.node.sql_address, "-U", "isochron"], "isochron shop")):
+            self.assertEqual(shown + "\n", self.run_command(
+                ISOCHRON, "sql", *flags, "-c", "\\echo :USER :DBNAME", env=variables))
+
+    def test_ctrl_c_drops_the_line_and_keeps_the_next_key(self):
+        process = self.open_terminal()
+        os.write(self.terminal, b"dropped")
+        self.read_until("dropped")
+        # The stopped shell gets the signal and the keys at the same moment.
+        process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, process.pid, os.WSTOPPED)
+        process.send_signal(signal.SIGINT)
+        os.write(self.terminal, b"SELECT 6 *")
+        process.send_signal(signal.SIGCONT)
+        self.read_until("=> SELECT 6 *")
+        self.assertIn("42", self.type(" 7;"))
 
     def test_a_lock_conflict_names_the_other_session(self):
         self.node.sql("CREATE TABLE a (id int PRIMARY KEY); INSERT INTO a VALUES (1), (2)")
@@ -356,8 +433,11 @@ class Shell(unittest.TestCase):
         self.assertEqual(sorted(ordered), ordered)
 
     def test_commit_wait_restores_epsilon(self):
-        self.run_command(ISOCHRON, "commit-wait", "--at", self.node.sql_address, "--epsilon", "3ms",
-                         "--commits", "3")
+        shown = self.run_command(ISOCHRON, "commit-wait", self.node.sql_address, "--epsilon", "3ms",
+                                 "--commits", "3")
+        table, legend = shown.split("\n\n")[1:3]
+        self.assertEqual(table.splitlines()[0].split(),
+                         " ".join(line.split("  ")[0] for line in legend.splitlines()).split())
         self.assertEqual(["00:00:00.001"], self.node.sql("SELECT epsilon FROM isochron.truetime"))
 
 

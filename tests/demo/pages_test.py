@@ -1,8 +1,6 @@
 """Runs the `console` blocks of the given pages of docs/, in order, on one demo cluster.
 
-A block has commands after `$ ` or `isochron=> `, and an excerpt of their output. In the excerpt,
-`...` stands for any text and a decimal fraction for any number. A block of one SELECT on a system
-view is repeated until it matches, because the cluster takes a moment to react.
+excerpts.py says how their output is compared.
 """
 
 import pathlib
@@ -13,16 +11,10 @@ import sys
 import time
 
 from demo_process import Demo
+from excerpts import PROMPT, matches, polls
 from node_process import LIMIT
 
 DOCS = pathlib.Path(__file__).parents[2] / "docs"
-PROMPT = re.compile(r"^(?:\$|isochron[=-]\*?>) (.*)$", re.MULTILINE)
-
-
-def matches(excerpt, output):
-    lines = (re.escape("".join(line.split())) for line in excerpt.strip().splitlines())
-    pattern = ".*".join(lines).replace(re.escape("..."), ".*")
-    return re.search(re.sub(r"\d+\\\.\d+", "[0-9.]+", pattern), "".join(output.split()))
 
 
 def run(isochron, demo, block):
@@ -40,8 +32,7 @@ def run(isochron, demo, block):
 def check(isochron, demo, block):
     excerpt = PROMPT.sub("", block)
     assert excerpt.strip(), f"this block shows no output:\n{block}"
-    polls = re.match(r"isochron=> SELECT [^;]*FROM isochron\.[^;]*;[^;]*$", block)
-    deadline = time.monotonic() + (LIMIT if polls else 0)
+    deadline = time.monotonic() + (LIMIT if polls(block) else 0)
     while not matches(excerpt, output := run(isochron, demo, block)):
         assert time.monotonic() < deadline, f"the page says:\n{block}\nthe output is:\n{output}"
         time.sleep(0.3)

@@ -15,6 +15,7 @@ import pages_test
 import psycopg2
 from demo_process import Demo
 from node_process import LIMIT, until
+from reader import Reader, demo_command
 
 ISOCHRON = sys.argv.pop(1)
 
@@ -135,12 +136,13 @@ class LongTest(RegionsTest):
             return [statistics.median(run(one) for _ in range(11)) for one in self.STATEMENTS]
 
     def test_the_manual(self):
-        demo = self.start("--regions", "us,eu,asia", "--nodes", "9")
+        demo = self.enterContext(contextlib.closing(Reader(ISOCHRON, "--port-offset", "12000")))
+        demo.take_first_steps()
+        demo.start_demo(demo_command("docs/develop/regions.md"))
         page = (pages_test.DOCS / "develop/regions.md").read_text("utf-8")
         rows = re.findall(r"(?m)^\| (\d)\..*? `(\w+)` \| `(\w+)` \|([\d |]+)\|$", page)
         step = 0
-        for block in re.findall(r"```console\n(.*?)```", page, re.DOTALL):
-            pages_test.check(ISOCHRON, demo, block)
+        for block in demo.follow("docs/develop/regions.md"):
             if not re.search(r"\\(timing|timeline|demo kill)", block):
                 continue
             step += 1

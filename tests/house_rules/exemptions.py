@@ -124,11 +124,12 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/commands/bench_launcher.cc", {"file", "thread"}, "starts another executable"),
     Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
-    Exemption("cli/client/postgres_connection.cc", {"environment"}, "PGPORT sets the default port"),
+    Exemption("cli/client/sql_target.cc", {"environment"}, "PGPORT sets the default port"),
+    Exemption("cli/connection_flags.cc", {"environment"}, "reads psql's variables"),
     Exemption(
         "cli/shell/user_programs.cc", {"environment", "file", "thread"}, "runs pager and editor"
     ),
-    Exemption("cli/shell/line_editor.cc", {"file"}, "appends to the history in the person's home"),
+    Exemption("cli/shell/line_editor.cc", {"file", "sleep"}, "waits for keys, and keeps a history"),
     Exemption("cli/terminal/keyboard.cc", {"file", "sleep"}, "waits for what the person types"),
     Exemption("cli/terminal/stopwatch.h", {"clock"}, "tells a person how long a statement took"),
     # Tests of the real runtime run outside the event loops that they observe.
