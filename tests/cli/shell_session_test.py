@@ -15,6 +15,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import termios
 import unittest
 
 from node_process import LIMIT, Node, free_port, until
@@ -295,6 +296,8 @@ class Shell(unittest.TestCase):
 
     def test_ctrl_c_drops_the_line_and_keeps_the_next_key(self):
         process = self.open_terminal()
+        # Until then, the echo would be the terminal's, and the shell might not have read the keys.
+        until("the editor reads", lambda: not termios.tcgetattr(self.terminal)[3] & termios.ECHO)
         os.write(self.terminal, b"dropped")
         self.read_until("dropped")
         # The stopped shell gets the signal and the keys at the same moment.
