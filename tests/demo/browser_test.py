@@ -161,6 +161,45 @@ class PageTest(Browser):
                 holder.connection.close()
         self.assertEqual(node.sql("SELECT taken FROM seats"), ["2"])
 
+    def run_text(self, text, outcome):
+        self.see("aside", "Examples")
+        self.page.execute_script("document.querySelector('#text').value = arguments[0]", text)
+        self.click("Run")
+        self.see("#outcome", outcome)
+        self.find("#run:enabled")
+        return self.text("#results")
+
+    def test_a_timeline_stays_with_the_run_that_committed(self):
+        self.click("SQL")
+        self.run_text("CREATE TABLE marks (id int PRIMARY KEY)", "CREATE TABLE")
+        commit = "BEGIN; INSERT INTO marks VALUES (%d); COMMIT; "
+        self.assertIn("before the error", self.run_text(commit % 1 + "SELECT 1 / 0", "COMMIT"))
+        self.assertNotIn("gateway", self.run_text("EXPLAIN SELECT * FROM marks", "EXPLAIN"))
+        self.run_text(commit % 2 + "BEGIN", "in a transaction")
+        self.assertIn("from an earlier run", self.run_text("ROLLBACK", "ROLLBACK"))
+        self.assertIn("spent its time", self.run_text(commit % 3, "COMMIT"))
+
+    def test_load_is_laid_on_the_table_that_has_it(self):
+        node = self.start_node()
+        cursor = self.connect(node.sql_address)
+        for name in ("idle", "quiet", "worked"):
+            cursor.execute(f"CREATE TABLE {name} (id serial PRIMARY KEY)")
+        self.page.get(f"http://localhost:{node.ports[2]}/#tables")
+        self.see("#page", "loading…")
+        self.find("#page input").send_keys("worked")
+
+        def rows_written():
+            cursor.execute("INSERT INTO worked DEFAULT VALUES")
+            return self.text("#page [data-title='rows written/s']")
+
+        self.see("#page td", "worked")
+        until("a rate", lambda: rows_written() not in ("loading…", "0"), every=0.2)
+        self.find("#page input").send_keys(6 * webdriver.Keys.BACKSPACE, "idle")
+        self.see("#page td", "idle")
+        self.assertEqual(rows_written(), "0")
+        self.click("Cluster")
+        self.see("#shards", "worked and 2 more, system")
+
     def test_a_split_appears_on_the_map(self):
         cursor = self.connect(self.demo.sql[0])
         cursor.execute("CREATE TABLE halves (id int PRIMARY KEY) WITH (split_at = '(9)')")
@@ -170,17 +209,25 @@ class PageTest(Browser):
         self.see("#shards", "(9) to (500)")
 
     def test_the_page_fits_a_phone(self):
+        self.connect(self.demo.sql[0]).execute("SELECT 1")
         phone = {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": False}
         self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
         self.addCleanup(self.page.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
         for tab, heading in (
             ("Activity", "Lock waits"), ("SQL", "History"), ("Cluster", "Shards"),
-            ("Metrics", "Free disk"), ("Heat", "in a shard"), ("Tables", "isochron.tables"),
+            ("Metrics", "Free disk"), ("Heat", "logarithmic"), ("Tables", "isochron.tables"),
             ("Statements", "of all nodes"), ("Jobs", "Backups"),
         ):
             self.click(tab)
             self.see("main", heading)
             self.assertLessEqual(self.find("html").get_property("scrollWidth"), 360)
+            if tab == "Statements":
+                self.see("#page tbody", "SELECT")
+            beyond_the_edge = self.page.execute_script(
+                "return [...document.querySelectorAll('nav a, .list td')].filter((e) =>"
+                " e.getBoundingClientRect().right > 360).map((e) => e.innerText)")
+            self.assertEqual(beyond_the_edge, [])
+            self.assertNotRegex(self.text("main"), r"(?<!SQL )(?<!shard )requests/s")
 
     def test_a_password_rule_brings_up_the_login_over_https(self):
         node = self.start_node()

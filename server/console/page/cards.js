@@ -43,10 +43,11 @@ export const facts = (values) => h('.figures.facts', Object.entries(values).map(
 
 export const bar = (share) => h('.meter', {style: `width: ${Math.round(100 * share) || 0}%`});
 
-// A column for list() that shows a number and sorts by it.
-export const numeric = (title, valueOf, format = count) => [title, (row) => {
+// A column for list() that shows a number and sorts by it. `missing` gives the cell of a row that
+// has none.
+export const numeric = (title, valueOf, format = count, missing = () => '–') => [title, (row) => {
   const value = valueOf(row) ?? null;
-  return value === null ? '–' : format(value);
+  return value === null ? missing(row) : format(value);
 }, valueOf];
 
 // Each column is [title, cell of a row, number of a row to sort by]. The last is optional.
@@ -60,8 +61,8 @@ export function list(name, rows, columns, {sortBy, none}) {
     ? h('th.number', {'aria-sort': title === order && 'descending'},
       h('button', {onclick: () => pick(`order of ${name}`, title)}, title))
     : h('th', title));
-  const line = (row) => h('tr', columns.map(([, cell, sorts]) =>
-    h(sorts ? 'td.number' : 'td', cell(row))));
+  const line = (row) => h('tr', columns.map(([title, cell, sorts]) =>
+    h(sorts ? 'td.number' : 'td', {'data-title': title}, cell(row))));
   return [
     h('.list', h('table', h('thead', h('tr', columns.map(head))), h('tbody', shown.map(line)))),
     rows.length > length && h('.buttons', h('small', `Showing ${length} of ${count(rows.length)}.`),

@@ -50,7 +50,17 @@ async function selectInTurn(sql, database) {
 }
 
 export const query = (sql, everyMs, database) =>
-  fetched(sql, everyMs, () => selectInTurn(sql, database));
+  fetched(`${database} ${sql}`, everyMs, () => selectInTurn(sql, database));
+
+// Returns the rows of a query, with the growth of the counters `names` under `perSecond`. That
+// needs two answers from the same nodes, and a warning names each node that is missing.
+export function ratesOf({value, previous, elapsedMs}, keyOf, names) {
+  if (previous?.warnings.join() !== value.warnings.join()) return value;
+  const before = new Map(previous.map((row) => [keyOf(row), row]));
+  const growth = (row, name) => Math.max(0, row[name] - (before.get(keyOf(row))?.[name] ?? 0));
+  return value.map((row) => ({...row, perSecond: Object.fromEntries(
+    names.map((name) => [name, (1000 * growth(row, name)) / elapsedMs]))}));
+}
 
 const pauseFor = (seconds) => (seconds > 900 ? 30_000 : 5000);
 

@@ -104,7 +104,7 @@ function picture(history, wanted, kind) {
     const value = frame && rate(rateOf(levelAt(frame[kind], shard.row)));
     showTip(event, [h('b', `Shard ${shard.shard}`),
       h('p', `${shard.start_key} to ${shard.end_key}`),
-      frame && h('p', `${clockTime(frame.time)}: about ${value} ${kind}/s`)]);
+      frame && h('p', `${clockTime(frame.time)}: about ${value} shard ${kind}/s`)]);
   }
   const onclick = (event) => location.assign(addressOf('shard', cellAt(event).shard.shard));
   const swatch = (share) => h('small', h('span.dot', {style: `color: ${heatColour(share)}`}),
@@ -116,13 +116,14 @@ function picture(history, wanted, kind) {
     }),
     h('small', plural(new Set(shards).size, 'shard')), timeAxis(history),
     h('span'),
-    h('.legend', [0, 0.25, 0.5, 0.75, 1].map(swatch), h('small', `${kind}/s in a shard`)));
+    h('.legend', [0, 0.25, 0.5, 0.75, 1].map(swatch),
+      h('small', `shard ${kind}/s, on a logarithmic scale`)));
 }
 
 // `wanted` says whether to show a shard, given its number.
-export function heatMap(wanted = () => true) {
+export function heatMap(wanted = () => true, title = 'Heat over keys and time') {
   const kind = pickOf('heat', 'requests');
-  return card('Heat over keys and time',
+  return card(title,
     [choice('heat', {Requests: 'requests', Writes: 'writes'}, kind), spanChoice()],
     whenLoaded(heatOf(span()), (history) => picture(history, wanted, kind)));
 }

@@ -1,6 +1,7 @@
 // Links to the page of a node, shard, table, statement or transaction.
 import {h} from './dom.js';
-import {literal, query, select} from './fetched.js';
+import {literal, select} from './fetched.js';
+import {allTables, busiestFirst} from './usage.js';
 import {toast} from './widgets.js';
 
 export const addressOf = (...parts) => `#${parts.map(encodeURIComponent).join('/')}`;
@@ -10,9 +11,6 @@ export const joined = (items) => items.map((item, i) => [i > 0 && ', ', item]);
 export const nodeLink = (node) => node && link(`node ${node}`, 'node', node);
 export const shardLink = (shard) => link(`shard ${shard}`, 'shard', shard);
 
-export const allTables = () =>
-  query('SELECT relid::int8, database, schema, name, shards FROM isochron.tables', 10_000);
-
 // Leaves out the usual database and schema.
 export function nameOf({database, schema, name}) {
   if (database !== 'isochron') return `${database}.${schema}.${name}`;
@@ -20,19 +18,21 @@ export function nameOf({database, schema, name}) {
 }
 export const tableLink = (table) => link(nameOf(table), 'table', table.relid);
 
+// The busiest table comes first.
 export function tablesIn(shard) {
   const tables = allTables().value ?? [];
   tables.byShard ??= Map.groupBy(
     tables.flatMap((table) => table.shards.map((id) => ({id, table}))), ({id}) => id);
-  return tables.byShard.get(shard)?.map(({table}) => table) ?? [];
+  return busiestFirst(tables.byShard.get(shard)?.map(({table}) => table) ?? []);
 }
 
-// Names what a row of isochron.shards holds.
+// Names what a row of isochron.shards holds. The first shard also has the cluster's own rows.
 export function contentOf(shard) {
   const [first, ...more] = tablesIn(shard.shard).map(nameOf);
-  if (more.length > 1) return `${first} and ${more.length} more`;
-  if (first) return [first, ...more].join(', ');
-  return shard.tables || (shard.start_key === 'the first key' ? 'system' : 'no tables');
+  const system = shard.start_key === 'the first key' ? ['system'] : [];
+  const tables = more.length > 1 ? [`${first} and ${more.length} more`] : [first, ...more];
+  const names = [...(first ? tables : [shard.tables]), ...system];
+  return names.filter(Boolean).join(', ') || 'no tables';
 }
 
 // Shows the text of one run. A click leads to all statements with its fingerprint.

@@ -87,7 +87,7 @@ export function health() {
     ...(state.self.sees_everything ? [
       plural(shards.length, 'shard'),
       bytes(sum(shards, (shard) => shard.bytes)),
-      `${count(sum(shards, (shard) => shard.requests))} requests/s`,
+      `${count(sum(rows('nodes'), ({node}) => latestOf(node)?.requests ?? 0))} SQL requests/s`,
     ] : ['shards and activity are shown to members of pg_monitor']),
   ];
   const fine = state.self.sees_everything ? 'All shards are serving' : 'All nodes are up';
@@ -114,7 +114,7 @@ export function nodeCards() {
         figure(count(node.leads), 'leaders'),
         figure(count(node.replicas), 'replicas'),
         node.live
-          ? figure(count(node.requests), 'requests/s')
+          ? figure(use ? count(use.requests) : '–', 'SQL requests/s')
           : figure(count(node.suspicion), 'suspicion')),
       use && h('p.use', h('small', `${rate(use.cpu_cores)} cores · `,
         `${bytes(use.memory_bytes)} of memory · ${bytes(use.disk_free_bytes)} of disk free`)),

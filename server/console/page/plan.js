@@ -34,6 +34,8 @@ function branch({text, details, inputs}) {
 
 export function plan(lines) {
   const {root, footer} = parse(lines);
+  const hasRun = lines.some((line) => /\(actual /.test(line));
   return h('section.card', h('h2', 'Plan'), h('ul.tree', branch(root)),
-    h('.legend', footer.map((line) => h('small', line))));
+    h('.legend', footer.map((line) => h('small', line)), !hasRun &&
+      h('small', 'EXPLAIN ANALYZE runs the statement, and adds its shards and round trips.')));
 }

@@ -88,8 +88,8 @@ export const shardList = (wanted) => list('shards', rows('shards').filter(wanted
   ['keys', (shard) => [contentOf(shard), ' ', h('small', rangeOf(shard))]],
   ['leader', (shard) => nodeLink(shard.leader) ?? h('span.bad', 'none')],
   numeric('size', (shard) => shard.bytes, bytes),
-  numeric('requests/s', (shard) => shard.requests, rate),
-], {sortBy: 'requests/s', none: 'There is no such shard.'});
+  numeric('shard requests/s', (shard) => shard.requests, rate),
+], {sortBy: 'shard requests/s', none: 'There is no such shard.'});
 
 export function shardMap() {
   firstSeen ??= new Set(rows('shards').map((shard) => shard.shard));
@@ -107,7 +107,7 @@ export function shardMap() {
   return [
     many && tiles(shards, busiest),
     h('.shard', h('small', '#'), h('small', many ? 'the busiest' : 'keys'), h('.track', names),
-      h('small.load', 'requests/s'), state.self.experiments && splitButton('')),
+      h('small.load', 'shard requests/s'), state.self.experiments && splitButton('')),
     chosen.map((shard) => shardRow(shard, busiest)),
     h('.legend',
       h('small', h('span.dot'), 'leader'),

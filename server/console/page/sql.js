@@ -24,6 +24,8 @@ const editor = $('#text');
 const databaseField = $('#database input');
 let history = JSON.parse(sessionStorage.getItem('history') ?? '[]');
 let inTransaction = false;
+// Whether a run has committed, and then left a transaction open. The node sends no timeline then.
+let timelineIsOwed = false;
 
 // Runs `text` in the tab's session. Every failure is returned as the reply's `error`.
 export async function execute(text) {
@@ -51,6 +53,11 @@ function result({columns, rows, count}) {
     shownOf(rows.length, count, 'row') || h('small', plural(count, 'row')));
 }
 
+function titleOfTimeline({error}) {
+  if (timelineIsOwed) return 'The last commit of this tab, which may be from an earlier run';
+  return error && 'The last commit before the error';
+}
+
 function show(reply) {
   const facts = [
     ...reply.results.map(({tag}) => tag),
@@ -62,7 +69,7 @@ function show(reply) {
     reply.error && report('bad', reply.error),
     reply.notices.map((notice) => report('warn', notice)),
     reply.results.filter(({columns}) => columns.length > 0).map(result),
-    reply.timeline && timeline(reply.timeline.rows));
+    reply.timeline && timeline(reply.timeline.rows, titleOfTimeline(reply)));
 }
 
 function entry(label, text) {
@@ -84,11 +91,19 @@ function setRunning(running) {
   $('#cancel').hidden = !running;
 }
 
+const isCommit = ({tag}) => tag === 'COMMIT';
+
 async function run(text) {
   if (text === '' || $('#run').disabled) return;
   setRunning(true);
   render($('#outcome'), 'Running…');
-  show(await execute(text));
+  const reply = await execute(text);
+  show(reply);
+  // After an error, the node keeps the timeline for the next text. An empty text collects it.
+  if (reply.error && reply.elapsed_ms && !inTransaction) {
+    show({...reply, timeline: (await execute('')).timeline});
+  }
+  timelineIsOwed = inTransaction && (timelineIsOwed || reply.results.some(isCommit));
   setRunning(false);
   if (/password/i.test(text)) return;
   history = [...new Set([text, ...history])].slice(0, HISTORY_LENGTH);

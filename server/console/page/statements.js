@@ -3,44 +3,38 @@ import {
   actionButton, bar, card, facts, filterBox, list, numeric, passes, viewButton, whenLoaded,
 } from './cards.js';
 import {h} from './dom.js';
-import {literal, query} from './fetched.js';
-import {addressOf, allTables, joined, tableLink} from './links.js';
+import {literal, query, ratesOf} from './fetched.js';
+import {addressOf, joined, tableLink} from './links.js';
 import {plan} from './plan.js';
 import {timeline} from './timeline.js';
+import {allTables} from './usage.js';
 import {count, dateTime, duration, empty, rate, sum} from './widgets.js';
 
 // A fingerprint is too large for a number of JavaScript.
 const COLUMNS = 'queryid::text AS id, database, user_name, query, calls, errors, retries, rows, ' +
   'total_ms, p50_ms, p99_ms, max_ms, last_call, tables::int8[]';
 
-// Adds what each statement has done since the previous poll, for each second.
-function withRates({value, previous, elapsedMs}) {
-  if (!previous) return value;
-  const keyOf = (row) => [row.id, row.database, row.user_name].join();
-  const before = new Map(previous.map((row) => [keyOf(row), row]));
-  const growth = (row, name) => Math.max(0, row[name] - (before.get(keyOf(row))?.[name] ?? 0));
-  return value.map((row) => ({
-    ...row,
-    rate: (1000 * growth(row, 'calls')) / elapsedMs,
-    busy: growth(row, 'total_ms') / elapsedMs,
-  }));
-}
+// These have one fingerprint, whatever the transaction does.
+const BEGINS_OR_ENDS = /^(begin|start|commit|end|rollback|abort)\b/i;
+const remarkOn = (row) => BEGINS_OR_ENDS.test(row.query) &&
+  h('p', h('small', 'of all kinds of transaction together'));
 
 const flagged = (tone) => (number) => h(`span.${number > 0 ? tone : 'muted'}`, count(number));
 
 export function statementList(wanted) {
   const all = query(`SELECT ${COLUMNS} FROM isochron.statements`, 5000);
   return whenLoaded(all, () => {
-    const shown = withRates(all).filter(wanted);
+    const keyOf = (row) => [row.id, row.database, row.user_name].join();
+    const shown = ratesOf(all, keyOf, ['calls', 'total_ms']).filter(wanted);
     const total = sum(shown, (row) => row.total_ms);
     const owners = new Set(shown.map((row) => `${row.user_name} ${row.database}`));
     return list('statements', shown, [
       ['statement', (row) => [
-        h('a.plain', {href: addressOf('statement', row.id)}, h('code', row.query)),
+        h('a.plain', {href: addressOf('statement', row.id)}, h('code', row.query)), remarkOn(row),
         owners.size > 1 && h('small', `${row.user_name} in ${row.database}`)]],
       numeric('total time', (row) => row.total_ms, (ms) => [duration(ms), bar(ms / total)]),
-      numeric('running now', (row) => row.busy, rate),
-      numeric('calls/s', (row) => row.rate, rate),
+      numeric('running now', (row) => row.perSecond?.total_ms, (ms) => rate(ms / 1000)),
+      numeric('calls/s', (row) => row.perSecond?.calls, rate),
       numeric('calls', (row) => row.calls),
       numeric('median', (row) => row.p50_ms, duration),
       numeric('p99', (row) => row.p99_ms, duration),
@@ -64,7 +58,7 @@ function details(row) {
     [s.step, s.shard, s.began_ms, s.lasted_ms, s.beside, s.detail]);
   return [
     card('Statement', h('small', `${row.user_name} in ${row.database}`), h('code.text', row.query),
-      facts({
+      remarkOn(row), facts({
         calls: count(row.calls), 'total time': time(row.total_ms), median: time(row.p50_ms),
         p99: time(row.p99_ms), slowest: time(row.max_ms),
         'rows a call': rate(row.rows / row.calls || 0),

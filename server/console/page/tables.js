@@ -5,33 +5,65 @@ import {
 import {h} from './dom.js';
 import {query} from './fetched.js';
 import {heatMap} from './heat.js';
-import {allTables, nameOf, tableLink} from './links.js';
+import {nameOf, tableLink} from './links.js';
 import {shardList} from './shards.js';
-import {rows} from './state.js';
 import {statementList} from './statements.js';
+import {allTables, usageIn, usageOf} from './usage.js';
 import {bytes, count, empty, rate, sum} from './widgets.js';
 
 // Sizes cost a read of each index, and need a majority. The lists appear without them.
 const SIZES = 'SELECT relid::int8, rows, bytes, index_bytes FROM isochron.tables';
 const SIZES_EVERY_MS = 60_000;
 
+const LOADS = {'scans/s': 'scans', 'rows read/s': 'read', 'rows written/s': 'written'};
+
+const pending = (waits) => (waits ? h('span.muted', 'loading…') : '–');
+// A rate needs two answers.
+const awaitsRates = ({previous, error}) => !error && !previous;
+
+function troublesOfLoad(all) {
+  const databases = [...new Set(all.map((table) => table.database))];
+  const warnings = new Set(databases.flatMap((name) => usageIn(name).value?.warnings ?? []));
+  return [
+    databases.map((name) => usageIn(name).error &&
+      h('p.bad', `The load in the database ${name} cannot be read: ${usageIn(name).error}`)),
+    [...warnings].map((warning) => h('p.warn', warning)),
+  ];
+}
+
 export function tables() {
   const sizes = query(SIZES, SIZES_EVERY_MS);
   const sizeOf = new Map(sizes.value?.map((size) => [size.relid, size]));
   const total = sum(sizes.value ?? [], (size) => size.bytes);
-  const load = new Map(rows('shards').map((shard) => [shard.shard, shard.requests]));
-  const draw = (all) => list('tables',
+  const noSize = () => pending(!sizes.value && !sizes.error);
+  const draw = (all) => [troublesOfLoad(all), list('tables',
     all.filter((t) => passes('table', nameOf(t))).map((t) => ({...t, ...sizeOf.get(t.relid)})), [
       ['table', tableLink],
-      numeric('size', (t) => t.bytes, (size) => [bytes(size), bar(size / total)]),
-      numeric('indexes', (t) => t.index_bytes, bytes),
-      numeric('rows', (t) => t.rows),
+      numeric('size', (t) => t.bytes, (size) => [bytes(size), bar(size / total)], noSize),
+      numeric('indexes', (t) => t.index_bytes, bytes, noSize),
+      numeric('rows', (t) => t.rows, count, noSize),
       numeric('shards', (t) => t.shards.length),
-      numeric('requests/s in its shards', (t) => sum(t.shards, (id) => load.get(id) ?? 0), rate),
-    ], {sortBy: 'size', none: 'There is no such table.'});
+      ...Object.entries(LOADS).map(([title, name]) => numeric(title,
+        (t) => usageOf(t)?.perSecond?.[name], rate,
+        (t) => pending(awaitsRates(usageIn(t.database))))),
+    ], {sortBy: 'size', none: 'There is no such table.'})];
   return card('Tables', [filterBox('table'), viewButton('isochron.tables')],
     sizes.error && h('p.bad', `The sizes cannot be read: ${sizes.error}`),
     whenLoaded(allTables(), draw));
+}
+
+function figuresOf(table) {
+  const {value, error} = query(`${SIZES} WHERE relid = ${table.relid}`, SIZES_EVERY_MS);
+  const size = (name, format) => (value?.[0] ? format(value[0][name]) : pending(!value && !error));
+  const rates = usageOf(table)?.perSecond;
+  const load = (name) =>
+    (rates ? rate(rates[name]) : pending(awaitsRates(usageIn(table.database))));
+  return card(`Table ${nameOf(table)}`, null,
+    error && h('p.bad', `The sizes cannot be read: ${error}`), troublesOfLoad([table]), facts({
+      rows: size('rows', count), size: size('bytes', bytes), indexes: size('index_bytes', bytes),
+      shards: count(table.shards.length),
+      ...Object.fromEntries(Object.entries(LOADS).map(([title, name]) => [title, load(name)])),
+    }));
 }
 
 function definition({relid, database}) {
@@ -55,16 +87,12 @@ function definition({relid, database}) {
 export const tablePage = (relid) => whenLoaded(allTables(), (all) => {
   const table = all.find((one) => one.relid === Number(relid));
   if (!table) return empty('There is no such table.');
-  const size = query(`${SIZES} WHERE relid = ${table.relid}`, SIZES_EVERY_MS).value?.[0];
   const own = new Set(table.shards);
   return [
-    card(`Table ${nameOf(table)}`, null, facts({
-      rows: size && count(size.rows), size: size && bytes(size.bytes),
-      indexes: size && bytes(size.index_bytes), shards: count(own.size),
-    })),
+    figuresOf(table),
     definition(table),
     card('Statements', null, statementList((row) => row.tables.includes(table.relid))),
-    heatMap((shard) => own.has(shard)),
-    card('Shards', null, shardList((shard) => own.has(shard.shard))),
+    heatMap((shard) => own.has(shard), 'Heat of its shards, with all their tables'),
+    card('Its shards, with all their tables', null, shardList((shard) => own.has(shard.shard))),
   ];
 });
