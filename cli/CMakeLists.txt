@@ -101,9 +101,11 @@ add_floor(
     paper/client_load.cc
     paper/continent.cc
     paper/epsilon.cc
+    paper/finding.cc
     paper/participants.cc
     paper/replicas.cc
     paper/report.cc
+    paper/step.cc
     paper/testbed.cc
     paper/zone_loss.cc
     migrate/contents.cc

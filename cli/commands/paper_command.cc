@@ -121,9 +121,10 @@ class PaperCommand final : public Command {
     report.name = experiment.name;
     report.title = experiment.title;
     if (!measured.ok()) Say("  failed: " + report.failure + "\n");
-    for (const PaperReport::Finding& finding : report.findings) {
-      Say(absl::StrFormat("  %-8s paper: %s\n           here:  %s\n",
-                          finding.same ? "same" : "differs", finding.paper, finding.here));
+    for (const Finding& finding : report.findings) {
+      Say(absl::StrFormat("  %s\n    paper: %s%s%s\n    here:  %s\n", NameOf(finding.mark()),
+                          finding.paper, finding.comparison ? " " : "", finding.Range(),
+                          finding.here));
     }
     return report;
   }

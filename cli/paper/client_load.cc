@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/paper/step.h"
 #include "cli/plot/samples.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/deadline.h"
@@ -42,8 +43,10 @@ class LoadPhase {
   Task<bool> RunClient(size_t first) {
     size_t at = first;
     while (error_.ok() && next_ < load_.count && runtime::Now() - begin_ < load_.length) {
-      error_.Update(
-          co_await runtime::WithTimeout(kLoadRequestMax, Send(connections_[at].get(), next_++)));
+      const size_t number = next_++;
+      const absl::Status sent =
+          co_await runtime::WithTimeout(kLoadRequestMax, Send(connections_[at].get(), number));
+      if (!sent.ok()) error_.Update(InStep(absl::StrCat("request ", number + 1), sent));
       at = at + load_.clients < connections_.size() ? at + load_.clients : first;
     }
     co_return error_.ok();
@@ -80,17 +83,19 @@ Task<absl::StatusOr<std::vector<ClientLoad::Answer>>> ConnectAndRunLoad(runtime:
   PostgresConnector connector(world, load.addresses);
   LoadConnections connections(std::max(load.clients, load.addresses.size()));
   for (std::unique_ptr<workload::SqlConnection>& connection : connections) {
-    CO_ASSIGN_OR_RETURN(connection, co_await connector.Connect());
+    auto connected = co_await connector.Connect();
+    CO_ASSIGN_OR_RETURN(connection, InStep("connecting", std::move(connected)));
     if (load.setup.empty()) continue;
-    CO_RETURN_IF_ERROR(
-        (co_await runtime::WithTimeout(kLoadRequestMax, connection->Run(load.setup))).status());
+    const auto set_up = co_await runtime::WithTimeout(kLoadRequestMax, connection->Run(load.setup));
+    CO_RETURN_IF_ERROR(InStep(load.setup, set_up.status()));
   }
   LoadPhase warm_up({.addresses = {},
                      .clients = connections.size(),
                      .request = load.request,
                      .count = load.warm_up},
                     &connections);
-  CO_RETURN_IF_ERROR((co_await warm_up.Run()).status());
+  const auto warmed = co_await warm_up.Run();
+  CO_RETURN_IF_ERROR(InStep("warming up", warmed.status()));
   LoadPhase measured(std::move(load), &connections);
   co_return co_await measured.Run();
 }

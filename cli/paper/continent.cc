@@ -1,5 +1,7 @@
 // Table 6: the latencies that F1 saw, with five replicas across a continent.
 #include <array>
+#include <cstddef>
+#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -69,27 +71,46 @@ absl::StatusOr<Latencies> Measure(const std::string& folder, const Size& size) {
   return latencies;
 }
 
-std::vector<PaperReport::Finding> Findings(const Latencies& ours) {
-  const double read = MeanOf(ours[kRead]);
-  const double trips = MeanOf(ours[kSingleSite]) / InMilliseconds(kToMajority);
-  const double ratio = MeanOf(ours[kMultiSite]) / MeanOf(ours[kSingleSite]);
+// The quarters of the measurement count as four runs.
+Estimate OverQuarters(const Samples& samples, double (*figure)(const Samples&)) {
+  const auto border = [&samples](ptrdiff_t i) {
+    return samples.begin() + i * std::ssize(samples) / 4;
+  };
+  Samples figures;
+  for (ptrdiff_t i = 0; i < 4; ++i) figures.push_back(figure(Samples(border(i), border(i + 1))));
+  return Estimate::Of(figures);
+}
+
+std::vector<Finding> Findings(const Latencies& ours) {
+  const double trip = InMilliseconds(kToMajority);
+  const Estimate read = OverQuarters(ours[kRead], MeanOf);
+  const Estimate tail = OverQuarters(ours[kRead], DeviationOf);
+  const Estimate single = OverQuarters(ours[kSingleSite], MeanOf);
+  const Estimate trips = single / Estimate{trip};
+  const Estimate ratio = OverQuarters(ours[kMultiSite], MeanOf) / single;
   const char* const busy =
       "The five processes share one machine, and waited for its cores or its disk.";
   return {
-      {"Reads do not cross the continent.", absl::StrFormat("A read takes %.2f ms.", read),
-       read < InMilliseconds(kToMajority) / 2, busy},
+      {"Reads do not cross the continent.",
+       absl::StrFormat("A read takes %s ms.", read.WithDecimals(2)),
+       {{Estimate::Between(0, trip / 2), read, "ms", "", busy}}},
       {"A commit costs one round trip to a majority, and some work.",
-       absl::StrFormat("It takes %.2f round trips.", trips), trips < 1.8, busy},
+       absl::StrFormat("It takes %s round trips.", trips.WithDecimals(2)),
+       {{Estimate::Between(1, 1.8), trips, "round trips",
+         "No commit can reach a majority that fast. The delays were not in force.", busy}}},
       {"A commit in several groups takes 1.4 times as long.",
-       absl::StrFormat("It takes %.2f times as long.", ratio), ratio > 1.2 && ratio < 2,
-       ratio < 2 ? "In Isochron the prepares are the commit. All shards replicate at the same "
-                   "time, so the continent is crossed once."
-                 : busy},
+       absl::StrFormat("It takes %s times as long.", ratio.WithDecimals(2)),
+       {{Estimate::About(kSpanner[kMultiSite].latency.mean / kSpanner[kSingleSite].latency.mean),
+         ratio, "times",
+         "In Isochron the prepares are the commit. All shards replicate at the same time, so the "
+         "continent is crossed once.",
+         busy}}},
       {"Reads have a long tail, with a deviation of 376 ms.",
-       absl::StrFormat("The deviation is %.2f ms.", DeviationOf(ours[kRead])),
-       DeviationOf(ours[kRead]) > 100,
-       "F1's figures are from a day in production, with lock conflicts, reads of very different "
-       "sizes, and leaders without SSDs. Here one client reads equal rows from memory."},
+       absl::StrFormat("The deviation is %s ms.", tail.WithDecimals(2)),
+       {{Estimate::About(kSpanner[kRead].latency.deviation), tail, "ms",
+         "F1's figures are from a day in production, with lock conflicts, reads of very different "
+         "sizes, and leaders without SSDs. Here one client reads equal rows from memory.",
+         busy}}},
   };
 }
 
@@ -131,7 +152,8 @@ absl::StatusOr<PaperReport> MeasureContinent(const PaperOptions& options) {
           absl::StrFormat("Five processes with added delays: two in the east with the leaders and "
                           "the client, one 50 ms away, and two 70 ms away. A majority thus needs "
                           "50 ms, which is an assumption. Epsilon is 4 ms. The client reads %d "
-                          "rows of 1.6 KB for each commit, which writes one shard or two.",
+                          "rows of 1.6 KB for each commit, which writes one shard or two. For the "
+                          "findings, the quarters of the measurement count as four runs.",
                           size.reads_per_commit)};
   table6::AddResults(ours, &report);
   return report;

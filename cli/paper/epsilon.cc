@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/paper/experiments.h"
+#include "cli/paper/step.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/status_macros.h"
@@ -109,9 +110,7 @@ absl::Status AddSawtooth(PaperReport* report) {
   report->findings.push_back(
       {"Between polls, epsilon is a sawtooth from 1 to 7 ms, and 4 ms on average.",
        absl::StrFormat("It goes from %.1f to %.1f ms, and is %.1f ms on average.",
-                       std::ranges::min(all), std::ranges::max(all), MeanOf(all)),
-       std::abs(MeanOf(all) - 4) < 0.5,
-       "Isochron intersects each reading with the interval that it already has."});
+                       std::ranges::min(all), std::ranges::max(all), MeanOf(all))});
   return absl::OkStatus();
 }
 
@@ -141,14 +140,12 @@ void AddPercentiles(const std::vector<Samples>& points, const Size& size, PaperR
     for (const double percent : kPercentiles)
       cells.push_back(FormatFigure(PercentileOf(periods[i], percent)));
   }
-  const auto tail = [&periods](const char* paper, Period period) -> PaperReport::Finding {
+  const auto tail = [&periods](const char* paper, Period period) -> Finding {
     const double high = PercentileOf(periods[period], 99.9);
     const double calm = PercentileOf(periods[kCalm], 99.9);
     return {paper,
             absl::StrFormat("The 99.9th percentile is %.1f ms, against %.1f ms when all is calm.",
-                            high, calm),
-            high > 1.5 * calm,
-            "Isochron keeps its own interval where that is narrower than a slow reading."};
+                            high, calm)};
   };
   report->plots = {plot};
   report->tables = {table};
@@ -173,11 +170,13 @@ absl::StatusOr<PaperReport> MeasureEpsilon(const PaperOptions& options) {
           "Isochron's TrueTime on %d simulated machines, with the paper's poll, drift and "
           "distance. Every sample contained the true time. The disturbances are assumptions, and "
           "set the height of the tail: congestion delays one poll in 20 by 3 ms on average, and "
-          "later one machine in 20 must use masters 8 ms away. A real node polls every second.",
+          "later one machine in 20 must use masters 8 ms away. So these plots are an illustration, "
+          "and confirm nothing. A real node polls every second.",
           size.machines)};
-  ASSIGN_OR_RETURN(const std::vector<Samples> points, figure6::Survey(size));
+  ASSIGN_OR_RETURN(const std::vector<Samples> points,
+                   InStep("sampling the machines", figure6::Survey(size)));
   figure6::AddPercentiles(points, size, &report);
-  RETURN_IF_ERROR(figure6::AddSawtooth(&report));
+  RETURN_IF_ERROR(InStep("sampling between polls", figure6::AddSawtooth(&report)));
   return report;
 }
 

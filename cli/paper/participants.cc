@@ -2,6 +2,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/paper/experiments.h"
+#include "cli/paper/step.h"
 #include "cli/paper/testbed.h"
 #include "runtime/status_macros.h"
 
@@ -37,12 +38,14 @@ absl::StatusOr<std::vector<Row>> Measure(const Testbed& testbed, const Size& siz
   std::vector<Samples> all(size.rows);
   for (size_t turn = 0; turn < size.runs * size.rows; ++turn) {
     const size_t i = turn % size.rows;
-    ASSIGN_OR_RETURN(const auto answers,
-                     RunClientLoad({.addresses = {testbed.addresses().front()},
-                                    .request = std::bind_front(&Testbed::WriteAcross, &testbed,
-                                                               kSpanner[i].participants),
-                                    .warm_up = 2,
-                                    .count = size.commits_in_run}));
+    const ClientLoad load{
+        .addresses = {testbed.addresses().front()},
+        .request = std::bind_front(&Testbed::WriteAcross, &testbed, kSpanner[i].participants),
+        .warm_up = 2,
+        .count = size.commits_in_run};
+    const std::string step = absl::StrFormat("run %d (participants: %d)", turn / size.rows + 1,
+                                             kSpanner[i].participants);
+    ASSIGN_OR_RETURN(const auto answers, InStep(step, RunClientLoad(load)));
     Samples run;
     for (const ClientLoad::Answer& answer : answers) run.push_back(answer.milliseconds);
     means[i].push_back(MeanOf(run));
@@ -56,20 +59,18 @@ absl::StatusOr<std::vector<Row>> Measure(const Testbed& testbed, const Size& siz
 }
 
 // Compares the cost of row `i`, relative to one participant.
-PaperReport::Finding Growth(const std::vector<Row>& ours, size_t i) {
-  const double theirs = kSpanner[i].mean.mean / kSpanner[0].mean.mean;
-  const double here = ours[i].mean.mean / ours[0].mean.mean;
-  // The shapes agree if the extra costs are within a factor of two.
-  const double extra = (here - 1) / (theirs - 1);
+Finding Growth(const std::vector<Row>& ours, size_t i) {
+  const Estimate theirs = kSpanner[i].mean / kSpanner[0].mean;
+  const Estimate here = ours[i].mean / ours[0].mean;
   return {absl::StrFormat("%d participants take %.1f times as long as one.", ours[i].participants,
-                          theirs),
-          absl::StrFormat("They take %.1f times as long.", here), extra > 0.5 && extra < 2,
-          extra < 1
-              ? "Spanner replicates the prepares and then the commit. In Isochron the prepares are "
-                "the commit, so there is one round of Paxos, which runs during commit wait. The "
-                "shards of a node also share messages and disk writes."
-              : "The paper's participants worked on 75 servers at once. Here they queue for the "
-                "cores of one machine, and the time includes locking and reading the rows."};
+                          theirs.mean),
+          absl::StrFormat("They take %s times as long.", here.WithDecimals(2)),
+          {{theirs, here, "times",
+            "Spanner replicates the prepares and then the commit. In Isochron the prepares are the "
+            "commit, so there is one round of Paxos, which runs during commit wait. The shards of "
+            "a node also share messages and disk writes.",
+            "The paper's participants worked on 75 servers at once. Here they queue for the cores "
+            "of one machine, and the time includes locking and reading the rows."}}};
 }
 
 void AddResults(const std::vector<Row>& ours, PaperReport* report) {

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_format.h"
 #include "cli/paper/experiments.h"
+#include "cli/paper/step.h"
 #include "cli/paper/testbed.h"
 #include "runtime/status_macros.h"
 
@@ -21,7 +22,7 @@ struct Row {
   std::array<Estimate, kOperations> latency = {};     // In milliseconds.
   std::array<Estimate, kOperations> throughput = {};  // In thousands a second.
   // Thousands of operations for each second of processor time of an average node.
-  std::array<double, kOperations> capacity = {};
+  std::array<Estimate, kOperations> capacity = {};
 };
 enum RowIndex : uint8_t { kNoWait, kOne, kThree, kFive, kRows };
 using Rows = std::array<Row, kRows>;
@@ -59,12 +60,14 @@ absl::Status AddRun(Testbed* testbed, const Size& size, Operation operation, Run
       .request = std::bind_front(operation == kWrite ? &Testbed::Write : &Testbed::Read, testbed),
       .warm_up = warm_up * testbed->addresses().size()};
   if (operation == kSnapshotRead) {
-    ASSIGN_OR_RETURN(const ResultTable now, testbed->Ask("SELECT now() - interval '300 ms'"));
+    ASSIGN_OR_RETURN(
+        const ResultTable now,
+        InStep("choosing a snapshot", testbed->Ask("SELECT now() - interval '300 ms'")));
     load.setup = "SET isochron.read_timestamp = '" + now.rows.at(0).at(0).value_or("") + "'";
   }
   ClientLoad lone = load;
   lone.count = size.requests_in_run;
-  ASSIGN_OR_RETURN(auto answers, RunClientLoad(lone));
+  ASSIGN_OR_RETURN(auto answers, InStep("measuring latency", RunClientLoad(lone)));
   Samples latencies;
   for (const ClientLoad::Answer& answer : answers) latencies.push_back(answer.milliseconds);
   runs->latency.push_back(MeanOf(latencies));
@@ -73,7 +76,7 @@ absl::Status AddRun(Testbed* testbed, const Size& size, Operation operation, Run
   load.clients = load.warm_up = size.clients;
   load.length = size.saturated;
   load.event = [&] { used_before = testbed->ProcessorSeconds(); };
-  ASSIGN_OR_RETURN(answers, RunClientLoad(load));
+  ASSIGN_OR_RETURN(answers, InStep("measuring throughput", RunClientLoad(load)));
   if (answers.empty()) return absl::UnavailableError("the machine is too busy to send a request");
   const double thousands = static_cast<double>(answers.size()) / 1000;
   runs->throughput.push_back(thousands / answers.back().at_seconds);
@@ -101,12 +104,14 @@ absl::StatusOr<Rows> Measure(const std::string& folder, const Size& size) {
     for (size_t turn = 0; turn < size.runs * kRows; ++turn) {
       const size_t i = turn % kRows;
       if (i == kNoWait && operation != kWrite) continue;
-      RETURN_IF_ERROR(AddRun(testbeds[i].get(), size, operation, &runs[i]));
+      const std::string step = absl::StrFormat(
+          "%s, run %d (replicas: %s)", kOperationNames[operation], turn / kRows + 1, ours[i].name);
+      RETURN_IF_ERROR(InStep(step, AddRun(testbeds[i].get(), size, operation, &runs[i])));
     }
     for (size_t i = 0; i < kRows; ++i) {
       ours[i].latency[operation] = Estimate::Of(runs[i].latency);
       ours[i].throughput[operation] = Estimate::Of(runs[i].throughput);
-      ours[i].capacity[operation] = MeanOf(runs[i].capacity);
+      ours[i].capacity[operation] = Estimate::Of(runs[i].capacity);
     }
   }
   return ours;
@@ -126,7 +131,7 @@ std::vector<Plot> Plots(const Rows& ours) {
       latency.series[1].points.push_back(ours[i].latency[operation].At(at));
       rate.series[0].points.push_back(kSpanner[i].throughput[operation].At(at));
       rate.series[1].points.push_back(ours[i].throughput[operation].At(at));
-      rate.series[2].points.push_back(Estimate{ours[i].capacity[operation]}.At(at));
+      rate.series[2].points.push_back(ours[i].capacity[operation].At(at));
     }
     rate.categories = latency.categories;
     plots.insert(plots.end(), {latency, rate});
@@ -149,44 +154,69 @@ PaperReport::Table Numbers(const char* caption, const Rows& ours,
   return table;
 }
 
-std::vector<PaperReport::Finding> Findings(const Rows& ours) {
-  const double wait = ours[kOne].latency[kWrite].mean - ours[kNoWait].latency[kWrite].mean;
-  const double slower = ours[kFive].latency[kWrite].mean / ours[kOne].latency[kWrite].mean;
-  const double kept = ours[kOne].throughput[kWrite].mean / ours[kNoWait].throughput[kWrite].mean;
-  const auto scaling = [&ours](Operation operation) {
-    return ours[kFive].throughput[operation].mean / ours[kOne].throughput[operation].mean;
+constexpr char kDisturbed[] =
+    "The design does not explain this. Other work may have disturbed the run.";
+
+// Compares the throughput of 5 replicas with that of 1.
+Finding Scaling(const Rows& ours, Operation operation, const char* claim, const char* why_less,
+                const char* why_more) {
+  const Estimate theirs =
+      kSpanner[kFive].throughput[operation] / kSpanner[kOne].throughput[operation];
+  const Estimate here = ours[kFive].throughput[operation] / ours[kOne].throughput[operation];
+  const Estimate per_core = ours[kFive].capacity[operation] / ours[kOne].capacity[operation];
+  return {absl::StrFormat("%s: 5 replicas serve %.1f times as many as 1.", claim, theirs.mean),
+          absl::StrFormat("%s times, and %s times per second of a node's CPU.",
+                          here.WithDecimals(2), per_core.WithDecimals(2)),
+          {{theirs, here, "times", why_less, why_more}}};
+}
+
+std::vector<Finding> Findings(const Rows& ours) {
+  const auto wait = [](const Rows& rows) {
+    return rows[kOne].latency[kWrite] - rows[kNoWait].latency[kWrite];
   };
-  const auto scaled = [&](Operation operation) {
-    return absl::StrFormat("%.1f times, and %.1f times per second of a node's CPU.",
-                           scaling(operation),
-                           ours[kFive].capacity[operation] / ours[kOne].capacity[operation]);
+  const auto slower = [](const Rows& rows) {
+    return rows[kFive].latency[kWrite] / rows[kOne].latency[kWrite];
   };
-  const char* const disturbed = "Commit wait cannot explain this. Other work disturbed the run.";
+  const auto kept = [](const Rows& rows) {
+    return rows[kOne].throughput[kWrite] / rows[kNoWait].throughput[kWrite];
+  };
+  const bool possible = wait(ours).mean > -1 && wait(ours).mean < 9.5;
+  const char* const hidden =
+      possible ? "The wait lasts twice epsilon, 8 ms, and only the part that outlasts Paxos shows. "
+                 "Paxos took 9 ms in the paper; here it takes as long as this machine's disk."
+               : kDisturbed;
   return {
-      {"Commit wait adds about 5 ms to a write.", absl::StrFormat("It adds %.1f ms.", wait),
-       wait > 3.5 && wait < 6.5,
-       wait < -1 || wait > 9.5
-           ? disturbed
-           : "The wait lasts twice epsilon, 8 ms, and only the part that outlasts Paxos shows. "
-             "Paxos "
-             "took 9 ms in the paper; here it takes as long as this machine's disk."},
+      {"Commit wait adds about 5 ms to a write.",
+       absl::StrFormat("It adds %s ms.", wait(ours).WithDecimals(1)),
+       {{wait(kSpanner), wait(ours), "ms", hidden, hidden}}},
       {"A write takes as long with 5 replicas as with 1.",
-       absl::StrFormat("It takes %.2f times as long.", slower), slower > 0.7 && slower < 1.3,
-       "The replicas work in parallel, but here they queue for the same disk and cores."},
+       absl::StrFormat("It takes %s times as long.", slower(ours).WithDecimals(2)),
+       {{slower(kSpanner), slower(ours), "times", kDisturbed,
+         "The replicas work in parallel, but here they queue for the same disk and cores."}}},
       {"Commit wait costs no throughput.",
-       absl::StrFormat("With it, the throughput is %.2f times that without.", kept),
-       kept > 0.8 && kept < 1.5,
-       kept > 1 ? disturbed
-                : "Each client waits for its own commit, so a fixed number of clients leaves a "
-                  "fast machine "
-                  "idle during the wait."},
-      {"Snapshot reads scale: 5 replicas serve 3.7 times as many as 1.", scaled(kSnapshotRead),
-       scaling(kSnapshotRead) > 2,
-       "The paper added a machine with each replica. Here all replicas and the clients share one. "
-       "The second figure shows how the work of one node falls."},
-      {"Writes do not scale: 5 replicas serve 0.7 times as many as 1.", scaled(kWrite),
-       scaling(kWrite) < 1.2,
-       "Every replica stores every write, but each node also runs a share of the SQL statements."},
+       absl::StrFormat("With it, the throughput is %s times that without.",
+                       kept(ours).WithDecimals(2)),
+       {{kept(kSpanner), kept(ours), "times",
+         "Each client waits for its own commit, so a fixed number of clients leaves a fast machine "
+         "idle during the wait.",
+         kDisturbed}}},
+      Scaling(ours, kSnapshotRead, "Snapshot reads scale",
+              "The paper added a machine with each replica. Here all replicas and the clients "
+              "share one. The second figure shows how the work of one node falls.",
+              "A snapshot read needs only the client's own node, and this machine has cores to "
+              "spare for five."),
+      Scaling(ours, kStrongRead, "Read-only transactions scale",
+              "The paper added a machine with each replica, and its clients called the leaders. "
+              "Here all share one machine. A lone node leads every shard and sends no message, "
+              "while one of five must ask another node for most strong reads. That cost is in the "
+              "second figure too.",
+              "Five nodes share the SQL work and the leaders, and this machine has cores to spare "
+              "for them."),
+      Scaling(ours, kWrite, "Writes do not scale",
+              "Every replica stores every write. The paper added a machine with each replica, and "
+              "here five share one disk and the cores.",
+              "Every replica stores every write, but each node also runs a share of the SQL "
+              "statements."),
   };
 }
 

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_replace.h"
 #include "runtime/json_text.h"
 
 namespace cli {
@@ -34,29 +35,56 @@ th, td { padding: 5px 14px 5px 0; border-bottom: 1px solid #e0e5e9; text-align: 
 th, small { color: #5f6d7a; font-size: 13px; font-weight: 400; }
 .numbers td { white-space: nowrap; font-variant-numeric: tabular-nums; }
 .findings td:nth-child(2) { width: 38%; }
-.findings td:first-child { width: 70px; }
+.findings td:first-child { width: 130px; }
 .tag { padding: 2px 9px; border-radius: 10px; background: #e4ebfb; font-size: 13px;
        font-weight: 500; white-space: nowrap; vertical-align: middle; }
 .same { background: #d5f1ec; }
 .differs { background: #fde7cf; }
+.too-noisy-to-say { background: #e6e9ec; }
 </style>
 <h1>The Spanner paper, repeated with Isochron</h1>
 <p>These are the experiments of section 5 of Corbett et al., <i>Spanner: Google's
 Globally-Distributed Database</i> (OSDI 2012). The paper had data centres, and this run had one
 machine. So compare the shapes, and not the heights. Every figure of Isochron's is from this run.
+<p>Each figure has a range: its mean over several runs, less and plus its standard deviation. A
+finding <span class='tag differs'>differs</span> if our range does not meet the paper's. It is the
+<span class='tag same'>same</span> if one mean lies in the other's range, and our deviation is at
+most the paper's, or a fifth of its mean. Otherwise it is
+<span class='tag too-noisy-to-say'>too noisy to say</span>. An <span class='tag'>illustration</span>
+follows from the experiment's inputs, and tests nothing.
 )";
 
-std::string FindingsInHtml(const std::vector<PaperReport::Finding>& findings) {
+std::string FindingsInHtml(const std::vector<Finding>& findings) {
+  const auto cell = [](const std::string& text, const std::string& remark) {
+    return absl::StrCat("<td>", EscapeMarkup(text),
+                        remark.empty() ? "" : "<br><small>" + EscapeMarkup(remark) + "</small>");
+  };
   std::string html =
       "<div class='scroll'><table class='findings'><tr><th>shape<th>in the paper<th>here\n";
-  for (const PaperReport::Finding& finding : findings) {
-    const char* const verdict = finding.same ? "same" : "differs";
-    absl::StrAppendFormat(&html, "<tr><td><span class='tag %s'>%s</span><td>%s<td>%s\n", verdict,
-                          verdict, EscapeMarkup(finding.paper), EscapeMarkup(finding.here));
-    if (!finding.same)
-      absl::StrAppend(&html, "<br><small>", EscapeMarkup(finding.why_not), "</small>\n");
+  for (const Finding& finding : findings) {
+    const char* const mark = NameOf(finding.mark());
+    absl::StrAppendFormat(&html, "<tr><td><span class='tag %s'>%s</span>%s%s\n",
+                          absl::StrReplaceAll(mark, {{" ", "-"}}), mark,
+                          cell(finding.paper, finding.Range()),
+                          cell(finding.here, finding.Reason()));
   }
   return html + "</table></div>\n";
+}
+
+nlohmann::json FindingAsJson(const Finding& finding) {
+  nlohmann::json json = {{"paper", finding.paper},
+                         {"here", finding.here},
+                         {"same", finding.mark() == Finding::Mark::kSame},
+                         {"mark", NameOf(finding.mark())}};
+  if (const auto& compared = finding.comparison) {
+    const auto figure = [](const Estimate& estimate) -> nlohmann::json {
+      return {{"mean", estimate.mean}, {"deviation", estimate.deviation}};
+    };
+    json["figures"] = {{"paper", figure(compared->paper)},
+                       {"here", figure(compared->here)},
+                       {"unit", compared->unit}};
+  }
+  return json;
 }
 
 std::string NumbersInHtml(const PaperReport::Table& table) {
@@ -92,16 +120,6 @@ std::string ReportInHtml(const PaperReport& report) {
 
 }  // namespace
 
-Plot::Point Estimate::At(size_t category) const {
-  return {static_cast<double>(category), mean, std::max(0.0, mean - deviation), mean + deviation};
-}
-
-std::string Estimate::Text() const {
-  if (mean == 0) return "–";
-  const int digits = mean < 1 ? 2 : 1;
-  return absl::StrFormat("%.*f ± %.*f", digits, mean, deviation < 0.1 ? 2 : digits, deviation);
-}
-
 Plot PaperAgainstOurs(std::string title, std::string x_label, std::string y_label,
                       std::vector<std::string> categories) {
   return {.title = std::move(title),
@@ -133,10 +151,8 @@ std::string PaperJson(const std::vector<PaperReport>& reports) {
       continue;
     }
     one["ran_on"] = GroundOf(report);
-    for (const PaperReport::Finding& finding : report.findings) {
-      one["findings"].push_back(
-          {{"paper", finding.paper}, {"here", finding.here}, {"same", finding.same}});
-    }
+    for (const Finding& finding : report.findings)
+      one["findings"].push_back(FindingAsJson(finding));
     for (const Plot& plot : report.plots) {
       for (const Plot::Series& series : plot.series) {
         for (const Plot::Point& point : series.points) {

@@ -5,30 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "cli/paper/finding.h"
 #include "cli/plot/plot.h"
-#include "cli/plot/samples.h"
 
 namespace cli {
 
-// A mean with its standard deviation, as the paper's tables give them.
-struct Estimate {
-  double mean = 0;
-  double deviation = 0;
-
-  static Estimate Of(const Samples& samples) { return {MeanOf(samples), DeviationOf(samples)}; }
-  Plot::Point At(size_t category) const;
-  // Returns "9.4 ± 0.6", or a dash for a mean of 0, which stands for no measurement.
-  std::string Text() const;
-};
-
 struct PaperReport {
-  // One property of the paper's result, and whether the measurement has it too.
-  struct Finding {
-    std::string paper;
-    std::string here;
-    bool same = false;
-    std::string why_not = {};  // Is shown only if the shape differs.
-  };
   struct Table {
     std::string caption;
     std::vector<std::vector<std::string>> rows;  // The first is the heading.

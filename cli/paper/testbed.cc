@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/paper/step.h"
 #include "cli/terminal/stopwatch.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/random.h"
@@ -36,8 +37,9 @@ std::string ScatteredRow(size_t number, size_t rows) {
 
 absl::StatusOr<std::unique_ptr<Testbed>> Testbed::Start(TestbedOptions options) {
   std::unique_ptr<Testbed> testbed(new Testbed(std::move(options)));
-  RETURN_IF_ERROR(testbed->StartNodes());
-  RETURN_IF_ERROR(testbed->LoadTable());
+  const std::string cluster = absl::StrCat(" a cluster of ", testbed->options_.nodes);
+  RETURN_IF_ERROR(InStep("starting" + cluster, testbed->StartNodes()));
+  RETURN_IF_ERROR(InStep("preparing" + cluster, testbed->LoadTable()));
   return testbed;
 }
 
@@ -77,7 +79,8 @@ absl::Status Testbed::LoadTable() {
   if (!options_.leader_zone.empty())
     absl::StrAppend(&with, "', leader_zone = '", options_.leader_zone);
   RETURN_IF_ERROR(
-      Ask("CREATE TABLE t (id int PRIMARY KEY, value text) WITH (" + with + "')").status());
+      InStep("creating the table",
+             Ask("CREATE TABLE t (id int PRIMARY KEY, value text) WITH (" + with + "')").status()));
   constexpr size_t kRowsInStatement = 100;
   runtime::Random digits(1);
   for (size_t id = 0; id < rows();) {
@@ -87,7 +90,7 @@ absl::Status Testbed::LoadTable() {
                       RandomDigits(options_.value_bytes, &digits), "')");
       ++id;
     } while (id < rows() && id % kRowsInStatement != 0);
-    RETURN_IF_ERROR(Ask(insert).status());
+    RETURN_IF_ERROR(InStep("filling the table", Ask(insert).status()));
   }
   return Await(absl::StrFormat("SELECT count(*) >= %d FROM isochron.shards s JOIN isochron.nodes n "
                                "ON n.node = s.leader WHERE s.tables = 't' AND "
@@ -104,7 +107,7 @@ absl::Status Testbed::Await(const std::string& query, const char* what) {
     if (!Pause(std::chrono::milliseconds(200)))
       return absl::CancelledError("the measurement was interrupted");
   }
-  return result.ok() ? absl::DeadlineExceededError(what) : result.status();
+  return result.ok() ? absl::DeadlineExceededError(what) : InStep(what, result.status());
 }
 
 ClientLoad::Request Testbed::Read(size_t number) const {

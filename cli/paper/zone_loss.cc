@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/paper/experiments.h"
+#include "cli/paper/step.h"
 #include "cli/paper/testbed.h"
 #include "runtime/status_macros.h"
 
@@ -31,12 +32,14 @@ struct Size {
   size_t reads_per_second;
   size_t killed_after;  // In seconds.
   size_t seconds;
+  size_t runs;
 };
-constexpr Size kFull = {50, 100, 500, 5, 10};
-constexpr Size kQuick = {4, 6, 100, 1, 3};
+constexpr Size kFull = {50, 100, 500, 5, 10, 3};
+constexpr Size kQuick = {4, 6, 100, 1, 3, 2};
 
 // A read that takes longer has waited for more than a busy core.
 constexpr double kStalledSeconds = 0.4;
+constexpr double kPaperLeaseSeconds = 10;
 
 using Answers = std::vector<ClientLoad::Answer>;
 
@@ -83,26 +86,58 @@ void AddLines(const Death& death, const Answers& answers, Plot* total, Plot* rat
   rate->series.push_back(rates);
 }
 
-// `longest` has the longest wait of each death.
-std::vector<PaperReport::Finding> Findings(const Samples& longest) {
-  const auto waited = [&longest](size_t i) {
-    return absl::StrFormat("The slowest read took %.0f ms, and none failed.", 1000 * longest[i]);
+// Runs one death several times, and plots the first run. Returns the longest wait, in seconds.
+absl::StatusOr<Estimate> AddDeath(const std::string& folder, const Size& size, const Death& death,
+                                  PaperReport* report) {
+  Samples medians;
+  Samples longest;
+  for (size_t run = 1; run <= size.runs; ++run) {
+    ASSIGN_OR_RETURN(const Answers answers,
+                     InStep(absl::StrCat(death.name, ", run ", run), Measure(folder, size, death)));
+    if (run == 1) AddLines(death, answers, &report->plots.front(), &report->plots.back());
+    const Samples waits = WaitsAfterKill(answers, size);
+    medians.push_back(MedianOf(waits));
+    longest.push_back(std::ranges::max(waits));
+  }
+  const auto in_milliseconds = [](const Samples& seconds) {
+    return (Estimate::Of(seconds) / Estimate{0.001}).Text();
   };
+  report->tables.front().rows.push_back(
+      {death.name, death.in_paper, in_milliseconds(medians), in_milliseconds(longest)});
+  return Estimate::Of(longest);
+}
+
+// `longest` has the longest wait of each death.
+std::vector<Finding> Findings(const std::vector<Estimate>& longest) {
+  const auto waited = [&longest](size_t i) {
+    return absl::StrFormat("The slowest read took %s s, and none failed.",
+                           longest[i].WithDecimals(2));
+  };
+  const Estimate unharmed = Estimate::Between(0, kStalledSeconds);
+  const char* const unit = "s for the slowest read";
+  const char* const slow = "The elections queued for one machine's cores and disk.";
   return {
-      {"Killing a zone without leaders has no effect.", waited(0), longest[0] < kStalledSeconds,
-       "Either the machine was busy, or the zone led the first shard, which holds the catalog and "
-       "is not among the table's shards."},
-      {"A zone that first hands its leaders over costs little.", waited(1),
-       longest[1] < kStalledSeconds,
-       "All shards change their leader at once, and the elections queue for one machine's cores "
-       "and disk."},
-      {"Killing the leaders stops the reads. Afterwards they catch up.", waited(2),
-       longest[2] >= kStalledSeconds,
-       "A replica can serve a read without its leader while its safe time allows that."},
+      {"Killing a zone without leaders has no effect.",
+       waited(0),
+       {{unharmed, longest[0], unit, "",
+         "Either the machine was busy, or the zone led the first shard, which holds the catalog "
+         "and is not among the table's shards."}}},
+      {"A zone that first hands its leaders over costs little.",
+       waited(1),
+       {{unharmed, longest[1], unit, "",
+         "All shards change their leader at once, and the elections queue for one machine's cores "
+         "and disk."}}},
+      {"Killing the leaders stops the reads. Afterwards they catch up.",
+       waited(2),
+       {{Estimate::Between(kStalledSeconds, kPaperLeaseSeconds), longest[2], unit,
+         "A replica can serve a read without its leader while its safe time allows that.", slow}}},
       {"The reads return gradually, over 10 s.",
-       absl::StrFormat("All shards were back after %.1f s.", longest[2]), longest[2] > 5,
-       "Spanner waits for leases of 10 s, which end at different times. Isochron's leases rest on "
-       "a support of 0.9 s between nodes, so all leases of a dead node end early and together."},
+       absl::StrFormat("All shards were back after %s s.", longest[2].WithDecimals(2)),
+       {{Estimate::About(kPaperLeaseSeconds), longest[2], "s",
+         "Spanner waits for leases of 10 s, which end at different times. Isochron's leases rest "
+         "on a support of 0.9 s between nodes, so all leases of a dead node end early and "
+         "together.",
+         slow}}},
   };
 }
 
@@ -113,39 +148,39 @@ absl::StatusOr<PaperReport> MeasureZoneLoss(const PaperOptions& options) {
   const figure5::Size& size = options.quick ? figure5::kQuick : figure5::kFull;
   const Plot::Mark death_mark{static_cast<double>(size.killed_after),
                               "one of five zones is killed"};
-  Plot total{.title = "A zone dies: reads completed",
-             .x_label = "seconds",
-             .y_label = "reads",
-             .marks = {death_mark}};
-  Plot rate{.title = "A zone dies: reads a second",
-            .x_label = "seconds",
-            .y_label = "reads a second",
-            .marks = {death_mark}};
-  PaperReport::Table table{"After the kill, with the time in the clients' queue",
-                           {{"run", "Spanner", "Isochron: median read, ms", "slowest read, ms"}}};
-  Samples longest;
+  const Plot total{.title = "A zone dies: reads completed",
+                   .x_label = "seconds",
+                   .y_label = "reads",
+                   .marks = {death_mark}};
+  const Plot rate{.title = "A zone dies: reads a second",
+                  .x_label = "seconds",
+                  .y_label = "reads a second",
+                  .marks = {death_mark}};
+  const PaperReport::Table table{
+      "After the kill, with the time in the clients' queue",
+      {{"run", "Spanner", "Isochron: median read, ms", "slowest read, ms"}}};
+  PaperReport report{
+      .their_setup =
+          "Five zones of 25 servers, with 1,250 groups whose leaders are all in one "
+          "zone. 100 clients send 50,000 strong reads a second. After 5 s, a zone "
+          "is killed: another one (non-leader), the leaders' after a hand-over "
+          "(leader-soft), or the leaders' without warning (leader-hard).",
+      .our_setup = absl::StrFormat(
+          "Five zones of one process, with %d shards whose leaders are all in one "
+          "zone. %d clients send %d strong reads a second through the surviving "
+          "zones, and queue those that must wait. After %d s, a process gets "
+          "SIGKILL, or SIGTERM for the hand-over. Each death has %d runs, on new clusters. The "
+          "plots show the first.",
+          size.shards, size.clients, size.reads_per_second, size.killed_after, size.runs),
+      .plots = {total, rate},
+      .tables = {table}};
+  std::vector<Estimate> longest;
   for (const figure5::Death& death : figure5::kDeaths) {
-    ASSIGN_OR_RETURN(const auto answers, figure5::Measure(options.folder, size, death));
-    figure5::AddLines(death, answers, &total, &rate);
-    const Samples waits = figure5::WaitsAfterKill(answers, size);
-    longest.push_back(std::ranges::max(waits));
-    table.rows.push_back({death.name, death.in_paper, FormatFigure(1000 * MedianOf(waits)),
-                          FormatFigure(1000 * longest.back())});
+    ASSIGN_OR_RETURN(longest.emplace_back(),
+                     figure5::AddDeath(options.folder, size, death, &report));
   }
-  return PaperReport{.their_setup =
-                         "Five zones of 25 servers, with 1,250 groups whose leaders are all in one "
-                         "zone. 100 clients send 50,000 strong reads a second. After 5 s, a zone "
-                         "is killed: another one (non-leader), the leaders' after a hand-over "
-                         "(leader-soft), or the leaders' without warning (leader-hard).",
-                     .our_setup = absl::StrFormat(
-                         "Five zones of one process, with %d shards whose leaders are all in one "
-                         "zone. %d clients send %d strong reads a second through the surviving "
-                         "zones, and queue those that must wait. After %d s, a process gets "
-                         "SIGKILL, or SIGTERM for the hand-over. Each run has a new cluster.",
-                         size.shards, size.clients, size.reads_per_second, size.killed_after),
-                     .plots = {total, rate},
-                     .tables = {table},
-                     .findings = figure5::Findings(longest)};
+  report.findings = figure5::Findings(longest);
+  return report;
 }
 
 }  // namespace cli

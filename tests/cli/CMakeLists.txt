@@ -4,6 +4,7 @@ add_isochron_test(
   cli_test
   SOURCES chart_test.cc parse_test.cc shard_chart_test.cc shell_test.cc truetime_view_test.cc
           import_plan_test.cc postgres_connection_test.cc
+          finding_test.cc
   LINK cli)
 
 add_test(

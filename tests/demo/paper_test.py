@@ -38,6 +38,12 @@ class PaperTest(unittest.TestCase):
         self.assertIn(ran_on, html)
         self.assertNotRegex(html, r"src=|<link|<script|href='[^#]|\bnan\b|\binf\b")
         plots = json.loads(output)[name]["plots"]
+        self.findings = json.loads(output)[name]["findings"]
+        for finding in self.findings:
+            self.assertEqual(finding["same"], finding["mark"] == "same")
+            self.assertIn(f">{finding['mark']}</span><td>", html)
+            if finding["mark"] != "illustration":
+                self.assertGreater(finding["figures"]["here"]["deviation"], 0, finding)
         drawn = [ElementTree.fromstring(svg) for svg in re.findall(r"<svg.*?</svg>", html, re.S)]
         self.assertCountEqual([svg[0].text for svg in drawn], plots)
         return {title: {line: dict(points) for line, points in plot.items()}
@@ -55,6 +61,16 @@ class QuickTest(PaperTest):
         sawtooth = plots["Epsilon of one machine, between polls"]["Isochron"].values()
         self.assertAlmostEqual(min(sawtooth), 1, delta=0.5)
         self.assertAlmostEqual(max(sawtooth), 7, delta=0.3)
+        self.assertEqual([finding["mark"] for finding in self.findings], 3 * ["illustration"])
+
+    def test_a_failed_experiment_names_its_step(self):
+        too_long_for_a_subfolder = 2040 * "./"
+        process = self.start("--json", "--only", "table4", "--data", too_long_for_a_subfolder)
+        output, _ = process.communicate(timeout=LIMIT)
+        self.assertEqual(process.returncode, 1)
+        failure = json.loads(output)["table4"]["failure"]
+        self.assertRegex(failure, "^starting a cluster of 3: cannot make a folder .* too long$")
+        self.assertIn(failure, self.page.read_text("utf-8"))
 
     def test_bad_flags_are_refused_before_anything_runs(self):
         for flags in ("--only table5", "--html no/paper.html", "--data no", "--plots no"):
@@ -80,6 +96,8 @@ class LongTest(PaperTest):
         for replicas in "135":
             self.assertGreaterEqual(plots["Write: latency"]["Isochron"][replicas], COMMIT_WAIT_MS)
             self.assertGreater(plots["Snapshot read: throughput"]["Isochron"][replicas], 0)
+        self.assertIn("Read-only transactions scale: 5 replicas serve 2.3 times as many as 1.",
+                      [finding["paper"] for finding in self.findings])
 
     def test_figure5(self):
         rates = self.measure("figure5")["A zone dies: reads a second"]
