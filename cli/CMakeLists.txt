@@ -94,6 +94,9 @@ add_floor(
     application/application_files.cc
     application/application_flags.cc
     application/application_report.cc
+    application/boolean_invariants.cc
+    application/logged_transactions.cc
+    application/recorded_scripts.cc
     application/simulate_application.cc
     terminal/result_json.cc
     terminal/workbook.cc

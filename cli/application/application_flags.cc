@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "cli/application/application_files.h"
+#include "cli/application/recorded_scripts.h"
 #include "cli/parse.h"
 #include "cli/shell/user_programs.h"
 #include "runtime/status_macros.h"
@@ -88,6 +89,22 @@ void ApplicationFlags::Describe(CLI::App* sim) {
                 "Also retry after a fault, when the transaction may have committed")
       ->group(kApplicationGroup)
       ->needs(workload);
+  CLI::Option* const from =
+      sim->add_option("--scripts-from", logs_,
+                      "Write scripts for --workload from these statement logs of nodes")
+          ->group(kApplicationGroup)
+          ->excludes("--list");
+  from->needs(sim->add_option("--scripts-to", scripts_folder_, "A new folder for those scripts")
+                  ->group(kApplicationGroup)
+                  ->needs(from));
+}
+
+absl::StatusOr<std::string> ApplicationFlags::WriteScripts() const {
+  for (const CLI::Option* option : sim_->parse_order()) {
+    if (!option->get_name().starts_with("--scripts-"))
+      return absl::InvalidArgumentError("--scripts-from excludes " + option->get_name());
+  }
+  return WriteRecordedScripts(logs_, scripts_folder_);
 }
 
 absl::StatusOr<simulation::Application> ApplicationFlags::Parse(

@@ -16,9 +16,12 @@ class ApplicationFlags {
  public:
   // Call it after the command's other flags are described.
   void Describe(CLI::App* sim);
-  bool given() const { return !workloads_.empty(); }
+  bool given() const { return !workloads_.empty() || wants_scripts(); }
+  bool wants_scripts() const { return !logs_.empty(); }
   bool wants_film() const;
 
+  // Does the work of --scripts-from, and returns its report.
+  absl::StatusOr<std::string> WriteScripts() const;
   // Reads the files.
   absl::StatusOr<simulation::Application> Parse(const simulation::ClusterShape& shape) const;
   // Returns the given flags for a command line, each after a space.
@@ -33,6 +36,8 @@ class ApplicationFlags {
   std::vector<std::string> workloads_;
   std::vector<std::string> invariants_;
   std::vector<std::string> definitions_;
+  std::vector<std::string> logs_;
+  std::string scripts_folder_;
   std::string isolation_;
   std::string faults_;
   std::string duration_ = "10s";

@@ -1,11 +1,13 @@
 #include "cli/application/simulate_application.h"
 
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "cli/application/application_report.h"
+#include "cli/application/boolean_invariants.h"
 #include "cli/shape_flags.h"
 #include "cli/terminal/printable.h"
 #include "cli/terminal/terminal.h"
@@ -58,8 +60,14 @@ std::string FindHopelessScript(const Application& application, const Application
 
 absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& flags,
                                                        ApplicationCampaign campaign) {
+  if (flags.wants_scripts()) {
+    ASSIGN_OR_RETURN(const std::string report, flags.WriteScripts());
+    absl::PrintF("%s", report);
+    return ApplicationVerdict{};
+  }
   const simulation::ApplicationSeed& each = campaign.each;
-  ASSIGN_OR_RETURN(const Application application, flags.Parse(each.shape));
+  ASSIGN_OR_RETURN(Application application, flags.Parse(each.shape));
+  const std::vector<std::string> warnings = SettleBooleanInvariants(each, &application);
   ApplicationFigures figures;
   ASSIGN_OR_RETURN(ApplicationResult result, RunApplicationSeeds(application, &campaign, &figures));
   const absl::Status counted =
@@ -77,7 +85,7 @@ absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& f
   const uint64_t seeds = each.seed - campaign.seeds.first + 1;
   if (campaign.json) {
     nlohmann::json json = ApplicationFiguresAsJson(application, figures);
-    json.update({{"ok", ok}, {"seeds", seeds}});
+    json.update({{"ok", ok}, {"seeds", seeds}, {"warnings", warnings}});
     if (!ok)
       json.update(
           {{"failed_seed", each.seed}, {"violation", result.violation}, {"replay", replay}});
@@ -88,6 +96,7 @@ absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& f
   absl::PrintF("Seeds %d-%d on %d nodes, in simulated time.\n%s\n", campaign.seeds.first, each.seed,
                each.shape.nodes.value_or(3),
                DrawApplicationFigures(application, figures, campaign.verbose || seeds == 1));
+  for (const std::string& warning : warnings) absl::PrintF("Warning: %s\n", Printable(warning));
   if (!ok) {
     absl::PrintF("%s\nFAILED in seed %d. Replay: %s\n",
                  Printable(result.story ? DrawStoryAsText(*result.story) : result.violation),

@@ -24,6 +24,7 @@ struct ApplicationVerdict {
   std::optional<simulation::Story> story = {};  // Set if an invariant broke.
 };
 
+// With --scripts-from, it only writes the scripts.
 absl::StatusOr<ApplicationVerdict> SimulateApplication(const ApplicationFlags& flags,
                                                        ApplicationCampaign campaign);
 

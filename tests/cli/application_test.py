@@ -3,6 +3,7 @@
 Usage: application_test.py ISOCHRON
 """
 
+import ctypes
 import json
 import shlex
 import shutil
@@ -12,11 +13,14 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from node_process import Node
+
 ISOCHRON = str(Path(sys.argv.pop(1)).resolve())
 EXAMPLE = Path(__file__).resolve().parents[2] / "examples/booking"
 FILES = "--schema schema.sql --workload book.sql --invariants invariants.sql "
 BRIEFLY = FILES + "--seeds 1 --duration 1s --clients 1 --rate 2 "
 TABLE = "CREATE TABLE t (k bigint, v text);"
+NOTES = ("it's; \\ \"é\"", "two\nlines :k", None, "")
 
 
 class Application(unittest.TestCase):
@@ -88,6 +92,100 @@ class Application(unittest.TestCase):
             invariants="SELECT count(*) = 0 AS empty FROM t",
         )
         self.assertIn("empty = f", self.sim(BRIEFLY + "--json", 1)["violation"])
+
+    def test_one_boolean_column_does_not_pass_in_silence(self):
+        self.write(
+            schema="CREATE DOMAIN flag AS bool; CREATE TABLE d (id int, on_call bool, paid flag);"
+            "INSERT INTO d VALUES (1, false, true); CREATE VIEW v AS SELECT id > 0 b, id FROM d;",
+            book="UPDATE d SET on_call = true",
+            invariants="""SELECT paid FROM d WHERE id = 1;
+                SELECT id FROM d WHERE id < 0;
+                SELECT * FROM v WHERE id < 0;
+                SELECT paid FROM d WHERE id < 0;
+                SELECT true FROM d WHERE id = 1;
+                SELECT a.paid FROM d a, d b WHERE a.id < 0 AND b.paid;
+                SELECT d.on_call FROM d WHERE id = 1 AND on_call -- A comment.""",
+        )
+        result = self.sim(BRIEFLY + "--json", 1)
+        self.assertRegex(result["violation"], r'"SELECT d.on_call .*:7\) is broken: on_call = t')
+        expected = (":4: .*not break", ":5: .*never fail", ":6: .*not break", ":7: .*each row")
+        self.assertEqual(len(result["warnings"]), len(expected), result["warnings"])
+        for warning, pattern in zip(result["warnings"], expected):
+            self.assertRegex(warning, pattern)
+        self.write(invariants="SELECT on_call FROM d WHERE id = 1 AND (on_call OR id = 2)")
+        self.assertRegex(self.sim(BRIEFLY), r"Warning: invariants.sql:1: .*second column.*\nok: ")
+
+    def connect(self, node):
+        """Returns a function that runs SQL. Unlike psycopg2, it sends parameters as such."""
+        pq = ctypes.CDLL("libpq.so.5")
+        pq.PQconnectdb.restype = pq.PQexec.restype = pq.PQexecParams.restype = ctypes.c_void_p
+        link = ctypes.c_void_p(pq.PQconnectdb(f"postgresql://isochron@{node.sql_address}".encode()))
+        self.addCleanup(pq.PQfinish, link)
+
+        def run(text, *values):
+            array = (ctypes.c_char_p * len(values))(
+                *(value if value is None else value.encode() for value in values))
+            if values:
+                answer = pq.PQexecParams(
+                    link, text.encode(), len(values), None, array, None, None, 0)
+            else:
+                answer = pq.PQexec(link, text.encode())
+            self.assertIn(pq.PQresultStatus(ctypes.c_void_p(answer)), (1, 2), text)
+
+        return run
+
+    def record(self):
+        """Runs two interleaved sessions on a node, and returns its log."""
+        node = Node(ISOCHRON, str(self.folder), 1)
+        self.addCleanup(node.end)
+        node.start("--shards", "1")
+        node.sql("ALTER DATABASE isochron SET log_statement = 'all'")
+        node.sql(TABLE)
+        one, two = self.connect(node), self.connect(node)
+        for key, text in enumerate(NOTES):
+            one("BEGIN")
+            one("SELECT v FROM t WHERE k = $1 -- Why.", str(key))
+            two("SELECT 1; SELECT 2")
+            one("INSERT INTO t VALUES ($1, $2)", str(key), text)
+            one("COMMIT")
+        one("BEGIN; DELETE FROM t; ROLLBACK")
+        node.stop()
+        return node.log
+
+    def test_scripts_come_from_a_statement_log(self):
+        log = self.record()
+        report = self.sim(f"--scripts-from {log} --scripts-to made")
+        self.assertIn("Left out: 1, because the client rolled them back", report)
+        self.assertIn("Left out: 1, because they change", report)
+        scripts = [path.read_text() for path in sorted((self.folder / "made").iterdir())]
+        self.assertEqual([script[script.index("BEGIN"):] for script in scripts], [
+            "BEGIN;\nSELECT 1;\nSELECT 2;\nCOMMIT;\n",
+            "BEGIN;\nSELECT v FROM t WHERE k = :k2;\n"
+            "INSERT INTO t VALUES (:k2, :value);\nCOMMIT;\n",
+        ])
+        pairs = ", ".join(f"({key}, {'NULL' if text is None else f'$${text}$$'})"
+                          for key, text in enumerate(NOTES))
+        self.write(schema=TABLE, invariants=f"""
+            SELECT k, v FROM t EXCEPT VALUES {pairs};
+            SELECT count(*), 'all have come' FROM t HAVING count(DISTINCT k) = 4""")
+        workload = report[report.index("--workload"):]
+        result = self.sim("--schema schema.sql --invariants invariants.sql --seeds 1 --json "
+                          f"--duration 1s --clients 1 {workload}", 1)
+        self.assertIn("all have come", result["violation"])
+        self.assertEqual(result["errors"], {})
+        text = Path(log).read_text()
+        self.write(cut=text[:text.rindex(" parameters=")], gap="T warning log.dropped lines=3\n")
+        for flags, message in (
+            (f"{log} --scripts-to made", "new or empty"),
+            (f"{log} --scripts-to other --seeds 3", "excludes --seeds"),
+            (log, "--scripts-to"),
+            ("book.sql --scripts-to other", "log_statement"),
+            ("cut.sql --scripts-to other", "cut short"),
+            ("gap.sql --scripts-to other", "gap.sql:1: the node has dropped lines"),
+            ("absent --scripts-to other", "absent"),
+        ):
+            self.assertIn(message, self.sim("--scripts-from " + flags, 2))
+        self.assertFalse((self.folder / "other").exists())
 
     def test_a_blind_retry_applies_a_transaction_twice(self):
         self.write(
