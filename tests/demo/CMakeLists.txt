@@ -32,6 +32,8 @@ foreach(lab paxos two_phase_commit safe_time)
 endforeach()
 set_tests_properties(demo.console_faults demo.course demo.rules demo.monitoring_outage
                      PROPERTIES LABELS "demo;long")
+# It runs up to 40 seeds for each rule, so it gets the time of a simulation test.
+set_tests_properties(demo.rules PROPERTIES TIMEOUT 1800)
 # A demo takes the default ports, and needs them back when it restarts a node.
 set_tests_properties(demo.console_page demo.console_faults demo.ten_minutes demo.course
                      PROPERTIES RUN_SERIAL TRUE)
