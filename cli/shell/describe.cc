@@ -202,8 +202,8 @@ constexpr Section kSections[] = {
      "SELECT relname AS index, pg_get_indexdef(indexrelid) AS definition FROM pg_index JOIN "
      "pg_class c ON c.oid = indexrelid WHERE $0 IN (indrelid, indexrelid) ORDER BY 1"},
     {"rp", "Constraints",
-     "SELECT conname AS constraint, pg_get_constraintdef(oid) AS definition FROM pg_constraint "
-     "WHERE contype IN ('c', 'f', 'x') AND conrelid = $0 ORDER BY 1"},
+     "SELECT conname AS constraint, pg_get_constraintdef(oid, true) AS definition FROM "
+     "pg_constraint WHERE contype IN ('c', 'f', 'x') AND conrelid = $0 ORDER BY 1"},
     {"rp", "Referenced by",
      "SELECT conrelid::regclass::text AS table, conname AS constraint, pg_get_constraintdef(oid) "
      "AS definition FROM pg_constraint WHERE contype = 'f' AND confrelid = $0 ORDER BY 1, 2"},

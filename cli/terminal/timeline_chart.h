@@ -24,7 +24,7 @@ struct TimelineBar {
 bool ClientDominates(const std::vector<TimelineBar>& bars);
 
 // Draws the bars on a common scale, with a total and a legend, in about `width` characters. Bars of
-// the same step and place share a line. Waits for the client are left out of the scale if they dominate.
+// the same step and place share a line. Dominant waits for the client are left out of the scale.
 std::vector<std::string> DrawTimeline(const std::vector<TimelineBar>& bars, int width);
 
 }  // namespace cli

@@ -40,12 +40,12 @@ TEST(ShardChartTest, LongLinesAreFoldedAndEmptyShardsShareALine) {
                         {"2", "table 8", "table 9", "", "{1}", "1", "0", "0", "", "{}", "{}"},
                         {"3", "table 9", "the last key", "", "{1}", "1", "0", "0", "", "{}", "{}"}};
   tables.operations.rows = {{"done", "shard 2: split at table 9", "it was asked for by name"}};
-  EXPECT_THAT(DrawShards(tables, 56, LongLines::kFold),
-              testing::IsSupersetOf({"shard 7         ●        0 B      0/s  t from (10) below",
-                                     "                                       (20)",
-                                     "empty shards, for new tables: 2, 3",
-                                     "done: shard 2: split between tables, because it was",
-                                     "  asked for by name"}));
+  EXPECT_THAT(
+      DrawShards(tables, 56, LongLines::kFold),
+      testing::IsSupersetOf(
+          {"shard 7         ●        0 B      0/s  t from (10) below",
+           "                                       (20)", "empty shards, for new tables: 2, 3",
+           "done: shard 2: split between tables, because it was", "  asked for by name"}));
 }
 
 TEST(ShardChartTest, ALongLineIsCutBetweenCharacters) {

@@ -269,6 +269,8 @@ class Shell(unittest.TestCase):
 
     def test_every_client_takes_the_same_connection_flags(self):
         host, port, closed = self.node.host, str(self.node.sql_port), str(free_port())
+        # After the first GRANT, the node refuses a role that may not log in, and names it.
+        self.node.sql("CREATE ROLE ada; GRANT SELECT ON t TO ada")
         for command in (
             "sql", "shards", "import /dev/null", "changes", "backup --to b", "restore --from b",
             "standby status", "finalize", "debug", "bank", "tpcc run", "commit-wait",
@@ -286,7 +288,7 @@ class Shell(unittest.TestCase):
                         self.run_command(ISOCHRON, *command.split(), *flags, cwd=self.folder,
                                          stdin=subprocess.DEVNULL, env=variables),
                         rf"\Aisochron: .*{said}.*\n\Z")
-        self.node.sql("CREATE ROLE ada LOGIN")
+        self.node.sql("ALTER ROLE ada LOGIN")
         self.node.sql("CREATE DATABASE shop")
         variables = {"PGPORT": port, "PGUSER": "ada", "PGDATABASE": "shop"}
         for flags, shown in (([], "ada shop"), (["-d", "isochron"], "ada isochron"),

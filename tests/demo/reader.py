@@ -20,7 +20,7 @@ from excerpts import PROMPT, matches, polls
 from node_process import LIMIT
 
 ROOT = pathlib.Path(__file__).parents[2]
-SHELL_PROMPT = r"isochron[-=(][*!]?> \Z"
+SHELL_PROMPT = r"isochron[=(-][*!]?> \Z"
 SYSTEM_PROMPT = r"reader\$ \Z"
 
 
