@@ -1,6 +1,7 @@
 #include "cli/connection_flags.h"
 
 #include <CLI/CLI.hpp>
+#include <cstdio>
 #include <cstdlib>
 #include <utility>
 
@@ -59,8 +60,10 @@ void ConnectionFlags::Describe(CLI::App* command) {
 
 void ConnectionFlags::TakeAddresses(std::vector<std::string>* words) {
   std::vector<std::string> others;
-  for (std::string& word : *words)
-    (HasPortOrKeyword(word) || LacksHost(word) ? words_ : others).push_back(std::move(word));
+  for (std::string& word : *words) {
+    const bool is_address = !word.empty() && (HasPortOrKeyword(word) || LacksHost(word));
+    (is_address ? words_ : others).push_back(std::move(word));
+  }
   *words = std::move(others);
 }
 
@@ -84,16 +87,21 @@ absl::StatusOr<std::vector<std::string>> ConnectionFlags::SplitAddresses(
   return addresses;
 }
 
-// libpq itself applies the variables to a URL or a connection string.
+// A script's address must mean the same in every environment. Only for a URL or a connection string
+// does libpq itself apply the variables.
 void ConnectionFlags::ApplyVariables(SqlTarget* target) const {
-  if (rules_.foreign_variables || IsConnectionString(target->address)) return;
-  if (target->address.empty() && target->host.empty()) {
+  if (!target->address.empty()) return;
+  if (rules_.foreign_variables) {
+    target->address = kDefaultSqlPort;
+    return;
+  }
+  if (target->host.empty()) {
     std::string service;
     FillFromVariable("PGSERVICE", &service);
     target->address = TextOfOptions({{"service", service}});
     if (!service.empty()) return;
   }
-  if (LacksHost(target->address)) FillFromVariable("PGHOST", &target->host);
+  FillFromVariable("PGHOST", &target->host);
   FillFromVariable("PGUSER", &target->user);
   if (!rules_.own_database) FillFromVariable("PGDATABASE", &target->database);
 }
@@ -117,7 +125,7 @@ absl::StatusOr<std::vector<SqlTarget>> ConnectionFlags::Targets() const {
   std::vector<SqlTarget> targets;
   for (const std::string& address : addresses) {
     if (!common.host.empty() && !LacksHost(address) && !HasPortOrKeyword(address))
-      return absl::InvalidArgumentError(absl::StrCat("give either -h or the host ", address));
+      std::fprintf(stderr, "WARNING: the host %s has no effect with -h\n", address.c_str());
     SqlTarget& target = targets.emplace_back(common);
     target.address = address;
     ApplyVariables(&target);

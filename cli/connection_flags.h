@@ -1,6 +1,6 @@
 // ConnectionFlags: how the user of any client command names nodes, a role and a database.
 //
-// A flag overrides the address. psql's variables fill in what both leave out.
+// A flag overrides the address. Without an address, psql's variables fill in what the flags omit.
 #ifndef CLI_CONNECTION_FLAGS_H_
 #define CLI_CONNECTION_FLAGS_H_
 
@@ -25,9 +25,9 @@ struct ConnectionRules {
   enum class Words : uint8_t { kNone, kOne, kSeveral };
 
   Words words = Words::kOne;
-  // The command has a -d of its own, for a database that need not exist. PGDATABASE does not apply.
+  // The command chooses its database itself, so it gets no -d here. PGDATABASE does not apply.
   bool own_database = false;
-  // PGHOST, PGUSER, PGDATABASE and PGSERVICE describe another server.
+  // psql's variables describe another server.
   bool foreign_variables = false;
   // The command runs against PostgreSQL too. A URL gets libpq's default database, and commas
   // separate URLs.

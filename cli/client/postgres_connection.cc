@@ -201,7 +201,9 @@ absl::StatusOr<std::vector<std::string>> ConnectionStrings(const std::vector<Sql
   std::vector<std::string> strings;
   for (const SqlTarget& target : targets) {
     ASSIGN_OR_RETURN(const ConnectionOptions options, OptionsOfTarget(target));
-    strings.push_back(TextOfOptions(options));
+    // An empty text would be an address, and get our defaults instead of libpq's.
+    const std::string text = TextOfOptions(options);
+    strings.push_back(text.empty() ? "postgresql://" : text);
   }
   return strings;
 }

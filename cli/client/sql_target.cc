@@ -30,7 +30,7 @@ std::string ConnectionInfo(const std::string& address) {
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
   std::string port = only_port || colon != std::string::npos ? address.substr(colon + 1) : "";
   if (const char* const chosen = std::getenv("PGPORT"); port.empty())
-    port = chosen != nullptr && *chosen != '\0' ? chosen : "5433";
+    port = chosen != nullptr && *chosen != '\0' ? chosen : kDefaultSqlPort;
   return absl::StrCat("host=", host, " port=", port,
                       " user=isochron dbname=isochron connect_timeout=5");
 }

@@ -11,6 +11,8 @@
 
 namespace cli {
 
+inline constexpr char kDefaultSqlPort[] = "5433";
+
 // The parts that are not empty override those of `address`.
 struct SqlTarget {
   enum class Prompt : uint8_t { kIfNeeded, kAlways, kNever };

@@ -71,7 +71,7 @@ class MigrateCommand final : public Command {
  private:
   CLI::App* migrate_ = nullptr;
   ConnectionFlags connection_{
-      {.words = ConnectionRules::Words::kSeveral, .foreign_variables = true}};
+      {.words = ConnectionRules::Words::kSeveral, .own_database = true, .foreign_variables = true}};
   std::string from_;
   MoveOptions options_;
 };

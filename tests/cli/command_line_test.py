@@ -32,7 +32,7 @@ class WrongInput(unittest.TestCase):
         (["bank", "--nosuch"], "see isochron bank --help"),
         (["standby", "status", "--nosuch"], "see isochron standby status --help"),
         (["shards", "127.0.0.1:1", "--at", "127.0.0.1:2"], "either --at or the address"),
-        (["sql", "-h", "127.0.0.1", "-d", "shop", "localhost"], "either -h or the host"),
+        (["tpcc", "", "--at", "127.0.0.1:1"], "load"),
         (["nosuch"], "nosuch"),
         (["--nosuch"], "--nosuch"),
         (["truetime", "--nosuch"], "--nosuch"),

@@ -280,7 +280,8 @@ class Shell(unittest.TestCase):
                 ([f"{host}:{closed}"], {}, f"port {closed} failed.*isochron demo"),
                 (["--at", f"{closed},{port}", "-U", "ada"], {}, '"ada"'),
                 (["-h", host, "-p", port, "-U", "bob"], {"PGUSER": "eve"}, '"bob"'),
-                ([], {"PGHOST": "localhost", "PGPORT": closed},
+                (["-p", closed] if "migrate" in command else [],
+                 {"PGHOST": "localhost", "PGPORT": closed},
                  "127.0.0.1" if "migrate" in command else '"localhost"'),
             ):
                 with self.subTest(command=command, flags=flags):
@@ -292,9 +293,25 @@ class Shell(unittest.TestCase):
         self.node.sql("CREATE DATABASE shop")
         variables = {"PGPORT": port, "PGUSER": "ada", "PGDATABASE": "shop"}
         for flags, shown in (([], "ada shop"), (["-d", "isochron"], "ada isochron"),
-                             ([self.node.sql_address, "-U", "isochron"], "isochron shop")):
+                             (["-h", host, "-U", "isochron"], "isochron shop"),
+                             ([self.node.sql_address], "isochron isochron")):
             self.assertEqual(shown + "\n", self.run_command(
                 ISOCHRON, "sql", *flags, "-c", "\\echo :USER :DBNAME", env=variables))
+
+    def test_a_workload_leaves_an_empty_url_to_libpq(self):
+        self.node.sql("CREATE ROLE ada; GRANT SELECT ON t TO ada; CREATE ROLE bob LOGIN")
+        self.node.sql("CREATE DATABASE shop OWNER bob")
+        self.run_command(ISOCHRON, "bank", "--at", "postgresql://", "--duration", "100ms", env={
+            "PGHOST": self.node.host, "PGPORT": str(self.node.sql_port), "PGUSER": "bob",
+            "PGDATABASE": "shop"})
+        self.assertEqual("bob\n", self.run_command(
+            *self.shell, "-At", "-d", "shop", "-c",
+            "SELECT DISTINCT tableowner FROM pg_tables WHERE tablename ~ 'accounts'"))
+
+    def test_a_host_beside_h_gets_a_warning(self):
+        self.assertEqual("WARNING: the host other has no effect with -h\n1\n", self.run_command(
+            ISOCHRON, "sql", "-h", self.node.host, "-p", str(self.node.sql_port), "-d", "isochron",
+            "other", "-Atc", "SELECT 1"))
 
     def test_ctrl_c_drops_the_line_and_keeps_the_next_key(self):
         process = self.open_terminal()
