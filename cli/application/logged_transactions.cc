@@ -40,7 +40,8 @@ std::optional<Fields> FieldsOf(absl::string_view line) {
     size_t end = std::min(line.find(' '), line.size());
     if (absl::ConsumePrefix(&line, "\"")) {
       for (end = 0; end < line.size() && line[end] != '"';) end += line[end] == '\\' ? 2 : 1;
-      if (end >= line.size() || !absl::CUnescape(line.substr(0, end++), &value)) return {};
+      if (end >= line.size() || !absl::CUnescape(line.substr(0, end), &value)) return {};
+      ++end;  // The closing quote.
     } else {
       value = std::string(line.substr(0, end));
     }
