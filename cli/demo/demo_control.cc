@@ -40,15 +40,27 @@ absl::StatusOr<std::string> Supervise(const SqlClient& client, const std::string
   return reply + "\n";
 }
 
-// Finds the node that leads most shards of the table $0 and its partitions, and lists them.
+// Finds the node that leads most shards of the table $0 and its partitions, and lists them. A
+// partitioned table has no rows of its own, so its shard does not count.
 constexpr char kLeaderQuery[] = R"(
 WITH RECURSIVE parts (relid) AS (
   SELECT $0::regclass::oid UNION SELECT inhrelid FROM pg_inherits JOIN parts ON inhparent = relid)
 SELECT leader, CASE count(*) WHEN 1 THEN 'shard ' ELSE 'shards ' END ||
                string_agg(shard::text, ', ' ORDER BY shard)
 FROM isochron.shards
-WHERE shard IN (SELECT unnest(shards) FROM isochron.tables JOIN parts USING (relid))
+WHERE shard IN (SELECT unnest(shards) FROM isochron.tables JOIN parts USING (relid)
+                WHERE relid NOT IN (SELECT partrelid FROM pg_partitioned_table))
 GROUP BY leader ORDER BY leader IS NULL, count(*) DESC, min(shard) LIMIT 1)";
+
+// Waits some seconds for a leader, since a shard has none during an election or a hand-over.
+absl::StatusOr<ResultTable> AskLeader(SqlClient* client, const std::string& table) {
+  for (int pauses = 50;; --pauses) {
+    ASSIGN_OR_RETURN(ResultTable found,
+                     client->Ask(absl::Substitute(kLeaderQuery, QuotedText(table))));
+    if (found.rows.empty() || found.rows[0][0] || pauses == 0) return found;
+    RETURN_IF_ERROR(client->Ask("SELECT pg_sleep(0.1)").status());
+  }
+}
 
 // Returns targets for the other nodes if the client is connected to `node`, and otherwise none.
 absl::StatusOr<std::vector<SqlTarget>> RefugesFrom(SqlClient* client, const std::string& node) {
@@ -71,8 +83,7 @@ absl::StatusOr<std::vector<SqlTarget>> RefugesFrom(SqlClient* client, const std:
 absl::StatusOr<std::string> KillLeader(SqlClient* client, const std::string& table,
                                        const ShellMover& move) {
   RETURN_IF_ERROR(Supervise(*client, "ls").status());
-  ASSIGN_OR_RETURN(const ResultTable found,
-                   client->Ask(absl::Substitute(kLeaderQuery, QuotedText(table))));
+  ASSIGN_OR_RETURN(const ResultTable found, AskLeader(client, table));
   if (found.rows.empty()) return absl::InvalidArgumentError(table + " has no shards");
   if (!found.rows[0][0]) return absl::UnavailableError(table + " has no leader at the moment");
   const std::string node = *found.rows[0][0];

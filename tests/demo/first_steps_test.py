@@ -37,10 +37,12 @@ class DemoTest(unittest.TestCase):
 
     def run_demo(self, script, *flags):
         # psql's variables are not about the demo's own cluster.
-        return subprocess.run(
+        done = subprocess.run(
             [ISOCHRON, "demo", "--port-offset", "19000", "--run", "-", *flags], input=script,
-            cwd=self.folder, capture_output=True, text=True, timeout=2 * LIMIT, check=True,
+            cwd=self.folder, capture_output=True, text=True, timeout=2 * LIMIT, check=False,
             env={**os.environ, "PGUSER": "nobody", "PGDATABASE": "nothing"})
+        self.assertEqual(0, done.returncode, done.stdout + done.stderr)
+        return done
 
     def test_the_tour_reads_the_past(self):
         shown = self.run_demo((ROOT / "scripts/tour.sql").read_text()).stdout
@@ -52,10 +54,11 @@ class DemoTest(unittest.TestCase):
         again = self.run_demo("""
             CREATE TABLE t (id int PRIMARY KEY) PARTITION BY HASH (id);
             CREATE TABLE part PARTITION OF t FOR VALUES WITH (MODULUS 1, REMAINDER 0);
-            SELECT leader, sql_address FROM isochron.shards JOIN isochron.nodes ON node = leader
-              WHERE tables ~ 'part' \\gset
+            -- The master moves the leaders of a new cluster, but not one that a user has chosen.
+            SELECT node, sql_address, isochron.transfer_leader(shard, node) FROM isochron.shards
+              JOIN isochron.nodes ON node = leader % 3 + 1 WHERE tables ~ 'part' \\gset
             \\c :sql_address
-            \\echo the leader is :leader
+            \\echo the leader is :node
             \\demo kill leader of t
             INSERT INTO t VALUES (1);""", "--nodes", "5")
         self.assertRegex(again.stdout, r"(?s)region c .*round trips of a:b=1ms")
