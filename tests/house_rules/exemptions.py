@@ -102,6 +102,7 @@ EXEMPTIONS: List[Exemption] = [
         {"environment", "file"},
         "the user's credentials and passphrase, outside any World",
     ),
+    Exemption("cli/application/recorded_scripts.cc", {"file"}, "writes scripts for the user"),
     Exemption("cli/debug/tar_file.cc", {"file"}, "writes the archive that the user names"),
     Exemption("cli/debug/gather_debug.cc", {"clock"}, "names the archive after the time of day"),
     Exemption("cli/commands/recover_command.cc", {"file"}, "sets the umask of the process"),
