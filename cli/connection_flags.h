@@ -19,7 +19,7 @@ namespace cli {
 // The heading of these flags in a command's help.
 inline constexpr char kConnectionGroup[] = "Connection";
 
-// What is special about a command.
+// How one command's connection flags differ from the usual ones.
 struct ConnectionRules {
   // The number of addresses that may be given as words. With kNone, see TakeAddresses().
   enum class Words : uint8_t { kNone, kOne, kSeveral };
