@@ -1,7 +1,7 @@
 # Precompiles the common library headers in four variants: for hot floors, cold floors, the tests
 # and the command line. No project header is precompiled, so changing one rebuilds only the files
-# that include it. `add_floor` and `add_isochron_test` use these variants. Each project header must
-# still compile on its own (house_rules.headers).
+# that include it. `add_floor` and `add_isochron_test` use these variants. A precompiled header can
+# hide a missing include, so tests/house_rules/includes.py checks for those.
 
 # With CMake's default flags, ccache does not recognise <PCH_FILE> as a path.
 set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -include-pch <PCH_FILE>)

@@ -6,18 +6,14 @@ add_test(NAME house_rules.scripts COMMAND ${Python3_EXECUTABLE} -B ${here}/scrip
 add_test(NAME house_rules.format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format --check)
 add_test(NAME house_rules.lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint)
 add_test(NAME house_rules.patches COMMAND ${Python3_EXECUTABLE} -B ${here}/patches_test.py)
-# Every header compiles alone.
-add_test(NAME house_rules.headers COMMAND ${CMAKE_COMMAND} --build ${CMAKE_BINARY_DIR}
-                                          --target all_verify_interface_header_sets)
+add_test(NAME house_rules.sources.itself COMMAND ${Python3_EXECUTABLE} -B ${here}/alone_test.py)
 set_tests_properties(
   house_rules.tree house_rules.rules house_rules.scripts house_rules.format house_rules.lint
-  house_rules.patches
+  house_rules.patches house_rules.sources.itself
   PROPERTIES LABELS house_rules TIMEOUT 600)
-set_tests_properties(house_rules.headers PROPERTIES LABELS "house_rules;long" TIMEOUT 1800
-                                                    RUN_SERIAL TRUE)
 
 # scripts/test runs the labels `alone` and `tidy` at the lowest priority, so they may wait long.
-# Sources compile alone: those that changed last, and with --long all.
+# Sources compile alone: those that changed last, and with --long all sources and headers.
 set(alone ${Python3_EXECUTABLE} -B ${here}/alone.py ${CMAKE_BINARY_DIR})
 add_test(NAME house_rules.sources COMMAND ${alone} --most 40)
 set_tests_properties(house_rules.sources PROPERTIES LABELS alone TIMEOUT 3600 RUN_SERIAL TRUE)
@@ -29,7 +25,7 @@ endforeach()
 
 # clang-tidy checks the C++ that CI has not seen yet, and with --long all that is new since the last
 # release. Move `linted` on only to a commit of main on which CI has passed.
-set(linted c9aa88d8)
+set(linted 1e2d1032)
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)

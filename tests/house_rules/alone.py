@@ -1,7 +1,11 @@
-"""Checks that sources compile by themselves, because a unity file can hide a missing include.
+"""Checks that files compile by themselves, because a unity file can hide a missing include.
 
 Since the last release, a source can have lost an include in two ways: it has changed, or a header
-no longer brings it another header. Only these sources are checked, unless --all is given.
+no longer brings it another header. Only these sources are checked. --all checks every source and
+every header.
+
+The compiler spends most of its time on headers. So files share a precompiled header that holds only
+what each of them includes anyway, and that can therefore hide nothing.
 """
 
 import argparse
@@ -9,13 +13,19 @@ import os
 import re
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+import tempfile
+from collections import Counter, defaultdict
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from new_code import LAST_RELEASE, ROOT, git
-from tidy import Flags, compile_flags
+from tidy import Flags, compile_flags, nearest_source
 
 Includes = dict[str, set[str]]  # The project's headers that each file names.
+WORTH_SHARING = 400_000  # The bytes of headers that a precompiled header must save.
 
 
 def read_includes(root: Path, *where: str) -> Includes:
@@ -47,30 +57,105 @@ def suspects(root: Path, since: str, sources: list[str]) -> list[str]:
     return list(dict.fromkeys(deprived + [path for path in changed if path in known]))
 
 
-def errors_of(root: Path, build: Path, path: str, flags: Flags) -> str:
-    done = subprocess.run(["clang++-19", *flags, "-fsyntax-only", "-ferror-limit=3", root / path],
-                          cwd=build, check=False, capture_output=True, text=True)
-    return f"{path} does not compile by itself:\n{done.stderr}" if done.returncode else ""
+@dataclass(frozen=True, eq=False)
+class Step:
+    """One run of the compiler. It checks a file, or it precompiles headers for later steps."""
+
+    flags: Flags
+    after: "Step | None"  # The step whose precompiled header this one begins with.
+    path: str = ""
+    headers: frozenset[str] = frozenset()
+
+
+def plan(files: dict[str, Flags], includes: Includes, folders: list[Path],
+         worth: int = WORTH_SHARING) -> list[Step]:
+    """The steps that check the files, each after the step that it needs."""
+    @cache
+    def reach(path: str) -> frozenset[str]:
+        return frozenset(reached(path, includes))
+
+    @cache
+    def size(header: str) -> int:
+        return sum((one / header).stat().st_size for one in folders if (one / header).exists())
+
+    def steps(paths: list[str], held: frozenset[str], last: Step | None) -> Iterator[Step]:
+        while paths:
+            users = Counter(header for path in paths for header in reach(path) - held)
+            saved, best = max((((count - 1) * sum(map(size, (reach(header) | {header}) - held)),
+                                header) for header, count in users.items()), default=(0, ""))
+            if saved <= worth:
+                break
+            group = [path for path in paths if best in reach(path)]
+            common = frozenset.intersection(*map(reach, group))
+            shared = Step(files[group[0]], last, headers=common - held)
+            yield shared
+            yield from steps(group, common, shared)
+            paths = [path for path in paths if best not in reach(path)]
+        yield from (Step(files[path], last, path) for path in paths)
+
+    alike: dict[Flags, list[str]] = defaultdict(list)
+    for path, flags in files.items():
+        alike[flags].append(path)
+    return [step for paths in alike.values() for step in steps(paths, frozenset(), None)]
+
+
+def errors_of(step: Step, root: Path, build: Path, scratch: Path) -> str:
+    source = scratch / f"{id(step)}.cc"
+    source.write_text("".join(f'#include "{one}"\n' for one in sorted(step.headers or [step.path])))
+    command: list[str | Path] = ["clang++-19", *step.flags, "-ferror-limit=3"]
+    if step.after:  # The compiler takes the last precompiled header, which loads the others.
+        command += ["-include-pch", scratch / f"{id(step.after)}.pch"]
+    if step.headers:
+        command += ["-fpch-instantiate-templates", "-x", "c++-header", source,
+                    "-o", source.with_suffix(".pch")]
+    else:  # Some warnings, such as those about unused names, look only at the main file.
+        command += ["-fsyntax-only", source if step.path.endswith(".h") else root / step.path]
+    done = subprocess.run(command, cwd=build, check=False, capture_output=True, text=True)
+    what = step.path or "A header"
+    return f"{what} does not compile by itself:\n{done.stderr}" if done.returncode else ""
+
+
+def check(steps: list[Step], root: Path, build: Path) -> list[str]:
+    """Runs the steps, and returns their errors. A step fails with the one that it needs."""
+    told: dict[Step, Future[str]] = {}
+    with (tempfile.TemporaryDirectory() as scratch,
+          ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool):
+        def run(step: Step) -> str:
+            earlier = told[step.after].result() if step.after else ""
+            return earlier or errors_of(step, root, build, Path(scratch))
+
+        # The precompiled headers come first, and the shallow ones among them, so that few wait.
+        for step in sorted(steps, key=lambda step: (not step.headers, depth(step))):
+            told[step] = pool.submit(run, step)
+    return sorted({errors.result() for errors in told.values()} - {""})
+
+
+def depth(step: Step) -> int:
+    return 1 + depth(step.after) if step.after else 0
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
     parser.add_argument("--since", default=LAST_RELEASE)
-    parser.add_argument("--all", action="store_true", help="check every source")
-    parser.add_argument("--most", type=int, help="check at most this many sources")
+    parser.add_argument("--all", action="store_true", help="check every source and header")
+    parser.add_argument("--most", type=int, help="check at most this many files")
     parser.add_argument("--part", default="1/1", help="2/3 checks the second of three parts")
     options = parser.parse_args()
-    known = compile_flags(ROOT, options.build.resolve())
+    build = options.build.resolve()
+    known = compile_flags(ROOT, build)
     sources = sorted(path for path in known if not path.startswith("build/"))
-    wanted = sources if options.all else suspects(ROOT, options.since, sources)
+    wanted = (sorted(sources + git(ROOT, "ls-files", "*.h").splitlines()) if options.all
+              else suspects(ROOT, options.since, sources))
+    # A part has neighbouring files, because those share their headers.
     part, parts = map(int, options.part.split("/"))
-    chosen = wanted[part - 1::parts][:options.most]
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
-        told = pool.map(lambda path: errors_of(ROOT, options.build, path, known[path][1]), chosen)
-        errors = list(filter(None, told))
-    print(*errors, f"{len(chosen)} of {len(wanted)} sources were compiled by themselves, and "
-          f"{len(errors)} failed.", sep="\n")
+    chosen = wanted[len(wanted) * (part - 1) // parts : len(wanted) * part // parts][:options.most]
+    files = {path: known[path if path in known else nearest_source(path, sources)][1]
+             for path in chosen}
+    steps = plan(files, read_includes(ROOT, "--untracked"), [ROOT, build / "generated"])
+    errors = check(steps, ROOT, build)
+    print(*errors, f"{len(chosen)} of {len(wanted)} files were compiled by themselves, with "
+          f"{len(errors)} errors.", sep="\n")
     return 1 if errors else 0
 
 

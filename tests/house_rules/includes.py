@@ -45,6 +45,8 @@ _LIBRARIES = {
         " absl/status/statusor.h"
     ),
     r"absl::AnyInvocable\b": "absl/functional/any_invocable.h",
+    r"\bCLI::(?!App\b)": "CLI/CLI.hpp",  # Headers declare CLI::App themselves.
+    r"\bnlohmann::": "nlohmann/json.hpp nlohmann/json_fwd.hpp",
     r"boost::intrusive::list\b": "boost/intrusive/list.hpp",
     r"\bu?int(?:8|16|32|64)_t\b": "cstdint string vector chrono",
 }

@@ -1,0 +1,55 @@
+#!/usr/bin/env python3
+"""A missing include is found, although the files share precompiled headers."""
+
+import tempfile
+import unittest
+from pathlib import Path
+
+from alone import check, depth, plan, read_includes
+from new_code import git
+
+
+class AloneTest(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
+        git(self.root, "init")
+        self.write("base.h", [], "struct Base {};")
+        self.write("left.h", ["base.h"], "struct Left : Base {};")
+        self.write("right.h", ["base.h"], "struct Right : Base {};")
+        for side in ("left", "right"):
+            for number in (1, 2):
+                self.write(f"{side}{number}.cc", [f"{side}.h"], f"{side.title()} one;")
+
+    def write(self, path, includes, code):
+        lines = ["#pragma once"] * path.endswith(".h") + [f'#include "{one}"' for one in includes]
+        (self.root / path).write_text("\n".join([*lines, code, ""]))
+
+    def failures(self):
+        """The first word of each error, which names the file."""
+        files = {path.name: (f"-I{self.root}",) for path in sorted(self.root.glob("[a-z]*"))}
+        steps = plan(files, read_includes(self.root, "--untracked"), [self.root], worth=0)
+        self.assertEqual(2, max(map(depth, steps)))
+        self.assertCountEqual(files, [step.path for step in steps if step.path])
+        return [error.split()[0] for error in check(steps, self.root, self.root)]
+
+    def test_complete_files_pass(self):
+        self.assertEqual([], self.failures())
+
+    def test_a_source_cannot_use_the_header_of_its_neighbours(self):
+        self.write("left3.cc", ["left.h"], "Right one;")
+        self.write("plain.cc", ["base.h"], "Left one;")
+        self.assertEqual(["left3.cc", "plain.cc"], self.failures())
+
+    def test_a_header_cannot_use_what_all_its_users_include(self):
+        self.write("tail.h", [], "struct Tail : Base {};")
+        for number in (1, 2):
+            self.write(f"left{number}.cc", ["left.h", "tail.h"], "Tail one;")
+        self.assertEqual(["tail.h"], self.failures())
+
+    def test_a_broken_shared_header_is_reported(self):
+        self.write("left.h", ["base.h"], "struct Left : Right {};")
+        self.assertIn("left.h", self.failures())
+
+
+if __name__ == "__main__":
+    unittest.main()
