@@ -1,5 +1,6 @@
 #include "simulation/playground/board.h"
 
+#include <cstddef>
 #include <string>
 #include <utility>
 
@@ -30,6 +31,9 @@ std::string Board::AddressOf(const Message& message) const {
 void Board::Send(Message message) {
   if (FindLink(message.from, message.to)->cut)
     return Say("The cut link loses ", message.label, " for ", NameOf(message.to), ".");
+  constexpr size_t kUnderWayMax = 100;
+  if (messages.size() == kUnderWayMax)
+    return Say("The network is full, and loses ", message.label, " for ", NameOf(message.to), ".");
   message.id = ++messages_sent;
   message.sent = step.number;
   messages.push_back(std::move(message));
@@ -40,7 +44,7 @@ void Board::Break(std::string rule, std::string sentence) {
 }
 
 void Board::BreakTimed(std::string rule, std::string sentence) {
-  if (clock_has_lied)
+  if (clock_has_lied && !rule_would_help)
     sentence += " A clock was wrong by more than ε. No rule can make up for that (TT-CONTAINS).";
   Break(std::move(rule), std::move(sentence));
 }

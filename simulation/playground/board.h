@@ -68,7 +68,7 @@ struct Board {
   // Returns the words that name a message in an action, such as "alice:1".
   std::string AddressOf(const Message& message) const;
 
-  // A message on a cut link is lost at once.
+  // A message on a cut link or a full network is lost at once.
   void Send(Message message);
   template <typename... Parts>
   void Say(const Parts&... parts) {
@@ -87,7 +87,8 @@ struct Board {
   std::string unit;  // "s" or "ms". A chapter without clocks has none.
   int64_t time = 100;
   int epsilon = 0;
-  bool clock_has_lied = false;  // An interval has missed true time.
+  bool clock_has_lied = false;   // An interval has missed true time.
+  bool rule_would_help = false;  // With the missing rule, the same moves break nothing.
 
   Step step;
   std::optional<Verdict> verdict;

@@ -112,7 +112,8 @@ Chapter TwoPhaseChapter() {
           "Alice moves money between two shards. Both log a prepare, and then the coordinator logs "
           "the outcome and tells the other. Bob adds the accounts up in a snapshot, without locks.",
           "The database's txn::ShardState applies each log, and txn::PreparedTable computes the "
-          "safe time. Each shard stands for a whole Paxos group.",
+          "safe time. Each shard stands for a whole Paxos group. The messages are the textbook's: "
+          "in Isochron, a transaction has committed once all its prepares are logged.",
           {"write", "read", "timeout"},
           MakeTwoPhaseGame,
           {{"TX-SAFE-TIME", "Reads overlook prepares",

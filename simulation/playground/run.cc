@@ -29,7 +29,8 @@ class Player {
         game_(chapter->make(&board_, script.without)),
         random_(script.seed) {}
 
-  absl::Status Play(const std::vector<std::string>& texts) {
+  absl::Status Play(const std::vector<std::string>& texts, bool rule_would_help = false) {
+    board_.rule_would_help = rule_would_help;
     std::vector<Action> actions;
     for (const std::string& text : texts) {
       ASSIGN_OR_RETURN(actions.emplace_back(), ParseAction(text, chapter_, &board_));
@@ -200,6 +201,14 @@ class Player {
   runtime::Random random_;
 };
 
+bool HoldsWithAllRules(const Chapter& chapter, Script script,
+                       const std::vector<std::string>& actions) {
+  script.without.clear();
+  bool holds = true;
+  const Observer watch = [&holds](const Board& board, Game*) { holds = !board.verdict; };
+  return Player(&chapter, script, &watch).Play(actions).ok() && holds;
+}
+
 }  // namespace
 
 absl::Status Replay(const Script& script, const Observer& observe) {
@@ -217,8 +226,9 @@ absl::Status Replay(const Script& script, const Observer& observe) {
                      absl::StrJoin(chapter->switches, ", ",
                                    [](std::string* out, const Switch& one) { *out += one.rule; })));
   }
+  const std::vector<std::string> actions = absl::StrSplit(script.actions, ',', absl::SkipEmpty());
   return Player(&*chapter, script, &observe)
-      .Play(absl::StrSplit(script.actions, ',', absl::SkipEmpty()));
+      .Play(actions, !script.without.empty() && HoldsWithAllRules(*chapter, script, actions));
 }
 
 }  // namespace simulation::playground

@@ -88,6 +88,25 @@ TEST(Playground, AClockOutsideItsBoundBreaksWhatRestsOnTime) {
   EXPECT_THAT(commit.words, HasSubstr("TT-CONTAINS"));
 }
 
+TEST(Playground, AClockIsBlamedOnlyIfTheMissingRuleWouldNotHelp) {
+  const auto play = [](const char* actions) {
+    const Played played = Play({"commit-wait", "TX-COMMIT-WAIT", 1, actions});
+    EXPECT_EQ(played.broken, "TX-EXTERNAL");
+    return played.words;
+  };
+  EXPECT_THAT(play("skew:shard:6,skew:shard:4,write:alice,all,wait:11,all"),
+              Not(HasSubstr("TT-CONTAINS")));
+  EXPECT_THAT(play("epsilon:1,skew:bob:-9,write:alice,all,wait:3,all"), HasSubstr("TT-CONTAINS"));
+}
+
+TEST(Playground, AFullNetworkLosesMessagesAndSaysSo) {
+  const auto words = [](int proposals) {
+    return Play({.chapter = "one-slot", .actions = Repeated("propose:bob", proposals)}).words;
+  };
+  EXPECT_THAT(words(33), Not(HasSubstr("The network is full")));
+  EXPECT_THAT(words(34), HasSubstr("The network is full"));
+}
+
 TEST(Playground, AMessageWaitsWhileHeldAndIsLostWithItsWay) {
   const auto words = [](const std::string& actions) {
     return Play({.chapter = "one-slot", .actions = "propose:alice," + actions}).words;
