@@ -23,12 +23,14 @@ std::string Estimate::WithDecimals(int decimals) const {
 }
 
 Estimate operator-(const Estimate& left, const Estimate& right) {
-  return {left.mean - right.mean, std::hypot(left.deviation, right.deviation)};
+  return {left.mean - right.mean, std::hypot(left.deviation, right.deviation),
+          left.assumed || right.assumed};
 }
 
 Estimate operator/(const Estimate& left, const Estimate& right) {
   const double ratio = left.mean / right.mean;
-  return {ratio, std::hypot(left.deviation, ratio * right.deviation) / std::abs(right.mean)};
+  return {ratio, std::hypot(left.deviation, ratio * right.deviation) / std::abs(right.mean),
+          left.assumed || right.assumed};
 }
 
 Finding::Mark Finding::mark() const {
@@ -45,8 +47,9 @@ Finding::Mark Finding::mark() const {
 std::string Finding::Range() const {
   if (!comparison) return "";
   const Estimate& theirs = comparison->paper;
-  return absl::StrFormat("The range is %.3g to %.3g %s.", theirs.mean - theirs.deviation,
-                         theirs.mean + theirs.deviation, comparison->unit);
+  return absl::StrFormat(
+      "%s %.3g to %.3g %s.", theirs.assumed ? "We take the range as" : "The range is",
+      theirs.mean - theirs.deviation, theirs.mean + theirs.deviation, comparison->unit);
 }
 
 std::string Finding::Reason() const {

@@ -17,12 +17,15 @@ namespace cli {
 struct Estimate {
   double mean = 0;
   double deviation = 0;
+  bool assumed = false;  // We chose the deviation, because the paper gives none.
 
   static Estimate Of(const Samples& samples) { return {MeanOf(samples), DeviationOf(samples)}; }
   // For a figure that the paper gives without a deviation. It gets a tenth.
-  static Estimate About(double figure) { return {figure, figure / 10}; }
+  static Estimate About(double figure) { return {figure, figure / 10, true}; }
   // For a claim that the paper makes only in words.
-  static Estimate Between(double low, double high) { return {(low + high) / 2, (high - low) / 2}; }
+  static Estimate Between(double low, double high) {
+    return {(low + high) / 2, (high - low) / 2, true};
+  }
 
   Plot::Point At(size_t category) const;
   // Returns "9.4 ± 0.6", or a dash for a mean of 0, which stands for no measurement.

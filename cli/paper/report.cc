@@ -46,7 +46,8 @@ th, small { color: #5f6d7a; font-size: 13px; font-weight: 400; }
 <p>These are the experiments of section 5 of Corbett et al., <i>Spanner: Google's
 Globally-Distributed Database</i> (OSDI 2012). The paper had data centres, and this run had one
 machine. So compare the shapes, and not the heights. Every figure of Isochron's is from this run.
-<p>Each figure has a range: its mean over several runs, less and plus its standard deviation. A
+<p>Each figure has a range: its mean over several runs, less and plus its standard deviation.
+Where the paper gives no deviation, we choose its range, and say so. A
 finding <span class='tag differs'>differs</span> if our range does not meet the paper's. It is the
 <span class='tag same'>same</span> if one mean lies in the other's range, and our deviation is at
 most the paper's, or a fifth of its mean. Otherwise it is

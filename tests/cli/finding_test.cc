@@ -45,7 +45,10 @@ TEST(FindingTest, AClaimInWordsHasTwoBounds) {
   EXPECT_EQ(Compared(paper, {0.95, 0.1}).mark(), kTooNoisy);
   EXPECT_EQ(Compared(paper, {0.5, 0.1}).mark(), kDiffers);
   EXPECT_EQ(Compared(paper, {2.5, 0.1}).mark(), kDiffers);
-  EXPECT_EQ(Compared(paper, {}).Range(), "The range is 1 to 2 ms.");
+  EXPECT_EQ(Compared(paper, {}).Range(), "We take the range as 1 to 2 ms.");
+  EXPECT_EQ(Compared(Estimate::About(10) / Estimate{1, 0}, {}).Range(),
+            "We take the range as 9 to 11 ms.");
+  EXPECT_EQ(Compared({10, 1}, {}).Range(), "The range is 9 to 11 ms.");
 }
 
 TEST(FindingTest, WithoutAComparisonItIsAnIllustration) {
