@@ -2,6 +2,7 @@
 
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <set>
 #include <string>
 
 #include "cli/terminal/printable.h"
@@ -18,6 +19,14 @@ void WarnOfIdleFlags(const CLI::App& command, const std::vector<std::string>& fl
   for (const std::string& flag : flags) {
     if (command.count(flag) > 0)
       std::fprintf(stderr, "WARNING: %s has no effect %s\n", flag.c_str(), Printable(when).c_str());
+  }
+}
+
+void WarnOfOtherFlags(const CLI::App& command, std::set<std::string> used,
+                      const std::string& when) {
+  for (const CLI::Option* option : command.parse_order()) {
+    if (used.insert(option->get_name()).second)
+      WarnOfIdleFlags(command, {option->get_name()}, when);
   }
 }
 

@@ -3,6 +3,7 @@
 #define CLI_COMMAND_H_
 
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,8 @@ int Refuse(const absl::Status& status);
 // Warns on standard error of each of these flags that was given: "FLAG has no effect <when>".
 void WarnOfIdleFlags(const CLI::App& command, const std::vector<std::string>& flags,
                      const std::string& when);
+// The same for each flag that was given, except those that are `used`.
+void WarnOfOtherFlags(const CLI::App& command, std::set<std::string> used, const std::string& when);
 
 }  // namespace cli
 

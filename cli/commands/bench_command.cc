@@ -3,9 +3,12 @@
 #include "cli/commands/bench_command.h"
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
@@ -31,6 +34,17 @@ absl::Status Check(const PaxosBenchFlags& flags) {
   RETURN_IF_ERROR(CheckRange("--megabytes", flags.megabytes, 64, 16'384));
   RETURN_IF_ERROR(CheckRange("--proposals", flags.proposals, 1000, 100'000'000));
   return CheckPaxosFigures(flags.only);
+}
+
+// The figures that depend on each flag.
+using FlagUses = std::map<std::string, std::vector<std::string>>;
+
+void WarnOfUnusedFlags(const CLI::App& command, const std::vector<std::string>& only,
+                       const FlagUses& uses) {
+  for (const auto& [flag, figures] : uses) {
+    if (!only.empty() && std::ranges::find_first_of(only, figures) == only.end())
+      WarnOfIdleFlags(command, {flag}, "on the figures of --only");
+  }
 }
 
 class BenchCommand final : public Command {
@@ -59,6 +73,13 @@ class BenchCommand final : public Command {
       paxos_.only = *std::move(names);
     }
     if (const absl::Status checked = Check(paxos_); !checked.ok()) return Refuse(checked);
+    WarnOfUnusedFlags(*paxos_app_, paxos_.only,
+                      {{"--seconds", {"idle", "throughput", "etcd", "snapshot"}},
+                       {"--outstanding", {"memory", "throughput", "etcd", "snapshot"}},
+                       {"--value-bytes", {"commit", "memory", "throughput", "etcd", "snapshot"}},
+                       {"--groups", {"idle"}},
+                       {"--megabytes", {"restart", "snapshot"}},
+                       {"--proposals", {"memory"}}});
     return RunPaxosBench(paxos_);
   }
 
@@ -134,7 +155,11 @@ class BenchCommand final : public Command {
       transactions_.only = *std::move(names);
       checked.Update(CheckTransactionsFigures(transactions_.only));
     }
-    return checked.ok() ? RunTransactionsBench(transactions_) : Refuse(checked);
+    if (!checked.ok()) return Refuse(checked);
+    const std::vector<std::string> loads = {"throughput", "entries", "etcd", "hot-key"};
+    WarnOfUnusedFlags(*transactions_app_, transactions_.only,
+                      {{"--seconds", loads}, {"--clients", loads}});
+    return RunTransactionsBench(transactions_);
   }
 
   // A hidden subcommand that the benchmark uses to start its child processes.

@@ -176,6 +176,9 @@ absl::StatusOr<std::vector<server::RealNodeOptions>> DemoCommand::Prepare() {
     if (std::ssize(nodes) != options_.nodes) WarnOfIdleFlags(*demo_, {"--nodes"}, when);
     WarnOfIdleFlags(*demo_, {"--shards"}, when);
   }
+  if (demo_->count("--zones") > 0 && options_.zones > std::ssize(nodes))
+    absl::FPrintF(stderr, "WARNING: %d nodes fill only %d of the zones\n", nodes.size(),
+                  nodes.size());
   if (!script_.empty()) WarnOfIdleFlags(*demo_, {"--shell"}, "with --run");
   return nodes;
 }

@@ -61,7 +61,7 @@ std::string DescribeLosses(const cluster::RecoveryReport& report) {
 class RecoverCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* recover = app->add_subcommand(
+    CLI::App* const recover = recover_ = app->add_subcommand(
         "recover",
         "Build a new cluster from the surviving nodes after a majority is lost for good");
     recover
@@ -79,6 +79,7 @@ class RecoverCommand final : public Command {
   }
 
   int Run() override {
+    if (options_.to.empty()) WarnOfIdleFlags(*recover_, {"--accept-data-loss"}, "without --to");
     umask(S_IRWXG | S_IRWXO);  // The new directory gets a copy of the join secret.
     const auto world = server::MakeNobody({});
     if (!world.ok()) return Refuse(world.status());
@@ -97,6 +98,7 @@ class RecoverCommand final : public Command {
   }
 
  private:
+  CLI::App* recover_ = nullptr;
   cluster::RecoveryOptions options_;
 };
 

@@ -168,7 +168,7 @@ nlohmann::json ToJson(const simulation::Scenario& scenario,
 class SimCommand final : public Command {
  public:
   CLI::App* Describe(CLI::App* app) override {
-    CLI::App* sim = app->add_subcommand("sim", "Run scenarios in the simulated world");
+    CLI::App* const sim = sim_ = app->add_subcommand("sim", "Run scenarios in the simulated world");
     sim->add_option("--scenario", flags_.scenarios,
                     "Scenarios, comma-separated (--list names them)");
     seeds_ = sim->add_option("--seeds", flags_.seeds, "One seed or a range: 7 or 1-200")
@@ -193,7 +193,10 @@ class SimCommand final : public Command {
 
   int Run() override {
     if (explore_.given()) return explore_.Run(flags_.without, flags_.json);
-    if (flags_.list) return List();
+    if (flags_.list) {
+      WarnOfOtherFlags(*sim_, {"--list"}, "with --list");
+      return List();
+    }
     if (application_.given()) {
       const absl::StatusOr<int> exit = RunWorkload();
       return exit.ok() ? *exit : Refuse(exit.status());
@@ -224,6 +227,7 @@ class SimCommand final : public Command {
   }
 
   int Tell(const SimPlan& plan) const {
+    WarnOfIdleFlags(*sim_, {"--twice", "--probes", "--verbose"}, "on a story");
     const simulation::Scenario& scenario = *plan.scenarios.front();
     const auto replay = [&](uint64_t seed) { return ReplayCommand(scenario, seed, plan); };
     return flags_.story.Tell({scenario, plan.seeds, plan.without, plan.shape, replay});
@@ -240,9 +244,9 @@ class SimCommand final : public Command {
     const bool live = IsTerminal() && !flags_.json;
     options.on_seed = [&](const simulation::SeedResult& seed) {
       if (flags_.verbose) {
-        absl::PrintF("%-16s seed %-8d %s  %s events  hash %016x\n", scenario.name, seed.seed,
-                     seed.violation.ok() ? "ok    " : "FAILED", FormatCount(seed.events),
-                     seed.hash);
+        absl::FPrintF(flags_.json ? stderr : stdout, "%-16s seed %-8d %s  %s events  hash %016x\n",
+                      scenario.name, seed.seed, seed.violation.ok() ? "ok    " : "FAILED",
+                      FormatCount(seed.events), seed.hash);
       } else if (live) {
         absl::PrintF("\r%-16s seed %d of %d-%d ", scenario.name, seed.seed, plan.seeds.first,
                      plan.seeds.last);
@@ -280,6 +284,7 @@ class SimCommand final : public Command {
   }
 
   int Trace(const SimPlan& plan) {
+    WarnOfIdleFlags(*sim_, {"--twice", "--probes", "--verbose", "--json"}, "with --trace");
     std::ofstream file;
     if (flags_.trace != "-") {
       file.open(flags_.trace);
@@ -312,10 +317,15 @@ class SimCommand final : public Command {
                                        .verbose = flags_.verbose,
                                        .json = flags_.json};
     ASSIGN_OR_RETURN(const ApplicationVerdict verdict, SimulateApplication(application_, campaign));
-    if (verdict.story) RETURN_IF_ERROR(flags_.story.Write({*verdict.story}));
+    if (verdict.story) {
+      RETURN_IF_ERROR(flags_.story.Write({*verdict.story}));
+    } else {
+      WarnOfIdleFlags(*sim_, {"--svg", "--html"}, "on a run that has no story to tell");
+    }
     return verdict.exit;
   }
 
+  CLI::App* sim_ = nullptr;
   SimFlags flags_;
   ApplicationFlags application_;
   ExploreFlags explore_;

@@ -110,6 +110,10 @@ int SqlCommand::Run() {
       return Refuse(absl::InvalidArgumentError("the file of --xlsx must end in .xlsx"));
     options_.output = workbook_;
     WarnOfIdleFlags(*sql_, {"--csv", "--json", "-A", "-x", "-F", "-R"}, "on a workbook");
+  } else if (sql_->count("--json") > 0) {
+    WarnOfIdleFlags(*sql_, {"-A", "-x", "-t", "-F", "-R"}, "with --json");
+  } else if (sql_->count("--csv") > 0) {
+    WarnOfIdleFlags(*sql_, {"-A", "-F", "-R"}, "with --csv");
   }
   return RunShell(options_);
 }

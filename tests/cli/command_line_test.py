@@ -202,6 +202,34 @@ class RightInput(unittest.TestCase):
         self.assertEqual((0, "WARNING: --chrony-conf has no effect with --source fixed\n"),
                          (done.returncode, done.stderr))
 
+    def test_each_command_warns_of_the_flags_that_it_leaves_unused(self):
+        seed = ["sim", "--scenario", "truetime", "--seeds", "1"]
+        sql = ["sql", "127.0.0.1:1", "-c", "select 1"]
+        # The benchmarks stop at the folder.
+        bench = ["--data", "/dev/null/folder", "--seconds", "1", "--only"]
+        for arguments, warnings in [
+            (["sim", "--list", "--json", "--seeds", "2"], ["--json", "--seeds"]),
+            (["sim", "--list"], []),
+            ([*seed, "--trace", "-", "--twice"], ["--twice"]),
+            ([*seed, "--story", "--probes"], ["--probes"]),
+            ([*seed, "--twice", "--probes"], []),
+            ([*sql, "--json", "-x"], ["-x"]),
+            ([*sql, "--csv", "-At"], ["-A"]),
+            (["bench", "paxos", *bench, "commit,restart", "--megabytes", "64"], ["--seconds"]),
+            (["bench", "transactions", *bench, "latency"], ["--seconds"]),
+            (["bench", "transactions", *bench, "latency,hot-key"], []),
+            (["recover", "--from", "/dev/null/folder", "--accept-data-loss"],
+             ["--accept-data-loss"]),
+        ]:
+            with self.subTest(arguments=arguments):
+                lines = run(*arguments).stderr.splitlines()
+                self.assertEqual(warnings, [one.split()[1] for one in lines if "no effect" in one])
+
+    def test_verbose_lines_stay_out_of_json(self):
+        done = run("sim", "--scenario", "truetime", "--seeds", "1", "--json", "--verbose")
+        self.assertTrue(json.loads(done.stdout)["ok"])
+        self.assertIn("seed 1", done.stderr)
+
     def test_once_tells_programs_the_interval(self):
         done = run("truetime", "--source", "fixed", "--epsilon", "2ms", "--once", "--json")
         self.assertEqual(done.returncode, 0, done)
