@@ -82,12 +82,13 @@ export function health() {
     state.self.not_ready && `This node is not ready: ${state.self.not_ready}`,
   ].filter(Boolean);
   const tone = leaderless > 0 || state.self.not_ready ? 'bad' : first ? 'warn' : 'good';
+  const figures = rows('nodes').map(({node}) => latestOf(node)).filter(Boolean);
   const facts = [
     plural(rows('nodes').length, 'node'),
     ...(state.self.sees_everything ? [
       plural(shards.length, 'shard'),
       bytes(sum(shards, (shard) => shard.bytes)),
-      `${count(sum(rows('nodes'), ({node}) => latestOf(node)?.requests ?? 0))} SQL requests/s`,
+      `${figures.length ? count(sum(figures, (one) => one.requests ?? 0)) : '–'} SQL requests/s`,
     ] : ['shards and activity are shown to members of pg_monitor']),
   ];
   const fine = state.self.sees_everything ? 'All shards are serving' : 'All nodes are up';
