@@ -104,6 +104,7 @@ exec_in_root() {
     become=(unshare --map-user="$EUID" --map-group="$(id -g)")
   elif [[ $EUID -ne 0 ]]; then
     check_sudo "without user namespaces, entering $folder" "run this"
+    sudo true || fail "sudo did not let this user enter $folder."
     namespace=(sudo "${namespace[@]}")
     become=(setpriv --reuid="$EUID" --regid="$(id -g)" --groups="$(id -G | tr ' ' ,)")
   fi
@@ -120,7 +121,8 @@ exec_in_root() {
   ISOCHRON_IN_ROOT=${folder##*/} environment_for_root >"$saved"
   # shellcheck disable=SC2016 # The inner shell expands these.
   exec "${namespace[@]}" bash "$checkout/scripts/root.sh" enter "$folder" "$checkout" "$home" \
-    "${become[@]}" env -i bash -c 'source "$0" && rm "$0" && exec "$@"' "${saved#"$folder"}" "$@"
+    "$saved" "${become[@]}" env -i bash -c 'source "$0" && rm "$0" && exec "$@"' \
+    "${saved#"$folder"}" "$@"
 }
 
 # move_to_debian_12 [ARGUMENT_OF_SETUP ...]: returns if this system serves. Otherwise it sets up a

@@ -4,7 +4,7 @@
 # always safe to remove that folder.
 #
 #   root.sh install FOLDER OWNER MIRROR SECURITY_MIRROR PACKAGE...
-#   root.sh enter FOLDER CHECKOUT HOME COMMAND...
+#   root.sh enter FOLDER CHECKOUT HOME ENVIRONMENT_FILE COMMAND...
 set -euo pipefail
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 PATH=$PATH:/usr/sbin:/sbin
@@ -77,10 +77,22 @@ install() {
   printf '%s\n' "$@" >>"$folder/installed"
 }
 
+# A node reads the configuration of this system's chronyd, and must not find the root's instead.
+share_chrony_configuration() {
+  if [[ -d /etc/chrony ]]; then
+    share /etc/chrony
+  else
+    mount -n -t tmpfs -o mode=755 chrony "$TOP/etc/chrony"
+    [[ ! -r /etc/chrony.conf ]] || cp /etc/chrony.conf "$TOP/etc/chrony"
+  fi
+}
+
 # The root gives the system's folders. All others, such as /home and /tmp, stay this system's.
 enter() {
   local checkout=$1 home=$2 here path
-  shift 2
+  saved=$3
+  trap 'rm -f "$saved"' EXIT # The saved environment may hold passwords.
+  shift 3
   here=$(pwd -P)
   mount -n -t tmpfs -o mode=755 --make-unbindable debian12 "$TOP"
   for path in "$folder"/{bin,etc,lib*,sbin,usr,var} /*; do
@@ -96,6 +108,7 @@ enter() {
   for path in /etc/hosts /etc/resolv.conf "$home" "$checkout"; do
     [[ ! -e $path || ! -e $TOP$path || $path -ef $TOP$path ]] || share "$path"
   done
+  [[ ! -d $TOP/etc/chrony ]] || share_chrony_configuration
   [[ $here -ef $TOP$here ]] || fail "Debian 12's own files hide $here; work in another folder."
   mount -n --make-private "$TOP"
   cd "$TOP"
