@@ -40,16 +40,13 @@ add_test(NAME simulation.fresh_seeds
                  $<TARGET_FILE:isochron> 8)
 set_tests_properties(simulation.fresh_seeds PROPERTIES LABELS simulation TIMEOUT 1800)
 
-# add_seeds(<name> <scenario> <seeds> <seeds twice> <labels>): runs seeds of a scenario, and checks
-# that some of them give the same events in two processes.
-function(add_seeds name scenario seeds twice labels)
-  add_test(NAME simulation.seeds.${name} COMMAND isochron sim --scenario ${scenario}
-                                                 --seeds ${seeds} --probes)
-  add_test(NAME simulation.determinism.${name}
-           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/determinism_test.py
-                   $<TARGET_FILE:isochron> ${twice} ${scenario})
-  set_tests_properties(simulation.seeds.${name} simulation.determinism.${name}
-                       PROPERTIES LABELS "${labels}" TIMEOUT 1800)
+# add_seeds(<name> <scenario> <seeds> <count> <labels>): runs seeds of a scenario, and checks that
+# the first <count> of them give the same events in a second process.
+function(add_seeds name scenario seeds count labels)
+  add_test(NAME simulation.seeds.${name}
+           COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py
+                   $<TARGET_FILE:isochron> ${scenario} ${seeds} ${count})
+  set_tests_properties(simulation.seeds.${name} PROPERTIES LABELS "${labels}" TIMEOUT 1800)
 endfunction()
 
 set(transactional bank append register write-skew long-fork phantom external rebalance txn-liar)
@@ -69,63 +66,63 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-subscription sql-standby
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_SANITIZE)
-    add_seeds(${scenario} ${scenario} 1-10 1-3 simulation)
+    add_seeds(${scenario} ${scenario} 1-10 3 simulation)
     continue()
   endif()
-  set(first 1-40 1-3)
-  set(more 41-100 4-30)
+  set(first 1-40 3)
+  set(more 41-100 27)
   if(scenario STREQUAL "storage")
-    set(more 41-250 4-30)  # 250 seeds flip 2,000 bits.
+    set(more 41-250 27)  # 250 seeds flip 2,000 bits.
   elseif(scenario IN_LIST steered)
-    set(first 1-24 1-1)
-    set(more 25-120 2-5)
+    set(first 1-24 1)
+    set(more 25-120 4)
   elseif(scenario MATCHES "^(truetime-neighbours|gossip)$")  # Dozens of nodes.
-    set(first 1-8 1-1)
-    set(more 9-60 2-5)
+    set(first 1-8 1)
+    set(more 9-60 4)
   elseif(scenario STREQUAL "paxos-slow")  # Five simulated minutes for each seed.
-    set(first 1-4 1-1)
-    set(more 5-40 2-3)
+    set(first 1-4 1)
+    set(more 5-40 2)
   elseif(scenario STREQUAL "paxos-rest")
-    set(first 1-12 1-1)
-    set(more 13-100 2-5)
+    set(first 1-12 1)
+    set(more 13-100 4)
   elseif(scenario IN_LIST transactional)
-    set(first 1-12 1-1)
-    set(more 13-100 2-30)
+    set(first 1-12 1)
+    set(more 13-100 29)
   elseif(scenario MATCHES
          "^(sql-(backup|schedule|migrate|history|jobs|liveness|bulk|loops|stream)|hot-row)$")
     # Several seconds for each seed.
-    set(first 1-4 1-1)
-    set(more 5-20 2-5)
+    set(first 1-4 1)
+    set(more 5-20 4)
   elseif(scenario MATCHES "^sql-(constraints|levels|load|forward|replay|audit|rights)$")
-    set(first 1-5 1-1)
-    set(more 6-40 2-5)
+    set(first 1-5 1)
+    set(more 6-40 4)
   elseif(scenario MATCHES "^sql-(subscription|local-reads|cut-off|across)$")
-    set(first 1-3 1-1)
-    set(more 4-20 2-3)
+    set(first 1-3 1)
+    set(more 4-20 2)
   elseif(scenario MATCHES "^(sql-regions|witnesses)$")  # Up to ten seconds for each seed.
-    set(first 1-3 1-1)
-    set(more 4-20 2-3)
+    set(first 1-3 1)
+    set(more 4-20 2)
   elseif(scenario STREQUAL "sql-standby")  # Two clusters.
-    set(first 1-2 1-1)
-    set(more 3-20 2-3)
+    set(first 1-2 1)
+    set(more 3-20 2)
   elseif(scenario MATCHES "^(cycles|wound-wait)$")  # Each seed has hundreds of conflicts.
-    set(first 1-2 1-1)
-    set(more 3-20 2-3)
+    set(first 1-2 1)
+    set(more 3-20 2)
   elseif(scenario STREQUAL "sql-serial")  # serial_test.cc runs the first six.
-    set(first 7-7 1-1)
-    set(more 8-80 2-5)
+    set(first 7-7 1)
+    set(more 8-80 4)
   elseif(scenario STREQUAL "sql-bank")  # Few seeds read the past on a node that has just woken.
-    set(first 1-12 1-1)
-    set(more 13-60 2-5)
+    set(first 1-12 1)
+    set(more 13-60 4)
   elseif(scenario MATCHES "^(sql-|reads|reference|large|hand-over)")
     # About a second for each seed.
-    set(first 1-12 1-1)
-    set(more 13-20 2-5)
+    set(first 1-12 1)
+    set(more 13-20 4)
   endif()
   add_seeds(${scenario} ${scenario} ${first} simulation)
   add_seeds(${scenario}.long ${scenario} ${more} "simulation;long")
 endforeach()
 
 if(NOT ISOCHRON_SANITIZE)
-  add_seeds(huge huge 1-6 1-1 "simulation;long")
+  add_seeds(huge huge 1-6 1 "simulation;long")
 endif()

@@ -62,7 +62,7 @@ TEST(CampaignTest, DetectsADependenceOnMemoryAddresses) {
   EXPECT_THAT(std::string(result.failure->violation.message()), HasSubstr("determinism"));
 }
 
-// determinism_test.py does this for all scenarios.
+// seeds_test.py does this for all scenarios.
 TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
   CampaignOptions options;
   options.last_seed = 5;
