@@ -146,6 +146,8 @@ _COMPILED = [
     (name, why, [re.compile(p) for p in patterns], headers)
     for name, why, patterns, headers in RULES
 ]
+# Every pattern begins with a word or with ::. One search for all of them rules out most files.
+_ANY = re.compile(r"(?<!\w)(?=[\w:])(?:" + "|".join(p for rule in RULES for p in rule[2]) + ")")
 _DECLARED = re.compile(
     r"\b(?!return\b|co_return\b|co_await\b|else\b|case\b|throw\b|delete\b|new\b)"
     r"[A-Za-z_]\w*[\s*&]+$"
@@ -155,8 +157,9 @@ _DECLARED = re.compile(
 def check_world(source: Source) -> Iterator[Violation]:
     if source.path.startswith(HOME):
         return
+    suspect = _ANY.search(source.code)
     for name, why, patterns, headers in _COMPILED:
-        for pattern in patterns:
+        for pattern in patterns if suspect else ():
             for match in pattern.finditer(source.code):
                 found = match.group().strip().rstrip("(").strip()
                 if "(" in match.group() and _DECLARED.search(source.code[: match.start()][-80:]):
