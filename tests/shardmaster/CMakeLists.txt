@@ -12,4 +12,5 @@ add_isochron_test(
     pace_test.cc
     placements_test.cc
     rest_test.cc
-  LINK shardmaster)
+  LINK shardmaster
+  SLICES LeadersWalkTest=1-30)

@@ -135,8 +135,8 @@ TEST(RestWalkTest, ASteadyLoadBringsTheMasterToRest) {
   });
 }
 
-TEST(RestTest, IdleLeadersAreBalancedWithinAFifth) {
-  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+TEST(LeadersWalkTest, IdleLeadersAreBalancedWithinAFifth) {
+  tests::WalkSeeds(kSeeds, [](uint64_t seed) -> std::string {
     Random random(seed);
     Picture picture = FoundedBy({NodeId(1)}, 120);
     for (uint32_t node = 1; node <= 4; ++node) picture.nodes.push_back(On(node, "a"));
@@ -145,8 +145,9 @@ TEST(RestTest, IdleLeadersAreBalancedWithinAFifth) {
     double mean = 0;
     const std::map<NodeId, double> leads = LeadCounts(picture);
     for (const auto& [node, weight] : leads) mean += weight / 4;
-    EXPECT_LE(Spread(leads), 0.2 * mean) << "seed " << seed;
-  }
+    if (Spread(leads) <= 0.2 * mean) return "";
+    return absl::StrCat("the spread is ", Spread(leads), " at a mean of ", mean);
+  });
 }
 
 }  // namespace
