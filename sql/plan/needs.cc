@@ -8,6 +8,7 @@
 #include "sql/expression/functions/function_rights.h"
 #include "sql/plan/planned_statement.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
