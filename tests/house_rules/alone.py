@@ -134,6 +134,23 @@ def depth(step: Step) -> int:
     return 1 + depth(step.after) if step.after else 0
 
 
+def flags_of(path: str, known: dict[str, Flags]) -> Flags:
+    """A header borrows flags from a source. The product's headers take those of the lowest floor,
+    because the precompiled headers of other floors hold more libraries."""
+    if path in known:
+        return known[path]
+    nearest = known[nearest_source(path, list(known))]
+    if path.startswith(("tests/", "labs/")):
+        return nearest
+    lowest = known[nearest_source("runtime/", list(known))]
+    return lowest + tuple(flag for flag in nearest if flag[:2] == "-I" and flag not in lowest)
+
+
+def headers(root: Path) -> list[str]:
+    listed = git(root, "ls-files", "--cached", "--others", "--exclude-standard", "*.h")
+    return [path for path in listed.splitlines() if (root / path).exists()]
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
@@ -143,15 +160,14 @@ def main() -> int:
     parser.add_argument("--part", default="1/1", help="2/3 checks the second of three parts")
     options = parser.parse_args()
     build = options.build.resolve()
-    known = compile_flags(ROOT, build)
-    sources = sorted(path for path in known if not path.startswith("build/"))
-    wanted = (sorted(sources + git(ROOT, "ls-files", "*.h").splitlines()) if options.all
-              else suspects(ROOT, options.since, sources))
+    known = {path: flags for path, (_, flags) in compile_flags(ROOT, build).items()
+             if not path.startswith("build/")}
+    wanted = (sorted([*known, *headers(ROOT)]) if options.all
+              else suspects(ROOT, options.since, sorted(known)))
     # A part has neighbouring files, because those share their headers.
     part, parts = map(int, options.part.split("/"))
     chosen = wanted[len(wanted) * (part - 1) // parts : len(wanted) * part // parts][:options.most]
-    files = {path: known[path if path in known else nearest_source(path, sources)][1]
-             for path in chosen}
+    files = {path: flags_of(path, known) for path in chosen}
     steps = plan(files, read_includes(ROOT, "--untracked"), [ROOT, build / "generated"])
     errors = check(steps, ROOT, build)
     print(*errors, f"{len(chosen)} of {len(wanted)} files were compiled by themselves, with "

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from alone import check, depth, plan, read_includes
+from alone import check, depth, flags_of, headers, plan, read_includes
 from new_code import git
 
 
@@ -49,6 +49,18 @@ class AloneTest(unittest.TestCase):
     def test_a_broken_shared_header_is_reported(self):
         self.write("left.h", ["base.h"], "struct Left : Right {};")
         self.assertIn("left.h", self.failures())
+
+    def test_headers_count_before_git_knows_of_them(self):
+        git(self.root, "add", "base.h", "left.h")
+        (self.root / "left.h").unlink()
+        self.assertCountEqual(["base.h", "right.h"], headers(self.root))
+
+    def test_a_header_of_the_product_gets_the_fewest_libraries(self):
+        known = {"runtime/a.cc": ("-I.", "plain.pch"), "cli/a.cc": ("-I.", "-Ipq", "cli.pch"),
+                 "tests/a.cc": ("-I.", "test.pch")}
+        self.assertEqual(("-I.", "plain.pch", "-Ipq"), flags_of("cli/a.h", known))
+        self.assertEqual(known["cli/a.cc"], flags_of("cli/a.cc", known))
+        self.assertEqual(known["tests/a.cc"], flags_of("tests/a.h", known))
 
 
 if __name__ == "__main__":
