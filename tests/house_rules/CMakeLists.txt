@@ -1,4 +1,5 @@
 # The house rules (see README.md). They check the sources, so sanitizer builds skip them.
+# scripts/test runs them at the lowest priority, so they may wait long.
 set(here ${CMAKE_CURRENT_SOURCE_DIR})
 add_test(NAME house_rules.tree COMMAND ${Python3_EXECUTABLE} -B ${here}/check.py)
 add_test(NAME house_rules.rules COMMAND ${Python3_EXECUTABLE} -B ${here}/rules_test.py)
@@ -10,9 +11,8 @@ add_test(NAME house_rules.sources.itself COMMAND ${Python3_EXECUTABLE} -B ${here
 set_tests_properties(
   house_rules.tree house_rules.rules house_rules.scripts house_rules.format house_rules.lint
   house_rules.patches house_rules.sources.itself
-  PROPERTIES LABELS house_rules TIMEOUT 600)
+  PROPERTIES LABELS house_rules TIMEOUT 3600)
 
-# scripts/test runs the labels `alone` and `tidy` at the lowest priority, so they may wait long.
 # Sources compile alone: those that changed last, and with --long all sources and headers.
 set(alone ${Python3_EXECUTABLE} -B ${here}/alone.py ${CMAKE_BINARY_DIR})
 add_test(NAME house_rules.sources COMMAND ${alone} --most 40)
@@ -25,7 +25,7 @@ endforeach()
 
 # clang-tidy checks the C++ that CI has not seen yet, and with --long all that is new since the last
 # release. Move `linted` on only to a commit of main on which CI has passed.
-set(linted 1e2d1032)
+set(linted 3650a128)
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)

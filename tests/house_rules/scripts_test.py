@@ -14,9 +14,7 @@ SCRIPTS = sorted(p for p in (ROOT / "scripts").iterdir() if os.access(p, os.X_OK
 def run(script, *arguments):
     """Runs a script from a directory that is not the repository's."""
     with tempfile.TemporaryDirectory() as elsewhere:
-        done = subprocess.run(
-            [script, *arguments], cwd=elsewhere, capture_output=True, text=True, timeout=60
-        )
+        done = subprocess.run([script, *arguments], cwd=elsewhere, capture_output=True, text=True)
         return done, os.listdir(elsewhere)
 
 

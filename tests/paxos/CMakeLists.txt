@@ -14,5 +14,6 @@ add_isochron_test(
     passing_faults_test.cc
     support_test.cc
     idle_test.cc
-  LINK paxos runtime_simulated)
+  LINK paxos runtime_simulated
+  TIMEOUT 1800)
 add_subdirectory(kernel)

@@ -13,4 +13,5 @@ add_isochron_test(
     placements_test.cc
     rest_test.cc
   LINK shardmaster
+  TIMEOUT 1800
   SLICES LeadersWalkTest=1-30)

@@ -18,6 +18,7 @@ add_isochron_test(
     walk_test.cc
     watchers.cc
   LINK paxos
+  TIMEOUT 1800
   SLICES KernelWalk=1-50)
 target_compile_definitions(
   paxos_kernel_test

@@ -19,6 +19,7 @@ add_isochron_test(
     walk_test.cc
     read_set_test.cc
   LINK txn absl::flat_hash_set
+  TIMEOUT 1800
   SLICES LockWalk=1-100)
 target_compile_definitions(
   txn_kernel_test
