@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/check.h"
 #include "sql/backup/rights/acls.h"
 #include "sql/backup/rights/entrances.h"
 #include "sql/backup/rights/merging.h"
@@ -115,10 +116,11 @@ void RightsNarrower::NarrowTo(const Object& old, const Object& limit, Object* ob
   }
   Table* const table = object->As<Table>();
   if (table == nullptr) return;
-  NarrowPolicies({time_.now, &draft_, old.As<Table>(), limit.As<Table>(), &of_limits_}, table,
-                 &notes_);
-  if (table->audit >= limit.As<Table>()->audit) return;
-  table->audit = limit.As<Table>()->audit;
+  const Table* const newer_table = limit.As<Table>();
+  CHECK(newer_table != nullptr);  // A limit has the kind of its object.
+  NarrowPolicies({time_.now, &draft_, old.As<Table>(), newer_table, &of_limits_}, table, &notes_);
+  if (table->audit >= newer_table->audit) return;
+  table->audit = newer_table->audit;
   notes_.push_back(Mention(draft_, *table) + " has the auditing that was turned on since");
 }
 
