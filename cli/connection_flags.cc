@@ -7,7 +7,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "cli/command.h"
 #include "cli/parse.h"
+#include "cli/terminal/printable.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
@@ -20,6 +22,16 @@ void FillFromVariable(const char* name, std::string* part) {
 
 bool HasPortOrKeyword(const std::string& word) {
   return word.find_first_of(":=") != std::string::npos;
+}
+
+// In a URL or a connection string, -h and -p replace a part on purpose.
+void WarnOfReplacedParts(const std::string& address, const SqlTarget& flags) {
+  if (IsConnectionString(address)) return;
+  const auto [host, port] = SplitAddress(address);
+  if (!host.empty() && !flags.host.empty() && host != flags.host)
+    std::fprintf(stderr, "WARNING: the host %s has no effect with -h\n", Printable(host).c_str());
+  if (!port.empty() && !flags.port.empty() && port != flags.port)
+    std::fprintf(stderr, "WARNING: the port %s has no effect with -p\n", Printable(port).c_str());
 }
 
 }  // namespace
@@ -35,8 +47,11 @@ void ConnectionFlags::Describe(CLI::App* command) {
     if (host.empty()) throw CLI::CallForHelp();
     flags_.host = host;
   };
-  const auto add_prompt = [&](const char* flags, Prompt prompt, const char* help) {
-    return command->add_flag_callback(flags, [this, prompt] { flags_.prompt = prompt; }, help);
+  // CLI11 calls these in the order of the options, so -W wins.
+  const auto never_ask = [this] { flags_.prompt = Prompt::kNever; };
+  const auto always_ask = [this, command] {
+    WarnOfIdleFlags(*command, {"-w"}, "with -W");
+    flags_.prompt = Prompt::kAlways;
   };
   std::vector<CLI::Option*> options = {
       command
@@ -52,9 +67,10 @@ void ConnectionFlags::Describe(CLI::App* command) {
     options.push_back(command->add_option("-d,--database,--dbname", flags_.database,
                                           "The database (default: isochron), or a URL"));
   }
-  options.push_back(add_prompt("-w,--no-password", Prompt::kNever, "Never ask for a password"));
   options.push_back(
-      add_prompt("-W,--password", Prompt::kAlways, "Ask for the password before connecting"));
+      command->add_flag_callback("-w,--no-password", never_ask, "Never ask for a password"));
+  options.push_back(command->add_flag_callback("-W,--password", always_ask,
+                                               "Ask for the password before connecting"));
   for (CLI::Option* const option : options) option->group(kConnectionGroup);
 }
 
@@ -124,8 +140,7 @@ absl::StatusOr<std::vector<SqlTarget>> ConnectionFlags::Targets() const {
     addresses = {IsConnectionString(common.database) ? std::exchange(common.database, "") : ""};
   std::vector<SqlTarget> targets;
   for (const std::string& address : addresses) {
-    if (!common.host.empty() && !LacksHost(address) && !HasPortOrKeyword(address))
-      std::fprintf(stderr, "WARNING: the host %s has no effect with -h\n", address.c_str());
+    WarnOfReplacedParts(address, common);
     SqlTarget& target = targets.emplace_back(common);
     target.address = address;
     ApplyVariables(&target);

@@ -22,13 +22,18 @@ bool LacksHost(absl::string_view address) {
   return address.find_first_not_of("0123456789") == absl::string_view::npos;
 }
 
-std::string ConnectionInfo(const std::string& address) {
-  if (IsConnectionString(address)) return address;
+HostAndPort SplitAddress(const std::string& address) {
   const bool only_port = LacksHost(address);
   const size_t colon = address.ends_with(']') ? std::string::npos : address.rfind(':');
-  std::string host = only_port ? "127.0.0.1" : address.substr(0, colon);
+  std::string host = only_port ? "" : address.substr(0, colon);
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  std::string port = only_port || colon != std::string::npos ? address.substr(colon + 1) : "";
+  return {host, only_port || colon != std::string::npos ? address.substr(colon + 1) : ""};
+}
+
+std::string ConnectionInfo(const std::string& address) {
+  if (IsConnectionString(address)) return address;
+  auto [host, port] = SplitAddress(address);
+  if (LacksHost(address)) host = "127.0.0.1";
   if (const char* const chosen = std::getenv("PGPORT"); port.empty())
     port = chosen != nullptr && *chosen != '\0' ? chosen : kDefaultSqlPort;
   return absl::StrCat("host=", host, " port=", port,

@@ -35,6 +35,13 @@ bool IsConnectionString(absl::string_view address);
 // Whether the address has no host: it is empty, or only a port.
 bool LacksHost(absl::string_view address);
 
+struct HostAndPort {
+  std::string host;  // An IPv6 address has no brackets here.
+  std::string port;
+};
+// Splits an address that is not a connection string. A missing part is empty.
+HostAndPort SplitAddress(const std::string& address);
+
 // Converts an address to a connection string. The defaults are 127.0.0.1, PGPORT or else 5433, and
 // the role and database isochron. They do not apply to a URL or a connection string.
 std::string ConnectionInfo(const std::string& address);

@@ -471,6 +471,8 @@ int StartCommand::Run() {
   options_.console = !no_console_;
   if (has_shards_flag && IsFile(options_.data + "/identity"))
     WarnOfIdleFlags(*start_, {"--shards"}, "on a cluster that exists");
+  else if (has_shards_flag && !options_.join.empty())
+    WarnOfIdleFlags(*start_, {"--shards"}, "on a node that joins a cluster");
   if (no_rest_) {
     WarnOfIdleFlags(*start_, {"--rest-when-idle"}, "with --no-rest-when-idle");
     options_.rest_when_idle = false;

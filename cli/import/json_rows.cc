@@ -118,6 +118,7 @@ class JsonTable {
     RETURN_IF_ERROR(FindRows(&sheet->notes));
     of_arrays_ = absl::StartsWith(rows_, "[");
     sheet->format = of_arrays_ ? "JSON arrays" : "JSON objects";
+    sheet->objects = !of_arrays_;
     if (of_arrays_) return ReadFirstArray(sheet);
     RETURN_IF_ERROR(ForEachRow([](const SheetRow&) { return absl::OkStatus(); }));
     sheet->headings.resize(columns_.size());

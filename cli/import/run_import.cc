@@ -50,11 +50,17 @@ bool UserAgrees(const std::string& question) {
   return absl::StartsWithIgnoreCase(answer, "y");
 }
 
-void WarnOfFlagsForText(const LayoutOptions& layout) {
-  for (const auto& [flag, given] : {std::pair("--quotes", layout.quotes.has_value()),
-                                    {"--keep-rows", layout.keep_rows},
-                                    {"--keep-spaces", layout.keep_spaces}}) {
-    if (given) std::fprintf(stderr, "WARNING: %s has no effect on a JSON file\n", flag);
+void WarnOfFlagsForText(const LayoutOptions& layout, const Sheet& json) {
+  for (const auto& [flag, idle] : {std::pair("--quotes", layout.quotes.has_value()),
+                                   {"--keep-rows", layout.keep_rows},
+                                   {"--keep-spaces", layout.keep_spaces},
+                                   {"--no-header", json.objects && layout.no_header},
+                                   {"--header-line", json.objects && layout.header_line != 0},
+                                   {"--short-rows", json.objects && layout.short_rows}}) {
+    if (idle) {
+      std::fprintf(stderr, "WARNING: %s has no effect on JSON %s\n", flag,
+                   json.objects ? "objects" : "arrays");
+    }
   }
 }
 
@@ -78,7 +84,7 @@ class Import {
       layout.is_data = [](const std::string& doubt) { return !UserAgrees(doubt + "\nSkip it?"); };
     ASSIGN_OR_RETURN(sheet_, json ? ReadJsonRows(file_->text(), options_.layout, names)
                                   : ReadDelimited(file_->text(), layout));
-    if (json) WarnOfFlagsForText(options_.layout);
+    if (json) WarnOfFlagsForText(options_.layout, sheet_);
     ASSIGN_OR_RETURN(plan_, PlanImport(sheet_, existing_, options_.choices));
     if (existing_.empty()) RETURN_IF_ERROR(NoteNamesThatNeedQuotes());
     std::fputs(Printable(Describe()).c_str(), stdout);

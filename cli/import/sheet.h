@@ -55,6 +55,7 @@ struct Sheet {
   std::vector<std::string> headings = {};  // A column may have an empty heading.
   std::vector<std::string> notes = {};  // One sentence for each thing that is skipped or changed.
   bool json = false;
+  bool objects = false;  // The rows are JSON objects, which name their own columns.
   char separator = 0;
   // Visits the data rows in order, each with one cell per heading. Stops at the first error.
   std::function<absl::Status(const RowVisitor& visit)> for_each_row = {};

@@ -205,7 +205,7 @@ class RightInput(unittest.TestCase):
     def test_each_command_warns_of_the_flags_that_it_leaves_unused(self):
         seed = ["sim", "--scenario", "truetime", "--seeds", "1"]
         sql = ["sql", "127.0.0.1:1", "-c", "select 1"]
-        # The benchmarks stop at the folder.
+        # The benchmarks stop at the folder, and the node at its secret.
         bench = ["--data", "/dev/null/folder", "--seconds", "1", "--only"]
         for arguments, warnings in [
             (["sim", "--list", "--json", "--seeds", "2"], ["--json", "--seeds"]),
@@ -215,6 +215,10 @@ class RightInput(unittest.TestCase):
             ([*seed, "--twice", "--probes"], []),
             ([*sql, "--json", "-x"], ["-x"]),
             ([*sql, "--csv", "-At"], ["-A"]),
+            ([*sql, "-W", "-w"], ["-w"]),
+            ([*sql, "-w"], []),
+            (["start", *bench[:2], "--time", "fixed:1ms", "--join", "127.0.0.1:1", "--shards", "2",
+              "--join-secret-file", "/dev/null/secret"], ["--shards"]),
             (["bench", "paxos", *bench, "commit,restart", "--megabytes", "64"], ["--seconds"]),
             (["bench", "transactions", *bench, "latency"], ["--seconds"]),
             (["bench", "transactions", *bench, "latency,hot-key"], []),
@@ -224,6 +228,21 @@ class RightInput(unittest.TestCase):
             with self.subTest(arguments=arguments):
                 lines = run(*arguments).stderr.splitlines()
                 self.assertEqual(warnings, [one.split()[1] for one in lines if "no effect" in one])
+
+    def test_a_part_of_an_address_that_a_flag_replaces_gets_a_warning(self):
+        for address, warnings in [
+            ("localhost:2", ["the host localhost has no effect with -h",
+                             "the port 2 has no effect with -p"]),
+            (":2", ["the port 2 has no effect with -p"]),
+            ("127.0.0.1:1", []),
+            ("postgresql://localhost:2", []),
+        ]:
+            with self.subTest(address=address):
+                done = run("sql", "--at", address, "-h", "127.0.0.1", "-p", "1", "-c", "select 1")
+                self.assertEqual([f"WARNING: {one}" for one in warnings],
+                                 [one for one in done.stderr.splitlines() if "no effect" in one])
+        done = run("sql", "--at", "[::1]:1", "-h", "::1", "-c", "select 1")
+        self.assertNotIn("no effect", done.stderr)
 
     def test_verbose_lines_stay_out_of_json(self):
         done = run("sim", "--scenario", "truetime", "--seeds", "1", "--json", "--verbose")

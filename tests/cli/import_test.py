@@ -76,6 +76,7 @@ class Import(unittest.TestCase):
         done = subprocess.run([ISOCHRON, "import", path, "--at", self.node.sql_address, *flags],
                               capture_output=True, text=True, timeout=LIMIT, check=False)
         self.assertEqual(status, done.returncode, done.stdout + done.stderr)
+        self.warnings = [line for line in done.stderr.splitlines() if line.startswith("WARNING")]
         return done.stderr if status else done.stdout
 
     def rows(self, columns="*"):
@@ -100,6 +101,14 @@ class Import(unittest.TestCase):
             self.assertIn(flags[0], self.load(f"a;b\n{value};{certain}\n", status=1))
             self.load(f"b;a\nx;{value}\ny;{certain}\n")
             self.assertEqual(f"x|{result}", self.rows("b, a")[0])
+
+    def test_a_flag_that_json_does_not_need_gets_a_warning(self):
+        flags = ["--keep-spaces", "--no-header", "--short-rows"]
+        self.load('[{"a": 1}]', *flags)
+        self.assertEqual([f"WARNING: {flag} has no effect on JSON objects" for flag in flags],
+                         self.warnings)
+        self.load("[[1, 2], [3]]", *flags)
+        self.assertEqual(["WARNING: --keep-spaces has no effect on JSON arrays"], self.warnings)
 
     def test_every_change_is_reported(self):
         shown = self.load("Report\na,b,c\n x,1,1\ny,n/a,2\nz,2,many\nTotal,3,\n")
