@@ -40,6 +40,12 @@ value_of() {
   printf '%s' "$3"
 }
 
+# check_part FLAG VALUE: exits with status 2 unless the value is K/N, the Kth of N parts.
+check_part() {
+  [[ $2 =~ ^[1-9][0-9]{0,2}/[1-9][0-9]{0,2}$ && ${2%/*} -le ${2#*/} ]] ||
+    refuse "$1 wants a part and the number of parts, such as 3/8, not '$2'."
+}
+
 # our_files PATHSPEC...: the matching files that exist and that git does not ignore.
 our_files() {
   local file

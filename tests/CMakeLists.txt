@@ -46,9 +46,12 @@ if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
     # catches, so the next one takes other bugs.
     add_test(NAME planted.slice.1 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
     add_test(NAME planted.slice.2 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
-    add_test(NAME planted.explorer COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer)
+    foreach(part RANGE 1 3)
+      add_test(NAME planted.explorer.${part}
+               COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer ${part}/3)
+    endforeach()
     set_tests_properties(
-      planted.slice.1 planted.slice.2 planted.explorer
+      planted.slice.1 planted.slice.2 planted.explorer.1 planted.explorer.2 planted.explorer.3
       PROPERTIES LABELS "planted;long" TIMEOUT 3600 RUN_SERIAL TRUE)
   endif()
 endif()

@@ -63,6 +63,7 @@ class ScriptsTest(unittest.TestCase):
         self.refuses("fuzz", "--seconds", "-1")
         self.refuses("planted", "--only", "no-such-bug")
         self.refuses("planted", "--oldest", "none")
+        self.refuses("planted", "--explorer", "4/3")
         self.refuses("tidy", "no_such_file.cc")
         self.refuses("tidy", "--part", "4/3")
         self.refuses("tidy", "--since", "no-such-commit")
