@@ -22,7 +22,7 @@ if(CCACHE_PROGRAM)
   # separate preprocessor run on a cache miss.
   # The compiler runs a tenth faster with jemalloc on huge pages.
   set(launcher
-      ${CMAKE_COMMAND} -E env LD_PRELOAD=${JEMALLOC} MALLOC_CONF=thp:always,metadata_thp:always
+      ${CMAKE_COMMAND} -E env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always,metadata_thp:always
       CCACHE_DEPEND=1 CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
       CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros ${CCACHE_PROGRAM})
   set(CMAKE_C_COMPILER_LAUNCHER ${launcher})

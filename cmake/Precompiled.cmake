@@ -47,8 +47,10 @@ function(add_precompiled target)
   list(TRANSFORM PRECOMPILED_HEADERS PREPEND "#include " OUTPUT_VARIABLE lines)
   list(JOIN lines "\n" text)
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/${target}.h "${text}\n")
+  list(TRANSFORM CMAKE_CXX_COMPILER_TARGET PREPEND --target= OUTPUT_VARIABLE processor)
   execute_process(
-    COMMAND ${CMAKE_CXX_COMPILER} -std=c++20 -E -P -x c++ ${CMAKE_CURRENT_BINARY_DIR}/${target}.h
+    COMMAND ${CMAKE_CXX_COMPILER} ${processor} -std=c++20 -E -P -x c++
+            ${CMAKE_CURRENT_BINARY_DIR}/${target}.h
     OUTPUT_VARIABLE parsed COMMAND_ERROR_IS_FATAL ANY)
   string(SHA256 hash "${parsed}")
   file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum ${hash})

@@ -72,15 +72,29 @@ architecture() {
   esac
 }
 
+# choose_architecture NAME: the programs that this script builds or runs are for that processor.
+# ISOCHRON_CROSS names it if it is not this machine's.
+choose_architecture() {
+  [[ $1 != "$(architecture)" ]] || return 0
+  [[ $1 == arm64 ]] || refuse "--arch is arm64 or this machine's processor, and not '$1'."
+  export ISOCHRON_CROSS=$1
+}
+
 is_debian_12() {
   [[ -r /etc/os-release && $(. /etc/os-release && echo "${ID:-} ${VERSION_ID:-}") == 'debian 12' ]]
 }
 
-# Prints the folder of the Debian 12 root to work in, or nothing if this system serves.
+# Prints the folder of the Debian 12 root to work in, or nothing if this system serves. Another
+# processor always gets its own root, because some of its libraries conflict with this machine's.
 debian_root() {
   [[ $(uname -s) == Linux ]] ||
     fail "Isochron needs Linux; docs/operate/install.md says how to use a container."
-  is_debian_12 || echo "$(realpath "$ROOT")/build/debian12"
+  if [[ -z ${ISOCHRON_CROSS:-} ]]; then
+    is_debian_12 || echo "$(realpath "$ROOT")/build/debian12"
+  elif [[ ${ISOCHRON_IN_ROOT:-} != "debian12-$ISOCHRON_CROSS" ]]; then
+    [[ -z ${ISOCHRON_IN_ROOT:-} ]] || fail "use --arch outside of scripts/run."
+    echo "$(realpath "$ROOT")/build/debian12-$ISOCHRON_CROSS"
+  fi
 }
 
 # check_sudo REASON ADVICE: exits unless this user is root, or can use sudo now.
@@ -131,12 +145,29 @@ exec_in_root() {
     "${saved#"$folder"}" "$@"
 }
 
+# Returns if this system runs arm64 programs. Otherwise the script starts again in a user namespace
+# where qemu runs them. Such a namespace has its own table of interpreters since Linux 6.7.
+emulate_arm64() {
+  local namespace=(unshare --map-root-user --mount) table=/proc/sys/fs/binfmt_misc
+  ! /lib/ld-linux-aarch64.so.1 --version &>/dev/null || return 0
+  "${namespace[@]}" mount -t binfmt_misc qemu $table 2>/dev/null ||
+    fail "this system cannot run arm64 programs; install its package qemu-user-static."
+  cd "$STARTED_IN" || exit
+  exec "${namespace[@]}" sh -c "mount -t binfmt_misc qemu $table &&
+    cat /usr/lib/binfmt.d/qemu-aarch64.conf >$table/register &&
+    /lib/ld-linux-aarch64.so.1 --version >/dev/null && exec \"\$@\"" sh \
+    "$ROOT/scripts/$(basename "$0")" "${STARTED_WITH[@]}"
+}
+
 # move_to_debian_12 [ARGUMENT_OF_SETUP ...]: returns if this system serves. Otherwise it sets up a
 # Debian 12 root, and the script starts again in there.
 move_to_debian_12() {
   local folder
   folder=$(debian_root)
-  [[ -n $folder ]] || return 0
+  if [[ -z $folder ]]; then
+    [[ -z ${ISOCHRON_CROSS:-} ]] || emulate_arm64
+    return 0
+  fi
   "$ROOT/scripts/setup" "$@"
   cd "$STARTED_IN" || exit
   exec_in_root "$folder" "$(realpath "$ROOT")/scripts/$(basename "$0")" "${STARTED_WITH[@]}"

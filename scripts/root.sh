@@ -51,7 +51,7 @@ add_updates() {
 
 # The file `installed` lists the packages that were asked for. A root without it is unfinished.
 install() {
-  local owner=$1 mirror=$2 security_mirror=$3 path
+  local owner=$1 mirror=$2 security_mirror=$3 path package
   local apt=(inside apt-get -y --no-install-recommends -o Dpkg::Options::=--force-unsafe-io)
   shift 3
   exec 3>&1 >>"$folder.log" 2>&1
@@ -70,6 +70,9 @@ install() {
   [[ -f $folder/installed ]] || add_updates "$security_mirror"
   touch "$folder/installed"
   inside dpkg --configure --pending || true # After an interruption, apt-get mends the rest.
+  for package in "$@"; do
+    [[ $package != *:* ]] || inside dpkg --add-architecture "${package#*:}"
+  done
   "${apt[@]}" update
   "${apt[@]}" --fix-broken upgrade
   "${apt[@]}" install "$@"

@@ -59,10 +59,16 @@ class Packages(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
 
+    def installed(self, packages):
+        """Names each package for the .deb's processor. A cross build has some of them twice."""
+        wanted = run("dpkg-deb", "--field", self.deb, "Architecture").strip()
+        present = run("dpkg-query", "-Wf", "${Package}:${Architecture}\n", *packages).split()
+        return [f"{name}:{wanted}" if f"{name}:{wanted}" in present else name for name in packages]
+
     def use(self, prefix, packages):
         if subprocess.run([*ISOLATED, "true"], check=False).returncode != 0:
             self.skipTest("this system does not allow namespaces")
-        files = [name for name in run("dpkg-query", "-L", *packages).splitlines()
+        files = [name for name in run("dpkg-query", "-L", *self.installed(packages)).splitlines()
                  if re.search(r"^/.*(\.so\.|zoneinfo/(UTC|Asia))", name) and Path(name).is_file()]
         run("cp", "--parents", "--dereference", *files, self.root)
         for name in ("proc", "dev", "tmp"):
@@ -111,7 +117,8 @@ class Packages(unittest.TestCase):
         for package in compiled_in | packages:
             self.assertEqual(Path(f"/usr/share/doc/{package}/copyright").read_bytes(),
                              (licences / package).read_bytes())
-            source = run("dpkg-query", "-Wf", "${source:Package}=${source:Version}", package)
+            source = run("dpkg-query", "-Wf", "${source:Package}=${source:Version}",
+                         *self.installed([package]))
             self.assertIn(f"\n{package}\n  apt-get source {source}\n  debsnap ", sources)
         self.assertTrue((licences / "common-licenses/LGPL-3").is_file())
         self.assertFalse((licences / "libgtest-dev").exists())
@@ -125,7 +132,7 @@ class Packages(unittest.TestCase):
         prefix = next(self.root.iterdir())
         libraries = [f"*/{library.name}" for library in prefix.glob("lib/isochron/*")]
         owners = run("dpkg-query", "-S", *libraries)
-        packages = set(re.findall(r"^([^:]+):.*x86_64-linux-gnu/[^/]+$", owners, re.M))
+        packages = set(re.findall(r"^([^:]+):.*-linux-gnu/[^/]+$", owners, re.M))
         self.assertLessEqual({"libgmp10", "libmpfr6", "libgnutls30"}, packages)
         self.check_licences(prefix, packages | {"tzdata"})
 

@@ -8,3 +8,22 @@ add_test(NAME systems.debian_13 COMMAND ${python} ${CMAKE_CURRENT_SOURCE_DIR}/de
 set_tests_properties(systems.decisions PROPERTIES LABELS systems TIMEOUT 600 SKIP_RETURN_CODE 77)
 set_tests_properties(systems.debian_13 PROPERTIES LABELS "systems;long" TIMEOUT 3600
                                                   SKIP_RETURN_CODE 77 RUN_SERIAL TRUE)
+
+# The cross build has a root of its own, which cannot be made from inside another.
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR DEFINED ENV{ISOCHRON_IN_ROOT})
+  return()
+endif()
+set(long LABELS "systems\;long" TIMEOUT 3600 RUN_SERIAL TRUE)
+add_test(NAME systems.arm64.build COMMAND ${CMAKE_SOURCE_DIR}/scripts/package --arch arm64)
+set_tests_properties(systems.arm64.build PROPERTIES ${long} FIXTURES_SETUP arm64)
+add_test(NAME systems.arm64.packages
+         COMMAND ${CMAKE_SOURCE_DIR}/scripts/run --arch arm64 python3 -B
+                 ${CMAKE_SOURCE_DIR}/tests/cli/package_test.py
+                 ${CMAKE_SOURCE_DIR}/build/arm64/bench/isochron)
+set_tests_properties(systems.arm64.packages PROPERTIES ${long} FIXTURES_REQUIRED arm64)
+foreach(part RANGE 1 2)
+  add_test(NAME systems.arm64.seeds.${part}
+           COMMAND ${python} ${CMAKE_SOURCE_DIR}/tests/same_in_every_build.py
+                   $<TARGET_FILE:isochron> ${CMAKE_CURRENT_SOURCE_DIR}/isochron_on_arm64 ${part}/2)
+  set_tests_properties(systems.arm64.seeds.${part} PROPERTIES ${long} FIXTURES_REQUIRED arm64)
+endforeach()

@@ -90,6 +90,16 @@ class Decisions(unittest.TestCase):
         self.assertIn("--arch=arm64", called)
         self.assertTrue(self.root.is_dir())
 
+    def test_a_cross_build_has_its_own_root_on_debian_12_too(self):
+        self.mock("uname", '[ "$1" = -m ] && echo x86_64 || echo Linux')
+        called = self.bootstrapped(DEBIAN_12, "scripts/package", "--arch", "arm64")
+        self.assertIn("--arch=amd64", called)
+        self.assertTrue((self.checkout / "build/debian12-arm64").is_dir())
+        self.assertFalse(self.root.exists())
+        for processor, status in (("amd64", 0), ("mips", 2)):
+            done = self.run_on(DEBIAN_12, "scripts/run", "--arch", processor, "true")
+            self.assertEqual(status, done.returncode, done.stderr)
+
     def test_the_mirror(self):
         self.assertEqual("bookworm", self.bootstrapped(UBUNTU, "scripts/setup")[-2])
         self.mock("apt-get", '[ "$4" = "Label: Debian" ] && echo http://localhost/of-apt/')

@@ -11,6 +11,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/string_view.h"
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
@@ -26,10 +27,16 @@
 namespace sql {
 namespace {
 
+#if defined(__aarch64__)
+constexpr absl::string_view kPlatform = "aarch64-unknown-linux-gnu";
+#else
+constexpr absl::string_view kPlatform = "x86_64-pc-linux-gnu";
+#endif
+
 // Drivers parse the version number after the word "PostgreSQL".
 std::string Version(const Evaluation& in) {
   return absl::StrCat("PostgreSQL ", in.session->Setting("server_version").value_or("15.0"),
-                      " (Isochron) on x86_64-pc-linux-gnu, Isochron ", runtime::ReleaseNumber(),
+                      " (Isochron) on ", kPlatform, ", Isochron ", runtime::ReleaseNumber(),
                       ", 64-bit");
 }
 
