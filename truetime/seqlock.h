@@ -75,7 +75,8 @@ class Seqlock {
 #if defined(__x86_64__)
     __builtin_ia32_lfence();
 #elif defined(__aarch64__)
-    asm volatile("dmb ish\n\tisb" ::: "memory");
+    // A dmb orders only memory accesses, and reading the counter is none.
+    asm volatile("dsb ish\n\tisb" ::: "memory");
 #else
     std::atomic_thread_fence(std::memory_order_seq_cst);
 #endif
