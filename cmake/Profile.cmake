@@ -22,7 +22,11 @@ elseif(NOT ISOCHRON_PROFILE STREQUAL "none")
 endif()
 if(options)
   # These let the linker group functions that often call each other, and move cold code away.
-  list(APPEND options -ffunction-sections -fsplit-machine-functions)
+  list(APPEND options -ffunction-sections)
+  # On arm64, clang 19 gives the cold part of a function no unwind rules, and a throw there hangs.
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    list(APPEND options -fsplit-machine-functions)
+  endif()
   # Identify static functions by file name without the directory, so the profile fits any clone.
   target_compile_options(
     isochron_compile

@@ -42,6 +42,20 @@ constexpr std::array<Small, kSmallDigits + 1> MakePowers() {
 }
 constexpr std::array<Small, kSmallDigits + 1> kPowers = MakePowers();
 
+// Returns a * b, or nullopt if its magnitude does not fit. It multiplies the magnitudes, because a
+// checked signed product needs a function that arm64's libgcc lacks.
+std::optional<Small> Product(Small a, Small b) {
+  using Magnitude = unsigned __int128;
+  const auto magnitude = [](Small x) {
+    return x < 0 ? -static_cast<Magnitude>(x) : static_cast<Magnitude>(x);
+  };
+  Magnitude product = 0;
+  if (__builtin_mul_overflow(magnitude(a), magnitude(b), &product) || (product >> 127U) != 0) {
+    return std::nullopt;
+  }
+  return (a < 0) == (b < 0) ? static_cast<Small>(product) : -static_cast<Small>(product);
+}
+
 Big PowerOfTen(int exponent) {
   if (exponent <= kSmallDigits) return Big(kPowers[exponent]);
   return boost::multiprecision::pow(Big(10), static_cast<unsigned>(exponent));
@@ -105,12 +119,8 @@ struct DecimalParts {
   // scale.
   static std::optional<Small> SmallAt(const Decimal& number, int scale) {
     const int more = scale - number.scale_;
-    Small value;
-    if (number.large_ != nullptr || more > kSmallDigits ||
-        __builtin_mul_overflow(number.small_, kPowers[more], &value)) {
-      return std::nullopt;
-    }
-    return value;
+    if (number.large_ != nullptr || more > kSmallDigits) return std::nullopt;
+    return Product(number.small_, kPowers[more]);
   }
 
   static Big BigAt(const Decimal& number, int scale) {
@@ -296,11 +306,8 @@ absl::StatusOr<Decimal> Decimal::Multiply(const Decimal& a, const Decimal& b) {
     return sign == 0 ? OfKind(Kind::kNaN) : InfinityOf(sign);
   }
   const int scale = a.scale_ + b.scale_;
-  Small product;
-  if (a.large_ == nullptr && b.large_ == nullptr && scale <= kScaleMax &&
-      !__builtin_mul_overflow(a.small_, b.small_, &product) &&
-      product != std::numeric_limits<Small>::min()) {
-    return Parts::Make(product, scale);
+  if (a.large_ == nullptr && b.large_ == nullptr && scale <= kScaleMax) {
+    if (const auto product = Product(a.small_, b.small_)) return Parts::Make(*product, scale);
   }
   ASSIGN_OR_RETURN(const Decimal exact,
                    Parts::Checked(Parts::BigAt(a, a.scale_) * Parts::BigAt(b, b.scale_), scale));

@@ -14,7 +14,8 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64" OR DEFINED ENV{ISOCHRON_IN_ROOT}
   return()
 endif()
 set(long LABELS "systems\;long" TIMEOUT 3600 RUN_SERIAL TRUE)
-add_test(NAME systems.arm64.build COMMAND ${CMAKE_SOURCE_DIR}/scripts/package --arch arm64)
+add_test(NAME systems.arm64.build COMMAND ${CMAKE_SOURCE_DIR}/scripts/package --arch arm64
+                                          --output ${CMAKE_CURRENT_BINARY_DIR}/arm64)
 set_tests_properties(systems.arm64.build PROPERTIES ${long} FIXTURES_SETUP arm64)
 add_test(NAME systems.arm64.packages
          COMMAND ${CMAKE_SOURCE_DIR}/scripts/run --arch arm64 python3 -B

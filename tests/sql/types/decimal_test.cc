@@ -124,6 +124,20 @@ TEST(DecimalTest, SmallAndLargeRepresentationsAgree) {
   }
 }
 
+TEST(DecimalTest, ProductsAroundTheLimitOfTheSmallRepresentation) {
+  const Decimal two_to_the_64 = Number("18446744073709551616");
+  for (const auto& [factor, product] :
+       {std::pair{"9223372036854775807", "170141183460469231713240559642174554112"},
+        std::pair{"9223372036854775808", "170141183460469231731687303715884105728"},
+        std::pair{"18446744073709551616", "340282366920938463463374607431768211456"}}) {
+    const Decimal number = Number(factor);
+    EXPECT_EQ(Text(Decimal::Multiply(number, two_to_the_64)), product);
+    EXPECT_EQ(Text(Decimal::Multiply(number.Negated(), two_to_the_64.Negated())), product);
+    EXPECT_EQ(Text(Decimal::Multiply(number.Negated(), two_to_the_64)), std::string("-") + product);
+    EXPECT_EQ(Text(Decimal::Multiply(number, two_to_the_64.Negated())), std::string("-") + product);
+  }
+}
+
 TEST(DecimalTest, TooLargeIsAnError) {
   const Decimal large = Number("9e131071");
   EXPECT_EQ(Text(Decimal::Add(large, large)), "22003: value overflows numeric format");
