@@ -18,10 +18,11 @@ import sys
 import tempfile
 import time
 
-for _folder in ("sql", "standbys", "../tests/cluster"):
+for _folder in (".", "sql", "standbys", "../tests/cluster"):
     sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", _folder))
 from backup_drill import drill  # noqa: E402
 from change_costs import measure_increments, measure_stream  # noqa: E402
+from reporting import Report  # noqa: E402
 from servers import Isochron, pgbench  # noqa: E402
 
 
@@ -31,7 +32,7 @@ def seconds(*command: str) -> float:
     return time.monotonic() - began
 
 
-def compare_tools(isochron: str, server: Isochron, folder: str) -> None:
+def compare_tools(isochron: str, server: Isochron, folder: str, report: Report) -> None:
     login = ["-h", "127.0.0.1", "-p", str(server.port), "-U", server.user]
     scope = ["--database", "isochron", server.nodes[0].sql_address]
     place, dump = f"{folder}/full", f"{folder}/dump"
@@ -40,9 +41,8 @@ def compare_tools(isochron: str, server: Isochron, folder: str) -> None:
               seconds("pg_dump", *login, "-Fc", "-f", dump, "isochron"))
     loading = (seconds(isochron, "restore", "--from", place, "--into-database", "copy", *scope),
                seconds("pg_restore", *login, "-d", "dumped", dump))
-    print(f"{'':10}{'isochron':>10}{'pg_dump, pg_restore':>22}{'ratio':>8}")
-    for name, (ours, theirs) in {"back up": saving, "restore": loading}.items():
-        print(f"{name:10}{ours:8.2f} s{theirs:20.2f} s{theirs / ours:8.1f}")
+    report.record("back up", saving[0], "s", against=("pg_dump", saving[1]))
+    report.record("restore", loading[0], "s", against=("pg_restore", loading[1]))
 
 
 def rate(server: Isochron, length: int) -> float:
@@ -50,7 +50,7 @@ def rate(server: Isochron, length: int) -> float:
     return float(re.findall(r"tps = ([\d.]+)", output)[0])
 
 
-def measure_loss(server: Isochron, folder: str, length: int) -> None:
+def measure_loss(server: Isochron, folder: str, length: int, report: Report) -> None:
     """Alternates between clients alone, and clients beside one full backup after the other."""
     backups = f"SELECT isochron.backup('{folder}/busy') FROM generate_series(1, 1000)"
     client = ["psql", "-h", "127.0.0.1", "-p", str(server.port), "-U", server.user, "-c", backups]
@@ -64,19 +64,22 @@ def measure_loss(server: Isochron, folder: str, length: int) -> None:
         alone.append(rate(server, length))
     for name, rates in {"alone": alone, "beside backups": beside}.items():
         print(f"transactions/s {name}:", ", ".join(f"{each:.0f}" for each in rates))
-    print(f"clients lose {1 - statistics.mean(beside) / statistics.mean(alone):.0%}")
+    report.record("the clients' transactions beside backups", statistics.mean(beside), "1/s",
+                  against=("without backups", statistics.mean(alone)))
 
 
-def measure_tools(options: argparse.Namespace, server: Isochron, folder: str) -> None:
+def measure_tools(
+    options: argparse.Namespace, server: Isochron, folder: str, report: Report
+) -> None:
     pgbench(server, "-i", "-I", "dtpg", "-s", str(options.scale))
     server.psql("CREATE INDEX ON pgbench_accounts (bid)")
     print(f"{server.name}, {options.scale * 100_000:,} rows")
-    compare_tools(options.isochron, server, folder)
+    compare_tools(options.isochron, server, folder, report)
     if options.seconds:
-        measure_loss(server, folder, options.seconds)
+        measure_loss(server, folder, options.seconds, report)
 
 
-def run_part(part: str, options: argparse.Namespace, folder: str) -> None:
+def run_part(part: str, options: argparse.Namespace, folder: str, report: Report) -> None:
     if part == "stream":
         measure_stream(options.isochron, folder)
         return
@@ -84,11 +87,11 @@ def run_part(part: str, options: argparse.Namespace, folder: str) -> None:
     server = Isochron(options.isochron, folder, options.nodes, *flags)
     try:
         if part == "tools":
-            measure_tools(options, server, folder)
+            measure_tools(options, server, folder, report)
         elif part == "increments":
             measure_increments(server, folder, options.scale * 100_000)
         else:
-            drill(server, folder, options.gigabytes)
+            report.lines += drill(server, folder, options.gigabytes)
     finally:
         server.end()
 
@@ -104,10 +107,13 @@ def main() -> None:
     parser.add_argument("--seconds", type=int, default=4, help="of each run of the clients, or 0")
     parser.add_argument("--gigabytes", type=float, default=1, help="of the drill's rows")
     parser.add_argument("--cache", type=int, help="megabytes of each node's cache of rows")
+    parser.add_argument("--json", help="write the figures of tools and drill to this file")
     options = parser.parse_args()
+    report = Report()
     for part in options.part or ["tools", "increments", "stream"]:
         with tempfile.TemporaryDirectory() as folder:
-            run_part(part, options, folder)
+            run_part(part, options, folder, report)
+    report.finish(options.json)
 
 
 if __name__ == "__main__":

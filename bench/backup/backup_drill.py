@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Callable
 
 from costs import cpu_seconds
+from reporting import Line
 from servers import Isochron
 
 ROW_BYTES = 4096
@@ -62,7 +63,7 @@ def resident_megabytes(process: int) -> int:
     return int(re.findall(r"RssAnon:\s*(\d+)", status)[0]) // 1024
 
 
-def run_phase(server: Isochron, name: str, megabytes: float, work: Callable[[], object]) -> None:
+def run_phase(server: Isochron, name: str, megabytes: float, work: Callable[[], object]) -> Line:
     began, cpu_before, peak = time.monotonic(), cpu_seconds(server.processes()), 0
     with ThreadPoolExecutor(1) as pool:
         running = pool.submit(work)
@@ -73,9 +74,10 @@ def run_phase(server: Isochron, name: str, megabytes: float, work: Callable[[], 
     took, cpu = time.monotonic() - began, cpu_seconds(server.processes()) - cpu_before
     print(f"{name:12}{megabytes:10.0f}{took:10.1f}{megabytes / took:8.1f}{cpu:10.1f}{peak:12}",
           flush=True)
+    return {"step": name, "megabytes": megabytes, "seconds": took, "peak_megabytes": peak}
 
 
-def drill(server: Isochron, folder: str, gigabytes: float) -> None:
+def drill(server: Isochron, folder: str, gigabytes: float) -> list[Line]:
     rows = int(gigabytes * 1e9 / ROW_BYTES)
     step = max(rows // CHANGED_ROWS, 1)
     size, changed = (count * ROW_BYTES / 1e6 for count in (rows, rows / step))
@@ -85,17 +87,19 @@ def drill(server: Isochron, folder: str, gigabytes: float) -> None:
     ask(server, "CREATE TABLE wide (id bigint PRIMARY KEY, payload bytea)")
     print(f"{server.name}, {rows:,} rows of {ROW_BYTES} bytes")
     print(f"{'':12}{'MB':>10}{'seconds':>10}{'MB/s':>8}{'CPU, s':>10}{'peak, MB':>12}")
-    run_phase(server, "load", size, lambda: load(server, rows))
-    run_phase(server, "back up", size, lambda: ask(server, back_up))
+    steps = [run_phase(server, "load", size, lambda: load(server, rows)),
+             run_phase(server, "back up", size, lambda: ask(server, back_up))]
     keys = ", ".join(map(str, range(0, rows, step)))
     ask(server, f"UPDATE wide SET payload = payload || 'x' WHERE id IN ({keys})")
     ask(server, "DELETE FROM wide WHERE id = 1")
-    run_phase(server, "increment", changed, lambda: ask(server, back_up))
+    steps.append(run_phase(server, "increment", changed, lambda: ask(server, back_up)))
     restore = f"SELECT isochron.restore({place}, into_database => 'copy')"
-    run_phase(server, "restore", size, lambda: ask(server, restore))
-    run_phase(server, "compare", 2 * size,
-              lambda: digests.extend(ask(server, DIGEST, name) for name in ("isochron", "copy")))
+    steps.append(run_phase(server, "restore", size, lambda: ask(server, restore)))
+    steps.append(run_phase(
+        server, "compare", 2 * size,
+        lambda: digests.extend(ask(server, DIGEST, name) for name in ("isochron", "copy"))))
     if digests[0] != digests[1] or not digests[0].startswith(f"{rows - 1}|"):
         raise SystemExit(f"the copy differs: {digests}")
     files = sum(path.stat().st_size for path in Path(folder, "drill").rglob("*.data"))
     print(f"the copy equals the original; the backups have {files / 1e6:.0f} MB")
+    return steps

@@ -1,10 +1,10 @@
 """Measures how the sessions of one node share its cores (docs/operate/performance.md).
 
-Usage: sessions_bench.py ISOCHRON [--only NAME,...] [--against OTHER_ISOCHRON]
+Usage: sessions_bench.py ISOCHRON [--only NAME,...] [--against OTHER_ISOCHRON] [--json FILE]
 
   cores       the time that two clients need, against one client with half of the work
   neighbours  the delay of `SELECT 1` beside a statement that runs into its timeout
-  cost        the CPU time of one-row statements, against another build (needs --against)
+  cost        the CPU time of one-row statements; --against measures another build in turns
 """
 
 import argparse
@@ -18,7 +18,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+for _folder in (".", "sql"):
+    sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", _folder))
+from reporting import Report  # noqa: E402
 from servers import Isochron, pgbench  # noqa: E402
 from sql_bench import measure  # noqa: E402
 
@@ -67,14 +69,14 @@ def latencies(server: Isochron, script: str, *arguments: str) -> list[float]:
     return sorted(int(line.split()[2]) / 1e6 for line in logs.splitlines())
 
 
-def report_cores(server: Isochron) -> None:
+def report_cores(server: Isochron, report: Report) -> None:
     def mean(script: str, count: str, clients: str) -> float:
         return statistics.mean(latencies(server, script, "-t", count, "-c", clients, "-j", clients))
 
-    print("time of two clients against one; medians")
-    for name, script, count in ("compute", COMPUTE, "2"), ("read", READ, "10000"):
+    for name, script, count in ("compute", COMPUTE, "2"), ("read single rows", READ, "10000"):
         ratios = [mean(script, count, "2") / mean(script, count, "1") for _ in range(ROUNDS)]
-        print(f"{name:14}{statistics.median(ratios):8.2f}x", flush=True)
+        figure = f"time of two clients that {name}, against one"
+        report.record(figure, statistics.median(ratios), "x")
 
 
 def run_until_timeout(server: Isochron, text: str) -> float:
@@ -87,30 +89,35 @@ def run_until_timeout(server: Isochron, text: str) -> float:
     return time.monotonic() - began
 
 
-def report_neighbours(server: Isochron) -> None:
+def report_neighbours(server: Isochron, report: Report) -> None:
     print(f"seconds until the end (timeout {TIMEOUT} s); SELECT 1 in ms: 99th percentile, longest")
+    samples = []
     with ThreadPoolExecutor(1) as pool:
         for name, text in HEAVY.items():
             ended = pool.submit(run_until_timeout, server, text)
             waits = latencies(server, "SELECT 1;\n", "-T", str(TIMEOUT), "--rate", "500")
             usual, longest = waits[len(waits) * 99 // 100] * 1e3, waits[-1] * 1e3
             print(f"{name:14}{ended.result():8.2f}{usual:8.1f}{longest:8.1f}", flush=True)
+            samples.append((ended.result(), usual, longest))
+    end, usual, longest = map(max, zip(*samples))
+    report.record(f"the latest end of a heavy statement with a timeout of {TIMEOUT} s", end, "s")
+    report.record("`SELECT 1` beside it, the highest 99th percentile", usual, "ms")
+    report.record("`SELECT 1` beside it, the longest wait", longest, "ms")
 
 
-def report_cost(server: Isochron, other: Isochron) -> None:
-    print("clients; microseconds of CPU for a statement; ratio to the other build; medians")
+def report_cost(servers: list[Isochron], report: Report) -> None:
+    """The first server is the one under test. A second one is its reference."""
     for name, script, clients, count in (
-        ("read", READ, 1, 16_000),
-        ("read", READ, 16, 32_000),
-        ("write", WRITE, 1, 1_600),
-        ("write", WRITE, 16, 6_400),
+        ("SELECT by key, one client", READ, 1, 16_000),
+        ("SELECT by key, 16 clients", READ, 16, 32_000),
+        ("UPDATE by key, one client", WRITE, 1, 1_600),
+        ("UPDATE by key, 16 clients", WRITE, 16, 6_400),
     ):
-        pairs = [
-            [measure(one, script, count, clients) for one in (server, other)] for _ in range(ROUNDS)
-        ]
-        cost = statistics.median(own for own, _ in pairs)
-        ratio = statistics.median(own / others for own, others in pairs)
-        print(f"{name:14}{clients:8}{cost:8.1f}{ratio:8.2f}x", flush=True)
+        rounds = [[measure(one, script, count, clients) for one in servers] for _ in range(ROUNDS)]
+        report.record(name, statistics.median(costs[0] for costs in rounds), "us")
+        if len(servers) > 1:
+            ratio = statistics.median(own / others for own, others in rounds)
+            report.record(f"{name}, against the other build", ratio, "x")
 
 
 def main() -> None:
@@ -118,20 +125,23 @@ def main() -> None:
     parser.add_argument("isochron")
     parser.add_argument("--only", default="cores,neighbours,cost", help="%(default)s")
     parser.add_argument("--against", help="another build of isochron")
+    parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
     names = flags.only.split(",")
     if not set(names) <= set(parser.get_default("only").split(",")):
         parser.error(f"the parts are: {parser.get_default('only')}")
-    with loaded_node(flags.isochron) as server:
+    report = Report()
+    with contextlib.ExitStack() as nodes:
+        servers = [nodes.enter_context(loaded_node(flags.isochron))]
         if "cores" in names:
-            report_cores(server)
+            report_cores(servers[0], report)
         if "neighbours" in names:
-            report_neighbours(server)
-        if "cost" in names and not flags.against:
-            print("cost is left out, because --against names no other build")
-        elif "cost" in names:
-            with loaded_node(flags.against) as other:
-                report_cost(server, other)
+            report_neighbours(servers[0], report)
+        if "cost" in names:
+            if flags.against:
+                servers.append(nodes.enter_context(loaded_node(flags.against)))
+            report_cost(servers, report)
+    report.finish(flags.json)
 
 
 if __name__ == "__main__":

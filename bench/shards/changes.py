@@ -65,10 +65,11 @@ def leads(isochron: str, folder: str, record: Record, say: Say) -> None:
         f" {', '.join(f'{one:.0f}' for one in sorted(found))}"
     )
     record(
-        "a lead changes hands: the longest transfer of money, median",
+        f"the longest transfer during a hand-over, median of {TRANSFERS_OF_LEAD}",
         statistics.median(found),
         "ms",
         at_most=round(calm + 50),
+        against=("that of a quiet second", calm),
     )
 
 
@@ -221,10 +222,11 @@ def splits_and_moves(isochron: str, folder: str, record: Record, say: Say) -> No
         f" {', '.join(f'{longest(when):.0f}' for when in merges)}"
     )
     record(
-        "a shard of 256 MB is split: the longest write, median",
+        f"the longest write during a split of 256 MB, median of {SPLITS}",
         statistics.median(map(longest, cuts)),
         "ms",
         at_most=round(calm + 50),
+        against=("that of a quiet second", calm),
     )
     record("its replica moves to another node", copied / 1e6 / (moved - began), "MB/s", at_least=40)
     record(

@@ -18,6 +18,7 @@ REST = 17
 LOOK = 1  # Seconds between polls. Polling takes CPU time from the cluster under test.
 # The shards of a dead node get new leaders once its leases expire.
 FAIL_OVER = 5  # Seconds.
+DRAIN = "a node is drained and removed"
 
 
 def at_rest(node: Node) -> bool:
@@ -90,7 +91,7 @@ class Story:
         self._phase("from the start to rest", lambda: at_rest(third))
         self._phase("quiet", lambda: time.sleep(QUIET))
         self._phase("a fourth node joins", self._join)
-        self._phase("a node is drained and removed", self._drain)
+        self._phase(DRAIN, self._drain)
         self._phase("a fifth node joins", lambda: (self._add(5, "zone2"), at_rest(third)))
         self._phase("quiet again", lambda: time.sleep(QUIET))
         self._phase("a node dies", self._die)
@@ -101,19 +102,12 @@ def p99(latencies: list[float]) -> float:
     return sorted(latencies)[int(0.99 * (len(latencies) - 1))] if latencies else 0
 
 
-def measure(
-    isochron: str,
-    folder: str,
-    record: Record,
-    say: Say,
-    accounts: int = ACCOUNTS,
-    clients: int = CLIENTS,
-) -> None:
+def measure(isochron: str, folder: str, record: Record, say: Say) -> None:
     story = Story(isochron, folder, say)
     bank = None
     try:
         start_cluster(story.nodes, "--shards", "1")
-        bank = Bank(story.nodes, folder, accounts, clients, shards=6, auditors=1)
+        bank = Bank(story.nodes, folder, ACCOUNTS, CLIENTS, shards=6, auditors=1)
         until("accounts", bank.has_begun)
         story.run()
         result, transfers = bank.stop()
@@ -146,8 +140,10 @@ def measure(
             )
         elif quiet is not None:
             record(
-                f"99 % of the transfers while {name}, against quiet",
+                f"99th percentile while {name}, against a quiet cluster",
                 p99(latencies) / quiet,
                 "x",
                 at_most=2,
             )
+        if name == DRAIN:
+            record(f"time until {name}", end - begin, "s")

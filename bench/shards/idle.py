@@ -42,12 +42,12 @@ def idle(isochron: str, folder: str, record: Record, say: Say) -> None:
             f" idle VALUES ({SHARDS // 2})"
         )
         until("all shards", counted)
-        say(f"{SHARDS} shards were there after {time.time() - begin:.1f} s")
+        record(f"time to create {SHARDS} shards", time.time() - begin, "s")
         time.sleep(SETTLE)
         before, begin = sum(map(processor_seconds, nodes)), time.time()
         time.sleep(20)
         spent = (sum(map(processor_seconds, nodes)) - before) / (time.time() - begin)
-        record(f"{SHARDS} idle shards on three nodes: processor", 100 * spent, "%", at_most=15)
+        record(f"{SHARDS} idle shards on three nodes: CPU", 100 * spent, "% of a core", at_most=15)
         record(
             f"{SHARDS} idle shards on three nodes: memory",
             sum(map(megabytes, nodes)),
@@ -57,7 +57,7 @@ def idle(isochron: str, folder: str, record: Record, say: Say) -> None:
         nodes[2].stop(signal.SIGKILL)
         begin = time.time()
         until("all shards without the third node", counted)
-        say(f"all answered {time.time() - begin:.1f} s after a node was killed")
+        record("time until all answer after a node is killed", time.time() - begin, "s")
     finally:
         for node in nodes:
             node.end()

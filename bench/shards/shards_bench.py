@@ -11,7 +11,6 @@ Usage: shards_bench.py ISOCHRON [--only NAME,...] [--short] [--json FILE]
 """
 
 import argparse
-import json
 import os
 import sys
 import tempfile
@@ -19,13 +18,14 @@ from typing import Callable
 
 sys.path[:0] = [
     os.path.dirname(os.path.abspath(__file__)),
+    os.path.join(os.path.dirname(os.path.abspath(__file__)), ".."),
     os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster"),
 ]
 import changes  # noqa: E402
 import growth  # noqa: E402
 import hot  # noqa: E402
 import idle  # noqa: E402
-from reporting import Record, Say  # noqa: E402
+from reporting import Record, Report, Say  # noqa: E402
 
 FIGURES: dict[str, Callable[[str, str, Record, Say], None]] = {
     "growth": growth.measure,
@@ -34,36 +34,6 @@ FIGURES: dict[str, Callable[[str, str, Record, Say], None]] = {
     "idle": idle.idle,
     "splits": changes.splits_and_moves,
 }
-
-
-class Report:
-    def __init__(self) -> None:
-        self.lines: list[dict[str, str | float]] = []
-
-    def record(
-        self,
-        figure: str,
-        value: float,
-        unit: str,
-        at_most: float | None = None,
-        at_least: float | None = None,
-    ) -> None:
-        if at_most is not None:
-            met, bound = value <= at_most, f"at most {at_most:g} {unit}"
-        else:
-            assert at_least is not None
-            met, bound = value >= at_least, f"at least {at_least:g} {unit}"
-        print(
-            f"{figure:85} {value:7.2f} {unit:5} {bound:18} {'' if met else 'MISSED'}".rstrip(),
-            flush=True,
-        )
-        self.lines.append(
-            {"figure": figure, "value": value, "unit": unit, "target": bound, "met": met}
-        )
-
-    @staticmethod
-    def say(text: str) -> None:
-        print(f"  {text}", flush=True)
 
 
 def main() -> int:
@@ -80,15 +50,13 @@ def main() -> int:
     if flags.short:
         changes.TRANSFERS_OF_LEAD, changes.SPLITS, changes.ROWS = 2, 1, 10_000
         idle.SHARDS, idle.SETTLE = 300, 5
+        growth.ACCOUNTS, growth.CLIENTS, growth.QUIET, growth.REST = 10_000, 2, 2, 2
         hot.ROWS, hot.SECONDS, hot.CLUSTERS = 1000, 2, 1
     report = Report()
     for name in names:
         with tempfile.TemporaryDirectory(prefix="isochron-shards-") as folder:
             FIGURES[name](os.path.abspath(flags.isochron), folder, report.record, report.say)
-    if flags.json:
-        with open(flags.json, "w", encoding="utf-8") as out:
-            json.dump(report.lines, out, indent=2)
-    return 0 if all(line["met"] for line in report.lines) else 1
+    return report.finish(flags.json)
 
 
 if __name__ == "__main__":

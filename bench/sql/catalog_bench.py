@@ -3,6 +3,7 @@
 usage: catalog_bench.py [TABLES]
 
 It connects as PGHOST, PGPORT and PGUSER say, and works in a new schema, which it drops at the end.
+The part `catalog` of sql_bench.py runs it on a node of its own.
 """
 
 import statistics
@@ -16,14 +17,14 @@ import psycopg2
 BATCH = 100
 
 
-def report(name: str, runs: int, action: Callable[[int], object]) -> None:
-    """Prints the median time of `action`, which gets the number of its run."""
+def median_ms(runs: int, action: Callable[[int], object]) -> float:
+    """Returns the median time of `action`, which gets the number of its run."""
     times = []
     for run in range(runs):
         began = time.monotonic()
         action(run)
         times.append(time.monotonic() - began)
-    print(f"  {name:32}{1000 * statistics.median(times):9.1f} ms", flush=True)
+    return 1000 * statistics.median(times)
 
 
 def client(*command: str) -> None:
@@ -35,7 +36,14 @@ def creation(batch: int) -> str:
     return "".join(f"CREATE TABLE t{batch * BATCH + n} ({columns});" for n in range(BATCH))
 
 
-def main(tables: int) -> None:
+def report_catalog(tables: int) -> list[dict[str, str | float]]:
+    figures: list[dict[str, str | float]] = []
+
+    def report(name: str, runs: int, action: Callable[[int], object]) -> None:
+        took = median_ms(runs, action)
+        print(f"  {name:32}{took:9.1f} ms", flush=True)
+        figures.append({"work": name, "tables": (batch + 1) * BATCH, "ms": took})
+
     connection = psycopg2.connect("")
     connection.autocommit = True
     run = connection.cursor().execute
@@ -54,7 +62,8 @@ def main(tables: int) -> None:
         report("psql's \\d of one table", 3, lambda _: client("psql", "-Xc\\d catalog_bench.t1"))
         report("pg_dump --schema-only", 1, lambda _: client("pg_dump", "-s", "-ncatalog_bench"))
     report("DROP SCHEMA", 1, lambda _: run("DROP SCHEMA catalog_bench CASCADE"))
+    return figures
 
 
 if __name__ == "__main__":
-    main(int(sys.argv[1]) if len(sys.argv) > 1 else 2000)
+    report_catalog(int(sys.argv[1]) if len(sys.argv) > 1 else 2000)

@@ -1,7 +1,7 @@
 """Compares the CPU time per statement with PostgreSQL's, in alternating runs on one machine.
 
 Usage: sql_bench.py ISOCHRON [--only NAME,...] [--clients N] [--rounds N] [--rows N] [--scale N]
-                    [--json FILE]
+                    [--tables N] [--json FILE]
 
 pgbench sends prepared statements. The figure is the CPU time of the server's processes per
 transaction, as the kernel reports it, so other load on the machine affects it less than it would
@@ -9,7 +9,8 @@ affect throughput. PostgreSQL is a single server that syncs each commit. It is l
 Debian package (postgresql) is installed and the benchmark runs as root.
 
 The part `large` instead measures the elapsed time of statements over a table of --rows rows, and
-the part `tpch` that of the 22 queries of TPC-H at --scale.
+the part `tpch` that of the 22 queries of TPC-H at --scale. The part `catalog` times schema changes
+and catalog queries on one node with --tables tables. It runs only if it is named.
 """
 
 import argparse
@@ -84,12 +85,14 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--rows", type=int, default=1_000_000)
     parser.add_argument("--scale", type=float, default=0.1)
+    parser.add_argument("--tables", type=int, default=2000)
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
-    names = [name for name in flags.only.split(",") if name not in PARTS]
+    names = [name for name in flags.only.split(",") if name not in [*PARTS, "catalog"]]
     for name in names:
         if name not in STATEMENTS:
-            parser.error(f"there is no statement '{name}'; there are: {parser.get_default('only')}")
+            known = parser.get_default("only")
+            parser.error(f"there is no statement '{name}'; there are: {known},catalog")
     if not shutil.which("pgbench"):
         parser.error("pgbench is not installed (Debian: postgresql-contrib)")
     with tempfile.TemporaryDirectory() as folder:
@@ -109,6 +112,12 @@ def main() -> None:
                 figures += report_large(servers[1:], flags.rows)
             if "tpch" in flags.only.split(","):
                 figures += report_tpch(servers[1:], flags.scale)
+            if "catalog" in flags.only.split(","):
+                from catalog_bench import report_catalog  # Only this part needs psycopg2.
+
+                os.environ.update(PGHOST="127.0.0.1", PGPORT=str(servers[0].port),
+                                  PGUSER=Isochron.user, PGDATABASE=Isochron.user)
+                figures += report_catalog(flags.tables)
         finally:
             for server in reversed(servers):
                 server.end()
