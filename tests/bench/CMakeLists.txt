@@ -1,7 +1,9 @@
-# Each test runs a benchmark on a small scale. It checks the output, not the size of the figures.
+# A smoke test runs a benchmark on a small scale. It checks the output, not the size of the figures.
 if(ISOCHRON_SANITIZE)
   return()
 endif()
+add_test(NAME bench.page COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
+set_tests_properties(bench.page PROPERTIES LABELS bench TIMEOUT 120)
 foreach(name paxos shards standbys transactions)
   add_test(NAME ${name}_bench.smoke
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py

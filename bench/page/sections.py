@@ -1,0 +1,92 @@
+"""The measured sections of docs/operate/performance.md: what each runs, needs and shows."""
+
+import os
+import shutil
+import sys
+from dataclasses import dataclass, field
+from typing import Callable
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+import tables  # noqa: E402
+from servers import PostgreSql  # noqa: E402
+from tables import Lines, find, times  # noqa: E402
+
+Writer = Callable[[Lines], str]
+
+
+@dataclass(frozen=True)
+class Peer:
+    needs: str
+    find: Callable[[], str | None]
+
+
+POSTGRESQL = Peer("root and Debian's package postgresql", PostgreSql.binaries)
+SYSBENCH = Peer("Debian's package sysbench", lambda: shutil.which("sysbench"))
+ETCD = Peer("Debian's package etcd-server", lambda: shutil.which("etcd"))
+
+
+@dataclass(frozen=True)
+class Section:
+    benchmark: str  # A name that scripts/bench or `isochron bench` takes.
+    arguments: str = ""
+    table: Writer = tables.figures
+    peers: tuple[Peer, ...] = ()
+    # The rows of the README's table that this section measures, by their first cell.
+    headlines: dict[str, Writer] = field(default_factory=dict)
+
+
+def rate_of(work: str) -> Writer:
+    return lambda lines: times(find(lines, work=work, server="serializable")["ratio"])
+
+
+def fail_over(lines: Lines) -> str:
+    return f"{find(lines, figure='fail-over after kill -9, worst of 3')['value'] / 1000:.1f} s"
+
+
+# The sections run in this order. Commit latencies come first, because a disk is slower for a while
+# after heavy writes.
+SECTIONS = {
+    "commit-wait": Section(
+        "commit-wait", "--commits 200", tables.commit_wait,
+        headlines={
+            "a commit with a clock uncertainty of 1 ms":
+                lambda lines: f"{find(lines, epsilon_us=1000)['one_group_us'] / 1000:.1f} ms",
+        },
+    ),
+    "transactions": Section(
+        "transactions", "--seconds 1 --clients 64", peers=(ETCD,),
+        headlines={
+            "transfers across shards, against three etcd members":
+                lambda lines: times(find(lines, reference="etcd x 3, the same transfers")["ratio"]),
+        },
+    ),
+    "paxos": Section(
+        "paxos", "--seconds 1 --groups 3000 --proposals 1000000 --megabytes 512", peers=(ETCD,),
+        headlines={"the next commit after `kill -9` of a leader": fail_over},
+    ),
+    "small-transactions": Section(
+        "standbys",
+        f"--only {','.join(tables.WORKLOADS)} --levels serializable --seconds 3 --rounds 3"
+        " --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1",
+        tables.small_transactions, (POSTGRESQL, SYSBENCH),
+        {
+            "single-row updates, against PostgreSQL with two synchronous standbys":
+                rate_of("write"),
+            "sysbench's read-write transactions, against the same": rate_of("read-write"),
+            "pgbench's TPC-B, against the same": rate_of("tpcb"),
+            "a TPC-C mix, against the same": rate_of("tpcc"),
+        },
+    ),
+    "growth": Section("shards", "--only growth", tables.growth),
+    "statement-cost": Section("sessions", "--only cost"),
+    "large-tables": Section("sql", "--only large --rows 1000000", tables.statements, (POSTGRESQL,)),
+    "tpch": Section("sql", "--only tpch --scale 0.05", tables.tpch, (POSTGRESQL,)),
+    "catalogs": Section("sql", "--only catalog --tables 2000", tables.catalogs),
+    "sharing": Section("sessions", "--only cores,neighbours"),
+    "loops": Section("loops"),
+    "calls": Section("runtime", table=tables.calls),
+    "backup": Section("backup", "--part tools --nodes 3 --scale 3 --seconds 4"),
+    "drill": Section("backup", "--part drill --nodes 1 --gigabytes 1 --cache 128", tables.drill),
+    "moves": Section("shards", "--only leads,splits"),
+    "idle-shards": Section("shards", "--only idle"),
+}
