@@ -38,7 +38,7 @@ class Report:
         if against is not None:
             name, theirs = against
             line |= {"reference": name, "reference_value": theirs, "ratio": value / theirs}
-            text += f" {value / theirs:.2f}x of {name} ({theirs:.2f})"
+            text += f" {name}: {theirs:.2f}, ratio {value / theirs:.2f}"
         if at_most is not None:
             line |= {"target": f"at most {at_most:g} {unit}", "met": value <= at_most}
         elif at_least is not None:

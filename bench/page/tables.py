@@ -98,7 +98,7 @@ def statements(lines: Lines) -> str:
 
 
 def tpch(lines: Lines) -> str:
-    ranked = sorted(lines, key=lambda line: line["3 nodes"] / line["PostgreSQL"])
+    ranked = sorted(lines, key=lambda line: float(line["3 nodes"] / line["PostgreSQL"]))
     total = {server: sum(line[server] for line in lines) for server in ("3 nodes", "PostgreSQL")}
     picks = {"lowest": ranked[0], "median": ranked[len(ranked) // 2], "highest": ranked[-1]}
     return statements([

@@ -99,7 +99,7 @@ def report_neighbours(server: Isochron, report: Report) -> None:
             usual, longest = waits[len(waits) * 99 // 100] * 1e3, waits[-1] * 1e3
             print(f"{name:14}{ended.result():8.2f}{usual:8.1f}{longest:8.1f}", flush=True)
             samples.append((ended.result(), usual, longest))
-    end, usual, longest = map(max, zip(*samples))
+    end, usual, longest = (max(column) for column in zip(*samples))
     report.record(f"the latest end of a heavy statement with a timeout of {TIMEOUT} s", end, "s")
     report.record("`SELECT 1` beside it, the highest 99th percentile", usual, "ms")
     report.record("`SELECT 1` beside it, the longest wait", longest, "ms")
