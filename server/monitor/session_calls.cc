@@ -68,6 +68,9 @@ void EncodeKind(const sql::FingerprintCounts& kind, bool details, wire::Statemen
   out->set_max_ms(kind.max_ms);
   out->mutable_buckets()->Add(kind.buckets.begin(), kind.buckets.end());
   out->set_last_call(kind.last_call.nanoseconds());
+  out->mutable_shape()->Add(kind.shape.begin(), kind.shape.end());
+  out->set_rollbacks(kind.rollbacks);
+  out->set_commit_ms(kind.commit_ms);
   if (details && kind.timeline != nullptr) out->set_timeline(TimelineAsJson(*kind.timeline));
   if (kind.plan == nullptr) return;
   for (const sql::TableId table : kind.plan->relations) out->add_tables(table.value());
@@ -90,17 +93,21 @@ bool ResetsAll(const wire::StatementsRequest& request) {
 // Runs on the loop of `database`.
 Task<wire::StatementsReply> StatementsOfLoop(sql::Database* database,
                                              wire::StatementsRequest request) {
-  const auto matches = [&request](const sql::StatementCounts::Key& key) {
+  const auto matches = [&request](const sql::CountedKinds::Key& key) {
     const auto& [fingerprint, in, user] = key;
     const auto& wanted = request.fingerprints();
     return (wanted.empty() || std::count(wanted.begin(), wanted.end(), fingerprint) > 0) &&
            (!request.has_database() || request.database() == in.value()) &&
            (!request.has_user() || request.user() == user);
   };
-  sql::StatementCounts& counts = database->core().counts();
-  if (request.reset()) counts.Reset(matches);
-  if (ResetsAll(request)) counts.ResetEvictions();
+  sql::StatementCounts& all = database->core().counts();
+  for (sql::CountedKinds* const kinds : {&all.statements(), &all.transactions()}) {
+    if (request.reset()) kinds->Reset(matches);
+    if (ResetsAll(request)) kinds->ResetEvictions();
+  }
+  const sql::CountedKinds& counts = request.transactions() ? all.transactions() : all.statements();
   wire::StatementsReply reply;
+  reply.set_transactions(request.transactions());
   reply.set_evictions(counts.evictions());
   for (const auto& [key, kind] : counts.kinds()) {
     if (!matches(key) || kind->calls + kind->errors == 0) continue;
@@ -124,6 +131,8 @@ void AddStatement(wire::StatementFigures other, wire::StatementFigures* sum) {
   sum->set_calls(sum->calls() + other.calls());
   sum->set_errors(sum->errors() + other.errors());
   sum->set_retries(sum->retries() + other.retries());
+  sum->set_rollbacks(sum->rollbacks() + other.rollbacks());
+  sum->set_commit_ms(sum->commit_ms() + other.commit_ms());
   sum->set_rows(sum->rows() + other.rows());
   sum->set_total_ms(sum->total_ms() + other.total_ms());
   sum->set_sum_of_squares(sum->sum_of_squares() + other.sum_of_squares());
@@ -176,6 +185,7 @@ wire::StatementsReply SumOfStatements(std::vector<wire::StatementsReply> parts) 
   for (wire::StatementsReply& part : parts) {
     sum.set_evictions(sum.evictions() + part.evictions());
     sum.set_since(std::max(sum.since(), part.since()));
+    sum.set_transactions(part.transactions());
     for (wire::StatementFigures& one : *part.mutable_statements()) {
       wire::StatementFigures*& same = known[{one.fingerprint(), one.database(), one.user()}];
       if (same != nullptr) {
@@ -216,8 +226,12 @@ absl::Status SessionCalls::CheckReach(NodeId node) const {
 Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AskNode(NodeId node,
                                                                   StatementsRequest request) {
   CO_RETURN_IF_ERROR(CheckReach(node));
-  co_return co_await runtime::Call(&world_.network(), kReadStatements, node, std::move(request),
-                                   kSessionCallTimeout);
+  const bool of_transactions = request.transactions();
+  auto reply = co_await runtime::Call(&world_.network(), kReadStatements, node, std::move(request),
+                                      kSessionCallTimeout);
+  if (reply.ok() && reply->transactions() != of_transactions)
+    co_return absl::UnimplementedError("its release does not count transactions");
+  co_return reply;
 }
 
 Task<SessionCalls::Replies> SessionCalls::AskForStatements(StatementsRequest request) {

@@ -32,13 +32,14 @@ Datum Counted(uint64_t count) { return Datum(static_cast<int64_t>(count)); }
 Task<wire::StatementsReply> StatementsOfCluster(sql::Frame* frame,
                                                 wire::StatementsRequest request) {
   NodeServices& node = NodeServices::Of(*frame);
+  const char* const subject = request.transactions() ? "transactions" : "statements";
   std::vector<wire::StatementsReply> parts;
   for (auto& [id, reply] :
        co_await runtime::RunOn(node.home, node.sessions.AskForStatements(std::move(request)))) {
     if (reply.ok()) {
       parts.push_back(*std::move(reply));
     } else {
-      frame->Warn("01000", absl::StrCat("the statements of node ", id.value(),
+      frame->Warn("01000", absl::StrCat("the ", subject, " of node ", id.value(),
                                         " are left out: ", reply.status().message()));
     }
   }
@@ -94,12 +95,23 @@ Datum QuantileOfCalls(const wire::StatementFigures& figures, double fraction) {
   return Datum(std::min(sql::FingerprintCounts::UpperBoundMs(bucket), figures.max_ms()));
 }
 
-Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {
+// Asks only for the fingerprints that the query wants in `column`.
+wire::StatementsRequest RequestForKeys(const sql::ViewRows& rows, const char* column) {
   wire::StatementsRequest request;
-  request.set_details(rows->Wants("plan") || rows->Wants("timeline"));
-  if (const sql::Row* const keys = rows->KeysOf("queryid")) {
+  if (const sql::Row* const keys = rows.KeysOf(column)) {
     for (const Datum& key : *keys) request.add_fingerprints(key.integer());
   }
+  return request;
+}
+
+absl::StatusOr<Datum> TimelineOfKind(const wire::StatementFigures& figures) {
+  if (figures.timeline().empty()) return Datum();
+  return sql::FromText({.id = sql::TypeId::kJson}, figures.timeline(), {});
+}
+
+Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {
+  wire::StatementsRequest request = RequestForKeys(*rows, "queryid");
+  request.set_details(rows->Wants("plan") || rows->Wants("timeline"));
   const wire::StatementsReply all = co_await StatementsOfCluster(frame, std::move(request));
   const sql::Catalog& catalog = frame->catalog();
   for (const wire::StatementFigures& one : all.statements()) {
@@ -111,10 +123,7 @@ Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {
       if (table != nullptr && table->kind == sql::Table::Kind::kStored)
         tables.push_back(sql::OidOf(*table));
     }
-    Datum timeline;
-    if (!one.timeline().empty()) {
-      CO_ASSIGN_OR_RETURN(timeline, sql::FromText({.id = sql::TypeId::kJson}, one.timeline(), {}));
-    }
+    CO_ASSIGN_OR_RETURN(Datum timeline, TimelineOfKind(one));
     rows->Add({{"queryid", Datum(one.fingerprint())},
                {"database", Datum(database->name)},
                {"user_name", Datum(one.user())},
@@ -130,6 +139,35 @@ Task<absl::Status> FillStatements(sql::Frame* frame, sql::ViewRows* rows) {
                {"last_call", ToTimestamptz(runtime::Timestamp(one.last_call()))},
                {"tables", sql::Numbers(tables)},
                {"plan", sql::TextOrNull(one.plan())},
+               {"timeline", std::move(timeline)}});
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> FillTransactionShapes(sql::Frame* frame, sql::ViewRows* rows) {
+  wire::StatementsRequest request = RequestForKeys(*rows, "shapeid");
+  request.set_transactions(true);
+  request.set_details(rows->Wants("timeline"));
+  const wire::StatementsReply all = co_await StatementsOfCluster(frame, std::move(request));
+  for (const wire::StatementFigures& one : all.statements()) {
+    const sql::Object* const database = frame->catalog().FindDatabase(sql::TableId(one.database()));
+    if (database == nullptr) continue;
+    const std::vector<int64_t> queryids(one.shape().begin(), one.shape().end());
+    CO_ASSIGN_OR_RETURN(Datum timeline, TimelineOfKind(one));
+    rows->Add({{"shapeid", Datum(one.fingerprint())},
+               {"database", Datum(database->name)},
+               {"user_name", Datum(one.user())},
+               {"query", Datum(one.query())},
+               {"queryids", sql::Numbers(queryids)},
+               {"calls", Counted(one.calls())},
+               {"rollbacks", Counted(one.rollbacks())},
+               {"retries", Counted(one.retries())},
+               {"total_ms", Datum(one.total_ms())},
+               {"commit_ms", Datum(one.commit_ms())},
+               {"p50_ms", QuantileOfCalls(one, 0.5)},
+               {"p99_ms", QuantileOfCalls(one, 0.99)},
+               {"max_ms", Datum(one.max_ms())},
+               {"last_call", ToTimestamptz(runtime::Timestamp(one.last_call()))},
                {"timeline", std::move(timeline)}});
   }
   co_return absl::OkStatus();
@@ -186,6 +224,11 @@ constexpr sql::SystemView kStatementViews[] = {
      "retries int8, rows int8, total_ms float8, p50_ms float8, p99_ms float8, max_ms float8, "
      "last_call timestamptz, tables oid[], plan text, timeline json",
      FillStatements, 0, {{"queryid", sql::NoTables}}, runtime::Level::k2},
+    {15076, "isochron", "transaction_shapes",
+     "shapeid int8, database text, user_name text, query text, queryids int8[], calls int8, "
+     "rollbacks int8, retries int8, total_ms float8, commit_ms float8, p50_ms float8, "
+     "p99_ms float8, max_ms float8, last_call timestamptz, timeline json",
+     FillTransactionShapes, 0, {{"shapeid", sql::NoTables}}, runtime::Level::k3},
 };
 // clang-format on
 

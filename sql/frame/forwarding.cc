@@ -215,7 +215,7 @@ void Errand::KeepTimeline(const forward::Reply& reply, bool explains) const {
                     .detail = absl::StrCat("forwarded to node ", destination_.leader.node.value()),
                     .leader = destination_.leader.node});
   if (explains || session_.settings.effects().keep_timeline) session_.timeline = *steps;
-  for (const auto& kind : session_.tally.in_transaction) kind->timeline = steps;
+  session_.tally.transaction.KeepTimeline(steps);
 }
 
 // Gives the session and its client all that the statement has produced on the other node.

@@ -40,11 +40,15 @@ class RecordedAttempt {
   StepInputs& inputs_;
 };
 
-// For pg_stat_database. A forwarded statement counts where it runs.
+// For pg_stat_database and the shapes of transactions. A forwarded statement counts where it runs.
+// Call it when the last attempt is gone, which counts its abort then.
 void CountTransactionEnd(SessionState* session, bool committed) {
   if (!session->tally.enabled && !session->is_guest) return;
   session->database.usage().Count(session->scope.database(),
                                   committed ? Use::kCommits : Use::kRollbacks);
+  StatementTally& tally = session->tally;
+  tally.transaction.End(committed, session->scope.database(), session->settings.effects().user,
+                        &tally.counts.transactions());
 }
 
 // SB-READ-ONLY. A transaction that began before the cluster became a standby is not read-only. The
@@ -74,9 +78,12 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   if (session.route != nullptr) CO_RETURN_IF_ERROR(session.route->BeforeCommit(transaction.id()));
   if (transaction.id().has_value()) session.last_transaction = transaction.id();
   const TableChanges changes = transaction.changes();
-  CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp,
-                      co_await (session.block.open() ? session.block.Commit(&session.format)
-                                                     : transaction.Commit(&session.format)));
+  const runtime::MonotonicTime began = runtime::Now();
+  const absl::StatusOr<std::optional<runtime::Timestamp>> outcome =
+      co_await (session.block.open() ? session.block.Commit(&session.format)
+                                     : transaction.Commit(&session.format));
+  session.tally.transaction.AddCommitTime(runtime::Now() - began);
+  CO_ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> timestamp, outcome);
   if (timestamp.has_value()) {
     session.last_commit = timestamp;
     session.request.lasting = true;
@@ -286,16 +293,17 @@ Task<absl::Status> CommitBlock(Frame* frame) {
     RollBackBlock(frame);
     co_return status;
   }
-  CountTransactionEnd(&session, /*committed=*/true);
   session.block.EndCommitted();
+  CountTransactionEnd(&session, /*committed=*/true);
   session.commands->AfterBlockCommit();
   co_return absl::OkStatus();
 }
 
 void RollBackBlock(Frame* frame) {
-  if (frame->block().open()) CountTransactionEnd(&frame->session(), /*committed=*/false);
+  const bool was_open = frame->block().open();
   frame->session().commands->ClosePortals();
   frame->block().RollBack();
+  if (was_open) CountTransactionEnd(&frame->session(), /*committed=*/false);
 }
 
 absl::Status RollBackToSavepoint(Frame* frame, const std::string& name) {

@@ -1,6 +1,5 @@
 #include "sql/session/counted_statement.h"
 
-#include <algorithm>
 #include <charconv>
 #include <chrono>
 
@@ -9,7 +8,6 @@ namespace sql {
 namespace {
 
 constexpr runtime::Duration kTimelineEvery = std::chrono::seconds(1);
-constexpr size_t kKindsInTransactionMax = 32;
 // The plan of a longer text holds its constants, and so too much memory.
 constexpr size_t kPlannedTextMax = 8 << 10;
 
@@ -19,16 +17,15 @@ CountedStatement::CountedStatement(SessionState* session, ParsedStatementPtr par
                                    ResultSink* sink)
     : tally_(session->tally), parsed_(std::move(parsed)), sink_(*sink) {
   if (!tally_.enabled) return;
-  kind_ = tally_.counts.Use(parsed_->fingerprint(), session->scope.database(),
-                            session->settings.effects().user);
+  const syntax::Fingerprint& fingerprint = parsed_->fingerprint();
+  kind_ = tally_.counts.statements().Use(fingerprint.id, session->scope.database(),
+                                         session->settings.effects().user);
+  if (kind_->query.empty()) kind_->query = fingerprint.text;
   kind_->last_call = session->record.since;
   tally_.running = parsed_.get();
   tally_.aborts = 0;
-  if (!session->database.options().samples_timelines) return;
-  auto& kinds = tally_.in_transaction;
-  if (kinds.size() < kKindsInTransactionMax && std::ranges::count(kinds, kind_) == 0)
-    kinds.push_back(kind_);
-  if (kind_->next_timeline > began_) return;
+  tally_.transaction.AddStatement(kind_, began_);
+  if (!session->database.options().samples_timelines || kind_->next_timeline > began_) return;
   kind_->next_timeline = began_ + kTimelineEvery;
   tally_.wants_timeline = true;
 }

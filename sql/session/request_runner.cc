@@ -186,6 +186,7 @@ Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSin
     co_return co_await Bounded(RunAsOneStep(statements, sink));
   }
   for (const ParsedStatementPtr& parsed : *statements) {
+    if (!block.open()) session_.tally.transaction.Clear();
     // Several statements in one text share an implicit block, unless BEGIN and COMMIT delimit them.
     if (several && !block.open() &&
         !std::holds_alternative<syntax::TransactionControl>(parsed->statement().node)) {
@@ -297,7 +298,7 @@ void RequestRunner::BeginStatement(absl::string_view text) {
   if (!session_.block.open()) {
     session_.format.now = session_.request.statement_start;
     session_.record.began = session_.record.since;
-    session_.tally.in_transaction.clear();
+    session_.tally.transaction.Clear();
     session_.tally.wants_timeline = false;
     session_.audited.reads.clear();
   }

@@ -74,6 +74,17 @@ class ClusterTest(Cluster):
         self.first.sql("SELECT pg_stat_statements_reset()")
         self.assertEqual(self.second.sql(figures), [])
 
+    def test_a_prepared_transaction_has_one_shape_on_all_nodes(self):
+        script = b"BEGIN;\nUPDATE t AS shaped SET v = :client_id WHERE id = 10;\nEND;"
+        for node, mode in zip(self.nodes, ("simple", "extended", "prepared")):
+            pgbench = f"pgbench -n -t 2 -M {mode} -f - postgresql://isochron@{node.sql_address}"
+            subprocess.run(pgbench.split(), input=script, timeout=LIMIT, check=True)
+        shape = (
+            "SELECT calls, rollbacks, cardinality(queryids), commit_ms BETWEEN 0.001 AND total_ms"
+            " FROM isochron.transaction_shapes WHERE query LIKE '%shaped%'"
+        )
+        self.assertEqual(self.second.sql(shape), ["6|0|3|t"])
+
     def test_a_flood_of_unique_statements_spares_a_regular_one(self):
         cursor = self.connect(self.first)
         cursor.execute("SELECT 1 AS regular;" * 5)
@@ -94,6 +105,7 @@ class ClusterTest(Cluster):
         for text in (
             f"SELECT isochron.terminate_session(1, {cursor.fetchone()[0]})",
             "SELECT pg_stat_statements_reset()",
+            "TABLE isochron.transaction_shapes",
             *(f"TABLE isochron.{view}" for view in ("statements", "tables", "metrics_history")),
         ):
             self.assertRaisesRegex(RuntimeError, "denied|superuser", self.second.sql, text, "ada")

@@ -121,6 +121,13 @@ class Upgrade(unittest.TestCase):
                 "(SELECT count(*) FROM pg_roles WHERE rolname LIKE 'of%') "
                 "FROM pg_class WHERE relname = 'mixed'"))
 
+    def check_transaction_shapes(self, at):
+        """The earlier release counts no transactions, and its statements must not pass for them."""
+        at.sql("BEGIN; SELECT 1 AS shaped; COMMIT")
+        self.assertEqual(["1|0"], at.sql(
+            "SELECT count(*) FILTER (WHERE query LIKE '%shaped%'), "
+            "count(*) FILTER (WHERE cardinality(queryids) = 0) FROM isochron.transaction_shapes"))
+
     def check_old_release_is_locked_out(self):
         first, _, last = self.nodes
         last.stop()
@@ -145,6 +152,7 @@ class Upgrade(unittest.TestCase):
         self.replace(first, NEW)
         self.check_versions(first)
         self.check_refusal(first, second, third)
+        self.check_transaction_shapes(first)
         first.sql("CREATE TABLE mixed (id int PRIMARY KEY) WITH (split_at = '(5)')")
         first.sql("CREATE ROLE of_new; COMMENT ON TABLE mixed IS 'by new'")
         second.sql("CREATE ROLE of_old; COMMENT ON COLUMN mixed.id IS 'by old'")

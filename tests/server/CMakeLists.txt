@@ -15,5 +15,6 @@ add_isochron_test(
     redaction_test.cc
     node_sql.cc
     upkeep_test.cc
+    transaction_shapes_test.cc
   LINK large_cluster loop_load server runtime_simulated)
 add_subdirectory(http)

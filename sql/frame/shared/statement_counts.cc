@@ -5,6 +5,10 @@
 #include <cmath>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
+#include "sql/syntax/fingerprint.h"
+
 namespace sql {
 
 double FingerprintCounts::UpperBoundMs(size_t bucket) {
@@ -22,37 +26,24 @@ void FingerprintCounts::AddCall(runtime::Duration time, uint64_t rows_of_call) {
   ++buckets[std::min(kBuckets - 1, static_cast<size_t>(4 * std::log2(std::max(1.0, 1000 * ms))))];
 }
 
-StatementCounts::StatementCounts(runtime::Metrics* metrics)
-    : metrics_(*metrics),
-      commits_(metrics->GetCounter("isochron_sql_commits_total",
-                                   "Read-write transactions that committed", {})),
-      aborts_(metrics->GetCounter(
-          "isochron_sql_aborts_total",
-          "Attempts of transactions that were aborted, also those that the node repeated", {})) {
-  // Prometheus misses the first increase of a counter that does not start at zero.
-  for (const char* sqlstate : {"40001", "40003", "53100", "53200", "57P03", "XX001"})
-    ErrorsOf(sqlstate);
-}
-
-std::shared_ptr<FingerprintCounts> StatementCounts::Use(const syntax::Fingerprint& fingerprint,
-                                                        TableId database, const std::string& user) {
-  auto found = kinds_.find(std::tie(fingerprint.id, database, user));
+const std::shared_ptr<FingerprintCounts>& CountedKinds::Use(int64_t fingerprint, TableId database,
+                                                            const std::string& user) {
+  auto found = kinds_.find(std::tie(fingerprint, database, user));
   if (found == kinds_.end()) {
     if (kinds_.size() == kKindsMax) Evict();
-    found =
-        kinds_.emplace(Key(fingerprint.id, database, user), std::make_shared<FingerprintCounts>())
-            .first;
-    found->second->query = fingerprint.text;
+    found = kinds_.emplace(Key(fingerprint, database, user), std::make_shared<FingerprintCounts>())
+                .first;
+    found->second->fingerprint = fingerprint;
   }
   ++found->second->usage;
   return found->second;
 }
 
-void StatementCounts::Reset(const std::function<bool(const Key&)>& matches) {
+void CountedKinds::Reset(const std::function<bool(const Key&)>& matches) {
   std::erase_if(kinds_, [&matches](const auto& entry) { return matches(entry.first); });
 }
 
-void StatementCounts::Evict() {
+void CountedKinds::Evict() {
   std::vector<Kinds::iterator> all;
   all.reserve(kinds_.size());
   for (auto entry = kinds_.begin(); entry != kinds_.end(); ++entry) {
@@ -63,6 +54,18 @@ void StatementCounts::Evict() {
                            [](Kinds::iterator entry) { return entry->second->usage; });
   for (size_t i = 0; i < kKindsMax / 10; ++i) kinds_.erase(all[i]);
   ++evictions_;
+}
+
+StatementCounts::StatementCounts(runtime::Metrics* metrics)
+    : metrics_(*metrics),
+      commits_(metrics->GetCounter("isochron_sql_commits_total",
+                                   "Read-write transactions that committed", {})),
+      aborts_(metrics->GetCounter(
+          "isochron_sql_aborts_total",
+          "Attempts of transactions that were aborted, also those that the node repeated", {})) {
+  // Prometheus misses the first increase of a counter that does not start at zero.
+  for (const char* sqlstate : {"40001", "40003", "53100", "53200", "57P03", "XX001"})
+    ErrorsOf(sqlstate);
 }
 
 runtime::Counter& StatementCounts::ErrorsOf(const std::string& sqlstate) {
@@ -76,6 +79,79 @@ runtime::Counter& StatementCounts::ErrorsOf(const std::string& sqlstate) {
                              "Errors that sessions sent to their clients", {{"sqlstate", label}});
   }
   return *counter;
+}
+
+void TransactionTally::Clear() {
+  kinds_.clear();
+  has_more_kinds_ = false;
+  statements_ = aborts_ = 0;
+  commit_time_ = {};
+  timeline_ = nullptr;
+}
+
+void TransactionTally::AddStatement(const std::shared_ptr<FingerprintCounts>& kind,
+                                    runtime::MonotonicTime began) {
+  if (statements_ == 0) {
+    Clear();
+    began_ = began;
+  }
+  ++statements_;
+  const auto is_same = [&kind](const auto& known) {
+    return known->fingerprint == kind->fingerprint;
+  };
+  if (std::ranges::any_of(kinds_, is_same)) return;
+  has_more_kinds_ = kinds_.size() == kShapeMax;
+  if (!has_more_kinds_) kinds_.push_back(kind);
+}
+
+void TransactionTally::KeepTimeline(Timeline timeline) {
+  for (const auto& kind : kinds_) kind->timeline = timeline;
+  timeline_ = std::move(timeline);
+}
+
+void TransactionTally::End(bool committed, TableId database, const std::string& user,
+                           CountedKinds* shapes) {
+  if (std::exchange(statements_, 0) < 2) return;
+  FingerprintCounts& counts = *shapes->Use(HashOfShape(), database, user);
+  if (counts.query.empty()) {
+    counts.query = TextOfShape();
+    for (const auto& kind : kinds_) counts.shape.push_back(kind->fingerprint);
+  }
+  counts.AddCall(runtime::Now() - began_, /*rows_of_call=*/0);
+  counts.rollbacks += committed ? 0 : 1;
+  counts.retries += aborts_;
+  counts.commit_ms += std::chrono::duration<double, std::milli>(commit_time_).count();
+  for (const auto& kind : kinds_) counts.last_call = std::max(counts.last_call, kind->last_call);
+  if (timeline_ != nullptr) counts.timeline = timeline_;
+}
+
+// All nodes must agree on it, and Abseil's hashes differ between processes.
+int64_t TransactionTally::HashOfShape() const {
+  uint64_t hash = has_more_kinds_ ? 1 : 0;
+  for (const auto& kind : kinds_) {
+    hash = (hash ^ static_cast<uint64_t>(kind->fingerprint)) * 0x9e3779b97f4a7c15;
+    hash ^= hash >> 32;
+  }
+  return static_cast<int64_t>(hash);
+}
+
+// Each statement gets an equal share of the room if they do not all fit.
+std::string TransactionTally::TextOfShape() const {
+  constexpr size_t kTextMax = syntax::Fingerprint::kTextMax;
+  size_t bytes = 0;
+  for (const auto& kind : kinds_) bytes += kind->query.size();
+  const size_t share = bytes <= kTextMax ? kTextMax : kTextMax / kinds_.size();
+  std::string text;
+  for (const auto& kind : kinds_) {
+    const std::string& query = kind->query;
+    // A cut at a blank splits no character.
+    const size_t blank = query.rfind(' ', share);
+    const bool fits = query.size() <= share;
+    absl::StrAppend(
+        &text, text.empty() ? "" : ";\n",
+        fits ? query : query.substr(0, blank == std::string::npos ? 0 : blank) + " ...");
+  }
+  return has_more_kinds_ ? text + ";\n..." : text;
 }
 
 }  // namespace sql

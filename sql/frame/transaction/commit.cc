@@ -64,7 +64,7 @@ void KeepTimeline(const txn::Timeline& timeline, const Catalog* catalog,
   if (options.timeline != nullptr) *options.timeline = *steps;
   constexpr size_t kSampledStepsMax = 500;
   if (options.tally == nullptr || steps->size() > kSampledStepsMax) return;
-  for (const auto& kind : options.tally->in_transaction) kind->timeline = steps;
+  options.tally->transaction.KeepTimeline(steps);
 }
 
 }  // namespace

@@ -21,6 +21,7 @@ LazyTransaction::~LazyTransaction() {
   if (options_.shown_id != nullptr) options_.shown_id->reset();
   if (options_.tally != nullptr && lost) {
     ++options_.tally->aborts;
+    options_.tally->transaction.AddAbort();
     options_.tally->counts.CountAbort();
   }
   if (options_.lost_age == nullptr) return;
