@@ -179,6 +179,40 @@ class PageTest(Browser):
         self.assertIn("from an earlier run", self.run_text("ROLLBACK", "ROLLBACK"))
         self.assertIn("spent its time", self.run_text(commit % 3, "COMMIT"))
 
+    def test_a_plan_names_its_tables_shards_and_round_trips(self):
+        self.click("SQL")
+        self.run_text("CREATE TABLE links (id int PRIMARY KEY, next int)", "CREATE TABLE")
+        join = "SELECT b.next FROM links a JOIN links b ON b.id = a.next WHERE a.id = 1"
+        self.run_text(f"INSERT INTO links VALUES (1, 1); {join}", "SELECT 1")
+        self.page.execute_script("document.querySelector('#text').value = arguments[0]", join)
+        self.click("Run and explain")
+        for detail in ("on links a", "a.next", "Shards: 1", "Round Trips: 1"):
+            self.see("#results .tree", detail)
+
+    def test_each_kind_of_transaction_has_its_own_commit(self):
+        node = self.start_node()
+        cursor = self.connect(node.sql_address)
+        cursor.execute("CREATE TABLE carts (id serial PRIMARY KEY, items int)")
+        insert, update = "INSERT INTO carts DEFAULT VALUES", "UPDATE carts SET items = 1"
+        for work in ([insert], [insert] * 2, [insert] * 3, [update]):
+            for text in ("BEGIN", *work, "COMMIT"):
+                cursor.execute(text)
+        self.page.get(f"http://localhost:{node.ports[2]}/#statements")
+        shapes = '#page [data-key^="Transactions"]'
+        self.see(shapes, "BEGIN;\nUPDATE carts SET items = $1;\nCOMMIT")
+        self.find("#page input").send_keys("insert")
+        until("the filter", lambda: "UPDATE" not in self.text("#page"), every=0.2)
+        self.assertEqual(self.text(f"{shapes} [data-title=calls]"), "3")
+        self.assertRegex(self.text(f"{shapes} [data-title='mean commit']"), r"\d [mµ]?s")
+        self.find(f"{shapes} td a").click()
+        self.see("#page .timeline", "replication")
+        self.click("COMMIT", '#page [data-key^="Its statements"]')
+        self.see('#page [data-key="Its transactions"]', "UPDATE carts")
+        self.click("Statements")
+        self.click("Reset")
+        self.click("Reset", "#confirm")
+        self.see(shapes, "No such transaction")
+
     def test_load_is_laid_on_the_table_that_has_it(self):
         node = self.start_node()
         cursor = self.connect(node.sql_address)
@@ -209,7 +243,7 @@ class PageTest(Browser):
         self.see("#shards", "(9) to (500)")
 
     def test_the_page_fits_a_phone(self):
-        self.connect(self.demo.sql[0]).execute("SELECT 1")
+        self.connect(self.demo.sql[0]).execute("BEGIN; SELECT 1; COMMIT")
         phone = {"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": False}
         self.page.execute_cdp_cmd("Emulation.setDeviceMetricsOverride", phone)
         self.addCleanup(self.page.execute_cdp_cmd, "Emulation.clearDeviceMetricsOverride", {})
@@ -222,7 +256,7 @@ class PageTest(Browser):
             self.see("main", heading)
             self.assertLessEqual(self.find("html").get_property("scrollWidth"), 360)
             if tab == "Statements":
-                self.see("#page tbody", "SELECT")
+                self.see('#page [data-key^="Statements"] tbody', "SELECT")
             beyond_the_edge = self.page.execute_script(
                 "return [...document.querySelectorAll('nav a, .list td')].filter((e) =>"
                 " e.getBoundingClientRect().right > 360).map((e) => e.innerText)")

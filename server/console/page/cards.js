@@ -43,6 +43,10 @@ export const facts = (values) => h('.figures.facts', Object.entries(values).map(
 
 export const bar = (share) => h('.meter', {style: `width: ${Math.round(100 * share) || 0}%`});
 
+// A format for numeric() that stresses a count above zero.
+export const flagged = (tone) => (number) =>
+  h(`span.${number > 0 ? tone : 'muted'}`, count(number));
+
 // A column for list() that shows a number and sorts by it. `missing` gives the cell of a row that
 // has none.
 export const numeric = (title, valueOf, format = count, missing = () => '–') => [title, (row) => {
@@ -51,11 +55,11 @@ export const numeric = (title, valueOf, format = count, missing = () => '–') =
 }, valueOf];
 
 // Each column is [title, cell of a row, number of a row to sort by]. The last is optional.
-export function list(name, rows, columns, {sortBy, none}) {
+export function list(name, rows, columns, {sortBy, none, atFirst = ROWS_AT_FIRST}) {
   if (rows.length === 0) return empty(none);
   const order = pickOf(`order of ${name}`, sortBy);
   const rank = columns.find(([title]) => title === order)?.[2] ?? (() => 0);
-  const length = pickOf(`length of ${name}`, ROWS_AT_FIRST);
+  const length = pickOf(`length of ${name}`, atFirst);
   const shown = rows.toSorted((a, b) => (rank(b) ?? 0) - (rank(a) ?? 0)).slice(0, length);
   const head = ([title, , sorts]) => (sorts
     ? h('th.number', {'aria-sort': title === order && 'descending'},

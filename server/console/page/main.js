@@ -10,11 +10,12 @@ import {heatMap} from './heat.js';
 import {jobs} from './jobs.js';
 import {mainCharts, metrics} from './metrics.js';
 import {health, nodeCards} from './nodes.js';
+import {shapePage} from './shapes.js';
 import {operations, shardList, shardMap} from './shards.js';
 import {regionMap} from './regions.js';
 import {openAndRun} from './sql.js';
 import {state, watch} from './state.js';
-import {statementPage, statements} from './statements.js';
+import {statementList, statementPage, statements} from './statements.js';
 import {tablePage, tables} from './tables.js';
 
 // The panels of each tab, by the id of their element.
@@ -39,6 +40,7 @@ const PAGES = new Map([
   ['#shard', ['#heat', shardPage]],
   ['#table', ['#tables', tablePage]],
   ['#statement', ['#statements', statementPage]],
+  ['#shape', ['#statements', (id) => shapePage(id, statementList)]],
   ['#transaction', ['#activity', transactionPage]],
 ]);
 

@@ -86,7 +86,7 @@ function showHistory() {
 }
 
 function setRunning(running) {
-  $('#run').disabled = $('#explain').disabled = running;
+  $('#run').disabled = $('#explain').disabled = $('#analyze').disabled = running;
   databaseField.disabled = running || inTransaction;
   $('#cancel').hidden = !running;
 }
@@ -120,13 +120,16 @@ export function openAndRun(text) {
 const chosenText = () =>
   (editor.value.slice(editor.selectionStart, editor.selectionEnd) || editor.value).trim();
 
-$('#run').onclick = () => run(chosenText());
-$('#explain').onclick = () => {
+function explain(command) {
   const text = chosenText().replace(/;$/, '');
   // EXPLAIN covers one statement, and any further one would really run.
   if (text.includes(';')) render($('#outcome'), 'Select one statement, or type EXPLAIN yourself.');
-  else run(/^explain\b/i.test(text) ? text : `EXPLAIN ${text}`);
-};
+  else run(/^explain\b/i.test(text) ? text : `${command} ${text}`);
+}
+
+$('#run').onclick = () => run(chosenText());
+$('#explain').onclick = () => explain('EXPLAIN');
+$('#analyze').onclick = () => explain('EXPLAIN ANALYZE');
 $('#cancel').onclick = () => call('cancel');
 editor.onkeydown = (event) => {
   if (event.key === 'Enter' && (event.ctrlKey || event.metaKey)) run(chosenText());

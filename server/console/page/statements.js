@@ -1,12 +1,13 @@
-// Statements by fingerprint, and the page of one with its plan and timeline.
+// The Statements tab, and the page of one statement with its plan, timeline and transactions.
 import {
-  actionButton, bar, card, facts, filterBox, list, numeric, passes, viewButton, whenLoaded,
+  actionButton, bar, card, facts, filterBox, flagged, list, numeric, passes, viewButton, whenLoaded,
 } from './cards.js';
 import {h} from './dom.js';
 import {literal, query, ratesOf} from './fetched.js';
 import {addressOf, joined, tableLink} from './links.js';
 import {plan} from './plan.js';
-import {timeline} from './timeline.js';
+import {shapeList} from './shapes.js';
+import {sampledTimeline} from './timeline.js';
 import {allTables} from './usage.js';
 import {count, dateTime, duration, empty, rate, sum} from './widgets.js';
 
@@ -18,8 +19,6 @@ const COLUMNS = 'queryid::text AS id, database, user_name, query, calls, errors,
 const BEGINS_OR_ENDS = /^(begin|start|commit|end|rollback|abort)\b/i;
 const remarkOn = (row) => BEGINS_OR_ENDS.test(row.query) &&
   h('p', h('small', 'of all kinds of transaction together'));
-
-const flagged = (tone) => (number) => h(`span.${number > 0 ? tone : 'muted'}`, count(number));
 
 export function statementList(wanted) {
   const all = query(`SELECT ${COLUMNS} FROM isochron.statements`, 5000);
@@ -44,18 +43,21 @@ export function statementList(wanted) {
   });
 }
 
-export const statements = () => card('Statements of all nodes', [
-  filterBox('statement'),
-  actionButton('Reset', 'Forget the figures of all statements, on all nodes?',
-    'SELECT pg_stat_statements_reset()'),
-  viewButton('isochron.statements'),
-], statementList((row) => passes('statement', `${row.query} ${row.user_name} ${row.database}`)));
+const passesFilter = (row) => passes('statement', `${row.query} ${row.user_name} ${row.database}`);
+
+export const statements = () => [
+  card('Transactions of all nodes', [
+    filterBox('statement'),
+    actionButton('Reset', 'Forget the figures of all statements and transactions, on all nodes?',
+      'SELECT pg_stat_statements_reset()'),
+    viewButton('isochron.transaction_shapes'),
+  ], shapeList(passesFilter)),
+  card('Statements of all nodes', viewButton('isochron.statements'), statementList(passesFilter)),
+];
 
 function details(row) {
   const tables = (allTables().value ?? []).filter((table) => row.tables.includes(table.relid));
   const time = (ms) => (ms === null ? null : duration(ms));
-  const steps = row.timeline?.map((s) =>
-    [s.step, s.shard, s.began_ms, s.lasted_ms, s.beside, s.detail]);
   return [
     card('Statement', h('small', `${row.user_name} in ${row.database}`), h('code.text', row.query),
       remarkOn(row), facts({
@@ -67,8 +69,9 @@ function details(row) {
       h('p.muted', `Last run: ${dateTime(row.last_call)}. `,
         tables.length > 0 && ['Tables: ', joined(tables.map(tableLink))])),
     row.plan && plan(row.plan.split('\n')),
-    steps ? timeline(steps, 'A recent transaction with this statement') : card('Timeline', null,
-      empty('None was recorded. Only a read-write transaction that commits has a timeline.')),
+    sampledTimeline(row.timeline, 'A recent transaction with this statement'),
+    card('Its transactions', null, shapeList((shape) => shape.queryids.includes(row.id) &&
+      shape.database === row.database && shape.user_name === row.user_name)),
   ];
 }
 

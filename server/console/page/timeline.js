@@ -1,7 +1,8 @@
 // Draws the rows of isochron.timeline, with a lane for the gateway and one for each shard.
+import {card} from './cards.js';
 import {h} from './dom.js';
 import {shardLink} from './links.js';
-import {axis, duration, sum} from './widgets.js';
+import {axis, duration, empty, sum} from './widgets.js';
 
 const HIDDEN = 'hidden commit wait';
 // The first word that a step's name contains gives its colour.
@@ -57,4 +58,14 @@ export function timeline(rows, title = 'Where the transaction spent its time') {
     h('.legend', legend),
     crossings(steps),
     steps.filter((step) => step.detail).map((step) => h('p', h('small', step.detail))));
+}
+
+// Draws the column `timeline` of isochron.statements or isochron.transaction_shapes.
+export function sampledTimeline(steps, title) {
+  if (steps) {
+    return timeline(
+      steps.map((s) => [s.step, s.shard, s.began_ms, s.lasted_ms, s.beside, s.detail]), title);
+  }
+  return card('Timeline', null,
+    empty('None was recorded. Only a read-write transaction that commits has a timeline.'));
 }
