@@ -33,7 +33,8 @@ struct Constant {
 // A value of the row that the expression is evaluated on.
 struct ColumnRef {
   size_t slot = 0;
-  std::string name = {};  // Used only in EXPLAIN and error messages.
+  std::string name = {};   // Used only in EXPLAIN and error messages.
+  std::string range = {};  // The name of its FROM item, or empty. Used only in EXPLAIN.
 };
 // A reference to a statement parameter. $1 has index 0.
 struct ParameterRef {
@@ -185,8 +186,9 @@ bool AnyWaits(const std::vector<ExpressionPtr>& expressions);
 bool HasEffects(const ExpressionPtr& expression);
 bool HasSubquery(const ExpressionPtr& expression);
 
-// Formats the expression as SQL, for EXPLAIN.
-std::string ToText(const Expression& expression);
+// Formats the expression as SQL, for EXPLAIN. A qualified column has its range in front: a.id.
+enum class ColumnStyle : uint8_t { kBare, kQualified };
+std::string ToText(const Expression& expression, ColumnStyle style = ColumnStyle::kBare);
 
 }  // namespace sql
 

@@ -16,14 +16,16 @@
 namespace sql {
 namespace {
 
-std::string Join(const std::vector<ExpressionPtr>& expressions, absl::string_view separator) {
-  return absl::StrJoin(expressions, separator, [](std::string* out, const ExpressionPtr& part) {
-    out->append(ToText(*part));
-  });
-}
-
 struct ExpressionWriter {
   const Type& type;
+  ColumnStyle style;
+
+  std::string Text(const Expression& part) const { return ToText(part, style); }
+  std::string Join(const std::vector<ExpressionPtr>& parts, absl::string_view separator) const {
+    return absl::StrJoin(parts, separator, [this](std::string* out, const ExpressionPtr& part) {
+      out->append(Text(*part));
+    });
+  }
 
   std::string operator()(const Constant& node) const {
     if (node.value.is_null()) return absl::StrCat("NULL::", TypeName(type));
@@ -36,7 +38,9 @@ struct ExpressionWriter {
     // The planner gives these names to values that have none.
     constexpr absl::string_view kMadeUp[] = {"", "?column?", "array", "exists", "group"};
     const bool is_made_up = node.name.starts_with('#') || absl::c_linear_search(kMadeUp, node.name);
-    return is_made_up ? node.name : QuoteIdentifier(node.name);
+    std::string name = is_made_up ? node.name : QuoteIdentifier(node.name);
+    if (style == ColumnStyle::kBare || node.range.empty()) return name;
+    return absl::StrCat(QuoteIdentifier(node.range), ".", name);
   }
   std::string operator()(const ParameterRef& node) const {
     return absl::StrCat("$", node.index + 1);
@@ -47,13 +51,13 @@ struct ExpressionWriter {
   std::string operator()(const Call& node) const {
     const Function& function = *node.function;
     if (function.is_cast) {
-      return absl::StrCat("(", ToText(*node.arguments[0]), ")::", TypeName(type));
+      return absl::StrCat("(", Text(*node.arguments[0]), ")::", TypeName(type));
     }
     if (!function.is_operator) {
       return absl::StrCat(function.name, "(", Join(node.arguments, ", "), ")");
     }
     if (node.arguments.size() == 1) {
-      return absl::StrCat("(", function.name, " ", ToText(*node.arguments[0]), ")");
+      return absl::StrCat("(", function.name, " ", Text(*node.arguments[0]), ")");
     }
     return absl::StrCat("(", Join(node.arguments, absl::StrCat(" ", function.name, " ")), ")");
   }
@@ -64,24 +68,24 @@ struct ExpressionWriter {
     return absl::StrCat("(", Join(node.terms, " OR "), ")");
   }
   std::string operator()(const NotExpression& node) const {
-    return absl::StrCat("(NOT ", ToText(*node.term), ")");
+    return absl::StrCat("(NOT ", Text(*node.term), ")");
   }
   std::string operator()(const IsNullExpression& node) const {
-    return absl::StrCat("(", ToText(*node.operand), " IS NULL)");
+    return absl::StrCat("(", Text(*node.operand), " IS NULL)");
   }
   std::string operator()(const InExpression& node) const {
-    return absl::StrCat("(", ToText(*node.operand), " IN (", Join(node.values, ", "), "))");
+    return absl::StrCat("(", Text(*node.operand), " IN (", Join(node.values, ", "), "))");
   }
   std::string operator()(const ArrayComparisonExpression& node) const {
-    return absl::StrCat("(", ToText(*node.operand), " ", node.function->name,
-                        node.all ? " ALL (" : " ANY (", ToText(*node.array), "))");
+    return absl::StrCat("(", Text(*node.operand), " ", node.function->name,
+                        node.all ? " ALL (" : " ANY (", Text(*node.array), "))");
   }
   std::string operator()(const CaseExpression& node) const {
     std::string text = "CASE";
     for (const auto& [condition, result] : node.whens) {
-      absl::StrAppend(&text, " WHEN ", ToText(*condition), " THEN ", ToText(*result));
+      absl::StrAppend(&text, " WHEN ", Text(*condition), " THEN ", Text(*result));
     }
-    return absl::StrCat(text, " ELSE ", ToText(*node.otherwise), " END");
+    return absl::StrCat(text, " ELSE ", Text(*node.otherwise), " END");
   }
   std::string operator()(const CoalesceExpression& node) const {
     return absl::StrCat("COALESCE(", Join(node.terms, ", "), ")");
@@ -92,7 +96,7 @@ struct ExpressionWriter {
   // An operand that is not cheap is written once, and gets a name that the body does not use yet.
   std::string operator()(const LetExpression& node) const {
     if (!node.for_each_element && IsCheapToRepeat(*node.operand))
-      return ToText(*WithOperandCopied(node));
+      return Text(*WithOperandCopied(node));
     std::set<std::string> names;
     AnyPart(*node.body, [&](const Expression& part) {
       const auto* const column = std::get_if<ColumnRef>(&part.node);
@@ -104,8 +108,8 @@ struct ExpressionWriter {
     const std::string name = absl::StrCat("#", number);
     const ExpressionPtr body = WithOperandCopied(
         {.id = node.id, .operand = MakeColumnRef(kUnknownType, 0, name), .body = node.body});
-    return absl::StrCat("(", ToText(*body), " WITH ", name, node.for_each_element ? " IN " : " = ",
-                        ToText(*node.operand), ")");
+    return absl::StrCat("(", Text(*body), " WITH ", name, node.for_each_element ? " IN " : " = ",
+                        Text(*node.operand), ")");
   }
   std::string operator()(const OperandRef&) const { return "#"; }
   std::string operator()(const SubqueryExpression& node) const {
@@ -116,8 +120,8 @@ struct ExpressionWriter {
 
 }  // namespace
 
-std::string ToText(const Expression& expression) {
-  return std::visit(ExpressionWriter{expression.type}, expression.node);
+std::string ToText(const Expression& expression, ColumnStyle style) {
+  return std::visit(ExpressionWriter{expression.type, style}, expression.node);
 }
 
 }  // namespace sql

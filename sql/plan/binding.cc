@@ -4,6 +4,7 @@
 #include <functional>
 #include <string>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -59,6 +60,23 @@ Attribute Binding::AddTable(const Table& table) {
   return first;
 }
 
+std::string_view Binding::AddRange(std::string_view name) {
+  const auto [first, is_new] = ranges_.emplace(name, 0);
+  if (is_new) return first->first;
+  while (true) {
+    const auto [numbered, is_free] =
+        ranges_.emplace(absl::StrCat(first->first, "_", ++first->second), 0);
+    if (is_free) return numbered->first;
+  }
+}
+
+Attribute Binding::AddTableAsRange(const Table& table, std::string_view alias) {
+  const Attribute first = AddTable(table);
+  const std::string_view range = AddRange(alias.empty() ? table.name : alias);
+  for (size_t i = 0; i < table.columns.size(); ++i) SetRange(first + i, range);
+  return first;
+}
+
 TableColumns Binding::ColumnsOf(const Table& table, Attribute first, bool only) const {
   TableColumns columns{.table = &table, .first = first};
   if (std::ranges::any_of(table.indexes, &Index::partial) ||
@@ -82,10 +100,11 @@ absl::Status Binding::CountQuery() {
                    .detail = "It expands to more than 20000 queries."});
 }
 
-ExpressionPtr Binding::Ref(Attribute attribute) const {
+ExpressionPtr Binding::Ref(Attribute attribute, int position) const {
   const AttributeInfo& info = attributes_[attribute];
   if (info.definition != nullptr) return info.definition;
-  return MakeColumnRef(info.type, attribute, std::string(info.name));
+  return MakeExpression(
+      info.type, ColumnRef{attribute, std::string(info.name), std::string(info.range)}, position);
 }
 
 absl::StatusOr<const syntax::Select*> Binding::OpenView(const Table& view) {

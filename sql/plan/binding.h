@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -41,6 +42,7 @@ struct AttributeInfo {
   size_t column = 0;  // The column's position in that table.
   // If set, references to the attribute stand for this expression (change_target.h).
   ExpressionPtr definition = {};
+  std::string_view range = {};  // The name of its FROM item in EXPLAIN, or empty.
 };
 
 class Binding {
@@ -66,6 +68,15 @@ class Binding {
   }
   // Adds consecutive attributes for the table's columns and returns the first.
   Attribute AddTable(const Table& table);
+  // Gives a FROM item, or the target of a change, its name in EXPLAIN. As in PostgreSQL, a name
+  // that the statement has used already gets a number: t_1.
+  std::string_view AddRange(std::string_view name);
+  void SetRange(Attribute attribute, std::string_view range) {
+    attributes_[attribute].range = range;
+  }
+  // Like AddTable(), for a range that is named after `alias`, or else after the table.
+  Attribute AddTableAsRange(const Table& table, std::string_view alias);
+  size_t ranges() const { return ranges_.size(); }
   // Describes a table that was added. `first` is the result of AddTable(). With `only`, a scan
   // leaves out its partitions.
   TableColumns ColumnsOf(const Table& table, Attribute first, bool only = false) const;
@@ -76,7 +87,7 @@ class Binding {
 
   const AttributeInfo& Info(Attribute attribute) const { return attributes_[attribute]; }
   size_t attributes() const { return attributes_.size(); }
-  ExpressionPtr Ref(Attribute attribute) const;
+  ExpressionPtr Ref(Attribute attribute, int position = -1) const;
 
   // Stores a generated name for the lifetime of the binding.
   std::string_view Keep(std::string name) { return names_.emplace_back(std::move(name)); }
@@ -190,6 +201,7 @@ class Binding {
   Resolver resolver_;
   std::vector<AttributeInfo> attributes_;
   std::deque<std::string> names_;
+  std::map<std::string, size_t> ranges_;  // Each name, with the last number that it was given.
   size_t queries_ = 0;
   size_t volatile_calls_ = 0;
   bool scans_tables_ = false;

@@ -12,6 +12,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/system_view.h"
+#include "sql/print/names.h"
 
 namespace sql {
 namespace {
@@ -74,7 +75,7 @@ class Explainer {
   void operator()(const ScanPlan& plan) {
     if (plan.index != nullptr) return AddScan(plan);
     Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
-    Detail("Filter", Text(plan.hashed->condition));
+    Detail("Filter", Text(plan.hashed->condition, ColumnStyle::kBare));
     if (plan.hashed->lookup != nullptr) {
       Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
       Add(plan.hashed->lookup);
@@ -83,6 +84,7 @@ class Explainer {
   }
   void operator()(const SystemViewPlan& plan) {
     TitleOn("System View Scan", *plan.view, "System View Scan");
+    AddAlias(*plan.view, plan.range);
     if (plan.lookup == nullptr) return;
     Detail("Lookup", absl::StrCat(plan.lookup->column, plan.keys_in_array ? " = ANY (" : " IN (",
                                   Join(plan.keys), ")"));
@@ -281,6 +283,11 @@ class Explainer {
     Fact("Relation Name", table.name);
     Fact("Schema", table.schema);
   }
+  void AddAlias(const Table& table, const std::string& range) {
+    if (range.empty() || range == table.name) return;
+    absl::StrAppend(&step_->title, " ", QuoteIdentifier(range));
+    Fact("Alias", range);
+  }
   void JoinTitle(const char* method, JoinKind kind, const char* type) {
     Title(absl::StrCat(method, NameOf(kind), " Join"), type);
     if (kind == JoinKind::kNullAnti) kind = JoinKind::kAnti;
@@ -301,14 +308,18 @@ class Explainer {
   }
 
   // Formats an expression, and notes its subqueries for the end of the step.
-  std::string Text(const ExpressionPtr& expression) {
+  std::string Text(const ExpressionPtr& expression, ColumnStyle style) {
     AnyPart(*expression, [&](const Expression& part) {
       const auto* const subquery = std::get_if<SubqueryExpression>(&part.node);
       if (subquery != nullptr && subplans_shown_.insert(subquery->number).second)
         subplans_.push_back(subquery);
       return false;
     });
-    return ToText(*expression);
+    return ToText(*expression, style);
+  }
+  // As in PostgreSQL, a statement with several ranges qualifies all columns but a scan's own.
+  std::string Text(const ExpressionPtr& expression) {
+    return Text(expression, statement_.ranges > 1 ? ColumnStyle::kQualified : ColumnStyle::kBare);
   }
   void NoteSubplans(const std::vector<ExpressionPtr>& expressions) {
     for (const ExpressionPtr& expression : expressions) {
@@ -388,6 +399,7 @@ class Explainer {
     const std::vector<std::vector<size_t>> chains = partitions.Chains(leaves);
     const char* const type = chains.size() > 1 ? "Merge Append" : "Append";
     TitleOn(type, *plan.table, type);
+    AddAlias(*plan.table, plan.range);
     AddArguments(plan.keys);
     Detail("Partitions", absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
     if (partitions.finds_one_row()) Detail("Search", "home first, until a row is found");
@@ -409,6 +421,7 @@ class Explainer {
       TitleOn("Index Scan using " + plan.index->name, *plan.table, "Index Scan");
       Fact("Index Name", plan.index->name);
     }
+    AddAlias(*plan.table, plan.range);
     if (!all || plan.backward) Fact("Scan Direction", plan.backward ? "Backward" : "Forward");
     if (plan.backward) step_->title += " Backward";
     AddArguments(plan.keys);
@@ -418,8 +431,10 @@ class Explainer {
     if (plan.spans.size() > kSpansShown)
       spans.push_back(absl::StrCat(plan.spans.size() - kSpansShown, " more"));
     if (!spans.empty()) step_->details.push_back({"Index Cond", std::move(spans)});
-    if (plan.filter != nullptr)
-      Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter", Text(plan.filter));
+    if (plan.filter != nullptr) {
+      Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter",
+             Text(plan.filter, ColumnStyle::kBare));
+    }
     if (plan.hashed != nullptr)
       Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
     if (plan.limit != nullptr) Detail("Limit", Text(plan.limit));

@@ -146,6 +146,7 @@ struct ScanPlan {
   std::vector<SubqueryArgument> keys = {};
   // Set for a partitioned table. Each partition has its own index, spans and filter.
   std::shared_ptr<const PartitionScan> partitions = {};
+  std::string range = {};  // See ColumnRef::range.
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second
@@ -166,6 +167,7 @@ struct SystemViewPlan {
   const ViewLookup* lookup = nullptr;
   std::vector<ExpressionPtr> keys = {};
   bool keys_in_array = false;  // The only expression is an array of keys.
+  std::string range = {};      // See ColumnRef::range.
 };
 
 // The rows of a function with a SetBody, such as generate_series(). For any other set-returning

@@ -35,6 +35,7 @@ struct PlannedStatement {
   size_t variables = 0;                    // The number of subquery variables.
   size_t steps = 0;                        // The number of plan nodes.
   size_t working_tables = 0;               // The number of recursive queries.
+  size_t ranges = 0;                       // The number of named FROM items and targets.
   // The working tables that stand for a trigger's transition tables, each with whether it is NEW.
   std::vector<std::pair<size_t, bool>> transition_tables;
   // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.

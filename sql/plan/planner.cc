@@ -69,6 +69,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.variables = binding->variables();
   planned.steps = binding->steps();
   planned.working_tables = binding->working_tables();
+  planned.ranges = binding->ranges();
   planned.transition_tables = std::move(binding->transition_tables());
   for (const Binding::Materialized& query : binding->materialized()) {
     if (query.source->change != nullptr) planned.changes.push_back(query.plan);

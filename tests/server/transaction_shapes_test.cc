@@ -59,7 +59,7 @@ TEST_F(TransactionShapes, EachWayToEndCounts) {
   Run("INSERT INTO t VALUES (4); UPDATE t SET v = 1 / (v - v)");
   Run("SET LOCAL lock_timeout = 0; UPDATE t SET v = 2");
   EXPECT_EQ(Shapes("query, calls, rollbacks, commit_ms > 0"),
-            "BEGIN; DELETE FROM t; ROLLBACK|1|1|f\n"
+            "BEGIN; DELETE FROM t; ROLLBACK AND CHAIN|1|1|f\n"
             "INSERT INTO t VALUES ($1); UPDATE t SET v = $1 / $2|1|0|t\n"
             "INSERT INTO t VALUES ($1); UPDATE t SET v = $1 / (v - v)|1|1|f\n"
             "SET LOCAL lock_timeout = $1; UPDATE t SET v = $1|1|0|t\n"

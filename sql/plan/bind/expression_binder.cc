@@ -205,10 +205,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnNam
     if (call != nullptr) return call;
     return column.status();
   }
-  const Attribute attribute = (*column)->attribute;
-  const AttributeInfo& info = binding_.Info(attribute);
-  if (info.definition != nullptr) return info.definition;
-  return MakeExpression(info.type, ColumnRef{attribute, std::string(info.name)}, position);
+  return binding_.Ref((*column)->attribute, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::TypedValue& node, int) {

@@ -69,6 +69,19 @@ Scope::TableEntry RangeOf(const syntax::TableName& name, const Table& table) {
   return {.name = table.name, .schema = table.schema, .relation = &table};
 }
 
+// Names the range of those columns of a FROM item that come from no table within it.
+void NameOwnColumns(Binding* binding, const Scope& item) {
+  const std::string_view name = item.tables().front().name;
+  if (name.empty()) return;
+  std::string_view range;
+  for (const Scope::Column& column : item.columns()) {
+    const AttributeInfo& info = binding->Info(column.attribute);
+    if (!info.range.empty() || info.name != column.name) continue;
+    if (range.empty()) range = binding->AddRange(name);
+    binding->SetRange(column.attribute, range);
+  }
+}
+
 class FromBinder {
  public:
   FromBinder(Binding* binding, const CommonTables* with, const std::vector<std::string>* locked,
@@ -173,7 +186,7 @@ absl::StatusOr<From> FromBinder::BindRelation(const syntax::TableName& node, int
                                      {}, position));
   } else {
     binding_.ScansTable();
-    const Attribute first = binding_.AddTable(*table);
+    const Attribute first = binding_.AddTableAsRange(*table, node.alias);
     RETURN_IF_ERROR(AddTableTo(&from.scope, node, *table, first, position));
     from.scope.RemoveFromStar(ColumnsTooNew(binding_, *table));
     from.relation =
@@ -207,6 +220,7 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
     rows.columns.push_back(binding_.Add(name, working->columns[i].type));
     from.scope.AddColumn(name, rows.columns.back());
   }
+  NameOwnColumns(&binding_, from.scope);
   from.relation = logical::Make(std::move(rows));
   return from;
 }
@@ -279,6 +293,7 @@ absl::StatusOr<From> FromBinder::NameQuery(Query query, const Scope::TableEntry&
     computed.push_back({.attribute = attribute, .value = column.value});
     from.scope.AddColumn(column_name, attribute, /*in_star=*/true, key);
   }
+  NameOwnColumns(&binding_, from.scope);
   from.relation = std::move(query.relation);
   if (!computed.empty()) {
     from.relation = logical::Make(

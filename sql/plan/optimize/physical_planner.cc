@@ -73,7 +73,8 @@ ExpressionPtr PhysicalPlanner::Lower(const ExpressionPtr& expression, const Layo
     const auto place = std::find(layout.begin(), layout.end(), column->slot);
     if (place == layout.end()) return VariableFor(column->slot, part->type);
     const size_t slot = static_cast<size_t>(place - layout.begin());
-    return slot == column->slot ? part : MakeColumnRef(part->type, slot, column->name);
+    if (slot == column->slot) return part;
+    return MakeExpression(part->type, ColumnRef{slot, column->name, column->range});
   });
 }
 

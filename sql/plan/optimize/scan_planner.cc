@@ -1,6 +1,7 @@
 // Plans table scans and subqueries.
 #include <algorithm>
 #include <numeric>
+#include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -14,6 +15,14 @@
 #include "sql/types/error.h"
 
 namespace sql {
+namespace {
+
+std::string RangeOfScan(const Binding& binding, const logical::Scan& scan) {
+  if (scan.table.table->columns.empty()) return {};
+  return std::string(binding.Info(scan.table.first).range);
+}
+
+}  // namespace
 
 // --- Tables ---
 
@@ -47,7 +56,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
                 .columns = {},
                 .spans = {},
                 .backward = path.backward,
-                .lock = scan.lock};
+                .lock = scan.lock,
+                .range = RangeOfScan(binding_, scan)};
   plan.columns.reserve(layout.size());
   for (const Attribute attribute : layout) plan.columns.push_back(attribute - scan.table.first);
   plan.spans.reserve(path.spans.size());
@@ -73,7 +83,7 @@ Step PhysicalPlanner::ScanView(const logical::Scan& scan,
                                const std::vector<ExpressionPtr>& conditions, const Wanted& wanted) {
   const TableColumns& table = scan.table;
   Layout layout = LayoutOf(table, wanted.attributes, conditions);
-  SystemViewPlan view{.view = table.table, .columns = {}};
+  SystemViewPlan view{.view = table.table, .columns = {}, .range = RangeOfScan(binding_, scan)};
   for (const Attribute attribute : layout) view.columns.push_back(attribute - table.first);
   const auto keyed = ChooseViewLookup(binding_.catalog(), table, conditions);
   if (keyed) {

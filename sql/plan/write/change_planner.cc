@@ -86,7 +86,7 @@ absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, Trigger::E
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("cannot change materialized view \"", table().name, "\""));
   }
-  first_ = binding_.AddTable(table());
+  first_ = binding_.AddTableAsRange(table(), name.alias);
   stamped_.emplace(&binding_, &table());
   return absl::OkStatus();
 }
