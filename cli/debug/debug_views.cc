@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "server/debug/redaction.h"
 #include "server/node_builtins.h"
 #include "sql/catalog/builtins.h"
@@ -60,8 +61,25 @@ constexpr std::array kColumnsOfMessages = {
     "truetime.source"};
 // clang-format on
 
+// Redacts each statement of a shape alone, because some do not parse with $1 for a constant. The
+// text has no strings or comments, so only a quoted name can hide a separator.
+std::string RedactedTransaction(const std::string& text) {
+  constexpr char kSeparator[] = ";\n";
+  std::string redacted;
+  for (const absl::string_view statement : absl::StrSplit(text, kSeparator)) {
+    absl::StrAppend(&redacted, redacted.empty() ? "" : kSeparator,
+                    sql::syntax::ShapeOfStatements(std::string(statement)));
+    // After an open quote, what looks like a statement may be part of a setting's value.
+    if (std::ranges::count(statement, '"') % 2 != 0)
+      return absl::StrCat(redacted, kSeparator, "...");
+  }
+  return redacted;
+}
+
 std::string RedactedValue(const DebugView& view, const ResultTable::Column& column,
                           const std::string& value) {
+  if (column.name == "query" && view.name == "transaction_shapes")
+    return RedactedTransaction(value);
   if (column.name == "query") return sql::syntax::ShapeOfStatements(value);
   if (std::ranges::count(kColumnsOfMessages, absl::StrCat(view.name, ".", column.name)) > 0)
     return server::RedactedMessage(value);

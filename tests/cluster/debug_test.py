@@ -56,6 +56,8 @@ class WithMajority(ThreeNodes):
                      "CREATE TABLE t (id int PRIMARY KEY); ALTER ROLE plain SET lock_timeout = 77")
         nodes[0].sql("ALTER ROLE isochron SET log_statement = 'mod'")
         nodes[2].sql("INSERT INTO t VALUES (5)")
+        nodes[0].sql("begin; set local lock_timeout='1s'; delete from t where id=3; commit")
+        nodes[0].sql('begin; set local my.a=marked; set local my.b="a;\nselect marked;\n"; commit')
         self.check_whole_cluster(nodes[1])
         self.check_refusals(nodes[1])
 
@@ -82,6 +84,10 @@ class WithMajority(ThreeNodes):
         zones = [row["zone"] for row in csv.DictReader(members["views/nodes.csv"].splitlines())]
         self.assertEqual(["zone1", "zone2", "zone3"], sorted(zones))
         self.assertIn("INSERT INTO t VALUES", members["views/statements.csv"])
+        shapes = members["views/transaction_shapes.csv"]
+        self.assertIn("begin;\nset ...;\ndelete from t where id=$1;\ncommit", shapes)
+        self.assertIn("begin;\nset local my.a=?;\nset ...;\n...", shapes)
+        self.assertNotIn("marked", shapes)
         self.assertIn("plain,lock_timeout,77", members["views/pg_db_role_setting.csv"])
 
     def check_refusals(self, node):
