@@ -3,6 +3,8 @@
 #include <charconv>
 #include <chrono>
 
+#include "sql/frame/run_statement.h"
+
 namespace sql {
 
 namespace {
@@ -24,6 +26,8 @@ CountedStatement::CountedStatement(SessionState* session, ParsedStatementPtr par
   kind_->last_call = session->record.since;
   tally_.running = parsed_.get();
   tally_.aborts = 0;
+  // A statement that a failed block refuses is no part of the transaction's shape.
+  if (!CheckAccepted(session->block, parsed_->statement()).ok()) return;
   tally_.transaction.AddStatement(kind_, began_);
   if (!session->database.options().samples_timelines || kind_->next_timeline > began_) return;
   kind_->next_timeline = began_ + kTimelineEvery;

@@ -85,6 +85,18 @@ class ClusterTest(Cluster):
         )
         self.assertEqual(self.second.sql(shape), ["6|0|3|t"])
 
+    def test_a_refused_statement_stays_out_of_the_shape(self):
+        cursor = self.connect(self.first)
+        cursor.execute("BEGIN")
+        self.assertRaisesRegex(psycopg2.Error, "by zero", cursor.execute, "SELECT 1 / 0 AS failing")
+        self.assertRaisesRegex(psycopg2.Error, "is aborted", cursor.execute, "SELECT 1 AS refused")
+        cursor.execute("ROLLBACK")
+        shape = (
+            "SELECT replace(query, E'\\n', ' ') FROM isochron.transaction_shapes"
+            " WHERE query LIKE '%failing%'"
+        )
+        self.assertEqual(self.first.sql(shape), ["BEGIN; SELECT $1 / $2 AS failing; ROLLBACK"])
+
     def test_a_flood_of_unique_statements_spares_a_regular_one(self):
         cursor = self.connect(self.first)
         cursor.execute("SELECT 1 AS regular;" * 5)
