@@ -18,6 +18,7 @@
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
+#include "server/monitor/statements_reply.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/explain.h"
 #include "sql/syntax/secret_text.h"
@@ -297,8 +298,11 @@ Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AnswerStatements(
     asking.push_back(runtime::RunOn(database->loop(), StatementsOfLoop(database, request)));
   std::vector<StatementsReply> parts = co_await runtime::WhenAll(std::move(asking));
   parts.front().set_since(since.nanoseconds());
-  co_return co_await runtime::RunBlocking(
-      blocking, [parts = std::move(parts)]() mutable { return SumOfStatements(std::move(parts)); });
+  co_return co_await runtime::RunBlocking(blocking, [parts = std::move(parts)]() mutable {
+    StatementsReply sum = SumOfStatements(std::move(parts));
+    KeepCostliestKinds(&sum);
+    return sum;
+  });
 }
 
 Task<absl::StatusOr<wire::SignalReply>> SessionCalls::AnswerSignal(SignalRequest request) {

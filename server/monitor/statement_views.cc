@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
+#include "server/monitor/statements_reply.h"
 #include "server/node_services.h"
 #include "server/sql_values.h"
 #include "sql/catalog/oids.h"
@@ -28,7 +29,7 @@ namespace {
 
 Datum Counted(uint64_t count) { return Datum(static_cast<int64_t>(count)); }
 
-// Warns of each node that does not answer.
+// Warns of each node that does not answer, or whose reply is full.
 Task<wire::StatementsReply> StatementsOfCluster(sql::Frame* frame,
                                                 wire::StatementsRequest request) {
   NodeServices& node = NodeServices::Of(*frame);
@@ -37,6 +38,11 @@ Task<wire::StatementsReply> StatementsOfCluster(sql::Frame* frame,
   for (auto& [id, reply] :
        co_await runtime::RunOn(node.home, node.sessions.AskForStatements(std::move(request)))) {
     if (reply.ok()) {
+      if (IsFullReply(*reply)) {
+        frame->Warn("01000",
+                    absl::StrCat("node ", id.value(), " sent only the ", reply->statements_size(),
+                                 " ", subject, " with the most total time"));
+      }
       parts.push_back(*std::move(reply));
     } else {
       frame->Warn("01000", absl::StrCat("the ", subject, " of node ", id.value(),

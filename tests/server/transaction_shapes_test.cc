@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "server/monitor/statements_reply.h"
 #include "sql/frame/shared/statement_counts.h"
 #include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"
@@ -93,6 +94,22 @@ TEST_F(TransactionShapes, AResetReachesAllNodes) {
   EXPECT_EQ(Shapes("calls"), "1");
   Run("SELECT ''::text FROM pg_stat_statements_reset()");
   EXPECT_EQ(Shapes("calls"), "");
+}
+
+TEST(StatementsReply, AFullOneKeepsTheCostliestKinds) {
+  isochron::server::StatementsReply reply;
+  for (const double total_ms : {2, 5, 1, 4, 3}) {
+    reply.add_statements()->set_total_ms(total_ms);
+    reply.mutable_statements()->rbegin()->set_query(std::string(1000, 'x'));
+  }
+  KeepCostliestKinds(&reply, 6000);
+  EXPECT_EQ(reply.statements_size(), 5);
+  EXPECT_FALSE(IsFullReply(reply, 6000));
+  KeepCostliestKinds(&reply, 2500);
+  std::vector<double> kept;
+  for (const auto& kind : reply.statements()) kept.push_back(kind.total_ms());
+  EXPECT_THAT(kept, testing::ElementsAre(5, 4, 3));
+  EXPECT_TRUE(IsFullReply(reply, 2500));
 }
 
 TEST(CountedKinds, AFloodSparesARegularKind) {
