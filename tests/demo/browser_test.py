@@ -213,6 +213,25 @@ class PageTest(Browser):
         self.click("Reset", "#confirm")
         self.see(shapes, "No such transaction")
 
+    def test_a_shape_below_the_top_is_on_the_page_of_its_statement(self):
+        node = self.start_node()
+        cursor = self.connect(node.sql_address)
+        cursor.execute("CREATE ROLE bob")
+        for number in range(100):
+            cursor.execute(f"BEGIN; SELECT pg_sleep(0.02) AS slow{number}; COMMIT")
+        cursor.execute("BEGIN; SET LOCAL ROLE bob; SELECT 1 AS quick; COMMIT")
+        cursor.execute(
+            "SELECT s.user_name, t.user_name, queryid FROM isochron.statements s"
+            " JOIN isochron.transaction_shapes t ON queryid = ANY (queryids)"
+            " WHERE s.query LIKE '%AS quick'")
+        *roles, queryid = cursor.fetchone()
+        self.assertEqual(roles, ["bob", "isochron"])
+        self.page.get(f"http://localhost:{node.ports[2]}/#statements")
+        self.see('#page [data-key^="Transactions"]', "only the 100 of 101 shapes")
+        self.page.get(f"http://localhost:{node.ports[2]}/#statement/{queryid}")
+        self.see('#page [data-key="Its transactions"]', "SET LOCAL ROLE bob")
+        self.assertNotRegex(self.text('#page [data-key="Its transactions"]'), "slow|only the")
+
     def test_load_is_laid_on_the_table_that_has_it(self):
         node = self.start_node()
         cursor = self.connect(node.sql_address)

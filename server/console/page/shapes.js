@@ -7,36 +7,55 @@ import {sampledTimeline} from './timeline.js';
 import {count, dateTime, duration, empty, rate, sum} from './widgets.js';
 
 const ROWS_AT_FIRST = 5;
+// A shape has up to 4 KB of text, and each session loop keeps 2,000 shapes.
+const ROWS_FETCHED = 100;
 // A fingerprint is too large for a number of JavaScript.
 const COLUMNS = 'shapeid::text AS id, database, user_name, query, queryids::text[], calls, ' +
   'rollbacks, retries, total_ms, commit_ms, p50_ms, p99_ms, max_ms, last_call';
 
 const meanCommit = (row) => (row.commit_ms > 0 ? row.commit_ms / row.calls : null);
 
-export function shapeList(wanted) {
-  const all = query(`SELECT ${COLUMNS} FROM isochron.transaction_shapes`, 5000);
-  return whenLoaded(all, () => {
-    const keyOf = (row) => [row.id, row.database, row.user_name].join();
-    const shown = ratesOf(all, keyOf, ['calls']).filter(wanted);
-    const total = sum(shown, (row) => row.total_ms);
-    const owners = new Set(shown.map((row) => `${row.user_name} ${row.database}`));
-    return list('transactions', shown, [
-      ['transaction', (row) => [
-        h('a.plain', {href: addressOf('shape', row.id)}, h('code.lines', row.query)),
-        owners.size > 1 && h('small', `${row.user_name} in ${row.database}`)]],
-      numeric('total time', (row) => row.total_ms, (ms) => [duration(ms), bar(ms / total)]),
-      numeric('calls/s', (row) => row.perSecond?.calls, rate),
-      numeric('calls', (row) => row.calls),
-      numeric('median', (row) => row.p50_ms, duration),
-      numeric('p99', (row) => row.p99_ms, duration),
-      numeric('mean commit', meanCommit, duration),
-      numeric('retries', (row) => row.retries, flagged('warn')),
-      numeric('rollbacks', (row) => row.rollbacks, flagged('warn')),
-    ], {
-      sortBy: 'total time', atFirst: ROWS_AT_FIRST,
-      none: 'No such transaction of several statements has ended.',
-    });
-  });
+const keyOf = (row) => [row.id, row.database, row.user_name].join();
+const isCut = (rows) => rows[0]?.matches > rows.length;
+
+// A shape that has just risen into a cut list has no earlier count, and so no rate.
+function withRates(top) {
+  const rows = ratesOf(top, keyOf, ['calls']);
+  if (!isCut(top.previous ?? [])) return rows;
+  const known = new Set(top.previous.map(keyOf));
+  return rows.map((row) => (known.has(keyOf(row)) ? row : {...row, perSecond: undefined}));
+}
+
+function shapeTable(shown, none) {
+  const total = sum(shown, (row) => row.total_ms);
+  const owners = new Set(shown.map((row) => `${row.user_name} ${row.database}`));
+  return list('transactions', shown, [
+    ['transaction', (row) => [
+      h('a.plain', {href: addressOf('shape', row.id)}, h('code.lines', row.query)),
+      owners.size > 1 && h('small', `${row.user_name} in ${row.database}`)]],
+    numeric('total time', (row) => row.total_ms, (ms) => [duration(ms), bar(ms / total)]),
+    numeric('calls/s', (row) => row.perSecond?.calls, rate),
+    numeric('calls', (row) => row.calls),
+    numeric('median', (row) => row.p50_ms, duration),
+    numeric('p99', (row) => row.p99_ms, duration),
+    numeric('mean commit', meanCommit, duration),
+    numeric('retries', (row) => row.retries, flagged('warn')),
+    numeric('rollbacks', (row) => row.rollbacks, flagged('warn')),
+  ], {sortBy: 'total time', atFirst: ROWS_AT_FIRST, none});
+}
+
+// Fetches the top shapes that meet the SQL `condition`, and draws those that are `wanted`.
+export function shapeList({condition = 'true', wanted = () => true}) {
+  const top = query(`SELECT ${COLUMNS}, count(*) OVER () AS matches ` +
+    `FROM isochron.transaction_shapes WHERE ${condition} ` +
+    `ORDER BY total_ms DESC, shapeid LIMIT ${ROWS_FETCHED}`, 5000);
+  return whenLoaded(top, (rows) => [
+    shapeTable(withRates(top).filter(wanted), isCut(rows) ? 'None of these passes the filter.'
+      : 'No such transaction of several statements has ended.'),
+    isCut(rows) && h('p.muted', `This card sorts and filters only the ${rows.length} of ` +
+      `${count(rows[0].matches)} shapes with the most total time. ` +
+      'isochron.transaction_shapes has the others.'),
+  ]);
 }
 
 // `statementList` draws the statements that pass a test.

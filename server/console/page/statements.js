@@ -51,7 +51,7 @@ export const statements = () => [
     actionButton('Reset', 'Forget the figures of all statements and transactions, on all nodes?',
       'SELECT pg_stat_statements_reset()'),
     viewButton('isochron.transaction_shapes'),
-  ], shapeList(passesFilter)),
+  ], shapeList({wanted: passesFilter})),
   card('Statements of all nodes', viewButton('isochron.statements'), statementList(passesFilter)),
 ];
 
@@ -70,8 +70,11 @@ function details(row) {
         tables.length > 0 && ['Tables: ', joined(tables.map(tableLink))])),
     row.plan && plan(row.plan.split('\n')),
     sampledTimeline(row.timeline, 'A recent transaction with this statement'),
-    card('Its transactions', null, shapeList((shape) => shape.queryids.includes(row.id) &&
-      shape.database === row.database && shape.user_name === row.user_name)),
+    // A shape belongs to the role at the transaction's end, which may not be the statement's.
+    card('Its transactions', null, shapeList({
+      condition: `${literal(row.id)}::int8 = ANY (queryids) ` +
+        `AND database = ${literal(row.database)}`,
+    })),
   ];
 }
 
