@@ -70,6 +70,8 @@ def measure(section: Section, build: Path) -> Lines:
     # A benchmark that only misses a target has status 1, and gives its figures.
     if status not in (0, 1) or not text:
         raise Failure(f"its benchmark failed with status {status}")
+    if status == 1:
+        print(f"bench: a figure of '{name} {section.arguments}' misses its bound.", file=sys.stderr)
     lines: Lines = json.loads(text)
     return lines
 

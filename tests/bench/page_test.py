@@ -75,7 +75,8 @@ class Rewriting(unittest.TestCase):
 
     def test_a_benchmark_that_misses_a_target_gives_its_figures(self):
         for _ in range(2):
-            self.assertEqual(self.write(f"echo '{FIGURES}'; exit 1"), (0, ""))
+            self.assertEqual(self.write(f"echo '{FIGURES}'; exit 1"),
+                             (0, "bench: a figure of 'paxos --seconds 1' misses its bound.\n"))
             self.assertRegex(
                 self.page.read_text("utf-8"),
                 r"\ABefore.\n<!-- scripts/bench page first -->\n\n"
