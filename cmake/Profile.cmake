@@ -23,7 +23,7 @@ endif()
 if(options)
   # These let the linker group functions that often call each other, and move cold code away.
   list(APPEND options -ffunction-sections)
-  # On arm64, clang 19 gives the cold part of a function no unwind rules, and a throw there hangs.
+  # On arm64, clang 19 writes broken unwind tables for split functions, so a throw can hang.
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     list(APPEND options -fsplit-machine-functions)
   endif()
