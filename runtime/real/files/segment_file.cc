@@ -23,6 +23,14 @@ FileDescriptor Open(const std::string& path, int flags) {
   return FileDescriptor(open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | flags, 0644));
 }
 
+// Like pwritev2(). Where a system such as qemu lacks RWF_DSYNC, it writes and then syncs.
+ssize_t WriteAt(int file, const iovec& bytes, off_t offset, int flags) {
+  ssize_t written = pwritev2(file, &bytes, 1, offset, flags);
+  if (written >= 0 || errno != EOPNOTSUPP || flags != RWF_DSYNC) return written;
+  written = pwritev(file, &bytes, 1, offset);
+  return written >= 0 && fdatasync(file) == 0 ? written : -1;
+}
+
 }  // namespace
 
 leveldb::Status SegmentFile::Make(const std::string& path, leveldb::WritableFile** file) {
@@ -54,8 +62,7 @@ leveldb::Status SegmentFile::Write(size_t zeros, int flags) {
   buffer_.resize((content + zeros + kPageBytes - 1) / kPageBytes * kPageBytes);
   for (size_t done = 0; done < buffer_.size();) {
     const iovec rest = {buffer_.data() + done, buffer_.size() - done};
-    const ssize_t more =
-        pwritev2(file_.number(), &rest, 1, static_cast<off_t>(begin_ + done), flags);
+    const ssize_t more = WriteAt(file_.number(), rest, static_cast<off_t>(begin_ + done), flags);
     if (more < 0 && errno == EINTR) continue;
     // A write of less than a page means that the disk is full.
     if (more >= 0 && more < static_cast<ssize_t>(kPageBytes)) errno = ENOSPC;
