@@ -127,6 +127,61 @@ size_t HeaderIn(const TableSample& sample, const LayoutOptions& options) {
   return options.no_header || options.header_line != 0 ? 0 : sample.FindHeader();
 }
 
+TotalFinder::Line DoubtfulLine(RecordReader* reader, size_t line) {
+  while (reader->line() < line) reader->SkipLine();
+  return {line, reader->line_text(), /*doubtful=*/true};
+}
+
+// Returns the index of the header. A line above the likely one is in doubt if it fills all fields,
+// or has them all and follows a line that could be its header.
+absl::StatusOr<size_t> SettleHeader(const TableSample& sample, TableBody* body,
+                                    std::vector<std::string>* notes) {
+  const std::vector<SheetRow>& rows = sample.rows();
+  const size_t likely = HeaderIn(sample, body->options);
+  const auto fits = [&](size_t i) {
+    return rows[i].cells.size() >= sample.width() && rows[i].filled() <= sample.width();
+  };
+  RecordReader reader = body->start;
+  BodyLines doubts;
+  for (size_t i = 0; i < likely; ++i) {
+    if (fits(i) ? rows[i].filled() == sample.width() || (i > 0 && fits(i - 1))
+                : body->options.short_rows && i > 0 && fits(i - 1))
+      doubts.push_back(DoubtfulLine(&reader, rows[i].line));
+  }
+  const absl::Status settled = body->Skip(doubts, "a title", notes);
+  for (const TotalFinder::Line& line : doubts) {
+    if (body->skipped_lines.contains(line.number)) continue;
+    const size_t i = std::ranges::find(rows, line.number, &SheetRow::line) - rows.begin();
+    if (i > 0 && fits(i - 1) && !body->skipped_lines.contains(rows[i - 1].line)) {
+      RETURN_IF_ERROR(settled);
+      return i - 1;
+    }
+    return absl::InvalidArgumentError(absl::StrCat(
+        "line ", line.number, " may be a title, the header or data: ", Excerpt(line.text),
+        "; use --header-line ", rows[likely].line, ", --header-line ", line.number,
+        " or --no-header"));
+  }
+  return likely;
+}
+
+void SkipTitles(size_t end, TableBody* body, std::vector<std::string>* notes) {
+  BodyLines titles;
+  for (RecordReader& reader = body->start; reader.line() < end; reader.SkipLine()) {
+    body->after_comments |= absl::StartsWith(reader.line_text(), "#");
+    if (!reader.line_text().empty() && !body->skipped_lines.contains(reader.line()))
+      titles.push_back({reader.line(), reader.line_text()});
+  }
+  NoteLines(titles, "is skipped as a title (see --header-line)", notes);
+}
+
+absl::Status CheckLineExists(absl::string_view text, absl::string_view flag, size_t line) {
+  RecordReader reader(text, {.separator = ','});
+  while (!reader.at_end() && reader.line() <= line) reader.SkipLine();
+  if (reader.line() > line) return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(
+      flag, " names line ", line, ", but the file ends with line ", reader.line() - 1));
+}
+
 absl::Status ReadHeader(const TableSample& sample, size_t index, TableBody* body, Sheet* sheet) {
   SheetRow header;
   RETURN_IF_ERROR(body->start.Read(&header));
@@ -136,12 +191,10 @@ absl::Status ReadHeader(const TableSample& sample, size_t index, TableBody* body
     if (!cell.empty()) body->width = body->headings.size() + 1;
     body->headings.push_back(std::move(cell.text));
   }
-  if (!body->options.keep_rows && sample.IsUnits(index + 1)) {
-    RecordReader units = body->start;
-    while (units.line() < sample.rows()[index + 1].line) units.SkipLine();
-    return body->Settle(units.line(), units.line_text(), "the units of the columns", &sheet->notes);
-  }
-  return absl::OkStatus();
+  if (!sample.IsUnits(index + 1)) return absl::OkStatus();
+  RecordReader reader = body->start;
+  return body->Skip({DoubtfulLine(&reader, sample.rows()[index + 1].line)},
+                    "the units of the columns", &sheet->notes);
 }
 
 std::string DescribeSeparator(char separator) {
@@ -153,11 +206,19 @@ std::string DescribeSeparator(char separator) {
 
 absl::StatusOr<Sheet> ReadDelimited(absl::string_view text, const LayoutOptions& options) {
   if (!options.json_rows.empty()) return absl::InvalidArgumentError("--rows is for a JSON file");
+  RETURN_IF_ERROR(CheckLineExists(text, "--header-line", options.header_line));
   const size_t first_line = std::max<size_t>(options.header_line, NamesSeparator(text) ? 2 : 1);
   LayoutOptions layout = options;
   if (!layout.separator) layout.separator = ChooseSeparator(text, options, first_line);
   const char separator = *layout.separator;
   Sheet sheet{.format = DescribeSeparator(separator), .separator = separator};
+  for (const LineRange& range : options.skip_lines) {
+    if (const absl::Status found = CheckLineExists(text, "--skip-lines", range.first);
+        !found.ok()) {
+      sheet.notes.push_back(absl::StrCat(found.message(), "."));
+      break;
+    }
+  }
   TableSample sample(text, layout, first_line);
   if (sample.rows().empty()) return absl::InvalidArgumentError("the file holds no table");
   if (!layout.quotes && absl::StrContains(text, '"')) {
@@ -167,17 +228,10 @@ absl::StatusOr<Sheet> ReadDelimited(absl::string_view text, const LayoutOptions&
         ChooseQuotes(SurveyQuotes(reader, separator, sample.width()), separator, &sheet.notes);
     if (!*layout.quotes) sample = TableSample(text, layout, first_line);
   }
-  const size_t header = HeaderIn(sample, layout);
   TableBody body{.start = RecordReader(text, layout), .options = layout};
+  ASSIGN_OR_RETURN(const size_t header, SettleHeader(sample, &body, &sheet.notes));
   // Without a header, a first record that is malformed must not pass for a title.
-  const size_t start = layout.no_header ? first_line : sample.rows()[header].line;
-  for (; body.start.line() < start; body.start.SkipLine()) {
-    if (body.start.line_text().empty()) continue;
-    body.after_comments |= absl::StartsWith(body.start.line_text(), "#");
-    sheet.notes.push_back(absl::StrCat(
-        "Line ", body.start.line(),
-        " is skipped as a title (see --header-line): ", Excerpt(body.start.line_text())));
-  }
+  SkipTitles(layout.no_header ? first_line : sample.rows()[header].line, &body, &sheet.notes);
   if (layout.no_header) {
     body.headings.resize(body.width = sample.width());
   } else {

@@ -1,6 +1,7 @@
 #include "cli/import/import_plan.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/import/notations.h"
+#include "cli/import/text_file.h"
 #include "cli/import/value_changes.h"
 #include "runtime/status_macros.h"
 
@@ -78,6 +80,26 @@ std::vector<ImportColumn> NameColumns(const std::vector<std::string>& headings,
   return columns;
 }
 
+// Returns the first sentence of each kind, with the names of the other columns that have one.
+std::vector<std::string> GroupNotes(const std::vector<ColumnNote>& notes) {
+  constexpr size_t kNamedMax = 10;
+  std::map<absl::string_view, std::vector<absl::string_view>> columns;
+  for (const ColumnNote& note : notes) columns[note.kind].push_back(note.column);
+  std::vector<std::string> sentences;
+  for (const ColumnNote& note : notes) {
+    const std::vector<absl::string_view> names = std::exchange(columns[note.kind], {});
+    if (names.empty()) continue;
+    sentences.push_back(note.sentence);
+    const size_t others = names.size() - 1;
+    if (others == 0) continue;
+    const auto end = others > kNamedMax ? names.begin() + 1 + kNamedMax : names.end();
+    absl::StrAppend(&sentences.back(), " The same holds for values in ",
+                    absl::StrJoin(names.begin() + 1, end, ", "),
+                    others > kNamedMax ? absl::StrCat(" and ", others - kNamedMax, " more.") : ".");
+  }
+  return sentences;
+}
+
 class ImportPlanner {
  public:
   ImportPlanner(const Sheet* sheet, ImportChoices choices)
@@ -96,10 +118,11 @@ class ImportPlanner {
       if (!table.empty() && column.type.empty()) return NoSuchColumn(column.name, table);
       if (const std::vector<Notation> fitting = Fitting(column);
           fitting.size() == 1 && !FindDoubt(column, fitting[0]))
-        settled_.insert(fitting[0]);
+        settled_.emplace(fitting[0], &column);
     }
     for (ImportColumn& column : plan_.columns) RETURN_IF_ERROR(Decide(&column));
     RETURN_IF_ERROR(CompareValues());
+    plan_.notes = GroupNotes(notes_);
     return std::move(plan_);
   }
 
@@ -220,13 +243,24 @@ class ImportPlanner {
       Note(*column, reading.without_zone, "has no time zone, so the session's applies (see PGTZ)");
   }
 
+  std::string AdviceOnDates() const {
+    const bool day_first = settled_.contains(Notation::kDayFirst);
+    if (day_first == settled_.contains(Notation::kMonthFirst))
+      return "; use --dates dmy, mdy or ymd";
+    const ImportColumn& other =
+        *settled_.at(day_first ? Notation::kDayFirst : Notation::kMonthFirst);
+    const Witness& proof =
+        surveys_[other.source].as(day_first ? Notation::kMonthFirst : Notation::kDayFirst).misfit;
+    return absl::StrCat("; column ", other.name, " has ", Excerpt(proof.text), ", so use --dates ",
+                        day_first ? "dmy" : "mdy", " if both have one order");
+  }
+
   // Settles a value that two notations read differently. Another column never proves a notation,
   // but it can speak against the usual one.
   absl::StatusOr<Notation> Disambiguate(const ImportColumn& column, Notation first,
                                         const Witness& value) {
     if (IsForDates(first)) {
-      return ValueError(column, value,
-                        "can be read as more than one date; use --dates dmy, mdy or ymd");
+      return ValueError(column, value, "can be read as more than one date" + AdviceOnDates());
     }
     const NumberEvidence& numbers = surveys_[column.source].as(first).numbers;
     const std::string& unit = numbers.unit();
@@ -277,10 +311,10 @@ class ImportPlanner {
     }
     if (short_year) {
       Note(*column, best->misfit, "has no century, so the column is text (see --first-year)");
-    } else if (best->misfit && best->fits >= best->misfits) {
+    } else if (best->misfit && best->fits > 0) {
       Note(*column, best->misfit,
            absl::StrCat("differs from the other values, so the column is text (see --null",
-                        best->misfits == 1 && !sheet_.json ? ", --skip-lines)" : ")"));
+                        sheet_.json ? ")" : ", --skip-lines)"));
     }
     return absl::OkStatus();
   }
@@ -294,19 +328,21 @@ class ImportPlanner {
       return absl::OkStatus();
     };
     RETURN_IF_ERROR(sheet_.for_each_row(compare));
-    for (const ValueChanges& changes : columns) changes.Describe(&plan_.notes);
+    for (const ValueChanges& changes : columns) changes.Describe(&notes_);
     return absl::OkStatus();
   }
 
   void Note(const ImportColumn& column, const Witness& value, absl::string_view text) {
-    plan_.notes.push_back(absl::StrCat("In ", column.Say(value, text), "."));
+    notes_.push_back(
+        {std::string(text), column.name, absl::StrCat("In ", column.Say(value, text), ".")});
   }
 
   const Sheet& sheet_;
   const ImportChoices choices_;
   ImportPlan plan_;
-  std::vector<ColumnSurvey> surveys_;  // One per column of the sheet.
-  std::set<Notation> settled_;         // Each is the only notation that fits some column.
+  std::vector<ColumnSurvey> surveys_;                // One per column of the sheet.
+  std::map<Notation, const ImportColumn*> settled_;  // A column that only this notation fits.
+  std::vector<ColumnNote> notes_;
 };
 
 }  // namespace

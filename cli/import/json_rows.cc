@@ -78,14 +78,14 @@ struct JsonMember {
   absl::string_view value;
 };
 
-// Returns the members of a valid object, or the elements of a valid array with empty keys.
+// Returns the members of a valid object, or the elements of a valid array with the keys 1, 2, ...
 std::vector<JsonMember> MembersOf(absl::string_view container) {
   const bool keyed = container[0] == '{';
   container = container.substr(1, container.size() - 2);
   std::vector<JsonMember> members;
   for (SkipAny(&container, " \t\r\n"); !container.empty(); SkipAny(&container, ", \t\r\n")) {
     JsonMember& member = members.emplace_back();
-    if (keyed) member.key = CellOfJson(TakeJsonValue(&container)).text;
+    member.key = keyed ? CellOfJson(TakeJsonValue(&container)).text : absl::StrCat(members.size());
     SkipAny(&container, ": \t\r\n");
     member.value = TakeJsonValue(&container);
   }
@@ -136,15 +136,18 @@ class JsonTable {
     const char* counted = text_.data();
     SheetRow row{.line = 1};
     absl::string_view rest = rows_;
+    size_t position = 0;
     for (SkipComments(&rest); !rest.empty(); SkipComments(&rest)) {
+      ++position;
       row.line += std::count(counted, rest.data(), line_end);
       counted = rest.data();
       const absl::string_view value = TakeJsonValue(&rest);
-      if (value[0] != (of_arrays_ ? '[' : '{') || !IsValidJson(value)) {
+      if (!IsValidJson(value)) {
         return absl::InvalidArgumentError(absl::StrCat(
             "line ", row.line, " does not begin a valid JSON ", of_arrays_ ? "array" : "object",
             "; JSON allows no NaN, Infinity, single quotes or comma before a closing bracket"));
       }
+      if (value[0] != (of_arrays_ ? '[' : '{')) return NotARow(row.line, value, position);
       RETURN_IF_ERROR(of_arrays_ ? ReadArray(value, &row) : ReadObject(value, &row));
       if (value.data() != header_) RETURN_IF_ERROR(visit(row));
       SkipAny(&rest, ", \t\r\n");
@@ -153,6 +156,14 @@ class JsonTable {
   }
 
  private:
+  absl::Status NotARow(size_t line, absl::string_view value, size_t position) const {
+    std::string message = absl::StrCat("line ", line, " has ", Excerpt(value), " where a JSON ",
+                                       of_arrays_ ? "array" : "object", " should be");
+    if (in_outer_array_ && value[0] == '[')
+      absl::StrAppend(&message, "; if that array has the rows, use --rows ", position);
+    return absl::InvalidArgumentError(message);
+  }
+
   bool IsWhole(absl::string_view key) const {
     return std::ranges::count(whole_members_, SqlNameFor(key)) > 0;
   }
@@ -163,14 +174,17 @@ class JsonTable {
     SkipComments(&rows_);
     rows_ = absl::StripAsciiWhitespace(absl::StripSuffix(absl::StripAsciiWhitespace(rows_), "```"));
     absl::string_view rest = rows_;
-    const absl::string_view first = absl::StartsWith(rest, "{") ? TakeJsonValue(&rest) : "";
+    in_outer_array_ = StartOfElements(rest) == '{' && options_.json_rows.empty();
+    const bool may_wrap =
+        absl::StartsWith(rest, "{") || (absl::StartsWith(rest, "[") && !options_.json_rows.empty());
+    const absl::string_view first = may_wrap ? TakeJsonValue(&rest) : "";
     SkipComments(&rest);
     if (options_.json_rows == ".") {
       // The values at the top of the file are the rows.
     } else if (!first.empty() && rest.empty() && IsValidJson(first)) {
       RETURN_IF_ERROR(Unwrap(first, notes));
     } else if (!options_.json_rows.empty()) {
-      return absl::InvalidArgumentError("--rows is for a file that is one valid JSON object");
+      return absl::InvalidArgumentError("--rows is for a file that is one valid JSON value");
     }
     if (const char start = StartOfElements(rows_); start == '{' || start == '[' || start == ']') {
       if (!absl::ConsumePrefix(&rows_, "[") || !absl::ConsumeSuffix(&rows_, "]"))
@@ -209,9 +223,11 @@ class JsonTable {
     std::vector<JsonMember> others = MembersOf(object);
     std::erase_if(others,
                   [this](const JsonMember& one) { return one.value.data() == rows_.data(); });
-    notes->push_back(absl::StrCat("The rows are the elements of ", found[0].key, " (see --rows)."));
+    const char* const item = object[0] == '[' ? "item " : "";
+    notes->push_back(
+        absl::StrCat("The rows are the elements of ", item, found[0].key, " (see --rows)."));
     if (!others.empty())
-      absl::StrAppend(&notes->back(), " Everything else is skipped: ", KeysOf(others), ".");
+      absl::StrAppend(&notes->back(), " Everything else is skipped: ", item, KeysOf(others), ".");
     return absl::OkStatus();
   }
 
@@ -292,6 +308,7 @@ class JsonTable {
   std::vector<std::string> whole_members_;
   absl::string_view rows_;
   bool of_arrays_ = false;
+  bool in_outer_array_ = false;  // The file is an array, and its elements are the rows.
   bool has_features_ = false;
   std::map<std::string, size_t> columns_;  // For objects, the column of each key.
   std::optional<size_t> width_;            // For arrays, the length of the first.

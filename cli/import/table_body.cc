@@ -15,7 +15,9 @@ namespace cli {
 
 namespace {
 
-using BodyLines = std::vector<TotalFinder::Line>;
+bool HasEnoughFields(const TableBody& body, const SheetRow& row) {
+  return row.cells.size() >= body.width || body.options.short_rows;
+}
 
 bool RepeatsHeader(const TableBody& body, const SheetRow& row) {
   return body.width > 1 && std::ranges::equal(row.cells, body.headings, {}, &Cell::text);
@@ -53,11 +55,11 @@ class FootnoteFinder {
   void AddBreak() { after_break_ = true; }
 
   // Returns true if the row is a footnote, provided that no data follows it.
-  bool Add(const SheetRow& row, absl::string_view text) {
+  bool Add(const SheetRow& row, absl::string_view text, bool enough_fields) {
     const bool after_break = std::exchange(after_break_, false);
     // Breaks say nothing in a file that has one after most rows.
     if (IsFootnote(row, after_break && 2 * breaks_ < rows_)) {
-      lines_.push_back({row.line, text, row.cells.size() >= width_ && width_ > 1});
+      lines_.push_back({row.line, text, enough_fields && width_ > 1});
       return true;
     }
     lines_.clear();
@@ -100,17 +102,20 @@ class FootnoteFinder {
   BodyLines lines_;
 };
 
-// Quotes the first lines, and counts the others.
-void NoteLines(const BodyLines& lines, absl::string_view predicate,
-               std::vector<std::string>* notes) {
-  constexpr size_t kQuotedMax = 10;
-  for (size_t i = 0; i < std::min(lines.size(), kQuotedMax); ++i) {
-    notes->push_back(
-        absl::StrCat("Line ", lines[i].number, " ", predicate, ": ", Excerpt(lines[i].text)));
+// Returns " (4 such lines: 2,7-9)", in the notation of --skip-lines, or nothing for a single line.
+std::string ListLines(const BodyLines& lines) {
+  constexpr size_t kLengthMax = 200;
+  if (lines.size() == 1) return "";
+  std::string list;
+  size_t next = 0;
+  while (next < lines.size() && list.size() < kLengthMax) {
+    const size_t first = next++;
+    while (next < lines.size() && lines[next].number == lines[next - 1].number + 1) ++next;
+    absl::StrAppend(&list, first == 0 ? "" : ",", lines[first].number);
+    if (next > first + 1) absl::StrAppend(&list, "-", lines[next - 1].number);
   }
-  if (lines.size() <= kQuotedMax) return;
-  notes->push_back(absl::StrCat("More such lines: ", lines.size() - kQuotedMax, ", from line ",
-                                lines[kQuotedMax].number, " to line ", lines.back().number, "."));
+  return absl::StrCat(" (", lines.size(), " such lines: ", list,
+                      next < lines.size() ? ",...)" : ")");
 }
 
 // Whether the row has only text in the typed columns, and stands where a header may: directly below
@@ -131,6 +136,17 @@ void NoteTrimmed(const RecordReader::Trimmed& trimmed, std::vector<std::string>*
 }
 
 }  // namespace
+
+void NoteLines(const BodyLines& lines, absl::string_view predicate,
+               std::vector<std::string>* notes) {
+  constexpr size_t kQuotedMax = 3;
+  for (const TotalFinder::Line& line : lines) {
+    notes->push_back(absl::StrCat("Line ", line.number, " ", predicate, ": ", Excerpt(line.text)));
+    if (lines.size() <= kQuotedMax) continue;
+    notes->back() += ListLines(lines);
+    return;
+  }
+}
 
 absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std::string>* notes) {
   RecordReader reader = start;
@@ -153,13 +169,16 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
       if (empty_rows++ == 0) rows_before_gap = rows;
       footnotes.AddBreak();
     } else if (RepeatsHeader(*this, row)) {
-      headers.push_back({row.line, text});
+      // Among texts it may be a row, as in a file without a header that has its first row twice.
+      const bool doubtful = sample.LikenessOf(row).unlike == 0;
+      (doubtful ? other_headers : headers).push_back({row.line, text, doubtful});
     } else if (may_skip && IsCommentRow(*this, sample, row)) {
-      comments.push_back({row.line, text, row.cells.size() == width});
+      comments.push_back(
+          {row.line, text, HasEnoughFields(*this, row) && row.filled() <= headings.size()});
     } else if (!skipped_lines.contains(row.line)) {
       if (trimmed.count == 0) trimmed.first = std::move(in_row.first);
       trimmed.count += in_row.count;
-      if (!may_skip || footnotes.Add(row, text)) continue;
+      if (!may_skip || footnotes.Add(row, text, HasEnoughFields(*this, row))) continue;
       if (!options.no_header && MayBeHeader(sample, row, rows, rows == rows_before_gap)) {
         other_headers.push_back({row.line, text, /*doubtful=*/true});
       } else if (++rows; totals.Add(row, text)) {
@@ -167,23 +186,13 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
       }
     }
   }
-  absl::Status settled;
-  const auto skip = [&](BodyLines lines, absl::string_view what) {
-    for (const TotalFinder::Line& line : lines) {
-      if (!line.doubtful) skipped_lines.insert(line.number);
-      if (line.doubtful && settled.ok()) settled = Settle(line.number, line.text, what, notes);
-    }
-    std::erase_if(lines, [](const TotalFinder::Line& line) { return line.doubtful; });
-    NoteLines(lines, absl::StrCat("is skipped as ", what, " (see --keep-rows)"), notes);
-  };
   const TotalFinder::Findings found = totals.Finish();
   for (const TotalFinder::Line& line : headers) skipped_lines.insert(line.number);
   NoteLines(headers, "is skipped, since it repeats the header", notes);
-  skip(other_headers, "another header");
-  skip(comments, "a comment");
-  skip(found.totals, "a total of other rows");
-  skip(footnotes.Finish(), "a footnote");
-  RETURN_IF_ERROR(settled);
+  RETURN_IF_ERROR(Skip(other_headers, "another header", notes));
+  RETURN_IF_ERROR(Skip(comments, "a comment", notes));
+  RETURN_IF_ERROR(Skip(found.totals, "a total of other rows", notes));
+  RETURN_IF_ERROR(Skip(footnotes.Finish(), "a footnote", notes));
   NoteLines(found.only_sum, "is imported, although it is the sum of other rows (see --skip-lines)",
             notes);
   NoteLines(found.only_word,
@@ -194,16 +203,25 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
   return absl::OkStatus();
 }
 
-absl::Status TableBody::Settle(size_t line, absl::string_view text, absl::string_view what,
-                               std::vector<std::string>* notes) {
-  const std::string doubt = absl::StrCat(line, " may be data or ", what, ": ", Excerpt(text));
-  if (!options.is_data) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        "line ", doubt, "; import it with --keep-rows, or leave it out with --skip-lines ", line));
+absl::Status TableBody::Skip(const BodyLines& lines, absl::string_view what,
+                             std::vector<std::string>* notes) {
+  if (options.keep_rows) return absl::OkStatus();
+  BodyLines skipped;
+  for (const TotalFinder::Line& line : lines) {
+    const std::string doubt =
+        absl::StrCat(line.number, " may be data or ", what, ": ", Excerpt(line.text));
+    if (line.doubtful && !options.is_data) {
+      BodyLines doubts = lines;
+      std::erase_if(doubts, [](const TotalFinder::Line& one) { return !one.doubtful; });
+      return absl::InvalidArgumentError(absl::StrCat(
+          "line ", doubt, "; import it with --keep-rows, or leave it out with --skip-lines ",
+          line.number, ListLines(doubts)));
+    }
+    if (line.doubtful && options.is_data("Line " + doubt)) continue;
+    skipped_lines.insert(line.number);
+    skipped.push_back(line);
   }
-  if (options.is_data("Line " + doubt)) return absl::OkStatus();
-  skipped_lines.insert(line);
-  notes->push_back(absl::StrCat("Line ", line, " is skipped as ", what, ": ", Excerpt(text)));
+  NoteLines(skipped, absl::StrCat("is skipped as ", what, " (see --keep-rows)"), notes);
   return absl::OkStatus();
 }
 

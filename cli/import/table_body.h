@@ -1,7 +1,7 @@
 // TableBody: the records below the header of a delimited file, and which of them are data.
 //
 // Guarantees:  every record that is not data is named or counted in a note. One that has all its
-//              fields is skipped only if the user says so, or if it has a total's word and its sum.
+//              fields is skipped only if the user says so, or if it is certainly a total.
 #ifndef CLI_IMPORT_TABLE_BODY_H_
 #define CLI_IMPORT_TABLE_BODY_H_
 
@@ -15,8 +15,15 @@
 #include "cli/import/record_reader.h"
 #include "cli/import/sheet.h"
 #include "cli/import/table_sample.h"
+#include "cli/import/totals.h"
 
 namespace cli {
+
+using BodyLines = std::vector<TotalFinder::Line>;
+
+// Gives each of a few lines a sentence. Many lines share one.
+void NoteLines(const BodyLines& lines, absl::string_view predicate,
+               std::vector<std::string>* notes);
 
 struct TableBody {
   RecordReader start;
@@ -28,10 +35,10 @@ struct TableBody {
 
   // Reads all records, and adds the totals, comments and footnotes to `skipped_lines`.
   absl::Status FindOtherRows(const TableSample& sample, std::vector<std::string>* notes);
-  // Asks whether a line that looks like `what` is data, and skips it if not. Fails if nobody can be
-  // asked.
-  absl::Status Settle(size_t line, absl::string_view text, absl::string_view what,
-                      std::vector<std::string>* notes);
+  // Skips the lines, which look like `what`, unless the user keeps them. Asks about each doubtful
+  // one, and fails if nobody can be asked.
+  absl::Status Skip(const BodyLines& lines, absl::string_view what,
+                    std::vector<std::string>* notes);
   absl::Status ForEachRow(const RowVisitor& visit) const;
 };
 

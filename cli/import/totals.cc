@@ -45,8 +45,31 @@ int SignificantDigits(absl::string_view number) {
 
 TotalFinder::TotalFinder(size_t width) : sums_(width), starts_{sums_}, has_gaps_(width) {}
 
-TotalFinder::Candidate TotalFinder::Examine(const SheetRow& row, absl::string_view text) const {
+void TotalFinder::ReadLabel(absl::string_view cell, Candidate* row) {
   constexpr size_t kLabelLengthMax = 80;
+  const bool is_long = cell.size() > kLabelLengthMax;
+  row->dated |= !is_long && std::ranges::any_of(cell, absl::ascii_isdigit);
+  if (is_long || std::ranges::all_of(cell, [](char c) { return c >= ' ' && c <= ':'; })) {
+    row->other_word = true;
+    return;
+  }
+  const std::string label = absl::AsciiStrToLower(cell);
+  for (const absl::string_view word :
+       absl::StrSplit(label, absl::ByAnyChar(" :-_*()[],./="), absl::SkipEmpty())) {
+    const bool for_total = IsWordForTotal(word);
+    row->mean_word |= IsWordForMean(word);
+    row->total_word |= for_total;
+    row->only_total_word |= for_total && word.size() + 1 >= label.size();
+    row->other_word |= !for_total && word != "grand" && word != "sub";
+  }
+}
+
+TotalFinder::Line TotalFinder::AsTotal(const Candidate& row, const Match& match) {
+  const bool certain = row.total_word && !row.other_word && match.different == 0 && !match.rounded;
+  return {row.line.number, row.line.text, !certain};
+}
+
+TotalFinder::Candidate TotalFinder::Examine(const SheetRow& row, absl::string_view text) const {
   Candidate candidate{.line = {row.line, text}};
   candidate.amounts.resize(sums_.size());
   bool lacks_label = false;
@@ -70,17 +93,7 @@ TotalFinder::Candidate TotalFinder::Examine(const SheetRow& row, absl::string_vi
     }
     if (amounts[0] || amounts[1]) continue;
     if (candidate.labels++ == 0) candidate.first_label = column;
-    if (cell.size() > kLabelLengthMax) continue;
-    candidate.dated |= std::ranges::any_of(cell, absl::ascii_isdigit);
-    if (std::ranges::all_of(cell, [](char c) { return c >= ' ' && c <= ':'; })) continue;
-    const std::string label = absl::AsciiStrToLower(cell);
-    for (const absl::string_view word :
-         absl::StrSplit(label, absl::ByAnyChar(" :-_*()[],./="), absl::SkipEmpty())) {
-      candidate.mean_word |= IsWordForMean(word);
-      if (!IsWordForTotal(word)) continue;
-      candidate.total_word = true;
-      candidate.only_total_word |= word.size() + 1 >= label.size();
-    }
+    ReadLabel(cell, &candidate);
   }
   candidate.unlabelled = lacks_label && candidate.labels == 0;
   return candidate;
@@ -102,7 +115,9 @@ TotalFinder::Match TotalFinder::Compare(const Candidate& row, const Sums& start)
       // A row that calls itself a total may be the sum of the values before they were rounded.
       double slack = is_mean || row.total_word ? std::pow(10.0, amount->last_place) / 2 : 0;
       if (!is_mean) slack = std::min(slack * (terms + 1), std::abs(expected) / 200);
-      different = std::abs(amount->value - expected) > slack + (1e-11 * std::abs(all.value)) + 1e-9;
+      const double error =
+          std::abs(amount->value - expected) - (1e-11 * std::abs(all.value)) - 1e-9;
+      different = error > slack;
       // The third row of many tables has the number 3.
       const bool counts =
           amount->value == 3 && terms == 2 && !(row.total_word && row.first_label < column);
@@ -111,6 +126,7 @@ TotalFinder::Match TotalFinder::Compare(const Candidate& row, const Sums& start)
       if (!equal) continue;
       match.terms = std::max(match.terms, all.nonzero - before.nonzero);
       match.digits += amount->digits;
+      match.rounded |= error > 0;
     }
     match.equal += equal ? 1 : 0;
     match.different += different ? 1 : 0;
@@ -135,7 +151,9 @@ bool TotalFinder::Confirms(const Candidate& row, const Match& match) const {
 bool TotalFinder::EndsGroup(const Candidate& row) {
   if (!row.total_word && !row.mean_word && !row.unlabelled) return false;
   for (size_t open = starts_.size(); open > 0; --open) {
-    if (!Confirms(row, Compare(row, starts_[open - 1]))) continue;
+    const Match match = Compare(row, starts_[open - 1]);
+    if (!Confirms(row, match)) continue;
+    findings_.totals.push_back(AsTotal(row, match));
     starts_.resize(open);
     starts_.push_back(sums_);
     return true;
@@ -146,8 +164,6 @@ bool TotalFinder::EndsGroup(const Candidate& row) {
 bool TotalFinder::Add(const SheetRow& row, absl::string_view text) {
   Candidate candidate = Examine(row, text);
   if (EndsGroup(candidate)) {
-    candidate.line.doubtful = !candidate.total_word && !candidate.mean_word;
-    findings_.totals.push_back(candidate.line);
     last_.reset();
     return true;
   }
@@ -181,7 +197,7 @@ bool TotalFinder::Add(const SheetRow& row, absl::string_view text) {
 
 TotalFinder::Findings TotalFinder::Finish() {
   if (last_ && last_match_.is_beyond_chance() && !last_->dated && !last_->mean_word) {
-    findings_.totals.push_back({last_->line.number, last_->line.text, !last_->total_word});
+    findings_.totals.push_back(AsTotal(*last_, last_match_));
   } else if (last_ && last_match_.is_exact() && !last_->mean_word) {
     findings_.only_sum.push_back(last_->line);
   } else if (last_ && last_->total_word && !last_->only_total_word) {
@@ -190,7 +206,7 @@ TotalFinder::Findings TotalFinder::Finish() {
   // Statistics often begin with the total.
   const Match top = first_ ? Compare(*first_, after_first_) : Match{};
   if (first_ && first_->total_word && top.terms > 1 && Confirms(*first_, top)) {
-    findings_.totals.insert(findings_.totals.begin(), first_->line);
+    findings_.totals.insert(findings_.totals.begin(), AsTotal(*first_, top));
     std::erase_if(findings_.only_word,
                   [this](const Line& line) { return line.number == first_->line.number; });
   } else if (top.is_beyond_chance()) {

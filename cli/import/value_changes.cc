@@ -56,17 +56,22 @@ absl::Status ValueChanges::Add(const SheetRow& row) {
   return absl::OkStatus();
 }
 
-void ValueChanges::Describe(std::vector<std::string>* notes) const {
+void ValueChanges::Describe(std::vector<ColumnNote>* notes) const {
   for (const Example& example : examples_) {
     std::string becomes = absl::StrCat("becomes ", Excerpt(example.after));
     if (!column_->unit.empty() && absl::StrContains(example.before.text, column_->unit))
       absl::StrAppend(&becomes, ", without the sign ", column_->unit);
-    notes->push_back(absl::StrCat("In ", column_->Say(example.before, becomes),
-                                  HowOften(&example == &examples_.back() ? changed_ : 1)));
+    notes->push_back({absl::StrCat(static_cast<int>(column_->notation), column_->unit,
+                                   CharacterKinds(example.before.text).to_string(),
+                                   CharacterKinds(example.after).to_string()),
+                      column_->name,
+                      absl::StrCat("In ", column_->Say(example.before, becomes),
+                                   HowOften(&example == &examples_.back() ? changed_ : 1))});
   }
   for (const auto& [word, use] : null_words_) {
     notes->push_back(
-        absl::StrCat("In ", column_->Say({use.line, word}, "becomes NULL"), HowOften(use.count)));
+        {"NULL " + word, column_->name,
+         absl::StrCat("In ", column_->Say({use.line, word}, "becomes NULL"), HowOften(use.count))});
   }
 }
 

@@ -18,6 +18,12 @@
 
 namespace cli {
 
+struct ColumnNote {
+  std::string kind;  // Notes of one kind are shown as one.
+  std::string column;
+  std::string sentence;
+};
+
 class ValueChanges {
  public:
   explicit ValueChanges(const ImportColumn* column) : column_(column) {}
@@ -25,7 +31,7 @@ class ValueChanges {
   // Fails if the column cannot hold the row's value whole.
   absl::Status Add(const SheetRow& row);
   // Appends a sentence for each example, with its line and the value before and after.
-  void Describe(std::vector<std::string>* notes) const;
+  void Describe(std::vector<ColumnNote>* notes) const;
 
  private:
   struct Example {

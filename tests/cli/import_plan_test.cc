@@ -301,7 +301,8 @@ TEST(ImportRows, FootnotesAndCommentsAreNotRows) {
   const std::vector<FileCase> footnotes = {
       {head + "1) estimated\nSource: our books\n", "A|15 / B|27",
        "Line 4 is skipped as a footnote"},
-      {head + "______\na\nb\nc\nd\n© us\ne\n", "A|15 / B|27", "Line 10 is skipped as a footnote"},
+      {head + "______\na\nb\nc\nd\n© us\ne\n", "A|15 / B|27",
+       "as a footnote (see --keep-rows): \"______\" (7 such lines: 4-10)"},
       {head + "\nNote: sales, not orders\n", "A|15 / B|27", "Line 5 is skipped as a footnote"},
       {"# made by us, today\nshop,sold\nA,15\n# closed, for now\nB,27\n", "A|15 / B|27",
        "Line 4 is skipped as a comment", "shop text, sold bigint"}};
@@ -364,6 +365,77 @@ TEST(ImportRows, ARowWithAllItsFieldsIsNotDroppedOnAGuess) {
   ExpectImports({{doubtful[1].text, "A|130 / B|75 / C|60 / D|265", ""}},
                 {.layout = {.is_data = is_data}});
   ExpectImports({{"who,points\nA,15\nB,27\nTotal,42\nSource: us\n", "A|15 / B|27", "Line 5"}});
+}
+
+TEST(ImportRows, ATotalIsCertainOnlyWithABareWordAndTheExactSum) {
+  const std::string head = "shop,sold\nA,100\nB,200\n";
+  const std::string doubt = " may be data or a total";
+  ExpectImports({
+      {"film,oscars\nAlien,1\nTotal Recall,1\nHeat,0\nUp,2\n", "error", "line 3" + doubt},
+      {"film,minutes\nAlien,117\nHeat,125\nMean Girls,121\nUp,96\n", "error", "line 4" + doubt},
+      {"company,staff\nTotal Energies,300\nShell,100\nBP,200\n", "error", "line 2" + doubt},
+      {"firm,town,staff\nA,Ulm,100\nB,Rome,200\nTotal,Paris,300\n", "error", "line 4" + doubt},
+      {"firm,ships,staff\nA,1,500\nB,4,700\nTotal,5,900\n", "error", "line 4" + doubt},
+      {head + "Total,301\n", "error", "line 4" + doubt},
+      {head + "Total 2024,300\n", "error", "line 4" + doubt},
+      {head + "Sub-total,300\nGrand total:,300\n", "A|100 / B|200", "Line 5 is skipped"},
+  });
+}
+
+TEST(ImportRows, ALineThatCouldBeARowIsInDoubt) {
+  const std::string marks = "name,,\nAda,n/a,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n";
+  const std::string twice = "a,b\nx,y\na,b\nz,w\na,b\n";
+  ExpectImports({
+      {marks, "error", "line 2 may be data or a title"},
+      {"name,,\nAda,,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n", "error", "line 2 may be data"},
+      {"Owner;Kim\nBranch;West\nDay;Paid\n2024-05-13;5\n", "error", "use --header-line 3"},
+      {"# by us, today\nshop,sold\nA,15\n", "error", "line 1 may be a title, the header or data"},
+      {"a,b\nx,1\na,b\nz,2\n", "x|1 / z|2", "Line 3 is skipped, since it repeats the header"},
+      {twice, "error", "--skip-lines 3 (2 such lines: 3,5)"},
+      {"a,b,\nx,1,\n# y,many,\nz,2,\n", "error", "line 3 may be data or a comment"},
+  });
+  const FileCase kept = {marks, "Ada|n/a|n/a / Ben|absent|absent / Cy|1|2 / Do|3|4", "differs"};
+  ExpectImports({kept, {twice, "x|y / a|b / z|w / a|b", ""}}, {.layout = {.keep_rows = true}});
+  ExpectImports({kept}, {.layout = {.is_data = [](const std::string&) { return true; }}});
+  const std::string films = "title,year\nAlien,1979\nHeat,1995\n";
+  ExpectImports({{films + "Mission: Impossible\n", "error", "line 4 may be data or a footnote"},
+                 {films + "# Alive\nUp,2009\n", "error", "line 4 may be data or a comment"}},
+                {.layout = {.short_rows = true}});
+}
+
+TEST(ImportRows, AFlagThatNamesALineAfterTheEndIsReported) {
+  const std::string text = "a\n1\n2\n";
+  ExpectImports({{text, "1 / 2", "--skip-lines names line 30, but the file ends with line 3"}},
+                {.layout = {.skip_lines = {{30, 30}}}});
+  ExpectImports({{text, "error", "--header-line names line 4"}}, {.layout = {.header_line = 4}});
+  ExpectImports({{"a\n1\n2", "1", ""}}, {.layout = {.skip_lines = {{3, 999}}}});
+}
+
+TEST(ImportNotes, SentencesOfOneKindAreGrouped) {
+  EXPECT_EQ(ImportText("a,b,c\n-.27,-.5,-.1\n").said,
+            R"(In line 2, column a: "-.27" becomes "-0.27". The same holds for values in b, c.)");
+  EXPECT_EQ(ImportText("a,b\n1,2\n3,4\nx,y\n").said,
+            R"(In line 4, column a: "x" differs from the other values, so the column is text )"
+            "(see --null, --skip-lines). The same holds for values in b.");
+  std::string comment;
+  for (int i = 0; i < 29; ++i) comment += "# note\n";
+  EXPECT_EQ(ImportText(comment + "a,b\nx,1\n").said,
+            R"(Line 1 is skipped as a title (see --header-line): "# note" (29 such lines: 1-29))");
+  ExpectImports({{"a,b\n$5,€7\n", "5|7", "without the sign €"}});
+}
+
+TEST(ImportNotes, AMessageNamesTheCauseAndTheFlag) {
+  const std::string paged = R"([{"page":1,"total":2},[{"land":"AT","v":1},{"land":"BE","v":2}]])";
+  ExpectImports({
+      {paged, "error", "if that array has the rows, use --rows 2"},
+      {"{\"a\": 1}\n7\n", "error", R"(line 2 has "7" where a JSON object should be)"},
+      {"land,rate\nAT,5.1\nBE,:\nDE,3.2 p\nFR,..\n", "AT|5.1 / BE|: / DE|3.2 p / FR|..",
+       R"(line 3, column rate: ":" differs)"},
+      {"start,end\n03/04/2024,25/04/2024\n", "error",
+       R"(column end has "25/04/2024", so use --dates dmy)"},
+      {"start,end\n03/04/2024,04/25/2024\n", "error", "so use --dates mdy"},
+  });
+  ExpectImports({{paged, "AT|1 / BE|2", "skipped: item 1"}}, {.layout = {.json_rows = "2"}});
 }
 
 TEST(ImportRows, QuotesBetweenTabsMayBeText) {

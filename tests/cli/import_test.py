@@ -141,10 +141,12 @@ class Import(unittest.TestCase):
         self.assertEqual(["1.50|{2.00}|calm"], self.rows())
 
     def test_a_report_keeps_its_codes_and_loses_its_totals(self):
-        shown = self.load('user,ip,phone,isbn,paid\n'
-                          'kim,10.200.130.140,612 345 678,="0012","$1,000.50"\n'
-                          'lee,10.200.130.141,698 765 432,="0345",($0.25)\n'
-                          'Total paid,,,,"$1,000.25"\nSource: our books\n')
+        report = ('user,ip,phone,isbn,paid\n'
+                  'kim,10.200.130.140,612 345 678,="0012","$1,000.50"\n'
+                  'lee,10.200.130.141,698 765 432,="0345",($0.25)\n'
+                  'Total paid,,,,"$1,000.25"\nSource: our books\n')
+        self.assertIn("line 4 may be data or a total", self.load(report, status=1))
+        shown = self.load(report.replace("Total paid", "Grand total"))
         self.assertEqual(["kim|10.200.130.140|612 345 678|0012|1000.50",
                           "lee|10.200.130.141|698 765 432|0345|-0.25"], self.rows())
         for note in ('line 3, column paid: "($0.25)" becomes "-0.25"', "without the sign $",
