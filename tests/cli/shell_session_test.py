@@ -181,13 +181,17 @@ class Shell(unittest.TestCase):
             LANGUAGE sql AS 'SELECT 1'; CREATE EXTENSION pg_trgm;
             CREATE TABLE boss (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY);
             CREATE TABLE hand (boss int REFERENCES boss, pay numeric(7, 2) CHECK (pay > 9));
+            CREATE TABLE tags (id serial PRIMARY KEY, m int REFERENCES m,
+                               tag text COLLATE "C" UNIQUE DEFERRABLE INITIALLY DEFERRED);
+            CREATE VIEW safe WITH (security_barrier = true) AS TABLE boss WITH CHECK OPTION;
             CREATE INDEX by_pay ON hand (pay DESC); COMMENT ON TABLE hand IS 'the crew'""")
         psql = ["psql", "-X", f"postgresql://isochron@{self.node.sql_address}"]
         for command, facts in {
             "\\d": ["partitioned table"], "\\di": ["m_pkey", "low_pkey"],
             "\\d m": ["Partitioned table", "m_pkey", "RANGE (a)", "own", "b > 3", "guard"],
             "\\d+ m": ["low", "FOR VALUES FROM (1) TO (9)"],
-            "\\d low": ["FOR VALUES FROM (1) TO (9)", "news"], "\\df": ["keep"],
+            "\\d low": ["FOR VALUES FROM (1) TO (9)", "news", "tags_m_fkey"],
+            "\\df": ["keep"],
             "\\du": ["Superuser", "Create DB", "{staff}"], "\\sf keep": ["RETURN new"],
             "\\dp m": ["ada=r/isochron", "staff=w/isochron", "own"], "\\z m": ["ada=r/isochron"],
             "\\dt": ["boss", "hand", "low"], "\\dt+ hand": ["the crew"], "\\dv": ["seen"],
@@ -197,7 +201,10 @@ class Shell(unittest.TestCase):
             "\\dconfig work_mem": ["4MB"], "\\df tidy": ["n integer"], "\\sv seen": ["FROM t"],
             "\\d tickets": ["Sequence", "77"], "\\d+ seen": ["View", "FROM t"],
             "\\d kept": ["Materialized view", "uno"], "\\d pair": ["Composite type", "one"],
-            "\\d by_pay": ["Index", "btree"],
+            "\\d by_pay": ["Index", "btree"], "\\d tags_id_seq": ["tags.id"],
+            "\\d tags": ["PRIMARY KEY", "DEFERRABLE INITIALLY DEFERRED", "C"],
+            "\\d+ safe": ["security_barrier=true", "check_option=cascaded"],
+            "\\sv safe": ["security_barrier"],
             "\\d boss": ["generated always as identity", "boss_pkey", "hand_boss_fkey"],
             "\\d hand": ["numeric(7,2)", "by_pay", "pay DESC", "pay > 9", "REFERENCES boss(id)"],
         }.items():
@@ -206,6 +213,27 @@ class Shell(unittest.TestCase):
                     output = self.run_command(*client, "-c", command)
                     self.assertEqual([], [fact for fact in facts if fact not in output], output)
                     self.assertNotRegex(output, "ERROR|pg_monitor|finalize")
+        self.assertIn('text COLLATE "C"', self.run_command(*self.shell, "-c", "\\d tags"))
+        for command in "\\d", "\\dt", "\\dv", "\\dm", "\\ds", "\\di":
+            theirs, ours = ([line.split("|")[:2] for line in
+                             self.run_command(*client, "-At", "-c", command).splitlines()]
+                            for client in (psql, self.shell))
+            self.assertEqual(theirs, ours, command)
+        self.assertEqual("public\nsales\n", self.run_command(*self.shell, "-At", "-c", "\\dn"))
+
+    def test_the_definition_of_a_view_keeps_its_options(self):
+        self.node.sql("CREATE VIEW safe WITH (security_invoker) AS TABLE t WITH LOCAL CHECK OPTION")
+        options = "SELECT reloptions FROM pg_class WHERE relname = 'safe'"
+        before = self.node.sql(options)
+        self.node.sql(self.run_command(*self.shell, "-c", "\\sv safe"))
+        self.assertIn("check_option=local", before[0])
+        self.assertEqual(before, self.node.sql(options))
+
+    def test_every_role_may_list_the_roles(self):
+        self.node.sql("CREATE ROLE ada; GRANT SELECT ON t TO ada")
+        for role, has_password in ("isochron", "f"), ("ada", ""):
+            self.assertEqual(f"ada|f|{has_password}||{{}}\n", self.run_command(
+                *self.shell, "-qAt", "-c", f"SET ROLE {role}", "-c", "\\du ada"))
 
     def test_an_export_has_no_false_row(self):
         self.node.sql("INSERT INTO t VALUES ('a')")
