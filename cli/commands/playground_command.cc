@@ -7,6 +7,7 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -60,6 +61,7 @@ class PlaygroundCommand final : public Command {
         ->needs(chapter_);
     command->add_option("--without", script_.without, "The rule that is off in the run")
         ->needs(chapter_);
+    command_ = command;
     command->add_option("--seed", seed_, "Decides what the action dice does")
         ->capture_default_str()
         ->needs(chapter_);
@@ -91,6 +93,8 @@ class PlaygroundCommand final : public Command {
   int Replay() {
     if (!absl::SimpleAtoi(seed_, &script_.seed))
       return Refuse(absl::InvalidArgumentError("the seed must be a whole number"));
+    if (!absl::StrContains(script_.actions, "dice"))
+      WarnOfIdleFlags(*command_, {"--seed"}, "without the action dice");
     bool broken = false;
     const absl::Status played =
         playground::Replay(script_, [&broken](const playground::Board& board, playground::Game*) {
@@ -109,6 +113,7 @@ class PlaygroundCommand final : public Command {
   playground::Script script_;
   std::string seed_ = "1";
   std::string tour_;
+  const CLI::App* command_ = nullptr;
   CLI::Option* chapter_ = nullptr;
   const CLI::Option* tour_option_ = nullptr;
 };

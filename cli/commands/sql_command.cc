@@ -1,11 +1,13 @@
 // isochron sql: the shell.
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/match.h"
 #include "cli/client/sql_target.h"
 #include "cli/command.h"
 #include "cli/connection_flags.h"
@@ -101,6 +103,13 @@ CLI::Option* SqlCommand::AddAssignment(const char* flags, const std::string& ass
   return sql_->add_option_function<std::string>(flags, add, help)->trigger_on_parse();
 }
 
+// Whether no command of the shell, such as \a, can come.
+bool HasOnlySql(const std::vector<ShellScript>& scripts) {
+  return !scripts.empty() && std::ranges::none_of(scripts, [](const ShellScript& script) {
+    return script.is_file || absl::StrContains(script.text, '\\');
+  });
+}
+
 int SqlCommand::Run() {
   absl::StatusOr<std::vector<SqlTarget>> targets = connection_.Targets();
   if (!targets.ok()) return Refuse(targets.status());
@@ -114,6 +123,8 @@ int SqlCommand::Run() {
     WarnOfIdleFlags(*sql_, {"-A", "-x", "-t", "-F", "-R"}, "with --json");
   } else if (sql_->count("--csv") > 0) {
     WarnOfIdleFlags(*sql_, {"-A", "-F", "-R"}, "with --csv");
+  } else if (sql_->count("-A") + sql_->count("-P") == 0 && HasOnlySql(options_.scripts)) {
+    WarnOfIdleFlags(*sql_, {"-F", "-R"}, "without -A");
   }
   return RunShell(options_);
 }
