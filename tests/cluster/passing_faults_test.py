@@ -233,6 +233,19 @@ class NodeAlone(LoadedNodes):
         self.start()
         self.expect_all_rows("000001")
 
+    def test_a_demo_says_that_it_waits_for_its_disk(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        demo = [*self.prefix, ISOCHRON, "demo", "--data", f"{folder}/data",
+                "--port-offset", "21000"]
+        said = pathlib.Path(folder, "said")
+        with self.fault("sync", "*/store/*"), said.open("wb") as errors:
+            with subprocess.Popen(demo, stdout=subprocess.DEVNULL, stderr=errors) as process:
+                try:
+                    until("the cause", lambda: re.search(
+                        rb"waiting_for_disk node=1 .*Input/output error", said.read_bytes()))
+                finally:
+                    process.kill()
+
     def test_what_was_set_aside_is_served_from_the_start(self):
         set_aside(self.nodes[0])
         self.start()
