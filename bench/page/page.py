@@ -25,7 +25,7 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGE = "docs/operate/performance.md"
 # These are commands of `isochron bench`, and these have executables. The others are in Python.
 BUILT_IN = ("commit-wait", "paxos", "transactions")
-EXECUTABLES = ("loops", "runtime")
+EXECUTABLES = ("loops", "runtime", "scale")
 # Only a benchmark that hangs should take this long.
 MINUTES_MAX = 15
 

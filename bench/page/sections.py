@@ -89,4 +89,5 @@ SECTIONS = {
     "drill": Section("backup", "--part drill --nodes 1 --gigabytes 1 --cache 128", tables.drill),
     "moves": Section("shards", "--only leads,splits"),
     "idle-shards": Section("shards", "--only idle"),
+    "large-clusters": Section("scale", table=tables.large_clusters),
 }

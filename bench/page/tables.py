@@ -147,3 +147,17 @@ def commit_wait(lines: Lines) -> str:
 def calls(lines: Lines) -> str:
     references = ("raw gRPC callback", "mutex and condition variable")
     return figures([line for line in lines if line.get("reference") in references])
+
+
+def large_clusters(lines: Lines) -> str:
+    """Shows a column for each size. A figure's name begins with its size, NODESxSHARDS_PER_NODE."""
+    rows: dict[str, dict[str, str]] = {}
+    for line in lines:
+        size, name = line["figure"].split(": ")
+        unit = "" if line["unit"] == "nodes" else line["unit"]
+        rows.setdefault(name, {})[size.partition("x")[0]] = amount(line["value"], unit)
+    sizes = list(rows["partners"])
+    return table(
+        ["figure", *(f"{nodes} nodes" for nodes in sizes)],
+        ([name, *(cells[nodes] for nodes in sizes)] for name, cells in rows.items()),
+    )

@@ -106,6 +106,14 @@ class Rewriting(unittest.TestCase):
         self.check_failure("money was lost, or a transfer failed", f"echo '{json.dumps([lost])}'",
                            replace(FIRST, table=SECTIONS["growth"].table))
 
+    def test_large_clusters_have_a_column_for_each_size(self):
+        lines = [{"figure": f"{nodes}x100: {name}", "value": nodes * factor, "unit": unit}
+                 for nodes in (10, 30)
+                 for name, factor, unit in (("partners", 0.5, "nodes"), ("heap", 2, "MB"))]
+        self.assertEqual(SECTIONS["large-clusters"].table(lines).splitlines(), [
+            "| figure | 10 nodes | 30 nodes |", "|---|---|---|", "| partners | 5 | 15 |",
+            "| heap | 20 MB | 60 MB |"])
+
 
 class Manual(unittest.TestCase):
     def test_the_page_has_the_markers_of_all_sections_and_no_others(self):
