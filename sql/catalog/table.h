@@ -1,7 +1,7 @@
 // Table: a relation or a type, as plain values that plans and codecs read.
 //
-// Expressions and queries are kept as SQL text. In that text, the names of user-defined relations
-// and types are qualified, so it means the same under any search path.
+// Its expressions and queries are resolved syntax trees (definition.h), so they mean the same under
+// any search path.
 #ifndef SQL_CATALOG_TABLE_H_
 #define SQL_CATALOG_TABLE_H_
 
