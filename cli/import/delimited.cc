@@ -127,49 +127,41 @@ size_t HeaderIn(const TableSample& sample, const LayoutOptions& options) {
   return options.no_header || options.header_line != 0 ? 0 : sample.FindHeader();
 }
 
-TotalFinder::Line DoubtfulLine(RecordReader* reader, size_t line) {
-  while (reader->line() < line) reader->SkipLine();
-  return {line, reader->line_text(), /*doubtful=*/true};
+absl::string_view TextOfLine(RecordReader reader, size_t line) {
+  while (reader.line() < line) reader.SkipLine();
+  return reader.line_text();
 }
 
-// Returns the index of the header. A line above the likely one is in doubt if it fills all fields,
-// or has them all and follows a line that could be its header.
-absl::StatusOr<size_t> SettleHeader(const TableSample& sample, TableBody* body,
-                                    std::vector<std::string>* notes) {
+// Fails if a line above the likely header could be a row, unless the user says that it is none. It
+// could be one if it fills all fields, or has several values and follows a possible header.
+absl::Status CheckTitles(const TableSample& sample, size_t header, const TableBody& body) {
   const std::vector<SheetRow>& rows = sample.rows();
-  const size_t likely = HeaderIn(sample, body->options);
   const auto fits = [&](size_t i) {
-    return rows[i].cells.size() >= sample.width() && rows[i].filled() <= sample.width();
+    return (rows[i].cells.size() >= sample.width() || body.options.short_rows) &&
+           rows[i].filled() <= sample.width();
   };
-  RecordReader reader = body->start;
-  BodyLines doubts;
-  for (size_t i = 0; i < likely; ++i) {
-    if (fits(i) ? rows[i].filled() == sample.width() || (i > 0 && fits(i - 1))
-                : body->options.short_rows && i > 0 && fits(i - 1))
-      doubts.push_back(DoubtfulLine(&reader, rows[i].line));
+  for (size_t i = 0; i < header; ++i) {
+    const bool is_full = fits(i) && rows[i].filled() == sample.width();
+    const bool follows_header = i > 0 && fits(i) && fits(i - 1);
+    // An empty line ends the titles.
+    const bool in_table = rows[header].line - rows[i].line == header - i &&
+                          (rows[i].filled() > 1 || body.options.short_rows);
+    if (!is_full && !(follows_header && in_table)) continue;
+    const std::string doubt = absl::StrCat(rows[i].line, " may be a title, the header or data: ",
+                                           Excerpt(TextOfLine(body.start, rows[i].line)));
+    if (body.options.is_data && !body.options.is_data("Line " + doubt)) continue;
+    return absl::InvalidArgumentError(
+        absl::StrCat("line ", doubt, "; use --header-line ", rows[header].line, ", --header-line ",
+                     rows[follows_header ? i - 1 : i].line, " or --no-header"));
   }
-  const absl::Status settled = body->Skip(doubts, "a title", notes);
-  for (const TotalFinder::Line& line : doubts) {
-    if (body->skipped_lines.contains(line.number)) continue;
-    const size_t i = std::ranges::find(rows, line.number, &SheetRow::line) - rows.begin();
-    if (i > 0 && fits(i - 1) && !body->skipped_lines.contains(rows[i - 1].line)) {
-      RETURN_IF_ERROR(settled);
-      return i - 1;
-    }
-    return absl::InvalidArgumentError(absl::StrCat(
-        "line ", line.number, " may be a title, the header or data: ", Excerpt(line.text),
-        "; use --header-line ", rows[likely].line, ", --header-line ", line.number,
-        " or --no-header"));
-  }
-  return likely;
+  return absl::OkStatus();
 }
 
 void SkipTitles(size_t end, TableBody* body, std::vector<std::string>* notes) {
   BodyLines titles;
   for (RecordReader& reader = body->start; reader.line() < end; reader.SkipLine()) {
     body->after_comments |= absl::StartsWith(reader.line_text(), "#");
-    if (!reader.line_text().empty() && !body->skipped_lines.contains(reader.line()))
-      titles.push_back({reader.line(), reader.line_text()});
+    if (!reader.line_text().empty()) titles.push_back({reader.line(), reader.line_text()});
   }
   NoteLines(titles, "is skipped as a title (see --header-line)", notes);
 }
@@ -192,9 +184,13 @@ absl::Status ReadHeader(const TableSample& sample, size_t index, TableBody* body
     body->headings.push_back(std::move(cell.text));
   }
   if (!sample.IsUnits(index + 1)) return absl::OkStatus();
-  RecordReader reader = body->start;
-  return body->Skip({DoubtfulLine(&reader, sample.rows()[index + 1].line)},
-                    "the units of the columns", &sheet->notes);
+  const size_t line = sample.rows()[index + 1].line;
+  const absl::Status settled =
+      body->Skip({{line, TextOfLine(body->start, line), /*doubtful=*/true}},
+                 "the units of the columns", &sheet->notes);
+  if (settled.ok()) return settled;
+  return absl::InvalidArgumentError(
+      absl::StrCat(settled.message(), "; if it is the header, use --header-line ", line));
 }
 
 std::string DescribeSeparator(char separator) {
@@ -229,7 +225,8 @@ absl::StatusOr<Sheet> ReadDelimited(absl::string_view text, const LayoutOptions&
     if (!*layout.quotes) sample = TableSample(text, layout, first_line);
   }
   TableBody body{.start = RecordReader(text, layout), .options = layout};
-  ASSIGN_OR_RETURN(const size_t header, SettleHeader(sample, &body, &sheet.notes));
+  const size_t header = HeaderIn(sample, layout);
+  RETURN_IF_ERROR(CheckTitles(sample, header, body));
   // Without a header, a first record that is malformed must not pass for a title.
   SkipTitles(layout.no_header ? first_line : sample.rows()[header].line, &body, &sheet.notes);
   if (layout.no_header) {

@@ -312,9 +312,11 @@ class ImportPlanner {
     if (short_year) {
       Note(*column, best->misfit, "has no century, so the column is text (see --first-year)");
     } else if (best->misfit && best->fits > 0) {
+      const bool is_odd = best->fits >= best->misfits;
       Note(*column, best->misfit,
-           absl::StrCat("differs from the other values, so the column is text (see --null",
-                        sheet_.json ? ")" : ", --skip-lines)"));
+           absl::StrCat("differs from ", is_odd ? "the" : "some",
+                        " other values, so the column is text (see --null",
+                        is_odd && !sheet_.json ? ", --skip-lines)" : ")"));
     }
     return absl::OkStatus();
   }

@@ -159,7 +159,10 @@ class JsonTable {
   absl::Status NotARow(size_t line, absl::string_view value, size_t position) const {
     std::string message = absl::StrCat("line ", line, " has ", Excerpt(value), " where a JSON ",
                                        of_arrays_ ? "array" : "object", " should be");
-    if (in_outer_array_ && value[0] == '[')
+    const auto is_array = [](const JsonMember& member) { return member.value[0] == '['; };
+    // With several arrays, that advice would lose the rows of the others.
+    if (value[0] == '[' && IsValidJson(outer_array_) &&
+        std::ranges::count_if(MembersOf(outer_array_), is_array) == 1)
       absl::StrAppend(&message, "; if that array has the rows, use --rows ", position);
     return absl::InvalidArgumentError(message);
   }
@@ -174,7 +177,7 @@ class JsonTable {
     SkipComments(&rows_);
     rows_ = absl::StripAsciiWhitespace(absl::StripSuffix(absl::StripAsciiWhitespace(rows_), "```"));
     absl::string_view rest = rows_;
-    in_outer_array_ = StartOfElements(rest) == '{' && options_.json_rows.empty();
+    if (StartOfElements(rest) == '{' && options_.json_rows.empty()) outer_array_ = rest;
     const bool may_wrap =
         absl::StartsWith(rest, "{") || (absl::StartsWith(rest, "[") && !options_.json_rows.empty());
     const absl::string_view first = may_wrap ? TakeJsonValue(&rest) : "";
@@ -308,7 +311,7 @@ class JsonTable {
   std::vector<std::string> whole_members_;
   absl::string_view rows_;
   bool of_arrays_ = false;
-  bool in_outer_array_ = false;  // The file is an array, and its elements are the rows.
+  absl::string_view outer_array_;  // The whole file, if it begins as an array of objects.
   bool has_features_ = false;
   std::map<std::string, size_t> columns_;  // For objects, the column of each key.
   std::optional<size_t> width_;            // For arrays, the length of the first.

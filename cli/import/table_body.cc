@@ -15,8 +15,9 @@ namespace cli {
 
 namespace {
 
-bool HasEnoughFields(const TableBody& body, const SheetRow& row) {
-  return row.cells.size() >= body.width || body.options.short_rows;
+bool CouldBeRow(const TableBody& body, const SheetRow& row) {
+  return (row.cells.size() >= body.width || body.options.short_rows) &&
+         row.filled() <= body.headings.size();
 }
 
 bool RepeatsHeader(const TableBody& body, const SheetRow& row) {
@@ -55,11 +56,11 @@ class FootnoteFinder {
   void AddBreak() { after_break_ = true; }
 
   // Returns true if the row is a footnote, provided that no data follows it.
-  bool Add(const SheetRow& row, absl::string_view text, bool enough_fields) {
+  bool Add(const SheetRow& row, absl::string_view text, bool could_be_row) {
     const bool after_break = std::exchange(after_break_, false);
     // Breaks say nothing in a file that has one after most rows.
     if (IsFootnote(row, after_break && 2 * breaks_ < rows_)) {
-      lines_.push_back({row.line, text, enough_fields && width_ > 1});
+      lines_.push_back({row.line, text, could_be_row && width_ > 1});
       return true;
     }
     lines_.clear();
@@ -127,6 +128,19 @@ bool MayBeHeader(const TableSample& sample, const SheetRow& row, size_t rows_bef
   return likeness.alike == 0 && likeness.unlike > 0 && row.cells.size() >= sample.width();
 }
 
+// All of `headers` are alike, so all or none are in doubt.
+absl::Status SkipRepeatedHeaders(const BodyLines& headers, TableBody* body,
+                                 std::vector<std::string>* notes) {
+  if (headers.empty() || !headers.front().doubtful) {
+    for (const TotalFinder::Line& line : headers) body->skipped_lines.insert(line.number);
+    NoteLines(headers, "is skipped, since it repeats the header", notes);
+    return absl::OkStatus();
+  }
+  if (body->options.keep_rows)
+    NoteLines(headers, "is imported, although it repeats the header (see --skip-lines)", notes);
+  return body->Skip(headers, "a repeated header", notes);
+}
+
 void NoteTrimmed(const RecordReader::Trimmed& trimmed, std::vector<std::string>* notes) {
   if (trimmed.count == 0) return;
   notes->push_back(
@@ -170,15 +184,14 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
       footnotes.AddBreak();
     } else if (RepeatsHeader(*this, row)) {
       // Among texts it may be a row, as in a file without a header that has its first row twice.
-      const bool doubtful = sample.LikenessOf(row).unlike == 0;
-      (doubtful ? other_headers : headers).push_back({row.line, text, doubtful});
+      const bool doubtful = sample.LikenessOf(row).unlike == 0 && !sample.HasYearsAsHeadings(row);
+      headers.push_back({row.line, text, doubtful});
     } else if (may_skip && IsCommentRow(*this, sample, row)) {
-      comments.push_back(
-          {row.line, text, HasEnoughFields(*this, row) && row.filled() <= headings.size()});
+      comments.push_back({row.line, text, CouldBeRow(*this, row)});
     } else if (!skipped_lines.contains(row.line)) {
       if (trimmed.count == 0) trimmed.first = std::move(in_row.first);
       trimmed.count += in_row.count;
-      if (!may_skip || footnotes.Add(row, text, HasEnoughFields(*this, row))) continue;
+      if (!may_skip || footnotes.Add(row, text, CouldBeRow(*this, row))) continue;
       if (!options.no_header && MayBeHeader(sample, row, rows, rows == rows_before_gap)) {
         other_headers.push_back({row.line, text, /*doubtful=*/true});
       } else if (++rows; totals.Add(row, text)) {
@@ -187,8 +200,7 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
     }
   }
   const TotalFinder::Findings found = totals.Finish();
-  for (const TotalFinder::Line& line : headers) skipped_lines.insert(line.number);
-  NoteLines(headers, "is skipped, since it repeats the header", notes);
+  RETURN_IF_ERROR(SkipRepeatedHeaders(headers, this, notes));
   RETURN_IF_ERROR(Skip(other_headers, "another header", notes));
   RETURN_IF_ERROR(Skip(comments, "a comment", notes));
   RETURN_IF_ERROR(Skip(found.totals, "a total of other rows", notes));

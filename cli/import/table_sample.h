@@ -37,6 +37,7 @@ class TableSample {
     size_t unlike = 0;
   };
   Likeness LikenessOf(const SheetRow& row) const;
+  bool HasYearsAsHeadings(const SheetRow& row) const;
 
   // Returns the index of the first row that is not a title or a comment.
   size_t FindHeader() const;
@@ -51,7 +52,6 @@ class TableSample {
   void MeasureRows();
   ValueForm FormOfColumn(size_t column) const;
   bool IsFull(const SheetRow& row) const;
-  bool HasYearsAsHeadings(const SheetRow& row) const;
   bool NamesTypedColumns(const SheetRow& row) const;
   bool HasGap(size_t from, size_t to) const;
   bool IsSparseTitle(size_t index) const;

@@ -65,7 +65,8 @@ void TotalFinder::ReadLabel(absl::string_view cell, Candidate* row) {
 }
 
 TotalFinder::Line TotalFinder::AsTotal(const Candidate& row, const Match& match) {
-  const bool certain = row.total_word && !row.other_word && match.different == 0 && !match.rounded;
+  const bool certain = row.total_word && !row.other_word && match.terms > 1 &&
+                       match.different == 0 && !match.rounded;
   return {row.line.number, row.line.text, !certain};
 }
 

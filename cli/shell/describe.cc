@@ -38,7 +38,8 @@ const std::vector<Listing>& OtherListings() {
   static const std::vector<Listing> listings = {
       {"\\dn", "nspname AS schema",
        "pg_get_userbyid(nspowner) AS owner, obj_description(oid, 'pg_namespace') AS description",
-       "pg_namespace o WHERE true", "nspname", "", kUserSchemas},
+       "pg_namespace o WHERE true", "nspname", "",
+       "nspname !~ '^pg_' AND nspname <> 'information_schema'"},
       {"\\l", "datname AS database",
        "pg_get_userbyid(datdba) AS owner, pg_encoding_to_char(encoding) AS encoding, "
        "shobj_description(oid, 'pg_database') AS description",
@@ -195,7 +196,8 @@ constexpr char kSequenceQuery[] =
     "WHERE seqrelid = $0";
 constexpr Section kSections[] = {
     {"S", "",
-     "SELECT format('%s.%I', refobjid::regclass, attname) AS \"owned by\" FROM pg_depend JOIN "
+     "SELECT format('%s.%I.%I', relnamespace::regnamespace, relname, attname) AS \"owned by\" FROM "
+     "pg_depend JOIN pg_class c ON c.oid = refobjid JOIN "
      "pg_attribute ON attrelid = refobjid AND attnum = refobjsubid WHERE objid = $0 AND classid = "
      "'pg_class'::regclass AND deptype IN ('a', 'i')"},
     {"p", "", "SELECT pg_get_partkeydef($0::oid) AS \"partition key\""},

@@ -376,6 +376,7 @@ TEST(ImportRows, ATotalIsCertainOnlyWithABareWordAndTheExactSum) {
       {"company,staff\nTotal Energies,300\nShell,100\nBP,200\n", "error", "line 2" + doubt},
       {"firm,town,staff\nA,Ulm,100\nB,Rome,200\nTotal,Paris,300\n", "error", "line 4" + doubt},
       {"firm,ships,staff\nA,1,500\nB,4,700\nTotal,5,900\n", "error", "line 4" + doubt},
+      {"firm,n\nBP,1\nTotal,1\nEsso,1\nShell,1\nEni,4\n", "error", "line 3" + doubt},
       {head + "Total,301\n", "error", "line 4" + doubt},
       {head + "Total 2024,300\n", "error", "line 4" + doubt},
       {head + "Sub-total,300\nGrand total:,300\n", "A|100 / B|200", "Line 5 is skipped"},
@@ -386,8 +387,13 @@ TEST(ImportRows, ALineThatCouldBeARowIsInDoubt) {
   const std::string marks = "name,,\nAda,n/a,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n";
   const std::string twice = "a,b\nx,y\na,b\nz,w\na,b\n";
   ExpectImports({
-      {marks, "error", "line 2 may be data or a title"},
-      {"name,,\nAda,,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n", "error", "line 2 may be data"},
+      {marks, "error", "line 2 may be a title, the header or data"},
+      {"Report,,\nQ1,,\nname,a,b\nAda,1,2\n", "Ada|1|2", "Line 2 is skipped as a title"},
+      {"Account;123;\nMonth;May;\n\nname;a;b\nAda;1;2\n", "Ada|1|2",
+       "Line 2 is skipped as a title"},
+      {"land,2020,2021\nA,5,6\nland,2020,2021\nB,7,19\n", "A|5|6 / B|7|19", "repeats the header"},
+      {"a,b\nx,1\ny,2\n\nNote: a, b, c, d\n", "x|1 / y|2", "Line 5 is skipped as a footnote"},
+      {"name,,\nAda,,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n", "error", "--header-line 1 or"},
       {"Owner;Kim\nBranch;West\nDay;Paid\n2024-05-13;5\n", "error", "use --header-line 3"},
       {"# by us, today\nshop,sold\nA,15\n", "error", "line 1 may be a title, the header or data"},
       {"a,b\nx,1\na,b\nz,2\n", "x|1 / z|2", "Line 3 is skipped, since it repeats the header"},
@@ -395,11 +401,13 @@ TEST(ImportRows, ALineThatCouldBeARowIsInDoubt) {
       {"a,b,\nx,1,\n# y,many,\nz,2,\n", "error", "line 3 may be data or a comment"},
   });
   const FileCase kept = {marks, "Ada|n/a|n/a / Ben|absent|absent / Cy|1|2 / Do|3|4", "differs"};
-  ExpectImports({kept, {twice, "x|y / a|b / z|w / a|b", ""}}, {.layout = {.keep_rows = true}});
-  ExpectImports({kept}, {.layout = {.is_data = [](const std::string&) { return true; }}});
+  ExpectImports({kept}, {.layout = {.header_line = 1, .keep_rows = true}});
+  ExpectImports({{twice, "x|y / a|b / z|w / a|b", "Line 3 is imported, although it repeats"}},
+                {.layout = {.keep_rows = true}});
   const std::string films = "title,year\nAlien,1979\nHeat,1995\n";
   ExpectImports({{films + "Mission: Impossible\n", "error", "line 4 may be data or a footnote"},
-                 {films + "# Alive\nUp,2009\n", "error", "line 4 may be data or a comment"}},
+                 {films + "# Alive\nUp,2009\n", "error", "line 4 may be data or a comment"},
+                 {"name,phone\nAnn\nBob,x,y\nCy,p,q\nDi,r,s\n", "error", "line 2 may be a title"}},
                 {.layout = {.short_rows = true}});
 }
 
@@ -430,11 +438,13 @@ TEST(ImportNotes, AMessageNamesTheCauseAndTheFlag) {
       {paged, "error", "if that array has the rows, use --rows 2"},
       {"{\"a\": 1}\n7\n", "error", R"(line 2 has "7" where a JSON object should be)"},
       {"land,rate\nAT,5.1\nBE,:\nDE,3.2 p\nFR,..\n", "AT|5.1 / BE|: / DE|3.2 p / FR|..",
-       R"(line 3, column rate: ":" differs)"},
+       R"(line 3, column rate: ":" differs from some other values)"},
       {"start,end\n03/04/2024,25/04/2024\n", "error",
        R"(column end has "25/04/2024", so use --dates dmy)"},
       {"start,end\n03/04/2024,04/25/2024\n", "error", "so use --dates mdy"},
   });
+  EXPECT_THAT(ImportText(R"([{"page":1},[{"a":1}],{"page":2},[{"a":3}]])").said,
+              testing::EndsWith("where a JSON object should be"));
   ExpectImports({{paged, "AT|1 / BE|2", "skipped: item 1"}}, {.layout = {.json_rows = "2"}});
 }
 

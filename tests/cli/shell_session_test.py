@@ -201,7 +201,7 @@ class Shell(unittest.TestCase):
             "\\dconfig work_mem": ["4MB"], "\\df tidy": ["n integer"], "\\sv seen": ["FROM t"],
             "\\d tickets": ["Sequence", "77"], "\\d+ seen": ["View", "FROM t"],
             "\\d kept": ["Materialized view", "uno"], "\\d pair": ["Composite type", "one"],
-            "\\d by_pay": ["Index", "btree"], "\\d tags_id_seq": ["tags.id"],
+            "\\d by_pay": ["Index", "btree"], "\\d tags_id_seq": ["public.tags.id"],
             "\\d tags": ["PRIMARY KEY", "DEFERRABLE INITIALLY DEFERRED", "C"],
             "\\d+ safe": ["security_barrier=true", "check_option=cascaded"],
             "\\sv safe": ["security_barrier"],
@@ -219,7 +219,8 @@ class Shell(unittest.TestCase):
                              self.run_command(*client, "-At", "-c", command).splitlines()]
                             for client in (psql, self.shell))
             self.assertEqual(theirs, ours, command)
-        self.assertEqual("public\nsales\n", self.run_command(*self.shell, "-At", "-c", "\\dn"))
+        self.assertEqual("isochron\npublic\nsales\n",
+                         self.run_command(*self.shell, "-At", "-c", "\\dn"))
 
     def test_the_definition_of_a_view_keeps_its_options(self):
         self.node.sql("CREATE VIEW safe WITH (security_invoker) AS TABLE t WITH LOCAL CHECK OPTION")
