@@ -185,9 +185,8 @@ absl::Status ReadHeader(const TableSample& sample, size_t index, TableBody* body
   }
   if (!sample.IsUnits(index + 1)) return absl::OkStatus();
   const size_t line = sample.rows()[index + 1].line;
-  const absl::Status settled =
-      body->Skip({{line, TextOfLine(body->start, line), /*doubtful=*/true}},
-                 "the units of the columns", &sheet->notes);
+  absl::Status settled = body->Skip({{line, TextOfLine(body->start, line), /*doubtful=*/true}},
+                                    "the units of the columns", &sheet->notes);
   if (settled.ok()) return settled;
   return absl::InvalidArgumentError(
       absl::StrCat(settled.message(), "; if it is the header, use --header-line ", line));
