@@ -11,7 +11,7 @@ add_floor(
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
           monitor/statement_views.cc placement_builtins.cc readiness.cc
-          debug/node_reports.cc debug/redaction.cc disk_space.cc
+          debug/node_reports.cc debug/redaction.cc disk_space.cc disk_wait.cc
   PROTOS debug/debug.proto experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http

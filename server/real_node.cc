@@ -13,7 +13,6 @@
 #include "runtime/real/files/private_folder.h"
 #include "runtime/real/objects/object_stores.h"
 #include "runtime/real/process/resource_use.h"
-#include "runtime/real/process/text_log.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/dial.h"
 #include "runtime/real/sockets/listen_address.h"
@@ -27,6 +26,7 @@
 #include "runtime/when.h"
 #include "server/certificate_watch.h"
 #include "server/disk_space.h"
+#include "server/disk_wait.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/random_uuid.h"
 #include "storage/store/whole_file.h"
@@ -180,21 +180,6 @@ Task<absl::Status> OpenAndNote(Node* node, bool* open) {
   const absl::Status opened = co_await node->Open();
   *open = opened.ok();
   co_return opened;
-}
-
-// A node waits for its disk without a limit, and its log file may be on that disk. So this tells
-// standard error why `node` does not open. It ends when it is cancelled.
-Task<absl::Status> TellOfWaitForDisk(Node* node, NodeId id, bool logs_to_file) {
-  const absl::Status starting = node->loops().status();
-  for (bool told = !logs_to_file;;) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::seconds(1)));
-    const absl::Status why = node->loops().status();
-    if (told || why.ok() || why == starting) continue;
-    real::TextLog::ToStandardError(runtime::Severity::kWarning)
-        ->Write(runtime::Severity::kWarning, "server.waiting_for_disk",
-                {{"node", id.value()}, {"why", why.message()}});
-    told = true;
-  }
 }
 
 // Returns the result of the task that ends first. The other one is cancelled.
