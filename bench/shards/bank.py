@@ -2,7 +2,6 @@
 
 import json
 import os
-import signal
 import subprocess
 from typing import NotRequired, TypedDict
 
@@ -53,7 +52,7 @@ class Bank:
 
     def stop(self) -> tuple[Result, list[tuple[float, float]]]:
         """Returns the workload's result, and (end time in s, latency in ms) for each transfer."""
-        self._process.send_signal(signal.SIGINT)
+        self._process.terminate()  # A job in the background ignores SIGINT.
         result = json.loads(self._process.communicate(timeout=300)[0])
         with open(self._latencies, encoding="ascii") as lines:
             next(lines)
