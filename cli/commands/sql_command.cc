@@ -103,7 +103,7 @@ CLI::Option* SqlCommand::AddAssignment(const char* flags, const std::string& ass
   return sql_->add_option_function<std::string>(flags, add, help)->trigger_on_parse();
 }
 
-// Whether no command of the shell, such as \a, can come.
+// Whether the scripts are plain SQL, so that no command such as \a can change the output format.
 bool HasOnlySql(const std::vector<ShellScript>& scripts) {
   return !scripts.empty() && std::ranges::none_of(scripts, [](const ShellScript& script) {
     return script.is_file || absl::StrContains(script.text, '\\');

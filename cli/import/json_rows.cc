@@ -160,7 +160,7 @@ class JsonTable {
     std::string message = absl::StrCat("line ", line, " has ", Excerpt(value), " where a JSON ",
                                        of_arrays_ ? "array" : "object", " should be");
     const auto is_array = [](const JsonMember& member) { return member.value[0] == '['; };
-    // With several arrays, that advice would lose the rows of the others.
+    // --rows chooses one array, so with several it would lose the rows of the others.
     if (value[0] == '[' && IsValidJson(outer_array_) &&
         std::ranges::count_if(MembersOf(outer_array_), is_array) == 1)
       absl::StrAppend(&message, "; if that array has the rows, use --rows ", position);

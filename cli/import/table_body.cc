@@ -183,7 +183,7 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
       if (empty_rows++ == 0) rows_before_gap = rows;
       footnotes.AddBreak();
     } else if (RepeatsHeader(*this, row)) {
-      // Among texts it may be a row, as in a file without a header that has its first row twice.
+      // If all columns are text, this line may be data: a file without a header can repeat a row.
       const bool doubtful = sample.LikenessOf(row).unlike == 0 && !sample.HasYearsAsHeadings(row);
       headers.push_back({row.line, text, doubtful});
     } else if (may_skip && IsCommentRow(*this, sample, row)) {
