@@ -82,6 +82,9 @@ inline constexpr Feature kStoreAddresses{Level::k3, "a session token or a style 
 inline constexpr Feature kChangeScans{Level::k3, "a scan of the changes in several shards"};
 inline constexpr Feature kUsageCounts{Level::k3, "the usage counts of other nodes"};
 inline constexpr Feature kScheduleSuccess{Level::k3, "the last success of a schedule"};
+inline constexpr Feature kRangeSets{Level::k3, "a group with several ranges"};
+inline constexpr Feature kColumnLocks{Level::k3, "a lock on some columns"};
+inline constexpr Feature kFollowingBlocks{Level::k3, "a block that follows a proposed commit"};
 
 }  // namespace feature
 }  // namespace runtime
