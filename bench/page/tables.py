@@ -77,14 +77,15 @@ def small_transactions(lines: Lines) -> str:
         ours, theirs = (find(lines, work=name, server=s) for s in ("serializable", "PostgreSQL"))
         rates.append([
             f"`{name}`", work, number(ours["rate"]), times(ours["ratio"]),
-            times(ours["cpu_ms"] / theirs["cpu_ms"]), f"{ours['messages']:.1f}",
+            times(ours["first_cpu_ratio"]), times(ours["cpu_ms"] / theirs["cpu_ms"]),
+            f"{ours['messages']:.1f}",
         ])
     loads = []
     for name, work in LOADS.items():
         ours = find(lines, work=name, server="Isochron")
         loads.append([work, number(ours["seconds"]), times(ours["ratio"])])
     return "\n\n".join([
-        table(["name", "work", "a second", "rate", "CPU time", "messages"], rates),
+        table(["name", "work", "a second", "rate", "leader's CPU", "all CPU", "messages"], rates),
         table(["load", "seconds", "against PostgreSQL's time"], loads),
     ])
 

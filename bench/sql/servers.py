@@ -15,6 +15,10 @@ from node_process import Node, free_port, start_cluster, until  # noqa: E402
 AS_POSTGRES = ["setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups"]
 
 
+def with_children(pid: int) -> list[int]:
+    return [pid, *map(int, Path(f"/proc/{pid}/task/{pid}/children").read_text("ascii").split())]
+
+
 class Isochron:
     user = "isochron"
 
@@ -32,6 +36,10 @@ class Isochron:
 
     def processes(self) -> list[int]:
         return [node.process.pid for node in self.nodes]
+
+    def first_processes(self) -> list[int]:
+        """The node that has the clients, and therefore leads their shards."""
+        return self.processes()[:1]
 
     def psql(self, statement: str) -> list[str]:
         return self.nodes[0].sql(statement)
@@ -128,9 +136,11 @@ class PostgreSql:
         return os.path.join(versions, max(os.listdir(versions), key=int), "bin")
 
     def processes(self) -> list[int]:
-        parents = [server.pid for server in self._servers]
-        lists = (Path(f"/proc/{pid}/task/{pid}/children").read_text() for pid in parents)
-        return [*parents, *(int(child) for children in lists for child in children.split())]
+        return [pid for server in self._servers for pid in with_children(server.pid)]
+
+    def first_processes(self) -> list[int]:
+        """The primary."""
+        return with_children(self._servers[0].pid)
 
     def end(self) -> None:
         """Does a fast shutdown, which does not wait for clients."""

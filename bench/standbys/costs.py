@@ -19,6 +19,7 @@ Result = TypeVar("Result")
 class Costs:
     seconds: float
     cpu_seconds: float
+    first_cpu_seconds: float  # Of the leading node, or of the primary.
     switches: int
     messages: float | None  # Between nodes: a call counts twice. PostgreSQL has no such counter.
 
@@ -61,6 +62,7 @@ def measured(server: Server, work: Callable[[], Result]) -> tuple[Result, Costs]
     messages_before = messages(server)
     before = switches(lasting)
     cpu_before = cpu_seconds(lasting)
+    first_before = cpu_seconds(server.first_processes())
     began = time.monotonic()
     after: dict[str, int] = {}
     with ThreadPoolExecutor(1) as pool:
@@ -72,9 +74,10 @@ def measured(server: Server, work: Callable[[], Result]) -> tuple[Result, Costs]
     time.sleep(0.1)  # The backends end.
     processes = server.processes()
     cpu = cpu_seconds(processes) - cpu_before
+    first_cpu = cpu_seconds(server.first_processes()) - first_before
     after |= switches(processes)
     switched = sum(count - before.get(thread, 0) for thread, count in after.items())
     sent = messages(server)
     if sent is not None and messages_before is not None:
         sent -= messages_before
-    return running.result(), Costs(seconds, cpu, switched, sent)
+    return running.result(), Costs(seconds, cpu, first_cpu, switched, sent)

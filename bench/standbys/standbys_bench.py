@@ -4,8 +4,10 @@ Usage: standbys_bench.py ISOCHRON [--only NAME,...] [--seconds N] [--rounds N] [
 
 In both systems a commit is durable on two of three servers. PostgreSQL runs at its default level,
 READ COMMITTED. Isochron runs at that level and at its own default, SERIALIZABLE. They take turns,
-and all servers and clients share this machine, so only the ratios are meaningful. The benchmark
-needs root and Debian's packages postgresql and sysbench.
+and all servers and clients share this machine, so only the ratios are meaningful. The CPU time of
+the leading node, against the primary's, says what separate machines would do. The clients use one
+node, except in the line "all-nodes", which is at SERIALIZABLE too. The benchmark needs root and
+Debian's packages postgresql and sysbench.
 """
 
 import argparse
@@ -17,26 +19,29 @@ import statistics
 import sys
 import tempfile
 import time
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
 from costs import measured  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
-from workloads import LOADS, WORKLOADS, Client, Sizes  # noqa: E402
+from workloads import LOADS, WORKLOADS, Client, Sample, Sizes, Workload  # noqa: E402
 
 LEVELS = {
     "serializable": "",
     "read-committed": (
         r"-c isochron.isolation_levels=on -c default_transaction_isolation=read\ committed"
     ),
+    "all-nodes": "",
 }
 # The loads that are timed, each with its key in LOADS.
 TIMED_LOADS = {f"{load}-load": load for load in ("sysbench", "pgbench", "tpcc")}
-# Key, heading and format. The last four figures of a workload are for one transaction.
+# Key, heading and format. The figures from "CPU ms" on are for one transaction.
 COLUMNS = [
     ("ratio", "ratio", ".2f"), ("seconds", "seconds", ".1f"), ("rate", "a second", ".0f"),
-    ("cpu_ms", "CPU ms", ".3f"), ("messages", "messages", ".1f"), ("switches", "switches", ".1f"),
-    ("retries", "retries", ".2f"),
+    ("cpu_ms", "CPU ms", ".3f"), ("first_cpu_ms", "leader ms", ".3f"),
+    ("first_cpu_ratio", "its ratio", ".2f"), ("messages", "messages", ".1f"),
+    ("switches", "switches", ".1f"), ("retries", "retries", ".2f"),
 ]
 Figures = dict[str, float]
 
@@ -46,6 +51,21 @@ class Contender:
     name: str
     server: Server
     client: Client
+    other_ports: tuple[int, ...] = ()  # These nodes have an equal share of the clients.
+
+    def run(self, workload: Workload, clients: int, seconds: int) -> Sample:
+        ports = (self.client.port, *self.other_ports)[:clients]
+
+        def run_share(place: int) -> Sample:
+            share = len(range(place, clients, len(ports)))
+            return workload.run(replace(self.client, port=ports[place]), share, seconds)
+
+        with ThreadPoolExecutor(len(ports)) as pool:
+            samples = list(pool.map(run_share, range(len(ports))))
+        return Sample(
+            sum(one.transactions for one in samples), sum(one.rate for one in samples),
+            sum(one.retries for one in samples),
+        )
 
 
 class Comparison:
@@ -57,8 +77,10 @@ class Comparison:
             theirs.name, theirs, Client(flags.isochron, theirs.port, theirs.user, sizes)
         )
         self._ours = Contender("Isochron", ours, client)
+        others = {"all-nodes": tuple(node.sql_port for node in ours.nodes[1:])}
         self._levels = [
-            Contender(level, ours, replace(client, options=LEVELS[level])) for level in flags.levels
+            Contender(level, ours, replace(client, options=LEVELS[level]), others.get(level, ()))
+            for level in flags.levels
         ]
         self.lines: list[dict[str, str | float]] = []
 
@@ -108,18 +130,21 @@ class Comparison:
     def _sample(self, name: str, one: Contender, seconds: int) -> Figures:
         workload = WORKLOADS[name]
         clients = self._flags.clients or workload.clients
-        sample, costs = measured(one.server, lambda: workload.run(one.client, clients, seconds))
+        sample, costs = measured(one.server, lambda: one.run(workload, clients, seconds))
         totals = {
-            "cpu_ms": 1000 * costs.cpu_seconds, "messages": costs.messages,
-            "switches": costs.switches, "retries": sample.retries,
+            "cpu_ms": 1000 * costs.cpu_seconds, "first_cpu_ms": 1000 * costs.first_cpu_seconds,
+            "messages": costs.messages, "switches": costs.switches, "retries": sample.retries,
         }
         count = max(sample.transactions, 1)
         each = {key: total / count for key, total in totals.items() if total is not None}
         return {"rate": sample.rate, **each}
 
     def _report(self, name: str, figures: dict[str, Figures], compared: str) -> None:
+        theirs = figures[self._theirs.name]
         for contender, some in figures.items():
-            some["ratio"] = some[compared] / figures[self._theirs.name][compared]
+            some["ratio"] = some[compared] / theirs[compared]
+            if "first_cpu_ms" in some:
+                some["first_cpu_ratio"] = some["first_cpu_ms"] / theirs["first_cpu_ms"]
             cells = (format(some[key], form) if key in some else "" for key, _, form in COLUMNS)
             print(f"{name:15}{contender:15}", *(f"{cell:>10}" for cell in cells), flush=True)
             self.lines.append({"work": name, "server": contender, **some})

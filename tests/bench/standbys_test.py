@@ -29,11 +29,12 @@ class Standbys(unittest.TestCase):
                 check=True,
             )
             lines = json.load(out)
-        self.assertEqual(len(lines), 10 * 3 + 3 * 2)
+        self.assertEqual(len(lines), 10 * 4 + 3 * 2)
         for line in lines:
             wanted = ["ratio", "cpu_ms"]
             if not line["work"].endswith("-load"):
-                wanted += ["rate", "switches"] + ["messages"] * (line["server"] != "PostgreSQL")
+                wanted += ["rate", "switches", "first_cpu_ratio"]
+                wanted += ["messages"] * (line["server"] != "PostgreSQL")
             self.assertTrue(all(line[key] > 0 for key in wanted), line)
 
 
