@@ -16,7 +16,8 @@ set(ISOCHRON_FLOORS
     simulation/playground simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
-# optimise them. The sources in ISOCHRON_HOT_FOLDERS are optimised even within a cold floor.
+# optimise them. The folders and files in ISOCHRON_HOT_SOURCES are optimised even within a cold
+# floor. The test bench.hot_sources fails if a source in which a node spends its time is left out.
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
@@ -30,7 +31,9 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
          sql/system sql/session sql/wire sql/backup sql/expression sql/exec simulation)
   endif()
 endif()
-set(ISOCHRON_HOT_FOLDERS import copy cursors interpreter)
+set(ISOCHRON_HOT_SOURCES
+    import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
+    shard_table.cc gauge.cc)
 
 # gather_sources(<out> <target> <source> ...)
 #
@@ -64,12 +67,12 @@ function(gather_sources out target)
   set(${out} ${gathered} PARENT_SCOPE)
 endfunction()
 
-# Moves the sources of ISOCHRON_HOT_FOLDERS out of the list <sources>, into optimised unity files.
+# Moves the ISOCHRON_HOT_SOURCES out of the list <sources>, into optimised unity files.
 function(take_hot_sources out sources target)
-  list(JOIN ISOCHRON_HOT_FOLDERS "|" folders)
+  list(JOIN ISOCHRON_HOT_SOURCES "|" names)
   set(hot ${${sources}})
-  list(FILTER hot INCLUDE REGEX "^(${folders})/")
-  list(FILTER ${sources} EXCLUDE REGEX "^(${folders})/")
+  list(FILTER hot INCLUDE REGEX "^(${names})")
+  list(FILTER ${sources} EXCLUDE REGEX "^(${names})")
   gather_sources(gathered ${target}_hot ${hot})
   # The floor's precompiled header fits only unoptimised code.
   set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)

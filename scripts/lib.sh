@@ -199,3 +199,5 @@ build() {
   (cd "$ROOT/build/$1" && python3 -B "$ROOT/cmake/progress.py" "$@") ||
     fail "the build failed (preset $1); its output above says why."
 }
+
+warn_of_stale_profile() { python3 -B "$ROOT/bench/profile/hot_sources.py" check; }

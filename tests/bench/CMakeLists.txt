@@ -4,6 +4,10 @@ if(ISOCHRON_SANITIZE)
 endif()
 add_test(NAME bench.page COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/page_test.py)
 set_tests_properties(bench.page PROPERTIES LABELS bench TIMEOUT 120)
+add_test(NAME bench.hot_sources
+         COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/hot_sources_test.py
+                 ${CMAKE_BINARY_DIR})
+set_tests_properties(bench.hot_sources PROPERTIES LABELS bench TIMEOUT 120)
 foreach(name paxos shards standbys transactions)
   add_test(NAME ${name}_bench.smoke
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py
