@@ -513,6 +513,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.round_trips = node->options_.round_trips;
   options.front.database.workspace = &node->workspace_;
   options.front.database.experiments = node->options_.experiments;
+  options.front.database.spread_tables = node->options_.spread_tables;
   options.front.database.enforce_rights = node->options_.enforce_rights;
   options.front.clients.access = node->options_.access;
   options.front.clients.database_names = node->options_.database_names;

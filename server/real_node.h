@@ -90,6 +90,7 @@ struct RealNodeOptions {
   int keep_audit = 90;  // How long the audit trail keeps a record, in days.
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
+  bool spread_tables = false;  // See sql::DatabaseOptions.
   bool wound_wait = false;     // See txn::ParticipantOptions.
   bool rest_when_idle = true;  // See paxos::HostOptions::rest_after.
   // Polled during long waits. Returns true to stop the node.

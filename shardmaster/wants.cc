@@ -21,8 +21,8 @@ namespace wire = ::isochron::server;
 
 namespace {
 
-// Pins the possible boundaries of the founding shards. Tables are spread over these shards by id,
-// so even an empty cluster must keep them.
+// Pins the possible boundaries of the founding shards. Databases are spread over these shards by
+// id, so even an empty cluster must keep them.
 void AddFoundingCuts(std::vector<storage::Key>* cuts) {
   for (const storage::KeyRange& range : sql::FoundingRanges(sql::kFoundingShardsMax)) {
     if (!range.start.empty()) cuts->push_back(range.start);

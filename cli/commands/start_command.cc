@@ -228,6 +228,9 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
 void StartCommand::DescribeModes() {
   start_->add_flag("--experiments", options_.experiments,
                    "Allow SQL functions that degrade the clock, such as isochron.set_epsilon()");
+  start_->add_flag("--spread-tables", options_.spread_tables,
+                   "Start each table that this node creates in the shard with the fewest tables, "
+                   "not beside the others of its database");
   start_->add_flag("--wound-wait", options_.wound_wait,
                    "In the shards that this node leads, an older transaction aborts a younger one "
                    "instead of waiting for it");

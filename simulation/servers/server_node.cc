@@ -117,6 +117,8 @@ Task<absl::Status> ServerNode::Open() {
   options.self.region = universe_.options().geography.RegionOf(machine);
   options.self.zone = options.self.region.empty() ? absl::StrCat("zone ", machine.value() % 3)
                                                   : options.self.region;
+  // Tables in different shards put more of the protocol to the test.
+  options.front.database.spread_tables = universe_.seed() % 4 != 0;
   options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
   options.front.backup.processor_time = options.master.processor_time;
   node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),

@@ -43,7 +43,8 @@ Task<absl::Status> TakePartOids(Table table, const Catalog* cluster, TableIds* s
   for (const uint32_t oid : oids) {
     ObjectId fresh(OidOfArrayType(table) + (oid - block));
     if (oid - block >= kOidsPerObject) {
-      CO_ASSIGN_OR_RETURN(fresh, co_await source->Take(cluster, /*own_shards=*/false));
+      CO_ASSIGN_OR_RETURN(fresh,
+                          co_await source->Take(cluster, table.database, /*own_shards=*/false));
     }
     ids->Add(ObjectId(oid), fresh);
   }
@@ -62,15 +63,15 @@ Task<absl::StatusOr<Renumbering>> TakeNewIds(const CatalogChanges* created, Renu
     const bool own_shards = table != nullptr && !table->split_at.empty();
     auto taking = object->kind == Object::Kind::kRole
                       ? TakeRoleId(object.get(), cluster.get(), &source)
-                      : source.Take(cluster.get(), own_shards);
+                      : source.Take(cluster.get(), object->database, own_shards);
     CO_ASSIGN_OR_RETURN(const ObjectId id, co_await std::move(taking));
     ids.Add(old, id);
     if (table == nullptr) continue;
     CO_RETURN_IF_ERROR(co_await TakePartOids(*table, cluster.get(), &source, &ids));
-    // The next table goes to the shard that then has the fewest.
-    cluster =
-        cluster->With(Catalog::kFirstDraft,
-                      {{id, NewObject({.id = id, .name = table->name, .kind = table->kind})}});
+    // The place of the next table depends on this one.
+    const Object stand_in = {
+        .id = id, .name = table->name, .kind = table->kind, .database = table->database};
+    cluster = cluster->With(Catalog::kFirstDraft, {{id, NewObject(stand_in)}});
   }
   co_return ids;
 }

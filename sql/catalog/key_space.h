@@ -7,9 +7,9 @@
 // A table id takes 4 bytes, big-endian. An index id takes 1 byte if it is below 128, and otherwise
 // 4 bytes with the top bit set.
 //
-// Table ids spread the tables over the shards. The id space is divided into kParts parts, and a new
-// table takes the next id of a part whose shard has few tables. A cluster that starts with several
-// shards therefore uses all of them without a split.
+// Table ids spread the databases over the shards. The id space is divided into kParts parts, and a
+// new table takes the next id of its database's part (table_ids.h). A cluster that starts with
+// several shards therefore uses them without a split.
 #ifndef SQL_CATALOG_KEY_SPACE_H_
 #define SQL_CATALOG_KEY_SPACE_H_
 

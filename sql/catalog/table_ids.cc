@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -24,10 +25,8 @@ constexpr uint32_t kIdsPerBlock = 64;
 
 uint32_t PartOf(TableId id) { return static_cast<uint32_t>(id.value() / kIdsPerPart); }
 
-// The shard in which a part's next table would start.
-storage::GroupId GroupOf(uint32_t part, const txn::ShardMap& map) {
-  const TableId table(uint64_t{part} * kIdsPerPart + kTableIdsEnd);
-  const std::optional<txn::ShardLocation> shard = map.Find(TableRange(table).start);
+storage::GroupId GroupAt(const storage::Key& key, const txn::ShardMap& map) {
+  const std::optional<txn::ShardLocation> shard = map.Find(key);
   return shard ? shard->group : storage::GroupId();
 }
 
@@ -65,27 +64,57 @@ Task<absl::Status> ReserveRoleOid(txn::Transaction* transaction, uint32_t least,
   co_return transaction->Put(key, std::move(record));
 }
 
-uint32_t PartWithFewestTables(const Catalog& catalog, const txn::ShardMap& map) {
-  std::array<storage::GroupId, kOwnShardsPart> groups;
-  std::map<storage::GroupId, size_t> tables;
+// Has an element for each part that tables share.
+template <typename T>
+using ByPart = std::array<T, kOwnShardsPart>;
+
+ByPart<size_t> CountByPart(const Catalog& catalog, ObjectSet::List list) {
+  ByPart<size_t> counts = {};
   size_t counted = 0;
   for (uint32_t part = 0; part < kOwnShardsPart; ++part) {
-    groups[part] = GroupOf(part, map);
-    const size_t before_next = catalog.objects().CountBefore(
-        ObjectSet::List::OfKind(Object::Kind::kStored), TableId(uint64_t{part + 1} * kIdsPerPart));
-    tables[groups[part]] += before_next - std::exchange(counted, before_next);
+    const size_t before_next =
+        catalog.objects().CountBefore(list, TableId(uint64_t{part + 1} * kIdsPerPart));
+    counts[part] = before_next - std::exchange(counted, before_next);
   }
-  const auto count = [&tables](storage::GroupId group) { return tables[group]; };
-  return static_cast<uint32_t>(std::ranges::min_element(groups, {}, count) - groups.begin());
+  return counts;
+}
+
+// Chooses the part that has most tables of the database, and else the shard with the fewest tables.
+// The catalog's shard comes last, so that a database's load does not delay the cluster's own rows.
+// Without a database, only the number of tables counts.
+uint32_t ChoosePart(const Catalog& catalog, const txn::ShardMap& map,
+                    std::optional<ObjectId> database) {
+  const ByPart<size_t> stored =
+      CountByPart(catalog, ObjectSet::List::OfKind(Object::Kind::kStored));
+  ByPart<storage::GroupId> groups;
+  std::map<storage::GroupId, size_t> tables;
+  for (uint32_t part = 0; part < kOwnShardsPart; ++part) {
+    groups[part] =
+        GroupAt(TableRange(TableId(uint64_t{part} * kIdsPerPart + kTableIdsEnd)).start, map);
+    tables[groups[part]] += stored[part];
+  }
+  const ByPart<size_t> own =
+      database ? CountByPart(catalog, ObjectSet::List::TablesOf(*database)) : ByPart<size_t>();
+  const storage::GroupId of_catalog = GroupAt(SystemPrefix(SystemRows::kCatalogVersion), map);
+  const auto rank = [&](uint32_t part) {
+    return std::tuple(database && groups[part] == of_catalog, -static_cast<int64_t>(own[part]),
+                      tables[groups[part]]);
+  };
+  uint32_t best = 0;
+  for (uint32_t part = 1; part < kOwnShardsPart; ++part) {
+    if (rank(part) < rank(best)) best = part;
+  }
+  return best;
 }
 
 }  // namespace
 
-Task<absl::StatusOr<TableId>> TableIds::Take(const Catalog* catalog, bool own_shards) {
+Task<absl::StatusOr<TableId>> TableIds::Take(const Catalog* catalog, ObjectId database,
+                                             bool own_shards) {
   // The first cluster may assign any id that a standby would reserve.
   if (catalog->is_standby()) co_return RefusedOnStandby("CREATE");
-  const uint32_t part =
-      own_shards ? kOwnShardsPart : PartWithFewestTables(*catalog, gateway_.map());
+  const std::optional<ObjectId> beside = spread_ ? std::nullopt : std::optional(database);
+  const uint32_t part = own_shards ? kOwnShardsPart : ChoosePart(*catalog, gateway_.map(), beside);
   std::deque<TableId>& reserved = reserved_[part];
   if (reserved.empty()) {
     uint64_t first = 0;

@@ -21,11 +21,13 @@ namespace sql {
 // Concurrency: the loop of the gateway, which outlives this object.
 class TableIds {
  public:
-  explicit TableIds(txn::Gateway* gateway) : gateway_(*gateway) {}
+  // With `spread`, each new table goes to the shard with the fewest tables.
+  TableIds(txn::Gateway* gateway, bool spread) : gateway_(*gateway), spread_(spread) {}
 
-  // Returns an id for a table with dedicated shards, or else one in the shard with the fewest
-  // tables.
-  runtime::Task<absl::StatusOr<TableId>> Take(const Catalog* catalog, bool own_shards);
+  // Returns an id for a table with dedicated shards. Any other table goes beside the tables of its
+  // database, so that a transaction commits them with one log entry.
+  runtime::Task<absl::StatusOr<TableId>> Take(const Catalog* catalog, ObjectId database,
+                                              bool own_shards);
   // Takes back an id that was not used.
   void GiveBack(TableId id);
   // Returns a role's OID that is at least `least`, and above all that it has returned on any node.
@@ -33,6 +35,7 @@ class TableIds {
 
  private:
   txn::Gateway& gateway_;
+  const bool spread_;
   std::map<uint32_t, std::deque<TableId>> reserved_;  // By part.
 };
 

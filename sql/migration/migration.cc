@@ -158,8 +158,10 @@ Task<absl::StatusOr<SchemaStep>> Migration::Define(const syntax::Statement* stat
   while (wants_own_shards.has_value() || *role_oids.rbegin() < wanted_role_oid) {
     if (wants_own_shards.has_value()) {
       for (size_t more = ids.size() < kSingleIds ? 1 : ids.size(); more > 0; --more) {
-        CO_ASSIGN_OR_RETURN(const TableId id,
-                            co_await service_.table_ids().Take(context.catalog, *wants_own_shards));
+        CO_ASSIGN_OR_RETURN(
+            const TableId id,
+            co_await service_.table_ids().Take(context.catalog, context.catalog->scope().database,
+                                               *wants_own_shards));
         ids.push_back(id);
       }
     } else {

@@ -48,13 +48,14 @@ Task<absl::Status> TakeOverLegacyRows(TransactionCatalog* catalog, txn::Transact
 }  // namespace
 
 SchemaService::SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs,
-                             NodeLiveness* liveness, Jobs* jobs, TableShards* shards)
+                             NodeLiveness* liveness, Jobs* jobs, TableShards* shards,
+                             bool spread_tables)
     : gateway_(*gateway),
       catalogs_(*catalogs),
       liveness_(*liveness),
       jobs_(*jobs),
       shards_(shards),
-      table_ids_(gateway),
+      table_ids_(gateway, spread_tables),
       removals_(gateway, &catalogs->truetime(), liveness),
       scope_(runtime::Executor::Current()) {}
 

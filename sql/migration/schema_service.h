@@ -30,9 +30,10 @@ class TableShards;
 
 class SchemaService {
  public:
-  // If `shards` is null, tables cannot have dedicated shards or a placement.
+  // If `shards` is null, tables cannot have dedicated shards or a placement. See TableIds for
+  // `spread_tables`.
   SchemaService(txn::Gateway* gateway, VersionedCatalog* catalogs, NodeLiveness* liveness,
-                Jobs* jobs, TableShards* shards);
+                Jobs* jobs, TableShards* shards, bool spread_tables);
 
   txn::Gateway& gateway() { return gateway_; }
   VersionedCatalog& catalogs() { return catalogs_; }

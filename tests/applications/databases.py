@@ -78,16 +78,16 @@ def wait_for_stable_leaders(node: Node) -> None:
 
 
 @contextlib.contextmanager
-def isochron(executable: str, count: int) -> Iterator[list[Database]]:
+def isochron(executable: str, count: int, *flags: str) -> Iterator[list[Database]]:
     """Starts one node or a cluster, and yields one entry for each node."""
     with tempfile.TemporaryDirectory() as folder, contextlib.ExitStack() as running:
         nodes = [Node(executable, folder, n + 1, clock="fixed:100us") for n in range(count)]
         for node in nodes:
             running.callback(node.end)
         if count == 1:
-            nodes[0].start()
+            nodes[0].start(*flags)
         else:
-            start_cluster(nodes)
+            start_cluster(nodes, *flags)
             wait_for_stable_leaders(nodes[0])
         yield [Database(node.sql_port) for node in nodes]
 

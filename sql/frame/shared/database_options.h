@@ -62,6 +62,8 @@ struct DatabaseOptions {
   int attempts_max = 50;
   // Gives tables their own shards (split_at). Null if shards cannot be created.
   TableShards* table_shards = nullptr;
+  // A new table starts in the shard with the fewest tables, and not beside those of its database.
+  bool spread_tables = false;
   // Counts rows for the planner (counted_tables.h). If null, all tables are assumed to be large.
   RowCounter* row_counter = nullptr;
   HistoryOptions history = {};

@@ -18,7 +18,9 @@ SKIPPED = 77
 
 @contextlib.contextmanager
 def start_servers(binary: str) -> Iterator[Servers]:
-    with databases.isochron(binary, 1) as (ours,), databases.postgresql() as theirs:
+    # Tables in different shards put more of the protocol to the test.
+    node = databases.isochron(binary, 1, "--spread-tables")
+    with node as (ours,), databases.postgresql() as theirs:
         for database in ours, theirs:
             with database.cursor() as cursor:
                 cursor.execute(PREAMBLE)

@@ -116,9 +116,9 @@ class ServicesForTests final : public ClusterServices {
 Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node, RowCounter* counter,
                         std::unique_ptr<Database>* database) {
   static auto* const services = new ServicesForTests();
-  *database = std::make_unique<Database>(&cluster->world(node), &cluster->program(node)->truetime(),
-                                         cluster->gateway(node), services,
-                                         DatabaseOptions{.row_counter = counter});
+  *database = std::make_unique<Database>(
+      &cluster->world(node), &cluster->program(node)->truetime(), cluster->gateway(node), services,
+      DatabaseOptions{.spread_tables = true, .row_counter = counter});
   co_return true;
 }
 
