@@ -66,6 +66,12 @@ void SimulatedExecutor::Post(absl::AnyInvocable<void()> work) {
   Ready(*posted.release());
 }
 
+bool SimulatedExecutor::TryBorrow(absl::FunctionRef<void()> work) {
+  if (paused_ || crashing() || has_ready()) return false;
+  Do(work);
+  return true;
+}
+
 MonotonicTime SimulatedExecutor::Now() { return scheduler_->now() + start_; }
 
 void SimulatedExecutor::SetPaused(bool paused) {

@@ -18,6 +18,8 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
+#include "absl/functional/function_ref.h"
+#include "runtime/borrow.h"
 #include "runtime/executor.h"
 #include "runtime/random.h"
 #include "runtime/simulated/recorder.h"
@@ -26,13 +28,14 @@ namespace simulated {
 
 class Scheduler;
 
-class SimulatedExecutor final : public runtime::Executor {
+class SimulatedExecutor final : public runtime::Executor, public runtime::Borrowable {
  public:
   // `id` identifies the executor in the hash. `start` is the value of Now() at virtual time zero.
   SimulatedExecutor(Scheduler* scheduler, NodeId node, uint64_t id, uint64_t seed, Duration start);
   ~SimulatedExecutor() override;
 
   void Post(absl::AnyInvocable<void()> work) override;
+  bool TryBorrow(absl::FunctionRef<void()> work) override;
   MonotonicTime Now() override;
 
   NodeId node() const { return node_; }

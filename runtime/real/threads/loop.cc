@@ -143,6 +143,28 @@ void Loop::RunOrPost(Work work) {
   Post(std::move(work));
 }
 
+bool Loop::TryBorrow(absl::FunctionRef<void()> work) {
+  SessionThread* const caller = cores_ == nullptr ? SessionThread::Running() : nullptr;
+  if (caller == nullptr || !caller->MayBorrow()) return false;
+  {
+    MutexLock lock(&mutex_);
+    if (stopping_ || owned_ || !inbox_.empty() || next_ < batch_.size()) return false;
+    owned_ = true;
+  }
+  {
+    const RunningHere here(this);
+    work();
+    EndGathering();
+  }
+  MutexLock lock(&mutex_);
+  owned_ = false;
+  ArmTimer();
+  // A visit begins only if there are posts.
+  if (HasWork() && (inbox_.empty() || !caller->PlanVisit(this))) WakeThread();
+  if (stopping_) released_.NotifyAll();
+  return true;
+}
+
 MonotonicTime Loop::Now() {
   timespec now{};
   clock_gettime(CLOCK_MONOTONIC, &now);

@@ -32,6 +32,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/borrow.h"
 #include "runtime/executor.h"
 #include "runtime/heap_limit.h"
 #include "runtime/random.h"
@@ -44,7 +45,7 @@ class Cores;          // Defined in cores.h.
 class SessionThread;  // Defined in session_thread.h.
 class SocketWatch;    // Defined in socket_watch.h.
 
-class Loop final : public runtime::Executor {
+class Loop final : public runtime::Executor, public runtime::Borrowable {
  public:
   using Work = absl::AnyInvocable<void()>;
 
@@ -75,6 +76,9 @@ class Loop final : public runtime::Executor {
 
   // Like Post(), but runs `work` immediately if this thread is running this loop.
   void RunOrPost(Work work);
+
+  // Only a session loop borrows, and only a loop of another kind that has no owner and no posts.
+  bool TryBorrow(absl::FunctionRef<void()> work) override;
 
   runtime::MonotonicTime Now() override;
 

@@ -69,6 +69,7 @@ SessionThread* SessionThread::Running() {
 bool SessionThread::EndItem() {
   ReturnToLoop();
   item_began_.reset();
+  borrowings_ = 0;
   heap_.Restart();
   return !turn_over_;
 }
@@ -86,6 +87,12 @@ bool SessionThread::PlanVisit(Loop* other) {
   // A thread that has just computed is likely to be preempted, and would hold up the other loop.
   if (resident_ && visit_ == nullptr) visit_ = other;
   return visit_ == other;
+}
+
+bool SessionThread::MayBorrow() {
+  // This many reads of cached rows take much less than kLeaveAfter.
+  constexpr int kBorrowingsMax = 16;
+  return resident_ && ++borrowings_ <= kBorrowingsMax;
 }
 
 bool SessionThread::Interrupted() {

@@ -41,6 +41,9 @@ class SessionThread final : private runtime::Pacer {
   void EndTurn();
   // Returns true if this thread undertakes to run or wake `other` soon.
   bool PlanVisit(Loop* other);
+  // Whether the running item may borrow another loop once more. After that it must post and
+  // suspend, which lets other sessions run.
+  bool MayBorrow();
 
  private:
   // Exists while the work is off the loop. Created and destroyed while the thread owns the loop.
@@ -69,6 +72,7 @@ class SessionThread final : private runtime::Pacer {
   Cores& cores_;
   bool resident_ = false;
   Loop* visit_ = nullptr;
+  int borrowings_ = 0;  // In the current item.
   // The times of the first checks in the current item and turn.
   std::optional<runtime::MonotonicTime> item_began_;
   std::optional<runtime::MonotonicTime> turn_began_;

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "runtime/blocking.h"
+#include "runtime/borrow.h"
 #include "runtime/deadline.h"
 #include "runtime/interrupt.h"
 #include "runtime/real/threads/cores.h"
@@ -122,6 +123,37 @@ TEST(SessionLoopTest, BlockingWorkSeesThatItsCallerIsCancelled) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(world->RunUntilDone(runtime::WithDeadline(
       world->loop(0).Now() + 10ms,
       runtime::RunBlocking(&world->blocking(), &Spin, runtime::Blocks::kLong)))));
+}
+
+// Counts on `first` until it has borrowed that loop often. Returns the number of its increments.
+Task<int> BorrowOrPost(Executor* first, int* counter) {
+  const runtime::LoopBorrower borrower(first);
+  const auto increment = [&] {
+    EXPECT_EQ(&Executor::Current(), first);
+    IncrementSlowly(counter);
+  };
+  int increments = 0;
+  for (int borrowed = 0; borrowed < kRounds; ++increments) {
+    if (borrower.TryRun(increment)) {
+      ++borrowed;
+    } else {
+      co_await runtime::RunOn(first, IncrementHere(counter));
+    }
+  }
+  co_return increments;
+}
+
+TEST(SessionLoopTest, ABorrowedLoopHasNoOtherOwner) {
+  const auto world = WorldWithSessionLoops();
+  int counter = 0;
+  std::vector<Task<int>> tasks;
+  for (const int loop : {1, 1, 2, 2}) {
+    tasks.push_back(runtime::RunOn(&world->loop(loop), BorrowOrPost(&world->loop(0), &counter)));
+  }
+  int increments = 0;
+  for (const int some : world->RunUntilDone(runtime::WhenAll(std::move(tasks)))) increments += some;
+  EXPECT_EQ(counter, increments);
+  EXPECT_GT(increments, 4 * kRounds) << "a task must suspend after a few calls";
 }
 
 }  // namespace
