@@ -133,7 +133,10 @@ class Group final : private Applier::Listener {
   absl::Status CheckLease(Ballot ballot) const;
 
   // Returns the ballot if this replica leads and has applied all entries of earlier leaders.
-  std::optional<Ballot> leading() const;
+  std::optional<Ballot> leading() const { return serving_ ? leading(Now()) : std::nullopt; }
+  // One reading of the clocks, for several calls that no suspension separates.
+  Moment Now() const { return ended_ ? Moment() : home_.Now(); }
+  std::optional<Ballot> leading(const Moment& moment) const;
 
   // Promises that nothing at or below `timestamp` will be assigned any more.
   absl::Status Pin(Timestamp timestamp);
@@ -142,7 +145,8 @@ class Group final : private Applier::Listener {
 
   // Promises that no other ballot assigns a timestamp at or below `timestamp`, which must be before
   // saved_end(). It does not restrict the current leader.
-  absl::Status Guard(Timestamp timestamp);
+  absl::Status Guard(Timestamp timestamp) { return Guard(timestamp, Now()); }
+  absl::Status Guard(Timestamp timestamp, const Moment& moment);
   // Tells a waiting hand-over that StateMachine::GuardNeeded() may have fallen.
   void GuardEnded();
   // The end of the leader's lease; Min() on other replicas.

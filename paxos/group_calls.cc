@@ -269,14 +269,13 @@ runtime::Task<absl::StatusOr<Ballot>> Group::ReadBarrier() {
 
 absl::Status Group::CheckLease(Ballot ballot) const {
   if (ended_) return NoSuchGroup(id_);
-  const bool leads = serving_ && lead_ == ballot && replica_.leading_ballot() == ballot &&
-                     replica_.leads(home_.Now());
-  return leads ? absl::OkStatus() : NotLeading();
+  return leading() == ballot ? absl::OkStatus() : NotLeading();
 }
 
-std::optional<Ballot> Group::leading() const {
-  if (!serving_ || !CheckLease(*lead_).ok()) return std::nullopt;
-  return lead_;
+std::optional<Ballot> Group::leading(const Moment& moment) const {
+  const bool leads =
+      !ended_ && serving_ && replica_.leading_ballot() == lead_ && replica_.leads(moment);
+  return leads ? lead_ : std::nullopt;
 }
 
 absl::Status Group::Pin(Timestamp timestamp) {
@@ -293,10 +292,10 @@ absl::Status Group::PromiseToAll(Timestamp timestamp) {
   return ToPromiseError(promised);
 }
 
-absl::Status Group::Guard(Timestamp timestamp) {
+absl::Status Group::Guard(Timestamp timestamp, const Moment& moment) {
   if (ended_) return NoSuchGroup(id_);
   Wake();
-  return ToPromiseError(replica_.Guard(timestamp, home_.Now()));
+  return ToPromiseError(replica_.Guard(timestamp, moment));
 }
 
 void Group::GuardEnded() {

@@ -2,6 +2,7 @@
 #ifndef SERVER_NODE_SIZES_H_
 #define SERVER_NODE_SIZES_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -32,10 +33,12 @@ struct NodeSizes {
   int shard_loops = 1;
   int sql_loops = 0;
   int sql_memory_mb = 0;
-  int cache_mb = 0;         // The block cache.
+  int cache_mb = 0;         // The row cache and the block cache together.
   int write_buffer_mb = 0;  // Each of a store's two memtables.
   int open_files = 0;       // The tables that stay open, with their indexes in memory.
 
+  size_t block_cache_bytes() const { return (static_cast<size_t>(cache_mb) << 20) / 4; }
+  size_t row_cache_bytes() const { return 3 * block_cache_bytes(); }
   // The memory that these limits allow together.
   int64_t memory_mb() const;
 };

@@ -64,7 +64,7 @@ MachineUse ReadMachineUse(const std::string& data) {
 
 storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
   return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
-          .block_cache = storage::NewBlockCache(static_cast<size_t>(sizes.cache_mb) << 20),
+          .block_cache = storage::NewBlockCache(sizes.block_cache_bytes()),
           .open_files_max = sizes.open_files / sizes.shard_loops,
           .compact_period = std::chrono::seconds(2)};
 }
@@ -492,6 +492,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   ReserveDisk(node->options_.data, node->options_.sizes, node->sizes_.shard_loops, &options.host);
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   if (node->options_.rest_when_idle) options.host.rest_after = std::chrono::seconds(5);
+  options.shards.machine.row_cache_bytes = node->sizes_.row_cache_bytes();
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
   options.shards.participant.wound_wait = node->options_.wound_wait;

@@ -71,7 +71,8 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
   shards->machine.version_retention = OneOf<Duration>(random, {15s, 3600s});
   shards->machine.recent_outcomes_max = OneOf<size_t>(random, {2, 4'000});
   shards->machine.results_max = OneOf<size_t>(random, {10, 1'000});
-  shards->machine.recent_rows_bytes_max = 100 * shards->machine.results_max;
+  shards->machine.row_cache_bytes = 200 * shards->machine.results_max;
+  shards->machine.checks_cache = true;
   shards->calls.attempt_max = OneOf<Duration>(random, {300ms, 2s});
 }
 

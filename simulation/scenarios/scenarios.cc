@@ -67,7 +67,7 @@ std::vector<Scenario> TransactionScenarios() {
       {"bank",
        "transfers between shards: the total is the same in every snapshot",
        RunBankScenario,
-       {"txn.read_confirmed_locks", "txn.reclaim_searched"}},
+       {"txn.read_confirmed_locks", "txn.reclaim_searched", "txn.cache_checked", "txn.at_once"}},
       {"append",
        "lists appended to and read in transactions: strictly serializable",
        RunAppendScenario,

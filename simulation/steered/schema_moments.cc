@@ -53,14 +53,25 @@ class SchemaWatcher {
     if (program == nullptr || program->host() == nullptr) return;
     const std::shared_ptr<paxos::Group> group = program->host()->FindGroup(storage::GroupId(1));
     if (group == nullptr) return;
-    const auto cells = txn::MachineOf(group).FindRecent(keys_);
-    if (!cells || !cells->front()) return;
-    newest_ = std::max(newest_, sql::DecodeVersion(cells->front()->value)->version);
+    txn::ShardMachine& machine = txn::MachineOf(group);
+    std::optional<storage::Cell> row = machine.cache().Peek(key_);
+    if (!row && machine.newest_commit() > seen_through_) row = ReadStored(machine);
+    if (!row) return;
+    seen_through_ = std::max(seen_through_, machine.newest_commit());
+    newest_ = std::max(newest_, sql::DecodeVersion(row->value)->version);
+  }
+
+  std::optional<storage::Cell> ReadStored(const txn::ShardMachine& machine) {
+    absl::StatusOr<txn::ShardRead> read = machine.NewLockedRead({txn::PointRange(key_)});
+    if (!read.ok()) return std::nullopt;
+    seen_through_ = machine.newest_commit();
+    return read->GetAt(0, key_).value_or(std::nullopt);
   }
 
   Universe& universe_;
-  const std::vector<storage::Key> keys_ = {sql::SystemPrefix(sql::SystemRows::kCatalogVersion)};
+  const storage::Key key_ = sql::SystemPrefix(sql::SystemRows::kCatalogVersion);
   uint64_t newest_ = 0;
+  runtime::Timestamp seen_through_ = runtime::Timestamp::Min();  // The last commit looked at.
 };
 
 // Makes harms strike a random node instead of the one that has reached the probe.

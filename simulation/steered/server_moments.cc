@@ -39,13 +39,13 @@ void ProbePreparedWrites(Universe* universe) {
   }
 }
 
-// Returns the end of the schema lease, or Min() if no leader has recently written it.
+// Returns the end of the schema lease, or Min() if no leader has it in its cache.
 runtime::Timestamp EndOfSchemaLease(Universe* universe) {
   const storage::Key key = sql::SystemPrefix(sql::SystemRows::kCatalogVersion);
   for (const auto& [id, node] : universe->nodes()) {
     for (const std::shared_ptr<paxos::Group>& group : GroupsOf(*node)) {
-      const auto cells = txn::MachineOf(group).FindRecent({key});
-      if (cells && cells->front()) return sql::DecodeVersion(cells->front()->value)->frozen_through;
+      const std::optional<storage::Cell> row = txn::MachineOf(group).cache().Peek(key);
+      if (row && group->leading()) return sql::DecodeVersion(row->value)->frozen_through;
     }
   }
   return runtime::Timestamp::Min();

@@ -35,6 +35,7 @@ add_isochron_test(
     version_scan_test.cc
     near_reads_test.cc
     existence_test.cc
+    cached_reads_test.cc
     key_journal_test.cc
     range_reader_test.cc
   LINK txn runtime_simulated

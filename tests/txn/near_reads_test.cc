@@ -18,6 +18,7 @@
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"
 #include "txn/leader/replica_reads.h"
+#include "txn/leader/shard_context.h"
 
 namespace txn {
 namespace {
@@ -369,6 +370,7 @@ TEST(LocalLeaderTest, ALongScanGoesOnAtAHelperAndKeepsItsLimits) {
       for (const ScanQuery& query : {ScanQuery{{"b", "c"}, backward, count},
                                      ScanQuery{{"b", "c"}, backward, 1000, 5 * count}}) {
         jobs = 0;
+        MachineOf(cluster->program(node)->host()->FindGroup(storage::GroupId(1))).cache().Clear();
         const ScanPage page =
             cluster.Await(node, cluster.Begin(node)->Scan(query, LockMode::kShared)).value();
         ASSERT_EQ(page.rows.size(), count);

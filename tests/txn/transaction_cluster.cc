@@ -24,6 +24,12 @@ StaticShardMap ThreeShards() {
        {.group = GroupId(3), .range = {"p", ""}, .generation = 1, .nodes = nodes}});
 }
 
+ShardServerOptions ShardOptionsOf(const TransactionClusterOptions& options) {
+  ShardServerOptions shards = options.shards;
+  shards.machine.checks_cache = options.checks_cache;
+  return shards;
+}
+
 Task<absl::Status> Sleep(runtime::Duration length) { co_return co_await runtime::SleepFor(length); }
 
 }  // namespace
@@ -49,7 +55,7 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
                     world->node() == NodeId(4) ? options->gateway_ahead : runtime::Duration()),
                 {}),
       client_work_(world),
-      shards_(&client_work_, &truetime_, &map_, options->shards),
+      shards_(&client_work_, &truetime_, &map_, ShardOptionsOf(*options)),
       gateway_(world, &truetime_, &map_, &shards_, options->gateway),
       scope_(world->loop(0)) {
   if (options_.gateway_ahead == runtime::Duration(0)) world_.network().SetClockStamper(&truetime_);

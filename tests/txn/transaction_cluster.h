@@ -33,6 +33,7 @@ struct TransactionClusterOptions {
   paxos::HostOptions host = {};
   ShardServerOptions shards = {};
   GatewayOptions gateway = {};
+  bool checks_cache = true;  // Replaces the option of `shards`.
 };
 
 inline TransactionClusterOptions WoundWait() {

@@ -5,10 +5,12 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "storage/store/range_scan.h"
+#include "txn/shard/shard_machine.h"
 
 namespace txn {
 namespace {
@@ -21,14 +23,25 @@ constexpr size_t kFewScannedBytes = 64 << 10;
 // A range often ends long before its first page is full. A larger page continues a long scan.
 constexpr size_t kFirstPageRowsMax = 1024;
 
+// A read of more keys or rows adds nothing to the cache, so that loads and long scans pass it by.
+constexpr size_t kFilledKeysMax = 128;
+constexpr size_t kFilledRowsMax = 256;
+
 // A program ends its page early after this time. An expensive one would otherwise outlast the
 // call's timeout, and keep its thread from other scans.
 constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
 // The clock is read after 1, 2, 4, ... rows, and at least once in this number of rows.
 constexpr size_t kRowsPerLook = 64;
 
-absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, storage::View* view,
-                                               const storage::ScanRequest& request,
+storage::ScanRequest RequestFor(const ScanQuery& query, Timestamp at) {
+  const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
+  return {query.range, at, order, query.rows_max, query.bytes_max};
+}
+
+// Passes the rows of a scan to a visitor, as storage::VisitRows() does.
+using RowSource = absl::FunctionRef<absl::StatusOr<storage::ScanResult>(storage::RowVisitor)>;
+
+absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, RowSource source,
                                                runtime::Executor* clock) {
   const std::unique_ptr<RowProgram::Pass> pass = program.Begin();
   const runtime::MonotonicTime end = clock->Now() + kProgramSlice;
@@ -39,7 +52,7 @@ absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, storag
     const bool look = rows < kRowsPerLook ? std::has_single_bit(rows) : rows % kRowsPerLook == 0;
     return !look || (clock->Now() < end && !runtime::Interrupted());
   };
-  ASSIGN_OR_RETURN(storage::ScanResult result, storage::VisitRows(view, request, add));
+  ASSIGN_OR_RETURN(storage::ScanResult result, source(add));
   for (const storage::Row& large : std::exchange(result.rows, {}))
     pass->Add(large.key, large.value);
   for (ScannedRow& row : pass->Finish()) {
@@ -49,50 +62,112 @@ absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, storag
   return result;
 }
 
-absl::StatusOr<storage::ScanResult> ScanNow(ShardRead* read, const ScanQuery& query,
-                                            const RowProgram* program, runtime::Executor* clock) {
-  const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
-  if (program == nullptr) return read->Scan(query.range, {order, query.rows_max, query.bytes_max});
-  return RunProgram(*program, &read->view(),
-                    {query.range, read->at(), order, query.rows_max, query.bytes_max}, clock);
-}
-
 // A read that can be done in two steps: a brief one on the loop, and the remainder on a helper.
 class RowReader {
  public:
-  RowReader(ShardRead read, RowsWanted wanted) : read_(std::move(read)), left_(std::move(wanted)) {}
+  // Takes what the cache has. With `fills_since`, it also keeps what Fill() needs.
+  RowReader(ShardMachine* machine, ShardRead read, RowsWanted wanted,
+            std::optional<Timestamp> fills_since)
+      : read_(std::move(read)), wanted_(std::move(wanted)), fills_since_(fills_since) {
+    found_.cells.resize(wanted_.get.size());
+    for (size_t i = 0; i < wanted_.get.size(); ++i) {
+      if (!machine->GetCached(wanted_.get[i], read_.at(), &found_.cells[i])) missed_.push_back(i);
+    }
+    if (!wanted_.scan) return;
+    cached_ = machine->ScanCached(RequestFor(*wanted_.scan, read_.at()));
+    if (!cached_ || wanted_.program != nullptr) {
+      scan_left_ = wanted_.scan;
+    } else {
+      found_.scanned = std::move(*cached_);
+    }
+  }
 
   bool MayBeBrief() const {
     // A program may compute for any length of time, even on one row.
-    return !left_.may_take_long() && left_.get.size() <= kFewKeys &&
-           (!left_.scan || left_.scan->rows_max <= kFirstPageRowsMax);
+    return !wanted_.may_take_long() && missed_.size() <= kFewKeys &&
+           (!scan_left_ || scan_left_->rows_max <= kFirstPageRowsMax);
   }
-  bool done() const { return left_.empty(); }
+  bool done() const { return fetched_ == missed_.size() && !scan_left_ && !wanted_.versions; }
   RowsFound Take() { return std::move(found_); }
 
   // A brief step fails with DEADLINE_EXCEEDED at a large row, or after many deleted ones.
   absl::Status Step(bool brief) {
     read_.view().set_brief(brief);
-    if (left_.versions) {
-      ASSIGN_OR_RETURN(found_.history, read_.ScanVersions(*left_.versions));
+    if (wanted_.versions) {
+      ASSIGN_OR_RETURN(found_.history, read_.ScanVersions(*wanted_.versions));
     }
-    if (!left_.get.empty()) {
-      ASSIGN_OR_RETURN(found_.cells, read_.Get(left_.get));
-      left_.get.clear();
+    for (; fetched_ < missed_.size(); ++fetched_) {
+      const size_t i = missed_[fetched_];
+      ASSIGN_OR_RETURN(found_.cells[i], read_.GetAt(i, wanted_.get[i]));
+      if (fills_since_ && !found_.cells[i]) FindGapFrom(wanted_.get[i]);
     }
-    return left_.scan ? Scan(*left_.scan, brief) : absl::OkStatus();
+    if (!scan_left_) return absl::OkStatus();
+    return wanted_.program != nullptr ? ScanWithProgram() : Scan(*scan_left_, brief);
+  }
+
+  void Fill(RowCache::Fill* fill) const {
+    for (const size_t i : missed_) fill->AddKey(wanted_.get[i], found_.cells[i]);
+    for (const KeyRange& gap : gaps_) fill->AddRange(gap, {});
+    if (!wanted_.scan || cached_ || long_scan_) return;
+    const std::vector<storage::Row>& rows = wanted_.program ? input_ : found_.scanned.rows;
+    if (rows.size() > kFilledRowsMax) return;
+    fill->AddRange(ScannedPart(RequestFor(*wanted_.scan, read_.at()), found_.scanned.rest), rows);
   }
 
  private:
+  // Finds the keys after an absent one that have no row either. Later inserts often ask for them.
+  void FindGapFrom(const Key& absent) {
+    if (!gaps_.empty() && gaps_.back().Contains(absent)) return;
+    // A search without steps stops at the first key that has a version, and is not known as dead.
+    size_t steps = 0;
+    const absl::StatusOr<storage::ChangeSearch> search = read_.view().FindChange(
+        {storage::KeyAfter(absent), ""}, *fills_since_, /*only_deletions=*/false, &steps);
+    if (search.ok()) gaps_.push_back({absent, search->resume.value_or("")});
+  }
+
+  absl::Status ScanWithProgram() {
+    const auto source = [this](storage::RowVisitor visit) {
+      const storage::ScanRequest request = RequestFor(*wanted_.scan, read_.at());
+      return cached_ ? VisitCached(request, visit) : VisitStored(request, visit);
+    };
+    ASSIGN_OR_RETURN(found_.scanned, RunProgram(*wanted_.program, source, clock_));
+    scan_left_.reset();
+    return absl::OkStatus();
+  }
+
+  absl::StatusOr<storage::ScanResult> VisitCached(const storage::ScanRequest& request,
+                                                  storage::RowVisitor visit) const {
+    for (const storage::Row& row : cached_->rows) {
+      if (visit(row.key, row.timestamp, row.value)) continue;
+      return storage::ScanResult{.rows = {}, .rest = RestAfter(request, row.key)};
+    }
+    return storage::ScanResult{.rows = {}, .rest = cached_->rest};
+  }
+
+  absl::StatusOr<storage::ScanResult> VisitStored(const storage::ScanRequest& request,
+                                                  storage::RowVisitor visit) {
+    long_scan_ = !fills_since_;
+    const auto keep = [&](absl::string_view key, Timestamp timestamp, absl::string_view value) {
+      long_scan_ =
+          long_scan_ || input_.size() == kFilledRowsMax || value.size() > RowCache::kRowBytesMax;
+      if (!long_scan_) input_.push_back({Key(key), timestamp, std::string(value)});
+      return visit(key, timestamp, value);
+    };
+    ASSIGN_OR_RETURN(storage::ScanResult result, storage::VisitRows(&read_.view(), request, keep));
+    long_scan_ = long_scan_ || !result.rows.empty();  // A row in pieces was not visited.
+    return result;
+  }
+
   absl::Status Scan(ScanQuery whole, bool brief) {
-    ScanQuery part = whole;
+    storage::ScanRequest part = RequestFor(whole, read_.at());
     if (brief) {
       part.rows_max = std::min(part.rows_max, kFewScannedRows);
       part.bytes_max = std::min(part.bytes_max, kFewScannedBytes);
     }
-    ASSIGN_OR_RETURN(storage::ScanResult page, ScanNow(&read_, part, left_.program.get(), clock_));
-    left_.scan.reset();
-    if (brief && page.rest) left_.scan = Remainder(std::move(whole), page.rows, *page.rest);
+    ASSIGN_OR_RETURN(storage::ScanResult page,
+                     read_.Scan(part.range, {part.order, part.rows_max, part.bytes_max}));
+    scan_left_.reset();
+    if (brief && page.rest) scan_left_ = Remainder(std::move(whole), page.rows, *page.rest);
     std::vector<storage::Row>& earlier = found_.scanned.rows;
     page.rows.insert(page.rows.begin(), std::make_move_iterator(earlier.begin()),
                      std::make_move_iterator(earlier.end()));
@@ -114,8 +189,17 @@ class RowReader {
 
   runtime::Executor* const clock_ = &runtime::Executor::Current();
   ShardRead read_;
-  RowsWanted left_;
+  const RowsWanted wanted_;
+  const std::optional<Timestamp> fills_since_;
   RowsFound found_;
+  std::vector<size_t> missed_;  // The positions of the keys that the cache lacks.
+  size_t fetched_ = 0;          // How many of them have been read.
+  std::vector<KeyRange> gaps_;
+  std::optional<storage::ScanResult> cached_;  // Set if the cache had the scan.
+  std::optional<ScanQuery> scan_left_;
+  // The rows that the program got from the store. They are incomplete after a long scan.
+  std::vector<storage::Row> input_;
+  bool long_scan_ = false;
 };
 
 }  // namespace
@@ -129,9 +213,30 @@ std::vector<KeyRange> RowsWanted::ranges() const {
   return ranges;
 }
 
-runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
+bool ReadCached(ShardMachine* machine, const RowsWanted& wanted, Timestamp at, RowsFound* found) {
+  if (wanted.may_take_long() || wanted.get.size() > kFilledKeysMax) return false;
+  found->cells.resize(wanted.get.size());
+  for (size_t i = 0; i < wanted.get.size(); ++i) {
+    if (!machine->GetCached(wanted.get[i], at, &found->cells[i])) return false;
+  }
+  if (!wanted.scan) return true;
+  std::optional<storage::ScanResult> scanned = machine->ScanCached(RequestFor(*wanted.scan, at));
+  if (scanned) found->scanned = *std::move(scanned);
+  return scanned.has_value();
+}
+
+runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
+                                                  ShardMachine* machine, ShardRead read,
                                                   RowsWanted wanted) {
-  const auto reader = std::make_shared<RowReader>(std::move(read), std::move(wanted));
+  std::optional<Timestamp> since = machine->FillsSince(read.at());
+  if (wanted.versions || wanted.get.size() > kFilledKeysMax) since.reset();
+  std::optional<RowCache::Fill> fill;
+  if (since) {
+    since = std::max(*since, read.view().horizon());
+    fill.emplace(&machine->cache(), *since);
+  }
+  const auto reader =
+      std::make_shared<RowReader>(machine, std::move(read), std::move(wanted), since);
   if (reader->MayBeBrief()) {
     const absl::Status status = co_await runtime::RunBlocking(
         blocking, [reader] { return reader->Step(/*brief=*/true); }, runtime::Blocks::kSeldom);
@@ -141,6 +246,7 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, S
     CO_RETURN_IF_ERROR(co_await runtime::RunBlocking(
         blocking, [reader] { return reader->Step(/*brief=*/false); }, runtime::Blocks::kForClient));
   }
+  if (fill) reader->Fill(&*fill);
   co_return reader->Take();
 }
 

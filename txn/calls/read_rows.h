@@ -1,4 +1,5 @@
-// Reads the keys or the range that one request asks of a shard. Large reads use a helper thread.
+// Reads the keys or the range that one request asks of a shard: from its row cache, and else from
+// the store. Large reads use a helper thread. Small ones add their rows to the cache.
 #ifndef TXN_CALLS_READ_ROWS_H_
 #define TXN_CALLS_READ_ROWS_H_
 
@@ -16,6 +17,8 @@
 #include "txn/shard/shard_read.h"
 
 namespace txn {
+
+class ShardMachine;
 
 struct RowsWanted {
   std::vector<Key> get = {};
@@ -36,7 +39,12 @@ struct RowsFound {
   storage::VersionPage history = {};
 };
 
-runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking, ShardRead read,
+// Serves a small request without a program from the cache alone. Returns false if it cannot. `at`
+// is as for ShardMachine::GetCached().
+bool ReadCached(ShardMachine* machine, const RowsWanted& wanted, Timestamp at, RowsFound* found);
+// `machine` has just opened `read`, with no suspension since. It must outlive the task.
+runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
+                                                  ShardMachine* machine, ShardRead read,
                                                   RowsWanted wanted);
 
 }  // namespace txn

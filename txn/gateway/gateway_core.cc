@@ -82,6 +82,18 @@ Task<absl::StatusOr<LockedRows>> GatewayCore::Access(LockedRead* read, Monotonic
   co_return wire::Decode(read->wanted, &reply);
 }
 
+bool GatewayCore::TryAccess(const LockedRead& read, LockedRows* rows) {
+  return LeadsHere(read.group) && local_->TryAccess(read, rows);
+}
+
+void GatewayCore::Recycle(LockedRead read) {
+  constexpr size_t kSpareKeysMax = 128;
+  if (read.locks.capacity() > kSpareKeysMax || read.wanted.get.capacity() > kSpareKeysMax) return;
+  read.locks.clear();
+  read.wanted.get.clear();
+  spare_request_ = {.locks = std::move(read.locks), .wanted = {.get = std::move(read.wanted.get)}};
+}
+
 Task<absl::StatusOr<Outcome>> GatewayCore::Conclude(TransactionId id, GroupId coordinator,
                                                     std::string give_up,
                                                     std::vector<GroupId> participants,

@@ -70,6 +70,11 @@ class GatewayCore {
   // Takes locks and reads at the group's leader, and sets the request's `wait_max`. It retries like
   // GroupCaller::CallPatiently(). A leader on this node is called without a message.
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead* read, MonotonicTime deadline);
+  // Like Access(), as a plain call. Returns false unless a leader on this node answers at once.
+  bool TryAccess(const LockedRead& read, LockedRows* rows);
+  // Returns an empty request, with the memory of the last small one that was recycled.
+  LockedRead NewRequest() { return std::exchange(spare_request_, {}); }
+  void Recycle(LockedRead read);
   // Like Gateway: Conclude(), but errors are refusals. A non-empty `give_up` asks to abort a commit
   //              in progress, with that reason. `participants` may be prepared, and are notified of
   //              an abort.
@@ -119,6 +124,7 @@ class GatewayCore {
   mutable ShardUses uses_;
   std::function<bool(const Key&)> has_local_reads_;
 
+  LockedRead spare_request_;
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;
   std::map<TransactionId, ReadWrite*> open_;

@@ -23,6 +23,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -99,11 +100,18 @@ class ReadWrite final : public Transaction {
     OnConflict on_conflict;
     bool may_lock_later = false;
     Values values = {};
-    std::vector<bool> written = {};  // The value is the transaction's own.
-    std::vector<bool> locked = {};   // Only with SKIP.
-    std::vector<bool> done = {};
+    absl::InlinedVector<bool, 16> written = {};  // The value is the transaction's own.
+    std::vector<bool> locked = {};               // Only with SKIP.
+    absl::InlinedVector<bool, 16> done = {};
     ForeseenLocks::ByGroup foreseen = {};
   };
+  // The part of a Lookup that one group serves.
+  struct LookupPart {
+    storage::GroupId group;
+    absl::InlinedVector<size_t, 4> positions = {};
+    std::vector<Key> sought = {};  // The keys of foreseen existence locks, which are read last.
+  };
+  using LookupParts = absl::InlinedVector<LookupPart, 1>;
   // A search for a locked key with a version above `since`.
   struct Watch {
     runtime::Timestamp since;
@@ -156,9 +164,18 @@ class ReadWrite final : public Transaction {
   // Fills in the rows that it has read at distant leaders, unless they need a stronger lock now.
   void FindDistantRows(Lookup* lookup);
   bool HasDistantLeader(storage::GroupId group) const;
-  // Locks and reads the keys at `positions`. Errors are refusals.
-  runtime::Task<absl::Status> LookUpIn(storage::GroupId group, std::vector<size_t> positions,
-                                       Lookup* lookup, MonotonicTime deadline);
+  // Returns the key's shard, or null if it is unknown. Valid until the next call.
+  const ShardLocation* ShardOf(const Key& key);
+  // Sorts the keys that are not done, and the foreseen locks, by their groups.
+  absl::Status Route(Lookup* lookup, LookupParts* parts);
+  // Locks and reads the keys of a part: at once if that is allowed and possible, and else by a task
+  // that it appends. Errors are refusals.
+  absl::Status LookUpIn(LookupPart* part, Lookup* lookup, bool may_call, MonotonicTime deadline,
+                        std::vector<runtime::Task<absl::Status>>* tasks);
+  LockedRead RequestFor(LookupPart* part, Lookup* lookup);
+  runtime::Task<absl::Status> AwaitRows(LockedRead read, LookupPart* part, Lookup* lookup,
+                                        MonotonicTime deadline);
+  void TakeRows(RowsFound found, LookupPart* part, Lookup* lookup);
   runtime::Task<absl::StatusOr<ReadResult>> FindChange(std::vector<Key> keys, LockMode mode,
                                                        runtime::Timestamp since);
   runtime::Task<absl::StatusOr<ReadResult>> ScanInTurn(ReadQuery query);
@@ -194,6 +211,8 @@ class ReadWrite final : public Transaction {
   // Ends a read that has fetched its rows, or has failed with `status`. This and AwaitWriters()
   // return the error for the session. The errors of the others are refusals.
   runtime::Task<absl::Status> FinishRead(absl::Status status);
+  // Whether FinishRead() has nothing to do after a read that has succeeded.
+  bool ReadsAreFinished() const;
   // Waits for the commits that the transaction follows.
   runtime::Task<absl::Status> AwaitWriters();
   // Makes the reads on `ground` hold through `t`.
@@ -220,6 +239,11 @@ class ReadWrite final : public Transaction {
 
   // Signs the request, leaves out the locks that are held, and records those that are granted.
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read, MonotonicTime deadline);
+  // Its steps: Sign(), and then TryAccess() or, if that returns false, AwaitAccess().
+  absl::Status Sign(LockedRead* read);
+  bool TryAccess(LockedRead* read, LockedRows* reply);
+  runtime::Task<absl::StatusOr<LockedRows>> AwaitAccess(LockedRead read, MonotonicTime deadline);
+  void RecordGrant(LockedRead* read, const LockedRows& reply);
   // Sends a request that takes locks, and repeats it for as long as the leader says that it waits.
   // `send` gets whether it is the first try, and its deadline.
   template <typename Reply, typename Send>
@@ -321,6 +345,7 @@ class ReadWrite final : public Transaction {
   std::map<storage::GroupId, StagedInGroup> staged_;
   WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;
+  std::vector<ShardLocation> entered_;  // The last shards that it has read by key.
   ForeseenLocks foreseen_;
   DistantRows distant_rows_;
   ReadSet reads_;

@@ -90,6 +90,12 @@ Task<absl::Status> ReadWrite::Do(Duty duty, MonotonicTime deadline) {
   return LockUnchanged(std::move(duty), {}, deadline);
 }
 
+bool ReadWrite::ReadsAreFinished() const {
+  const Timestamp t = reads_.newest();
+  return state_ == State::kOpen && reads_.HoldsThrough(Ground::kLock) >= t &&
+         reads_.HoldsThrough(Ground::kSafeTime) >= t;
+}
+
 Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
   // TX-TRUE-READS: an earlier read that does not hold through these rows could contradict them.
   // The two other grounds wait for ConfirmReads() or the commit.

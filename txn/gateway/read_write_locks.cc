@@ -80,21 +80,42 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
 }
 
 Task<absl::StatusOr<LockedRows>> ReadWrite::Access(LockedRead read, MonotonicTime deadline) {
-  const GroupId group = read.group;
-  std::vector<Lock>& locks = read.locks;
+  CO_RETURN_IF_ERROR(Sign(&read));
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  const bool may_call = cancel == nullptr || !cancel->cancelled();
+  if (LockedRows reply; may_call && TryAccess(&read, &reply)) co_return reply;
+  co_return co_await AwaitAccess(std::move(read), deadline);
+}
+
+absl::Status ReadWrite::Sign(LockedRead* read) {
+  const GroupId group = read->group;
+  std::vector<Lock>& locks = read->locks;
   locks = reads_.Missing(group, std::move(locks));
-  if (read.on_conflict == proto::AccessRequest::WOUND) {
+  if (read->on_conflict == proto::AccessRequest::WOUND) {
     locks = ledger_.Escalate(reads_, group, std::move(locks), core_.options().lock_bytes_max);
   }
   // If locked keys have moved, others may have written them, and this read could contradict an
   // earlier one.
   if (reads_.FindEarlierOwner(group, locks)) {
-    co_return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
+    return Refuse(Refusal::Kind::kWrongRange, "keys that the transaction had locked were moved");
   }
-  LockLedger::Group& known = ledger_.At(group);
-  read.attempt = AttemptIn(group);
-  read.timed = timeline_.has_value();
-  read.promise_for = core_.options().promise_length;
+  ledger_.At(group);
+  read->attempt = AttemptIn(group);
+  read->timed = timeline_.has_value();
+  read->promise_for = core_.options().promise_length;
+  return absl::OkStatus();
+}
+
+bool ReadWrite::TryAccess(LockedRead* read, LockedRows* reply) {
+  if (!core_.TryAccess(*read, reply)) return false;
+  RecordGrant(read, *reply);
+  if (timeline_) last_wait_ = {read->group};
+  core_.Recycle(std::move(*read));
+  return true;
+}
+
+Task<absl::StatusOr<LockedRows>> ReadWrite::AwaitAccess(LockedRead read, MonotonicTime deadline) {
+  const GroupId group = read.group;
   const auto send = [this, &read](bool first_try, MonotonicTime end) {
     if (!read.locks.empty()) read.attempt.terms = TermsFor(read.group, first_try);
     return core_.Access(&read, end);
@@ -102,27 +123,36 @@ Task<absl::StatusOr<LockedRows>> ReadWrite::Access(LockedRead read, MonotonicTim
   const MonotonicTime sent = GatewayCore::Now();
   absl::StatusOr<LockedRows> reply = co_await AskForLocks<LockedRows>(group, send, deadline);
   if (!reply.ok()) co_return reply;
-
-  active_at_ = GatewayCore::Now();
-  known.visited = true;
-  std::vector<Lock> granted;
-  for (size_t i = 0; i < locks.size(); ++i) {
-    if (!std::ranges::binary_search(reply->skipped, i)) granted.push_back(std::move(locks[i]));
-  }
-  if (!known.ballot) known.generation = reply->generation;
-  if (known.ballot || !granted.empty()) {
-    known.ballot = reply->ballot;
-    known.heard_at = active_at_;
-  }
-  reads_.AddLocked(group, granted, reply->held_at, reply->promised);
-  reads_.Saw(reply->read_through);
-  for (const TransactionId& writer : reply->follows) reads_.AddProposed(writer, group);
+  RecordGrant(&read, *reply);
   if (timeline_) {
     // The locks may have been granted between two tries.
     const runtime::Duration tried = std::max(waited_at_, sent) - sent;
     last_wait_ = {group, std::max(reply->lock_wait, tried), std::move(reply->waited_for)};
   }
+  core_.Recycle(std::move(read));
   co_return reply;
+}
+
+void ReadWrite::RecordGrant(LockedRead* read, const LockedRows& reply) {
+  const GroupId group = read->group;
+  LockLedger::Group& known = ledger_.At(group);
+  active_at_ = GatewayCore::Now();
+  known.visited = true;
+  std::vector<Lock>& granted = read->locks;
+  if (!reply.skipped.empty()) {
+    std::vector<Lock> all = std::exchange(granted, {});
+    for (size_t i = 0; i < all.size(); ++i) {
+      if (!std::ranges::binary_search(reply.skipped, i)) granted.push_back(std::move(all[i]));
+    }
+  }
+  if (!known.ballot) known.generation = reply.generation;
+  if (known.ballot || !granted.empty()) {
+    known.ballot = reply.ballot;
+    known.heard_at = active_at_;
+  }
+  reads_.AddLocked(group, granted, reply.held_at, reply.promised);
+  reads_.Saw(reply.read_through);
+  for (const TransactionId& writer : reply.follows) reads_.AddProposed(writer, group);
 }
 
 absl::StatusOr<ReadWrite::LocksByGroup> ReadWrite::CutAtShards(std::vector<Lock> locks) const {
@@ -239,6 +269,7 @@ bool ReadWrite::MayRecoverFrom(const absl::Status& error) const {
 
 Task<absl::Status> ReadWrite::Recover(absl::Status error, MonotonicTime* deadline) {
   const std::optional<Refusal> cause = RefusalOf(error);
+  entered_.clear();
   while (state_ != State::kEnded && MayRecoverFrom(error) &&
          GatewayCore::Now() < AfterWaits(*deadline)) {
     const MonotonicTime begin = GatewayCore::Now();

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -210,92 +209,6 @@ void ReadWrite::FindDistantRows(Lookup* lookup) {
     if (!lookup->written[i]) lookup->values[i] = row->value;
     lookup->done[i] = true;
   }
-}
-
-Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
-  CO_RETURN_IF_ERROR(CheckOpen());
-  Spend(TimelineStep::Kind::kSession);
-  MonotonicTime deadline = core_.Deadline();
-  absl::Status status = FindWrites(&lookup);
-  FindDistantRows(&lookup);
-  while (status.ok()) {
-    std::map<GroupId, std::vector<size_t>> positions;
-    std::optional<ShardLocation> shard;
-    for (size_t i = 0; i < lookup.keys.size(); ++i) {
-      if (lookup.done[i]) continue;
-      const Key& key = lookup.keys[i];
-      if (!shard || !shard->range.Contains(key)) shard = core_.map().Find(key);
-      if (!shard) co_return Fail(NoShard(PointRange(key)));
-      positions[shard->group].push_back(i);
-    }
-    if (positions.empty()) break;
-    if (lookup.on_conflict != proto::AccessRequest::SKIP) {
-      lookup.foreseen = foreseen_.Take(core_.map());
-      for (const auto& [group, locks] : lookup.foreseen) positions.try_emplace(group);
-    }
-    std::vector<Task<absl::Status>> tasks;
-    tasks.reserve(positions.size());
-    for (auto& [group, its] : positions) {
-      ledger_.At(group);  // TX-DEADLOCK: each request names the groups of the others.
-      tasks.push_back(LookUpIn(group, std::move(its), &lookup, deadline));
-    }
-    status = co_await AllOrFirstError(std::move(tasks));
-    if (!status.ok()) status = co_await Recover(status, &deadline);
-  }
-  SpendOnLocks(TimelineStep::Kind::kRead);
-  CO_RETURN_IF_ERROR(co_await FinishRead(std::move(status)));
-  if (lookup.on_conflict == proto::AccessRequest::SKIP) {
-    co_return ReadResult{.locked = std::move(lookup.locked)};
-  }
-  co_return ReadResult{.values = std::move(lookup.values)};
-}
-
-Task<absl::Status> ReadWrite::LookUpIn(GroupId group, std::vector<size_t> positions, Lookup* lookup,
-                                       MonotonicTime deadline) {
-  const bool only_locks = lookup->on_conflict == proto::AccessRequest::SKIP;
-  LockedRead read{
-      .group = group,
-      .on_conflict = lookup->on_conflict,
-      .may_follow = speculation_.follows_writers && lookup->mode >= LockMode::kExclusive};
-  std::vector<Key>& get = read.wanted.get;
-  read.locks.reserve(positions.size());
-  for (const size_t i : positions) {
-    if (!only_locks && !lookup->written[i]) get.push_back(lookup->keys[i]);
-    read.locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
-  }
-  const size_t own_cells = get.size();
-  std::vector<Key> sought;
-  if (const auto foreseen = lookup->foreseen.extract(group)) {
-    for (Lock& lock : reads_.Missing(group, std::move(foreseen.mapped()))) {
-      if (lock.mode == LockMode::kExistence) get.push_back(sought.emplace_back(lock.range.start));
-      read.locks.push_back(std::move(lock));
-    }
-  }
-  if (read.locks.empty()) co_return absl::OkStatus();
-  // Only a write waits for the locks of earlier writes. A read with NOWAIT must not.
-  if (lookup->may_lock_later)
-    std::ranges::move(distant_rows_.TakePostponed(group), std::back_inserter(read.locks));
-  read.existence_gets = lookup->mode == LockMode::kExistence ? get.size() : sought.size();
-  CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
-  for (size_t i = 0; i < sought.size(); ++i) {
-    if (reply.found.cells[own_cells + i]) foreseen_.Found(std::move(sought[i]));
-  }
-  // The row of a proposed commit may never be stored.
-  const bool keeps_rows =
-      lookup->mode >= LockMode::kShared && !speculation_.follows_writers && HasDistantLeader(group);
-  size_t next = 0;
-  for (const size_t i : positions) {
-    lookup->done[i] = true;
-    if (only_locks) {
-      const Lock lock{PointRange(lookup->keys[i]), lookup->mode};
-      lookup->locked[i] = reads_.Missing(group, {lock}).empty();
-    } else if (!lookup->written[i]) {
-      std::optional<storage::Cell>& cell = reply.found.cells[next++];
-      if (cell) lookup->values[i] = std::move(cell->value);
-      if (keeps_rows) distant_rows_.Add(lookup->keys[i], lookup->values[i], group, lookup->mode);
-    }
-  }
-  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> queries,

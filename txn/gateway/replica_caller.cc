@@ -146,6 +146,10 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
   const bool newest = read.at == ReplicaRead::At::kNewest;
   // A leader on this node nearly always answers at once, which needs no race and no timer.
   if (Leads(read.group) && (newest || read.wanted.program == nullptr)) {
+    if (std::optional<ReplicaRows> rows = local_->TryRead(read)) {
+      leaders_.Learn(read.group, rows->leader);
+      co_return *std::move(rows);
+    }
     read.wait_max = newest ? deadline - Now() : Duration(0);
     absl::StatusOr<ReplicaRows> rows = co_await ReadLocally(local_, read);
     if (rows.ok()) {

@@ -6,6 +6,10 @@
 namespace txn {
 namespace {
 
+// Limits on the removed segments that are kept for reuse, and on the memory of their keys.
+constexpr size_t kSpareSegmentsMax = 128;
+constexpr size_t kSpareKeyBytesMax = 64;
+
 // Returns the position of `owner` among the holders, or its insertion point.
 template <typename Holders>
 auto PlaceOf(Holders& holders, const LockOwner& owner) {
@@ -75,7 +79,7 @@ void LockSegments::Join(const KeyRange& range) {
 bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode mode) const {
   if (range.empty()) return true;
   // The keys before the first segment have no locks.
-  const auto at = FirstOf(segments_, range);
+  const auto at = FirstOf(range);
   if (at == segments_.end() || at->first > range.start) return false;
   // The owner's later locks may have cut a range into many segments. So each step also looks at one
   // of its locks, and the search ends at one that covers the whole range.
@@ -90,20 +94,42 @@ bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode
   return true;
 }
 
+LockSegments::Map::const_iterator LockSegments::After(const Key& key) const {
+  const bool still_right =
+      (last_found_ == segments_.end() || key < last_found_->first) &&
+      (last_found_ == segments_.begin() || std::prev(last_found_)->first <= key);
+  if (!still_right) last_found_ = segments_.upper_bound(key);
+  return last_found_;
+}
+
+LockSegments::Map::const_iterator LockSegments::FirstOf(const KeyRange& range) const {
+  if (range.empty()) return segments_.end();
+  const auto after = After(range.start);
+  return after == segments_.begin() ? after : std::prev(after);
+}
+
 LockSegments::Map::iterator LockSegments::CutAt(Map::iterator next, const Key& key) {
   if (next != segments_.end() && next->first == key) return next;
   Segment segment = next == segments_.begin() ? Segment() : std::prev(next)->second;
   entries_ += segment.entries();
-  return segments_.emplace_hint(next, key, std::move(segment));
+  if (spare_.empty()) return segments_.emplace_hint(next, key, std::move(segment));
+  Map::node_type node = std::move(spare_.back());
+  spare_.pop_back();
+  node.key() = key;
+  node.mapped() = std::move(segment);
+  return segments_.insert(next, std::move(node));
 }
 
 template <typename AddTo>
 void LockSegments::Add(const KeyRange& range, AddTo add) {
   if (range.empty()) return;
-  const auto begin = CutAt(segments_.lower_bound(range.start), range.start);
+  auto next = Mutable(After(range.start));
+  if (next != segments_.begin() && std::prev(next)->first == range.start) --next;
+  const auto begin = CutAt(next, range.start);
   auto end = begin;
   while (IsIn(segments_, end, range)) ++end;
   if (!range.end.empty()) end = CutAt(end, range.end);
+  last_found_ = std::next(begin);
   for (auto at = begin; at != end; ++at) {
     entries_ -= at->second.entries();
     add(at->second);
@@ -113,7 +139,7 @@ void LockSegments::Add(const KeyRange& range, AddTo add) {
 
 template <typename RemoveFrom>
 void LockSegments::Remove(const KeyRange& range, RemoveFrom remove) {
-  auto at = FirstOf(segments_, range);
+  auto at = Mutable(FirstOf(range));
   while (IsIn(segments_, at, range)) {
     entries_ -= at->second.entries();
     remove(at->second);
@@ -129,7 +155,14 @@ LockSegments::Map::iterator LockSegments::JoinWithPrevious(Map::iterator at) {
       at == segments_.begin() ? at->second.entries() == 0 : std::prev(at)->second == at->second;
   if (!equal) return std::next(at);
   entries_ -= at->second.entries();
-  return segments_.erase(at);
+  const auto next = std::next(at);
+  if (last_found_ == at) last_found_ = next;
+  Map::node_type node = segments_.extract(at);
+  if (spare_.size() < kSpareSegmentsMax && node.key().capacity() <= kSpareKeyBytesMax) {
+    node.mapped() = {};
+    spare_.push_back(std::move(node));
+  }
+  return next;
 }
 
 }  // namespace txn

@@ -6,6 +6,8 @@
 //                                                           T1      T1 T2   T1       -
 //
 // Equal neighbours are merged, so memory shrinks as locks are released, down to no segment at all.
+// The steps of one request share a search, and new segments reuse the memory of removed ones. So an
+// uncontended lock costs one search and no allocation.
 // Only the owning LockTable uses this class.
 #ifndef TXN_KERNEL_LOCK_SEGMENTS_H_
 #define TXN_KERNEL_LOCK_SEGMENTS_H_
@@ -14,6 +16,7 @@
 #include <iterator>
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "absl/container/inlined_vector.h"
 #include "txn/kernel/lock_records.h"
@@ -45,6 +48,10 @@ class LockSegments {
     friend bool operator==(const Segment&, const Segment&) = default;
   };
 
+  LockSegments() = default;
+  LockSegments(const LockSegments&) = delete;
+  LockSegments& operator=(const LockSegments&) = delete;
+
   // Adds an entry for all keys of `range`. An existing entry keeps the stronger mode.
   void AddHolder(const KeyRange& range, LockOwner* owner, LockMode mode);
   void AddWaiter(const KeyRange& range, LockWaiter* waiter, LockMode mode);
@@ -61,13 +68,13 @@ class LockSegments {
   // Calls `visit` with the segments that `range` touches, in the order of the keys.
   template <typename Visit>
   void ForEach(const KeyRange& range, Visit visit) const {
-    for (auto at = FirstOf(segments_, range); IsIn(segments_, at, range); ++at) visit(at->second);
+    for (auto at = FirstOf(range); IsIn(segments_, at, range); ++at) visit(at->second);
   }
 
   // Whether `test` is true for any segment that `range` touches. Stops at the first match.
   template <typename Test>
   bool AnyOf(const KeyRange& range, Test test) const {
-    for (auto at = FirstOf(segments_, range); IsIn(segments_, at, range); ++at) {
+    for (auto at = FirstOf(range); IsIn(segments_, at, range); ++at) {
       if (test(at->second)) return true;
     }
     return false;
@@ -81,13 +88,12 @@ class LockSegments {
   // Segments by first key. Each ends where the next begins; the last is unbounded.
   using Map = std::map<Key, Segment>;
 
+  // Returns the first segment that begins after `key`.
+  Map::const_iterator After(const Key& key) const;
   // The segment in which `range` begins, or the first one after that.
-  template <typename AnyMap>
-  static auto FirstOf(AnyMap& segments, const KeyRange& range) {
-    if (range.empty()) return segments.end();
-    auto at = segments.upper_bound(range.start);
-    return at == segments.begin() ? at : std::prev(at);
-  }
+  Map::const_iterator FirstOf(const KeyRange& range) const;
+  // Erasing an empty range only converts the iterator.
+  Map::iterator Mutable(Map::const_iterator at) { return segments_.erase(at, at); }
   template <typename AnyMap, typename At>
   static bool IsIn(AnyMap& segments, const At& at, const KeyRange& range) {
     return at != segments.end() && (range.end.empty() || at->first < range.end);
@@ -105,6 +111,8 @@ class LockSegments {
   Map::iterator JoinWithPrevious(Map::iterator at);
 
   Map segments_;
+  mutable Map::const_iterator last_found_ = segments_.end();  // The last result of After().
+  std::vector<Map::node_type> spare_;
   size_t entries_ = 0;  // The total number of entries in all segments.
 };
 

@@ -64,6 +64,22 @@ LockAnswer LockTable::Acquire(RequestId request, const TransactionId& transactio
   return obstacles.must_wait ? LockAnswer::kWaits : LockAnswer::kGranted;
 }
 
+bool LockTable::GrantAtOnce(const TransactionId& transaction, const Age& age,
+                            const std::vector<Lock>& wants, MonotonicTime now) {
+  LockOwner& owner =
+      owners_.try_emplace(transaction, LockOwner{.id = transaction, .age = age}).first->second;
+  if (owner.wound != nullptr || owner.prepared || !owner.waiting.empty()) return false;
+  const Obstacles obstacles = Survey(owner, wants);
+  const bool free = !obstacles.must_wait && obstacles.victims.empty() &&
+                    !IsFull(wants.size(), obstacles.growth_max);
+  if (free) {
+    ++counts_.granted;
+    Hold(&owner, wants, now);
+  }
+  ForgetIfIdle(&owner);
+  return free;
+}
+
 bool LockTable::TryAcquire(const TransactionId& transaction, const Age& age,
                            std::vector<Lock> wants, MonotonicTime now) {
   LockOwner& owner =
@@ -237,11 +253,13 @@ bool LockTable::IsFull(size_t wants, size_t growth_max) const {
 
 // --- Records and segments ---
 
-void LockTable::Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now) {
+template <typename Locks>
+void LockTable::Hold(LockOwner* owner, Locks&& locks, MonotonicTime now) {
+  constexpr size_t kUsualLocks = 8;
   bool widened = false;
-  for (Lock& lock : locks) {
-    const bool first = owner->held.empty();
-    if (!first && segments_.Holds(lock.range, owner, lock.mode)) continue;
+  for (auto& lock : locks) {
+    if (segments_.Holds(lock.range, owner, lock.mode)) continue;
+    if (owner->held.empty()) owner->held.reserve(kUsualLocks);
     segments_.AddHolder(lock.range, owner, lock.mode);
     widened = widened || !IsPoint(lock.range);
     owner->held.push_back({std::move(lock), now});
@@ -292,7 +310,9 @@ void LockTable::Strip(LockOwner* owner, std::vector<KeyRange>* freed) {
     StopWaiting(&waiters_.at(request), freed);
   }
   for (const HeldLock& held : owner->held) segments_.RemoveHolder(held.lock.range, owner);
-  for (HeldLock& held : owner->held) freed->push_back(std::move(held.lock.range));
+  if (!waiters_.empty()) {
+    for (HeldLock& held : owner->held) freed->push_back(std::move(held.lock.range));
+  }
   locks_ -= owner->held.size();
   owner->held.clear();
   owner->held.shrink_to_fit();

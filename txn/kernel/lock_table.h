@@ -117,6 +117,10 @@ class LockTable {
   LockAnswer Acquire(RequestId request, const TransactionId& transaction, const Age& age,
                      std::vector<Lock> wants, MonotonicTime now,
                      OnConflict on_conflict = OnConflict::kWound);
+  // Does what Acquire() would, if that grants the locks and has no effect on any other request.
+  // Otherwise changes nothing, and returns false.
+  [[nodiscard]] bool GrantAtOnce(const TransactionId& transaction, const Age& age,
+                                 const std::vector<Lock>& wants, MonotonicTime now);
   // Grants the locks only if that needs no wait and no wound. It ignores the table's limits, and
   // also serves a prepared transaction.
   [[nodiscard]] bool TryAcquire(const TransactionId& transaction, const Age& age,
@@ -214,7 +218,9 @@ class LockTable {
   bool IsPassable(const LockOwner& owner) const { return owner.passed < options_.passes_max; }
   bool MayWound(const LockOwner& requester, const LockOwner& holder) const;
   bool IsFull(size_t wants, size_t growth_max) const;
-  void Hold(LockOwner* owner, std::vector<Lock> locks, MonotonicTime now);
+  // Moves the locks out of a vector that is not const.
+  template <typename Locks>
+  void Hold(LockOwner* owner, Locks&& locks, MonotonicTime now);
   // Forgets the locks that a wider lock of the same owner covers (TX-ESCALATE).
   void Absorb(LockOwner* owner);
   void Wait(RequestId request, LockOwner* owner, std::vector<Lock> wants, MonotonicTime now);

@@ -64,6 +64,11 @@ class LeaderLocks {
   // --- These methods CHECK that the table exists ---
 
   [[nodiscard]] bool TryAcquire(const TransactionId& id, const Age& age, std::vector<Lock> wants);
+  // Does what Acquire() would, if that needs no wait, wound or refusal. Otherwise returns false.
+  [[nodiscard]] bool GrantAtOnce(const TransactionId& id, const Age& age,
+                                 const std::vector<Lock>& wants, MonotonicTime now) {
+    return !victims_.contains(id) && mutable_table().GrantAtOnce(id, age, wants, now);
+  }
   // Protects the transaction from wounds. Returns kAborted if it is already wounded, and kInvalid
   // if it waits for a lock.
   absl::Status MarkPrepared(const TransactionId& id);

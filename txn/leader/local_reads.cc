@@ -36,8 +36,8 @@ void LocalReads::Promise(const GroupPtr& group) const {
   if (group->PromiseToAll(promise).ok()) context_.world.experiments().Probe("txn.promised_ahead");
 }
 
-Timestamp NotAhead(const GroupPtr& group, const truetime::TrueTime& truetime, Timestamp promised) {
-  return std::min(promised, std::max(truetime.Now().latest, MachineOf(group).newest_commit()));
+Timestamp NotAhead(const GroupPtr& group, Timestamp now_latest, Timestamp promised) {
+  return std::min(promised, std::max(now_latest, MachineOf(group).newest_commit()));
 }
 
 }  // namespace txn

@@ -39,7 +39,7 @@ class LocalReads {
 
 // Lowers a safe time or a promise to the present, but not below any commit that the replica has
 // applied. A reader that builds on the result need not wait for the promise to pass.
-runtime::Timestamp NotAhead(const GroupPtr& group, const truetime::TrueTime& truetime,
+runtime::Timestamp NotAhead(const GroupPtr& group, runtime::Timestamp now_latest,
                             runtime::Timestamp promised);
 
 }  // namespace txn

@@ -154,8 +154,9 @@ absl::Status Participant::LocksLost(const TransactionId& id) const {
   return ToStatus({.kind = Refusal::Kind::kAborted, .why = std::move(why), .locks_lost = true});
 }
 
-absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
-  if (!group->leading()) {
+absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt,
+                                const paxos::Moment& moment) {
+  if (!group->leading(moment)) {
     // An expired lease may still be renewed under the same ballot.
     if (locks_.ballot()) return Refuse(Refusal::Kind::kNotNow, "the lease is being renewed");
     return NotLeading(group);
@@ -168,7 +169,7 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
   const auto found = open_.find(attempt.id);
   const Ballot ballot = found != open_.end() ? found->second.ballot : epoch_;
   // While locks are reclaimed, the keep-alives still name the old ballot.
-  if (found != open_.end()) found->second.heard_at = Now();
+  if (found != open_.end()) found->second.heard_at = moment.monotonic;
   if (checks_epoch_ && attempt.ballot && attempt.ballot != ballot) return LocksLost(attempt.id);
   RETURN_IF_ERROR(locks_.CheckNotWounded(attempt.id));
   if (found != open_.end()) {
@@ -193,7 +194,8 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt) {
                   absl::StrCat("group ", group_.value(), " has ", open_.size(),
                                " open transactions, and takes no more"));
   }
-  open_.emplace(attempt.id, Open{.heard_at = Now(), .age = attempt.age, .ballot = ballot});
+  open_.emplace(attempt.id,
+                Open{.heard_at = moment.monotonic, .age = attempt.age, .ballot = ballot});
   return absl::OkStatus();
 }
 
@@ -224,10 +226,11 @@ std::vector<GroupId> Participant::HeirsOf(const TransactionId& id) const {
   return open == open_.end() ? std::vector<GroupId>() : open->second.heirs;
 }
 
-void Participant::Certify(const GroupPtr& group, const TransactionId& id, LockedRows* reply) const {
+void Participant::Certify(const GroupPtr& group, const TransactionId& id,
+                          const paxos::Moment& moment, LockedRows* reply) const {
   reply->ballot = open_.at(id).ballot;
   reply->generation = MachineOf(group).descriptor().generation;
-  reply->held_at = NotAhead(group, context_.truetime, group->PaxosSafeTime());
+  reply->held_at = NotAhead(group, moment.now.latest, group->PaxosSafeTime());
 }
 
 std::vector<uint32_t> Participant::SkipContended(const TransactionId& id,
@@ -294,16 +297,21 @@ Task<absl::StatusOr<Duration>> Participant::TakeLocks(GroupPtr group, Ballot bal
   co_return waited;
 }
 
+Sees Participant::SeesOf(const LockedRead& read) {
+  Sees sees = read.may_follow ? Sees::kProposed : Sees::kCertain;
+  if (read.wanted.scan || !read.watched.empty() || read.existence_gets > 0) sees = Sees::kApplied;
+  return sees;
+}
+
 Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead read) {
+  LockedRows reply;
+  if (TryAccess(group, read, &reply)) co_return reply;
   const TransactionId id = read.attempt.id;
   // PX-REST: the locks may need a promise or a guard.
   if (group->NeedsSavedRenewal()) CO_RETURN_IF_ERROR(co_await group->AwaitSavedRenewal());
   CO_RETURN_IF_ERROR(Enter(group, read.attempt));
   const Ballot ballot = *locks_.ballot();
-  Sees sees = read.may_follow ? Sees::kProposed : Sees::kCertain;
-  if (read.wanted.scan || !read.watched.empty() || read.existence_gets > 0) sees = Sees::kApplied;
-  open_.at(id).sees = sees;
-  LockedRows reply;
+  const Sees sees = open_.at(id).sees = SeesOf(read);
   OnConflict on_conflict =
       read.on_conflict == proto::AccessRequest::WAIT ? OnConflict::kWait : OnConflict::kWound;
   if (read.on_conflict == proto::AccessRequest::SKIP) {
@@ -325,12 +333,13 @@ Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead 
   // Leadership may have been lost by now, even if the locks were granted without a wait.
   if (locks_.ballot() != ballot) co_return NotLeading(group);
   CO_RETURN_IF_ERROR(CheckNotEnded(id));
-  Certify(group, id, &reply);
+  const paxos::Moment moment = group->Now();
+  Certify(group, id, moment, &reply);
   // The transaction builds on these commits, and all later entries are above them.
   ProposedCommits::Beneath beneath = proposed_.Under(id);
   reply.held_at = std::max(reply.held_at, beneath.latest);
   reply.follows = std::move(beneath.uncertain);
-  reply.promised = Promise(group, id, read.promise_for);
+  reply.promised = Promise(group, id, read.promise_for, moment);
   if (!read.watched.empty()) {
     CO_ASSIGN_OR_RETURN(reply.changed,
                         co_await FindChange(group, std::move(read.watched), read.unchanged_since));
@@ -400,6 +409,12 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
     context_.world.experiments().Probe("txn.read_proposed_commit");
     newest = std::max(newest, reply->held_at);
   }
+  Deliver(std::move(found), scans, existence_gets, newest, reply);
+  co_return absl::OkStatus();
+}
+
+void Participant::Deliver(RowsFound found, bool scans, size_t existence_gets, Timestamp newest,
+                          LockedRows* reply) {
   Timestamp read_through = scans ? newest : Timestamp::Min();
   for (size_t i = 0; i < found.cells.size(); ++i) {
     std::optional<storage::Cell>& cell = found.cells[i];
@@ -408,29 +423,33 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
   }
   reply->found = std::move(found);
   reply->read_through = read_through;
-  co_return absl::OkStatus();
+}
+
+absl::Status Participant::CheckLocked(const TransactionId& id, const RowsWanted& wanted,
+                                      size_t existence_gets) const {
+  for (size_t i = 0; i < wanted.get.size() + (wanted.scan ? 1 : 0); ++i) {
+    const bool existence = i < wanted.get.size() && i + existence_gets >= wanted.get.size();
+    const Lock lock{i < wanted.get.size() ? PointRange(wanted.get[i]) : wanted.scan->range,
+                    existence ? LockMode::kExistence : LockMode::kShared};
+    if (locks_.Holds(id, lock)) continue;
+    RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    return Refuse(Refusal::Kind::kInvalid,
+                  absl::StrCat(PrintKeys(lock.range), " cannot be read: it is not locked"));
+  }
+  return absl::OkStatus();
 }
 
 Task<absl::StatusOr<RowsFound>> Participant::Read(GroupPtr group, TransactionId id,
                                                   RowsWanted wanted, size_t existence_gets) {
-  const std::vector<KeyRange> ranges = wanted.ranges();
-  for (size_t i = 0; i < ranges.size(); ++i) {
-    const KeyRange& range = ranges[i];
-    const bool existence = i < wanted.get.size() && i + existence_gets >= wanted.get.size();
-    if (locks_.Holds(id, {range, existence ? LockMode::kExistence : LockMode::kShared})) continue;
-    CO_RETURN_IF_ERROR(locks_.CheckNotWounded(id));
-    co_return Refuse(Refusal::Kind::kInvalid,
-                     absl::StrCat(PrintKeys(range), " cannot be read: it is not locked"));
-  }
+  CO_RETURN_IF_ERROR(CheckLocked(id, wanted, existence_gets));
   // A reopened or rebuilt store lacks earlier writes until it has caught up.
   if (!group->current()) co_return NoState(group_);
-  if (!wanted.scan) {
-    auto recent = MachineOf(group).FindRecent(wanted.get);
-    if (recent) co_return RowsFound{.cells = *std::move(recent)};
-  }
-  CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead(ranges));
+  ShardMachine* const machine = &MachineOf(group);
+  if (RowsFound found; ReadCached(machine, wanted, Timestamp::Max(), &found)) co_return found;
+  CO_ASSIGN_OR_RETURN(ShardRead read, machine->NewLockedRead(wanted.ranges()));
   context_.world.experiments().Probe("txn.wait.locked_rows");
-  co_return co_await ReadRows(&context_.world.blocking(), std::move(read), std::move(wanted));
+  co_return co_await ReadRows(&context_.world.blocking(), machine, std::move(read),
+                              std::move(wanted));
 }
 
 absl::Status Participant::Release(const GroupPtr& group, const TransactionId& id,
@@ -465,7 +484,8 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
     read_through_ = std::max(read_through_, commits_at);
   }
   proto::KeepAliveReply reply;
-  reply.set_promised(Promise(group, attempt.id, Duration(request.promise_for())).nanoseconds());
+  const Duration promise_for(request.promise_for());
+  reply.set_promised(Promise(group, attempt.id, promise_for, group->Now()).nanoseconds());
   return reply;
 }
 

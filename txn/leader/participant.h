@@ -96,6 +96,9 @@ class Participant {
   // --- Requests from gateways and coordinators ---
 
   runtime::Task<absl::StatusOr<LockedRows>> Access(GroupPtr group, LockedRead read);
+  // Does the work of Access() if that needs no wait: the locks are free, and the rows are cached.
+  // Otherwise returns false, and Access() waits or refuses; participant_at_once.cc (TX-AT-ONCE).
+  bool TryAccess(const GroupPtr& group, const LockedRead& read, LockedRows* reply);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(
       GroupPtr group, isochron::txn::PrepareRequest request);
   // TX-RECLAIM; participant_reclaim.cc.
@@ -123,7 +126,10 @@ class Participant {
   // --- For the coordinator of the same shard ---
 
   // Opens or continues a transaction here, or returns why it cannot go on (TX-EPOCH).
-  absl::Status Enter(const GroupPtr& group, const Attempt& attempt);
+  absl::Status Enter(const GroupPtr& group, const Attempt& attempt) {
+    return Enter(group, attempt, group->Now());
+  }
+  absl::Status Enter(const GroupPtr& group, const Attempt& attempt, const paxos::Moment& moment);
   // Like Enter(), for a commit or prepare. It is refused during a hand-over, so that the successor
   // gets it. Otherwise the transaction's fate is decided in this ballot.
   absl::Status EnterToCommit(const GroupPtr& group, const Attempt& attempt);
@@ -240,7 +246,17 @@ class Participant {
   void KeepHeirsAlive(const Attempt& attempt);
   void ReleaseHeirs(const TransactionId& id, runtime::Timestamp committed);
   // Fills in what a reply says about the transaction's locks, which must be held right now.
-  void Certify(const GroupPtr& group, const TransactionId& id, LockedRows* reply) const;
+  void Certify(const GroupPtr& group, const TransactionId& id, const paxos::Moment& moment,
+               LockedRows* reply) const;
+  static Sees SeesOf(const LockedRead& read);
+  // Whether an unlocked commit is that of the request's transaction, or wrote under its locks.
+  bool MeetsProposed(const LockedRead& read) const;
+  // Refuses a read of keys that the transaction has not locked.
+  absl::Status CheckLocked(const TransactionId& id, const RowsWanted& wanted,
+                           size_t existence_gets) const;
+  // Puts the rows into the reply. No commit that may have deleted a row is above `newest`.
+  static void Deliver(RowsFound found, bool scans, size_t existence_gets, runtime::Timestamp newest,
+                      LockedRows* reply);
   // Removes the locks that an open transaction is in the way of, and returns their positions.
   std::vector<uint32_t> SkipContended(const TransactionId& id, std::vector<Lock>* locks) const;
   absl::Status LocksLost(const TransactionId& id) const;
@@ -279,7 +295,7 @@ class Participant {
   absl::StatusOr<runtime::Timestamp> Guard(const GroupPtr& group, runtime::Duration length) const;
   // Extends an open transaction's promise by up to `length`, and returns its end, or Min().
   runtime::Timestamp Promise(const GroupPtr& group, const TransactionId& id,
-                             runtime::Duration length);
+                             runtime::Duration length, const paxos::Moment& moment);
   // Sends the report. `prepared` says that a Prepare is logged here and needs an outcome.
   runtime::Task<void> Report(GroupPtr group, runtime::NodeId coordinator_node,
                              isochron::txn::ReportRequest report, bool prepared);

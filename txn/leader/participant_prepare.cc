@@ -130,16 +130,17 @@ absl::StatusOr<Timestamp> Participant::Guard(const GroupPtr& group, Duration len
   return until;
 }
 
-Timestamp Participant::Promise(const GroupPtr& group, const TransactionId& id, Duration length) {
+Timestamp Participant::Promise(const GroupPtr& group, const TransactionId& id, Duration length,
+                               const paxos::Moment& moment) {
   Open& open = open_.at(id);
   // A wound takes locks away at once, so it would break a promise.
   if (length <= Duration(0) || Wounds() || open.asked_to_commit || open.suspended ||
-      runtime::Now() < promises_from_) {
+      moment.monotonic < promises_from_ || !moment.time_safe) {
     return open.promised;
   }
-  const absl::StatusOr<Timestamp> until =
-      Guard(group, std::min(length, context_.options.participant.guard_length));
-  open.promised = std::max(open.promised, until.value_or(Timestamp::Min()));
+  length = std::min(length, context_.options.participant.guard_length);
+  const Timestamp until = std::min(moment.now.latest + length, group->saved_end() - Duration(1));
+  if (group->Guard(until, moment).ok()) open.promised = std::max(open.promised, until);
   return open.promised;
 }
 
@@ -212,7 +213,8 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
     open.guard = std::max(open.guard, *guarded_until);
     open.guarded_until = open.guard;
     report = NewReport(request, group_, *guarded_until);
-    report.set_timestamp(NotAhead(group, context_.truetime, group->last_timestamp()).nanoseconds());
+    report.set_timestamp(
+        NotAhead(group, context_.truetime.Now().latest, group->last_timestamp()).nanoseconds());
   }
   scope_.Spawn(Report(group, NodeId(request.coordinator_node()), std::move(report),
                       /*prepared=*/prepared != nullptr));
@@ -223,7 +225,8 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
                                    std::shared_ptr<Awaited> awaited) {
   const TransactionId id = prepare.id;
   const bool only_read = prepare.writes.empty() && prepare.parts == 0;
-  absl::StatusOr<Timestamp> timestamp = NotAhead(group, context_.truetime, group->last_timestamp());
+  absl::StatusOr<Timestamp> timestamp =
+      NotAhead(group, context_.truetime.Now().latest, group->last_timestamp());
   if (!only_read) {
     timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min());
   }

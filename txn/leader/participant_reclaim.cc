@@ -94,7 +94,7 @@ runtime::Task<absl::StatusOr<proto::ReclaimReply>> Participant::Reclaim(
   if (!group->current()) co_return NoState(group_);
 
   LockedRows certified;
-  Certify(group, attempt.id, &certified);
+  Certify(group, attempt.id, group->Now(), &certified);
   proto::ReclaimReply reply;
   wire::Encode(certified.ballot, reply.mutable_ballot());
   reply.set_generation(certified.generation);

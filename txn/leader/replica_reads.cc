@@ -33,6 +33,8 @@ using runtime::Now;
 constexpr Duration kLook = std::chrono::milliseconds(5);
 // After this wait for a large commit, a read is refused so that its gateway extends the deadline.
 constexpr Duration kInstallWait = std::chrono::milliseconds(200);
+// A simulated clock stands still while reads hit the cache, so a client that polls would stop it.
+constexpr int kHitsAtOneTimeMax = 64;
 
 // Returns the lowest safe time of the ranges.
 Timestamp SafeTime(const GroupPtr& group, const std::vector<KeyRange>& ranges,
@@ -172,6 +174,43 @@ absl::StatusOr<Timestamp> ReplicaReads::ChooseNewest(const GroupPtr& group,
   return latest;
 }
 
+bool ReplicaReads::ReadFromCache(const GroupPtr& group, const RowsWanted& wanted, Timestamp at,
+                                 RowsFound* found) {
+  if (wanted.empty()) return false;
+  const MonotonicTime now = Now();
+  cached_then_ = std::exchange(cached_at_, now) == now ? cached_then_ + 1 : 1;
+  return cached_then_ <= kHitsAtOneTimeMax && ReadCached(&MachineOf(group), wanted, at, found);
+}
+
+std::optional<ReplicaRows> ReplicaReads::TryRead(const ReplicaRead& read) {
+  const GroupPtr group = host_ == nullptr ? nullptr : host_->FindGroup(read.group);
+  if (group == nullptr || group->witness() || !group->current() || read.wanted.may_take_long() ||
+      read.at == ReplicaRead::At::kAtLeast) {
+    return std::nullopt;
+  }
+  const std::vector<KeyRange> ranges = read.wanted.ranges();
+  ReplicaRows rows{.timestamp = read.timestamp};
+  if (read.at == ReplicaRead::At::kNewest) {
+    // These are the conditions of Group::ReadBarrier(). No wait follows the check of the lease.
+    if (!group->leading() || group->applied() < group->replica().chosen_through()) {
+      return std::nullopt;
+    }
+    const absl::StatusOr<Timestamp> newest = ChooseNewest(group, ranges);
+    if (!newest.ok()) return std::nullopt;
+    rows.timestamp = *newest;
+  }
+  const Timestamp at = rows.timestamp;
+  if (at > group->applied_state().timestamp) group->Wake();
+  rows.safe_time = SafeTime(group, ranges, AppliedThrough(group, ranges, at));
+  if (rows.safe_time < at || !ReadFromCache(group, read.wanted, at, &rows.found)) {
+    return std::nullopt;
+  }
+  for (const KeyRange& range : ranges) MachineOf(group).load().Count(range.start);
+  rows.leader = group->leader_node().value_or(runtime::NodeId());
+  world_.experiments().Probe("txn.at_once");
+  return rows;
+}
+
 Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRead read) {
   CO_RETURN_IF_ERROR(group->CheckOnlyCopy());
   const std::vector<KeyRange> ranges = read.wanted.ranges();
@@ -197,7 +236,9 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     applied = AppliedThrough(group, ranges, at);
   }
   const Timestamp safe = SafeTime(group, ranges, applied);
-  if (read.at == ReplicaRead::At::kAtLeast) at = std::max(at, NotAhead(group, truetime_, safe));
+  if (read.at == ReplicaRead::At::kAtLeast) {
+    at = std::max(at, NotAhead(group, truetime_.Now().latest, safe));
+  }
   if (safe < at && IsInstalling(group, ranges)) {
     co_return ToStatus({.kind = Refusal::Kind::kNotSafeYet,
                         .why = "a large transaction is writing these rows",
@@ -205,15 +246,17 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
   }
   const std::optional<storage::VersionQuery>& query = read.wanted.versions;
   RowsFound found;
-  if (!query || safe < at || !MachineOf(group).IsUnchanged(ranges, query->after)) {
+  const bool answered = safe >= at && (query ? MachineOf(group).IsUnchanged(ranges, query->after)
+                                             : ReadFromCache(group, read.wanted, at, &found));
+  if (!answered) {
     CO_ASSIGN_OR_RETURN(ShardRead rows, MachineOf(group).NewRead(ranges, at, applied));
     if (query) {
       const KeyJournal& journal = MachineOf(group).journal();
       if (journal.NeedsStore(query->after)) world_.experiments().Probe("txn.stored_journal_read");
       rows.UseJournal(journal.ReaderAfter(query->after));
     }
-    CO_ASSIGN_OR_RETURN(
-        found, co_await ReadRows(&world_.blocking(), std::move(rows), std::move(read.wanted)));
+    CO_ASSIGN_OR_RETURN(found, co_await ReadRows(&world_.blocking(), &MachineOf(group),
+                                                 std::move(rows), std::move(read.wanted)));
   }
   // PX-STALL: the rows are certain to be the newest only if the lease still holds after the read.
   if (ballot) CO_RETURN_IF_ERROR(group->CheckLease(*ballot));

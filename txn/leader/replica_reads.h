@@ -81,6 +81,8 @@ class ReplicaReads {
   bool Has(storage::GroupId group) const;
   bool Leads(storage::GroupId group) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read);
+  // Does the work of Read() if the keys are safe already, and the rows are cached (TX-AT-ONCE).
+  std::optional<ReplicaRows> TryRead(const ReplicaRead& read);
   // Reads the versions of several shards at once. When the pages together exceed kReadEachBytes,
   // the others are empty and have their whole query as the rest. A page that alone exceeds it is
   // refused.
@@ -93,6 +95,9 @@ class ReplicaReads {
   // `bytes` counts the pages of one ReadEach().
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadWithin(ReplicaRead read, size_t* bytes);
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadIn(GroupPtr group, ReplicaRead read);
+  // Reads from the cache alone, at a timestamp that is safe.
+  bool ReadFromCache(const GroupPtr& group, const RowsWanted& wanted, runtime::Timestamp at,
+                     RowsFound* found);
   // Chooses, at the leader, a read timestamp that sees all earlier commits.
   absl::StatusOr<runtime::Timestamp> ChooseNewest(const GroupPtr& group,
                                                   const std::vector<KeyRange>& ranges);
@@ -110,6 +115,8 @@ class ReplicaReads {
   truetime::TrueTime& truetime_;
   paxos::Host* host_ = nullptr;
   FindUnderWay under_way_;
+  runtime::MonotonicTime cached_at_;  // The time of the last read of the cache.
+  int cached_then_ = 0;               // The number of reads at exactly that time.
 };
 
 }  // namespace txn

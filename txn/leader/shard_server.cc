@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "paxos/host.h"
+#include "runtime/borrow.h"
 #include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/features.h"
@@ -34,6 +35,8 @@ namespace {
 // The interval of the shards' periodic work.
 constexpr runtime::Duration kLookEvery = LocalReads::kEvery;
 constexpr runtime::Duration kIdlePause = std::chrono::milliseconds(2);
+// Freeing this number of entries of the row cache takes about a millisecond.
+constexpr size_t kFreedPerLook = 10'000;
 
 // A read waits for a commit that it finds, so the outcome is then logged without delay.
 UnderWay FindUnderWay(Participant* participant, const KeyRange& range) {
@@ -81,7 +84,12 @@ class ShardServer::Core {
   Task<absl::Status> Merge(GroupId group, MergeOrder order);
   Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
   Task<absl::Status> Release(GroupId group, TransactionId id, runtime::Timestamp committed);
+  bool TryAccess(const LockedRead& read, LockedRows* rows);
+  void ShareCacheWith(size_t servers) {
+    rows_->set_bytes_max(options_.machine.row_cache_bytes / servers);
+  }
   runtime::Executor* loop() const { return loop_; }
+  const runtime::LoopBorrower& borrower() const { return borrower_; }
   ReplicaReads& reads() { return reads_; }
   LocalReads& local_reads() { return local_reads_; }
   const std::map<GroupId, std::shared_ptr<Shard>>& all() const { return shards_; }
@@ -111,6 +119,7 @@ class ShardServer::Core {
   const ShardServerOptions options_;
   const int host_number_;
   runtime::Executor* const loop_ = &runtime::Executor::Current();
+  const runtime::LoopBorrower borrower_{loop_};
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   GroupCaller caller_;
@@ -118,6 +127,11 @@ class ShardServer::Core {
   ReplicaReads reads_;
   LocalReads local_reads_{&context_};
   ValueShelf shelf_;
+  const std::shared_ptr<RowCachePool> rows_ =
+      std::make_shared<RowCachePool>(options_.machine.row_cache_bytes);
+  runtime::Gauge& cached_bytes_ = world_.metrics().GetGauge(
+      "isochron_row_cache_bytes", "The part of --cache that the newest rows take", {});
+  double reported_bytes_ = 0;  // This loop's part of `cached_bytes_`.
   paxos::Host* host_ = nullptr;
   std::map<GroupId, ShardPtr> shards_;
   std::vector<ShardPtr> retired_;  // Shards of removed replicas, kept until their tasks finish.
@@ -128,7 +142,7 @@ class ShardServer::Core {
 std::unique_ptr<paxos::StateMachine> ShardServer::Core::MakeMachine(GroupId group,
                                                                     ShardDescriptor founding) {
   auto machine = std::make_unique<ShardMachine>(&world_, &truetime_, group, std::move(founding),
-                                                options_.machine);
+                                                options_.machine, rows_);
   // UP-LEVEL: a replica of an earlier release would keep the journal without adding to it.
   machine->journal().StoreIf(
       [world = &world_] { return world->level().Allows(runtime::feature::kChangeScans); });
@@ -210,6 +224,12 @@ Task<absl::StatusOr<LockedRows>> ShardServer::Core::Access(LockedRead read) {
       co_await here->shard->participant().Access(here->group, std::move(read));
   if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
   co_return rows;
+}
+
+bool ShardServer::Core::TryAccess(const LockedRead& read, LockedRows* rows) {
+  Shard* const shard = FindShard(read.group);
+  const GroupPtr group = host_ == nullptr ? nullptr : host_->FindGroup(read.group);
+  return shard != nullptr && group != nullptr && shard->participant().TryAccess(group, read, rows);
 }
 
 Task<absl::Status> ShardServer::Core::Release(GroupId group, TransactionId id,
@@ -458,6 +478,9 @@ Task<void> ShardServer::Core::RunPeriodicWork() {
   while ((co_await runtime::SleepFor(rest)).ok()) {
     const runtime::MonotonicTime begin = runtime::Now();
     shelf_.DropAbandoned();
+    rows_->FreeCleared(kFreedPerLook);
+    const auto bytes = static_cast<double>(rows_->bytes());
+    cached_bytes_.Add(bytes - std::exchange(reported_bytes_, bytes));
     std::erase_if(retired_,
                   [](const ShardPtr& shard) { return shard->idle() && shard.use_count() == 1; });
     for (const auto& [group, shard] : shards_) {
@@ -504,7 +527,14 @@ Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
   return core_->Merge(group, order);
 }
 
-void ShardServer::AddSibling(int host, ShardServer* sibling) { siblings_.at(host) = sibling; }
+void ShardServer::AddSibling(int host, ShardServer* sibling) {
+  siblings_.at(host) = sibling;
+  std::vector<ShardServer*> servers = {this};
+  for (ShardServer* const other : siblings_) {
+    if (other != nullptr && other != this) servers.push_back(other);
+  }
+  for (ShardServer* const server : servers) server->core_->ShareCacheWith(servers.size());
+}
 
 ShardServer& ShardServer::ServerOf(GroupId group) {
   const std::optional<int> host = paxos::OtherHostOf(&network_, group.value(), 0);
@@ -523,6 +553,19 @@ Task<absl::Status> ShardServer::Release(GroupId group, TransactionId id,
                                         runtime::Timestamp committed) {
   Core& core = *ServerOf(group).core_;
   return runtime::RunOn(core.loop(), core.Release(group, id, committed));
+}
+
+bool ShardServer::TryAccess(const LockedRead& read, LockedRows* rows) {
+  Core& core = *ServerOf(read.group).core_;
+  bool served = false;
+  return core.borrower().TryRun([&] { served = core.TryAccess(read, rows); }) && served;
+}
+
+std::optional<ReplicaRows> ShardServer::TryRead(const ReplicaRead& read) {
+  Core& core = *ServerOf(read.group).core_;
+  std::optional<ReplicaRows> rows;
+  core.borrower().TryRun([&] { rows = core.reads().TryRead(read); });
+  return rows;
 }
 
 const std::map<GroupId, std::shared_ptr<Shard>>& ShardServer::all() const { return core_->all(); }

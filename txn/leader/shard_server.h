@@ -11,7 +11,7 @@
 //
 // Place:       one per Paxos host, on its loop. The host closes first. The world, the
 //              clock and the map must outlive the server.
-// Concurrency: one loop, except for ServerOf(), loop(), Access() and Release().
+// Concurrency: one loop, except for ServerOf(), loop() and the methods for gateways.
 #ifndef TXN_LEADER_SHARD_SERVER_H_
 #define TXN_LEADER_SHARD_SERVER_H_
 
@@ -20,6 +20,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -48,7 +49,9 @@ namespace txn {
 
 struct LockedRead;
 struct LockedRows;
+struct ReplicaRead;
 class ReplicaReads;
+struct ReplicaRows;
 class Shard;
 class ShardMap;
 
@@ -79,7 +82,8 @@ class ShardServer {
   runtime::Task<absl::Status> Split(storage::GroupId group, SplitOrder order);
   runtime::Task<absl::Status> Merge(storage::GroupId group, MergeOrder order);
 
-  // The server of host 0 knows the node's others, which must live as long as its gateways.
+  // The server of host 0 knows the node's others, which must live as long as its gateways. All get
+  // equal shares of the node's row cache.
   void AddSibling(int host, ShardServer* sibling);
   // Returns the server that has the group's replica, or this one if none has.
   ShardServer& ServerOf(storage::GroupId group);
@@ -90,6 +94,10 @@ class ShardServer {
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
   runtime::Task<absl::Status> Release(storage::GroupId group, TransactionId id,
                                       runtime::Timestamp committed);
+  // Like Access() and ReplicaReads::Read(), as plain calls. They fail without an error if the
+  // shard's loop is busy, or the request would wait or be refused (TX-AT-ONCE).
+  bool TryAccess(const LockedRead& read, LockedRows* rows);
+  std::optional<ReplicaRows> TryRead(const ReplicaRead& read);
 
   ReplicaReads& reads();
   // Returns the local shard for system views, or null. Valid until the caller suspends.

@@ -9,7 +9,6 @@
 #include "runtime/world.h"
 #include "truetime/truetime.h"
 #include "txn/kernel/lock_conflict.h"
-#include "txn/kernel/stamp.h"
 #include "txn/shard/errors.h"
 
 namespace txn {
@@ -27,7 +26,8 @@ constexpr int kTrimSteps = 16;
 }  // namespace
 
 ShardMachine::ShardMachine(runtime::World* world, truetime::TrueTime* truetime,
-                           storage::GroupId group, ShardDescriptor founding, ShardOptions options)
+                           storage::GroupId group, ShardDescriptor founding, ShardOptions options,
+                           std::shared_ptr<RowCachePool> pool)
     : world_(*world),
       truetime_(*truetime),
       group_(group),
@@ -37,7 +37,8 @@ ShardMachine::ShardMachine(runtime::World* world, truetime::TrueTime* truetime,
       stops_on_damage_(!world->experiments().Without("TX-EPOCH")),
       state_(group, founding, options.recent_outcomes_max),
       descriptor_(std::move(founding)),
-      recent_rows_(options.recent_rows_bytes_max) {}
+      cache_(pool != nullptr ? std::move(pool)
+                             : std::make_shared<RowCachePool>(options.row_cache_bytes)) {}
 
 // --- Command results and outcomes ---
 
@@ -107,20 +108,6 @@ absl::StatusOr<ShardRead> ShardMachine::NewLockedRead(std::vector<KeyRange> rang
   return ShardRead(std::move(view), std::move(ranges), Timestamp::Max());
 }
 
-std::optional<std::vector<std::optional<storage::Cell>>> ShardMachine::FindRecent(
-    const std::vector<Key>& keys) const {
-  if (store_ == nullptr || !has_rows_) return std::nullopt;
-  std::vector<std::optional<storage::Cell>> cells;
-  cells.reserve(keys.size());
-  for (const Key& key : keys) {
-    const RecentRows::Row* const row =
-        descriptor_.range.Contains(key) ? recent_rows_.Find(key) : nullptr;
-    if (row == nullptr) return std::nullopt;
-    cells.push_back(*row);
-  }
-  return cells;
-}
-
 absl::Status ShardMachine::CheckInShard(const std::vector<KeyRange>& ranges) const {
   if (store_ == nullptr || !has_rows_) return NoState(group_);
   for (const KeyRange& range : ranges) {
@@ -162,11 +149,16 @@ Task<absl::Status> ShardMachine::Restored(storage::Store* store, storage::Slot a
   applied_slot_ = applied;
   applied_ = timestamp;
   prepared_.Clear();
-  recent_rows_.Clear();
+  cache_.Clear();
   for (const auto& [id, prepared] : state_.prepared()) prepared_.Add(prepared);
   last_commit_ = timestamp;
   ShowDescriptor();
   co_return absl::OkStatus();
+}
+
+void ShardMachine::StateLost() {
+  store_ = nullptr;
+  cache_.Clear();
 }
 
 bool ShardMachine::Due(const paxos::Command& command) const {
@@ -203,6 +195,7 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     ASSIGN_OR_RETURN(ShardCommand command, DecodeCommand(*one.bytes));
     ASSIGN_OR_RETURN(CommandResult result, state_.Apply(std::move(command), one.timestamp, batch));
     decided_.emplace_back(one.slot, std::move(result));
+    written_slot_ = std::max(written_slot_, one.slot);
     if (std::optional<paxos::Birth> birth = state_.TakeBirth()) {
       birth->slot = one.slot;
       births_.push_back(*std::move(birth));
@@ -214,6 +207,7 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
       journal_.AddMerged(takeover->group, gained, one.timestamp);
     }
   }
+  newest_written_ = std::max(newest_written_, batch->newest());
   journal_.Add(*batch);
   for (paxos::Birth& child : births_) journal_.HandOn(store_, &child);
   return absl::OkStatus();
@@ -266,8 +260,9 @@ void ShardMachine::Show(const Ended& change) {
 }
 
 void ShardMachine::Show(const Installed& change) {
+  // The parts did not pass through the cache.
+  for (const KeyRange& range : ExclusiveRanges(*prepared_.Find(change.id))) cache_.Forget(range);
   prepared_.Remove(change.id);
-  recent_rows_.Clear();
   if (listener_ != nullptr) listener_->HasInstalled(change.id);
 }
 
@@ -277,14 +272,8 @@ void ShardMachine::ShowRows(const Ended& change) {
         << "TX-LOCKS: " << change.id << " was committed with " << PrintKeys(PointRange(write.key))
         << ", which another transaction "
         << "has locked and prepared";
-    if (!leading_) continue;
-    const Timestamp committed = *change.outcome.committed;
-    if (write.value && HasPendingStamp(*write.value)) {
-      recent_rows_.Add({write.key, Stamped(*write.value, committed)}, committed);
-    } else {
-      recent_rows_.Add(write, committed);
-    }
   }
+  WriteThrough(*change.written, *change.outcome.committed);
 }
 
 void ShardMachine::ShowDescriptor() {
@@ -293,7 +282,7 @@ void ShardMachine::ShowDescriptor() {
   if (descriptor_ == state_.descriptor()) return;
   descriptor_ = state_.descriptor();
   load_.Restart();
-  recent_rows_.Clear();
+  cache_.Clear();
   // The commit times of newly gained keys are unknown, so treat the keys as just written.
   last_commit_ = std::max(last_commit_, applied_);
   if (listener_ != nullptr) listener_->RangeChanged(descriptor_);
@@ -313,7 +302,6 @@ void ShardMachine::Inherit(const std::string& bequest) {
 
 void ShardMachine::LeadershipLost(paxos::Ballot ballot) {
   leading_ = false;
-  recent_rows_.Clear();
   if (listener_ != nullptr) listener_->LeadershipLost(ballot);
 }
 

@@ -29,7 +29,7 @@
 #include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/kernel/prepared_table.h"
-#include "txn/kernel/recent_rows.h"
+#include "txn/kernel/row_cache.h"
 #include "txn/shard/commands.h"
 #include "txn/shard/history_bound.h"
 #include "txn/shard/key_journal.h"
@@ -64,8 +64,10 @@ struct ShardOptions {
   size_t recent_outcomes_max = 1000;
   // Limit on the command results kept for proposers. The last batch's results are always kept.
   size_t results_max = 1000;
-  // The size of the leader's cache of recently written rows.
-  size_t recent_rows_bytes_max = 2 << 20;
+  // The memory for the row caches of all shards of a node.
+  size_t row_cache_bytes = 2 << 20;
+  // For the simulator: compares each hit in the row cache with the store (TX-CACHE).
+  bool checks_cache = false;
 };
 
 // Receives a shard's events on its loop, once their effects are readable. A callback may query the
@@ -94,9 +96,11 @@ class ShardListener {
 class ShardMachine final : public paxos::StateMachine {
  public:
   // `world` and `truetime` must outlive the machine. `founding` is the group's initial descriptor,
-  // the same at all founding members. A replica that joins later may pass {}.
+  // the same at all founding members. A replica that joins later may pass {}. Without a `pool`, the
+  // row cache has one of its own.
   ShardMachine(runtime::World* world, truetime::TrueTime* truetime, storage::GroupId group,
-               ShardDescriptor founding, ShardOptions options);
+               ShardDescriptor founding, ShardOptions options,
+               std::shared_ptr<RowCachePool> pool = nullptr);
 
   // Null removes the listener.
   void SetListener(std::shared_ptr<ShardListener> listener) { listener_ = std::move(listener); }
@@ -144,9 +148,17 @@ class ShardMachine final : public paxos::StateMachine {
   // ballot, which excludes other writers. The group must be current(), so that earlier writes are
   // visible. Fails with NotInShard() or NoState().
   absl::StatusOr<ShardRead> NewLockedRead(std::vector<KeyRange> ranges) const;
-  // Serves a locked read from the cache of recent writes. Returns nullopt if any key is missing.
-  std::optional<std::vector<std::optional<storage::Cell>>> FindRecent(
-      const std::vector<Key>& keys) const;
+
+  // --- The row cache (TX-CACHE); shard_machine_cache.cc ---
+
+  // Like the reads of RowCache. The timestamp must be safe for the keys, or be Max() as for
+  // NewLockedRead(). A read that the shard would refuse is a miss.
+  bool GetCached(const Key& key, Timestamp at, std::optional<storage::Cell>* row);
+  std::optional<storage::ScanResult> ScanCached(const storage::ScanRequest& request);
+  // Returns the timestamp for the RowCache::Fill of a read at `at` that opens its view now. Returns
+  // nullopt if that read may not see the newest rows.
+  std::optional<Timestamp> FillsSince(Timestamp at) const;
+  RowCache& cache() { return cache_; }
 
   // The request statistics of this replica.
   LoadMeter& load() { return load_; }
@@ -169,7 +181,7 @@ class ShardMachine final : public paxos::StateMachine {
   bool MembersMayChange() const override;
   bool IsOver() const override { return closed_; }
   void Applied(storage::Slot slot, Timestamp timestamp) override;
-  void StateLost() override { store_ = nullptr; }
+  void StateLost() override;
   void LeadershipGained(paxos::Ballot ballot) override;
   void LeadershipLost(paxos::Ballot ballot) override;
   bool PrepareHandOver() override { return listener_ == nullptr || listener_->PrepareHandOver(); }
@@ -188,6 +200,10 @@ class ShardMachine final : public paxos::StateMachine {
   void Show(const Installed& change);
   void ShowRows(const Ended& change);
   void ShowDescriptor();
+  bool MayReadCache(Timestamp at);
+  // Stops the process if the store has other rows for the request.
+  void CheckHit(storage::ScanRequest request, const std::vector<storage::Row>& rows) const;
+  void WriteThrough(const std::vector<Write>& writes, Timestamp committed);
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
@@ -213,7 +229,11 @@ class ShardMachine final : public paxos::StateMachine {
   Timestamp applied_ = Timestamp::Min();
   Timestamp last_commit_ = Timestamp::Min();                     // An upper bound on all commits.
   std::deque<std::pair<storage::Slot, CommandResult>> results_;  // Sorted by slot.
-  RecentRows recent_rows_;
+  RowCache cache_;
+  size_t unread_commits_ = 0;  // The commits that a follower has applied since its last read.
+  // The last slot and the newest version that may have reached the store, even in a failed batch.
+  storage::Slot written_slot_;
+  Timestamp newest_written_ = Timestamp::Min();
   KeyJournal journal_{group_};
   bool leading_ = false;
   LoadMeter load_;

@@ -17,12 +17,17 @@ absl::StatusOr<std::vector<std::optional<storage::Cell>>> ShardRead::Get(
   std::vector<std::optional<storage::Cell>> cells;
   cells.reserve(keys.size());
   for (const Key& key : keys) {
-    // The ranges usually match the keys one to one, which saves a search.
-    const bool matches = cells.size() < ranges_.size() && ranges_[cells.size()].Contains(key);
-    CHECK(matches || Covers(PointRange(key))) << PrintKeys(PointRange(key)) << " was not asked for";
-    ASSIGN_OR_RETURN(cells.emplace_back(), view_.Get(key, at_));
+    ASSIGN_OR_RETURN(std::optional<storage::Cell> cell, GetAt(cells.size(), key));
+    cells.push_back(std::move(cell));
   }
   return cells;
+}
+
+absl::StatusOr<std::optional<storage::Cell>> ShardRead::GetAt(size_t position, const Key& key) {
+  // The ranges usually match the keys one to one, which saves a search.
+  const bool matches = position < ranges_.size() && ranges_[position].Contains(key);
+  CHECK(matches || Covers(PointRange(key))) << PrintKeys(PointRange(key)) << " was not asked for";
+  return view_.Get(key, at_);
 }
 
 absl::StatusOr<storage::ScanResult> ShardRead::Scan(const KeyRange& range,

@@ -46,6 +46,8 @@ class ShardRead {
 
   // Returns each key's row, or nullopt if absent. CHECKs that all keys are in the read's ranges.
   absl::StatusOr<std::vector<std::optional<storage::Cell>>> Get(const std::vector<Key>& keys);
+  // Reads one key, which is usually in the read's range at `position`.
+  absl::StatusOr<std::optional<storage::Cell>> GetAt(size_t position, const Key& key);
   // Returns the rows of `range`, up to the limits. CHECKs that one of the read's ranges covers it.
   absl::StatusOr<storage::ScanResult> Scan(const KeyRange& range, const ScanOptions& options);
   // Returns a page of the versions in the read's ranges. A journal spares it the unchanged keys.

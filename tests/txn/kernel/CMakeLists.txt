@@ -12,7 +12,7 @@ add_isochron_test(
     outcomes_test.cc
     prepared_table_test.cc
     prepared_walk_test.cc
-    recent_rows_test.cc
+    row_cache_test.cc
     scenario_test.cc
     spanner_paper_test.cc
     values_test.cc

@@ -91,7 +91,11 @@ std::string LockWalk::Acquire(const Attempt& attempt) {
   const RequestId request(++requests_);
   const std::vector<Lock> wants = SomeLocks();
   const OnConflict how = random_.Fraction() < wounding_ ? OnConflict::kWound : OnConflict::kWait;
-  const LockAnswer answer = table_.Acquire(request, attempt.id, attempt.age, wants, now_, how);
+  const bool at_once =
+      requests_ % 2 == 0 && table_.GrantAtOnce(attempt.id, attempt.age, wants, now_);
+  const LockAnswer answer =
+      at_once ? LockAnswer::kGranted
+              : table_.Acquire(request, attempt.id, attempt.age, wants, now_, how);
   const LockAnswer expected = model_.Acquire(request, attempt.id, attempt.age, wants, how);
   if (answer == expected) return "";
   // Prefer to report a broken invariant, rather than the mismatch with the model.

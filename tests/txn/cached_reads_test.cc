@@ -1,0 +1,250 @@
+// What a read of cached rows costs, and how the cache follows commits (TX-CACHE, TX-AT-ONCE).
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <new>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/simulated/memory_scratch.h"
+#include "storage/store/key_order.h"
+#include "tests/txn/protocol_fixture.h"
+#include "txn/gateway/read_only.h"
+#include "txn/leader/locked_read.h"
+#include "txn/shard/shard_machine.h"
+
+namespace {
+constinit thread_local uint64_t thread_allocations = 0;
+}  // namespace
+
+#if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
+// A sanitizer has its own operator new, and calls this function for each allocation.
+// NOLINTNEXTLINE(bugprone-reserved-identifier)
+extern "C" void __sanitizer_malloc_hook(const volatile void* /*memory*/, size_t /*bytes*/) {
+  ++thread_allocations;
+}
+#else
+void* operator new(size_t bytes) {
+  ++thread_allocations;
+  void* const memory = std::malloc(bytes == 0 ? 1 : bytes);
+  if (memory == nullptr) std::abort();
+  return memory;
+}
+void operator delete(void* memory) noexcept { std::free(memory); }
+void operator delete(void* memory, size_t /*bytes*/) noexcept { std::free(memory); }
+#endif
+
+namespace txn {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct CostOfRead {
+  size_t rows = 0;
+  uint64_t allocations = 0;
+  bool used_store = false;  // Every read of LevelDB compares keys.
+  bool waited = false;
+};
+
+runtime::Task<CostOfRead> MeasureRead(Transaction* transaction, ReadQuery query) {
+  const runtime::MonotonicTime begin = runtime::Now();
+  const uint64_t comparisons = storage::KeyComparisons();
+  const uint64_t allocations = thread_allocations;
+  const absl::StatusOr<ReadResult> result = co_await transaction->Read(std::move(query));
+  CostOfRead cost{.allocations = thread_allocations - allocations,
+                  .used_store = storage::KeyComparisons() != comparisons,
+                  .waited = runtime::Now() != begin};
+  CHECK(result.ok()) << result.status();
+  for (const std::optional<std::string>& value : result->values) cost.rows += value ? 1 : 0;
+  for (const ScanPage& page : result->pages) cost.rows += page.rows.size();
+  co_return cost;
+}
+
+class CachedReads : public Protocol {
+ protected:
+  explicit CachedReads(bool checked = false) : Protocol(OptionsFor(checked)) {
+    std::vector<Write> rows;
+    for (int i = 100; i < 300; ++i) rows.push_back(Put(absl::StrCat("b", i), std::string(99, 'v')));
+    MustCommit(1, std::move(rows));
+    Read({.keys = {"a"}});  // The gateway finds the leader.
+  }
+
+  static TransactionClusterOptions OptionsFor(bool checked) {
+    static auto* const scratch = new simulated::MemoryScratch();
+    return {.universe = {.buggify = false},
+            .gateway = {.write_bytes_max = 2000, .scratch = scratch},
+            .checks_cache = checked};
+  }
+
+  runtime::Task<Transaction*> BeginOnLeader() {
+    std::unique_ptr<Transaction> transaction = cluster.gateway(leader)->Begin();
+    Transaction* const begun = transaction.get();
+    cluster.Begin(leader, BeOwner(std::move(transaction)));
+    co_return begun;
+  }
+  Transaction* Begin() { return cluster.Await(leader, BeginOnLeader()).value(); }
+  CostOfRead ReadIn(Transaction* transaction, ReadQuery query) {
+    return cluster.Await(leader, MeasureRead(transaction, std::move(query))).value();
+  }
+  // Reads in a transaction of its own.
+  CostOfRead Read(ReadQuery query) {
+    Transaction* const transaction = Begin();
+    const CostOfRead cost = ReadIn(transaction, std::move(query));
+    cluster.Begin(leader, transaction->Rollback());
+    cluster.RunFor(10ms);
+    return cost;
+  }
+  void ExpectCached(ReadQuery query, size_t rows) {
+    const CostOfRead cost = Read(std::move(query));
+    EXPECT_EQ(cost.rows, rows);
+    EXPECT_FALSE(cost.used_store);
+    EXPECT_FALSE(cost.waited);
+  }
+  uint64_t Count(const std::string& probe) {
+    const auto& probes = cluster.universe().probes();
+    return probes.contains(probe) ? probes.at(probe) : 0;
+  }
+
+  const int leader = cluster.AwaitLeader(1);
+};
+
+TEST_F(CachedReads, ARowIsReadFromTheStoreOnce) {
+  EXPECT_TRUE(Read({.keys = {"b150"}}).used_store);
+  const uint64_t plain_calls = Count("txn.at_once");
+  ExpectCached({.keys = {"b150"}}, 1);
+  ExpectCached({.keys = {"b150"}, .lock = kNoLock}, 1);
+  EXPECT_EQ(Count("txn.at_once"), plain_calls + 2);
+  MustCommit(1, {{"b150", std::nullopt}});
+  ExpectCached({.keys = {"b150"}}, 0);
+}
+
+TEST_F(CachedReads, AscendingInsertsAskTheStoreOnce) {
+  EXPECT_TRUE(Read({.keys = {"b300"}}).used_store);
+  for (int i = 301; i < 305; ++i) {
+    ExpectCached({.keys = {absl::StrCat("b", i)}, .lock = LockMode::kExclusive}, 0);
+    MustCommit(1, {Put(absl::StrCat("b", i), "new")});
+  }
+  ExpectCached({.scans = {{.range = {"b300", "c"}}}}, 4);
+}
+
+TEST_F(CachedReads, AShortRangeIsReadFromTheStoreOnce) {
+  EXPECT_TRUE(Read({.scans = {{.range = {"b150", "b250"}}}}).used_store);
+  ExpectCached({.scans = {{.range = {"b150", "b250"}}}}, 100);
+  ExpectCached({.scans = {{.range = {"b160", "b170"}, .backward = true, .rows_max = 3}}}, 3);
+  ExpectCached({.keys = {"b2", "b200"}}, 1);
+}
+
+// Returns one row for each row of its input.
+class EchoProgram final : public RowProgram {
+  struct Echo final : Pass {
+    void Add(absl::string_view key, absl::string_view) override { rows.push_back({Key(key), ""}); }
+    std::vector<ScannedRow> Finish() override { return rows; }
+    std::vector<ScannedRow> rows;
+  };
+  std::unique_ptr<Pass> Begin() const override { return std::make_unique<Echo>(); }
+  std::string ToBytes() const override { return "echo"; }
+};
+
+TEST_F(CachedReads, AProgramFillsTheCacheAndReadsIt) {
+  const ReadQuery query{.scans = {{.range = {"b150", "b250"}}},
+                        .at_once = true,
+                        .program = std::make_shared<EchoProgram>()};
+  EXPECT_EQ(Read(query).rows, 100u);
+  ExpectCached({.scans = query.scans}, 100);
+  MustCommit(1, {{"b200", std::nullopt}});
+  EXPECT_EQ(Read(query).rows, 99u);
+}
+
+TEST_F(CachedReads, LongScansAndLoadsPassItBy) {
+  std::vector<Write> rows;
+  for (int i = 100; i < 400; ++i) rows.push_back(Put(absl::StrCat("c", i), "loaded"));
+  Read({.keys = {"c"}});
+  MustCommit(1, std::move(rows));
+  EXPECT_EQ(Read({.scans = {{.range = {"b", "d"}}}}).rows, 500u);
+  for (const char* key : {"b200", "c200"})
+    EXPECT_FALSE(calls.MachineAt(leader, 1).cache().Peek(key));
+}
+
+TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {
+  Read({.scans = {{.range = {"b100", "b150"}}}});
+  // The first transaction leaves the memory of its locks to the second.
+  for (const bool counts : {false, true}) {
+    Transaction* const transaction = Begin();
+    ReadIn(transaction, {.keys = {"b100"}});
+    for (int i = 101; i < 120; ++i) {
+      const CostOfRead cost = ReadIn(transaction, {.keys = {absl::StrCat("b", i)}});
+      EXPECT_TRUE(!counts || cost.allocations <= 6) << cost.allocations << " for key " << i;
+    }
+    cluster.Begin(leader, transaction->Rollback());
+    cluster.RunFor(10ms);
+  }
+}
+
+TEST_F(CachedReads, APlainCallWaitsForARangeLock) {
+  Read({.keys = {"b150"}});
+  Caller scanner = calls.Begin();
+  ASSERT_TRUE(calls.Lock(&scanner, 1, {{{"b", "c"}, LockMode::kShared}}).ok());
+  const auto cost = std::make_shared<std::optional<CostOfRead>>();
+  const ReadQuery query{.keys = {"b150"}, .lock = LockMode::kExclusive};
+  cluster.Begin(leader, KeepResult(MeasureRead(Begin(), query), cost));
+  cluster.RunFor(200ms);
+  EXPECT_FALSE(cost->has_value());
+  calls.Release(scanner, 1);
+  EXPECT_TRUE(cluster.RunUntil([&] { return cost->has_value(); }));
+}
+
+runtime::Task<bool> TryLockedRead(ShardServer* server, TransactionId id) {
+  const LockedRead read{.group = GroupId(1),
+                        .attempt = {.id = id, .age = Age::Of(id)},
+                        .locks = {{PointRange("b150")}},
+                        .wanted = {.get = {"b150"}}};
+  LockedRows rows;
+  co_return server->TryAccess(read, &rows);
+}
+
+// The node has not noticed the end of its lease, because its loop has not run since.
+TEST_F(CachedReads, APlainCallNeedsTheLeaseAtItsOwnTime) {
+  Read({.keys = {"b150"}});
+  ShardServer* const server = &cluster.program(leader)->shards();
+  EXPECT_EQ(cluster.Await(leader, TryLockedRead(server, calls.Begin().id)), true);
+  const auto served = std::make_shared<std::optional<bool>>();
+  cluster.world(leader).Pause();
+  cluster.Begin(leader, KeepResult(TryLockedRead(server, calls.Begin().id), served));
+  cluster.RunFor(20s);
+  cluster.world(leader).Resume();
+  ASSERT_TRUE(cluster.RunUntil([&] { return served->has_value(); }));
+  EXPECT_EQ(*served, false);
+}
+
+class CheckedCache : public CachedReads {
+ protected:
+  CheckedCache() : CachedReads(/*checked=*/true) {}
+};
+
+TEST_F(CheckedCache, AFollowerCachesOnlyWhatItHasServed) {
+  const int follower = cluster.FollowerOf(1);
+  RowCache& cache = calls.MachineAt(follower, 1).cache();
+  const Timestamp first = MustCommit(1, {Put("c", "1")});
+  cluster.RunFor(1s);
+  EXPECT_TRUE(cache.idle());
+  EXPECT_EQ(Row(follower, 1, "c", first), "1");
+  const Timestamp second = MustCommit(1, {Put("c", "2")});
+  const uint64_t hits = Count("txn.cache_checked");
+  EXPECT_EQ(Row(follower, 1, "c", second), "2");
+  EXPECT_EQ(Count("txn.cache_checked"), hits + 1);
+  EXPECT_EQ(Row(follower, 1, "c", first), "1");
+  EXPECT_EQ(cache.Peek("c").value().value, "2");
+}
+
+TEST_F(CheckedCache, ForgetsTheKeysOfAStagedCommit) {
+  const ReadQuery scan{.scans = {{.range = {"c", "d"}}}};
+  Read(scan);
+  Read({.keys = {"b150"}});
+  Transaction* const large = Begin();
+  for (int i = 100; i < 200; ++i) ASSERT_TRUE(large->Put(absl::StrCat("c", i), "staged").ok());
+  ASSERT_EQ(cluster.Await(leader, large->Commit())->status(), absl::OkStatus());
+  EXPECT_EQ(Read(scan).rows, 100u);
+  EXPECT_TRUE(calls.MachineAt(leader, 1).cache().Peek("b150"));
+}
+
+}  // namespace
+}  // namespace txn
