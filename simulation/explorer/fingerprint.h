@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <ranges>
 #include <span>
 #include <string_view>
@@ -15,6 +16,7 @@
 #include <variant>
 
 #include "absl/numeric/int128.h"
+#include "runtime/check.h"
 
 namespace simulation::explorer {
 
@@ -41,6 +43,9 @@ class Fingerprinter {
     } else if constexpr (std::ranges::range<T>) {
       Add(std::ranges::size(value));
       for (const auto& element : value) Add(element);
+    } else if constexpr ((std::input_iterator<T> && !std::is_pointer_v<T>) ||
+                         requires { value.mapped(); }) {
+      CHECK(false) << "an iterator or a node of a map has no fingerprint, and must be ignored";
     } else if constexpr (requires { *value; }) {
       Add(static_cast<bool>(value));
       if (value) Add(*value);

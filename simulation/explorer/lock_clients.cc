@@ -170,9 +170,10 @@ std::string LockClients::JudgeWaiter(uint8_t client) const {
 }
 
 Fingerprint LockClients::fingerprint() const {
-  // Constants, counters, and the reasons for wounds. The clients know who is wounded.
+  // Constants, counters, caches, and the reasons for wounds. The clients know who is wounded.
   static constexpr std::string_view kIgnored[] = {"options_",     "counts_", "wound",
-                                                  "wound_number", "wounds_", "last_wound_"};
+                                                  "wound_number", "wounds_", "last_wound_",
+                                                  "last_found_",  "spare_"};
   return Fingerprinter(kIgnored).Of(table_, clients_);
 }
 
