@@ -1,5 +1,5 @@
 // LogCache: keeps the payloads of the latest batches, so that recent entries need no disk read. Its
-// size is bounded, and it evicts the oldest batch first.
+// memory is bounded, and it evicts the oldest batch first.
 #ifndef STORAGE_LOG_LOG_CACHE_H_
 #define STORAGE_LOG_LOG_CACHE_H_
 
@@ -22,10 +22,10 @@ class LogCache {
 
   // Adds a batch, which must follow all earlier batches in the log.
   void Add(BatchPlace place, std::shared_ptr<const std::string> payload) {
-    bytes_ += payload->size();
+    bytes_ += MemoryOf(*payload);
     batches_.push_back({place, std::move(payload)});
     while (bytes_ > bytes_max_) {
-      bytes_ -= batches_.front().payload->size();
+      bytes_ -= MemoryOf(*batches_.front().payload);
       batches_.pop_front();
     }
   }
@@ -50,6 +50,11 @@ class LogCache {
     BatchPlace place;
     std::shared_ptr<const std::string> payload;
   };
+
+  // A payload that grew by appends has up to twice its size.
+  static size_t MemoryOf(const std::string& payload) {
+    return sizeof(Batch) + sizeof(std::string) + payload.capacity();
+  }
 
   const size_t bytes_max_;
   std::deque<Batch> batches_;  // The cached batches, sorted by position in the log.

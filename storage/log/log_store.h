@@ -102,8 +102,8 @@ struct LogStoreOptions {
   size_t batch_bytes_max = 1 << 20;
   // Write() waits while the queued bytes would exceed this limit.
   size_t queue_bytes_max = 32 << 20;
-  // Recently written bytes that Read() need not fetch from the disk.
-  size_t cache_bytes_max = 32 << 20;
+  // The memory for recently written bytes, which Read() need not fetch from the disk.
+  size_t cache_bytes_max = 8 << 20;
   // The gauges of a node's further logs have this number as the label `loop`.
   int number = 0;
 };

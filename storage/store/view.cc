@@ -240,7 +240,8 @@ absl::StatusOr<std::optional<std::string>> View::Applied() {
 }
 
 absl::StatusOr<std::vector<StateEntry>> View::ScanState(const KeyRange& range, size_t count_max) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  // Most state is scanned once. The staged parts of a load would displace all rows from the cache.
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
   const KeyRange stored = StoredState(group_, range);
   std::vector<StateEntry> entries;
   for (it->Seek(stored.start); it->Valid() && entries.size() < count_max; it->Next()) {

@@ -1,6 +1,7 @@
 add_isochron_test(
   storage_log_test
-  SOURCES log_files_test.cc log_format_test.cc log_index_test.cc log_model_test.cc log_store_test.cc
+  SOURCES log_cache_test.cc log_files_test.cc log_format_test.cc log_index_test.cc log_model_test.cc
+          log_store_test.cc
   LINK storage runtime_real runtime_simulated
   LABELS threads
   LONG "LogModel.(ABitFlipWhileTheStoreIsOpen|NoCrashOnAFailingDisk)")

@@ -1,5 +1,7 @@
 // Tests the parts of large transactions without a cluster: spilling, lock covers and staging.
 
+#include <leveldb/cache.h>
+
 #include <map>
 #include <string>
 #include <vector>
@@ -203,6 +205,30 @@ TEST(DeletedParts, AreNotReadWhenTheStateIsRestored) {
   storage::ApplyBatch no_fence = rig.NewBatch();
   no_fence.DeleteState(ShardReplica::kGroup, kPartsFenceKey);
   EXPECT_GT(reads_after(std::move(no_fence)), kParts / 2);
+}
+
+TEST(InstalledParts, DoNotStayInTheCache) {
+  constexpr uint64_t kParts = 50;
+  constexpr size_t kPartBytes = 40'000;
+  storage::StoreRig rig(1);
+  // Opening a view caches the first block of each table, so the tables must have many parts.
+  rig.options().write_buffer_bytes = 512 << 10;
+  rig.options().block_cache = storage::NewBlockCache(64 << 20);
+  ASSERT_TRUE(rig.Open().ok());
+  StagingArea area;
+  for (uint64_t i = 0; i < 2 * kParts; ++i) {
+    storage::View view = rig.NewView();
+    if (i < kParts) {
+      ASSERT_TRUE(area.Add(IdOf(1), i, std::string(kPartBytes, 'p'), "a", &view).ok());
+    } else {
+      ASSERT_EQ(area.Take(IdOf(1), &view)->value().size(), kPartBytes);
+    }
+    storage::ApplyBatch batch = rig.NewBatch();
+    area.Checkpoint(ShardReplica::kGroup, &batch);
+    ASSERT_TRUE(rig.Write(std::move(batch)).ok());
+    area.Written();
+  }
+  EXPECT_LT(rig.options().block_cache->TotalCharge(), kParts * kPartBytes / 5);
 }
 
 TEST(RowsInPieces, AreCollectedWithTheirVersion) {
