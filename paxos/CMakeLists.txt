@@ -32,6 +32,7 @@ add_floor(
     kernel/replica_election.cc
     kernel/replica_leader.cc
     kernel/replica_quiet.cc
+    kernel/replica_waves.cc
     log_meter.cc
     message_batcher.cc
     records.cc

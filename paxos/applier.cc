@@ -79,6 +79,7 @@ void Applier::Hurry() {
 void Applier::StoreChanged() {
   ++store_changes_;
   restored_ = false;
+  if (lags_) hurry_.Raise();
   Wake();
 }
 
@@ -152,9 +153,17 @@ runtime::Task<void> Applier::Run() {
 runtime::Task<absl::Status> Applier::Gather() {
   const bool in_step = restored_ && state_.slot == told_;
   if (!in_step || hurried_ || state_.slot < gathered_through_) co_return absl::OkStatus();
-  CO_RETURN_IF_ERROR(
-      co_await hurry_.Wait(runtime::Executor::Current().Now() + home_.options().apply_pause));
-  if (!queue_.empty()) gathered_through_ = queue_.back().slot;
+  const HostOptions& options = home_.options();
+  const MonotonicTime now = runtime::Now();
+  lags_ = listener_.MayLag();
+  const absl::Status waited = co_await hurry_.Wait(
+      lags_ ? EndOfPeriod(now, options.lagging_apply_period) : now + options.apply_pause);
+  const bool lagged = std::exchange(lags_, false);
+  CO_RETURN_IF_ERROR(waited);
+  auto last = queue_.rbegin();
+  // Each entry that is still in commit wait would be applied alone, so it joins the next batch.
+  while (lagged && last != queue_.rend() && !IsDue(*last)) ++last;
+  if (last != queue_.rend()) gathered_through_ = last->slot;
   co_return absl::OkStatus();
 }
 

@@ -47,6 +47,8 @@ class Applier {
     virtual void CameNearer() = 0;
     // The state is lost, or older than the start of the log. The applier stops until Installed().
     virtual void StateLost() = 0;
+    // Whether nobody needs this replica to be up to date (PX-LAG).
+    virtual bool MayLag() const = 0;
     // The first slot that the log still keeps.
     virtual Slot truncated_before() const = 0;
     // Pause and resume the garbage collection of row versions.
@@ -90,6 +92,8 @@ class Applier {
   // Ends a Pause(), during which the group's stored state was changed.
   void Resume();
 
+  // Whether it is waiting for the long batching delay of a replica that may lag.
+  bool lags() const { return lags_; }
   bool installed() const { return installed_; }
   // The state machine's position as of the last write to the store.
   const AppliedState& state() const { return state_; }
@@ -162,6 +166,7 @@ class Applier {
   storage::StoreEpoch epoch_;  // The store's epoch when the state machine was restored.
   uint64_t store_changes_ = 0;
   bool hurried_ = false;
+  bool lags_ = false;
   // Slots through this one have already waited for one batching delay, and get no second one.
   Slot gathered_through_;
   Signal hurry_;

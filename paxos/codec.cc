@@ -170,6 +170,7 @@ void EncodeBody(const Accepted& body, wire::GroupMessage* out) {
   accepted.set_support(body.support.id.value());
   accepted.set_durable_through(body.durable_through.value());
   accepted.set_truncated_through(body.truncated_through.value());
+  accepted.set_may_lag(body.may_lag);
 }
 
 absl::StatusOr<Body> DecodeBody(wire::Accepted* in) {
@@ -182,6 +183,7 @@ absl::StatusOr<Body> DecodeBody(wire::Accepted* in) {
   accepted.support.id = SupportId(in->support());
   ASSIGN_OR_RETURN(accepted.durable_through, DecodeSlot(in->durable_through()));
   ASSIGN_OR_RETURN(accepted.truncated_through, DecodeSlot(in->truncated_through()));
+  accepted.may_lag = in->may_lag();
   return accepted;
 }
 

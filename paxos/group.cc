@@ -9,6 +9,7 @@
 #include "paxos/errors.h"
 #include "paxos/instruments.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
 #include "runtime/status_macros.h"
@@ -148,23 +149,33 @@ void Group::NoteNode(ReplicaId replica, runtime::NodeId node) {
   }));
 }
 
+void Group::Send(Message message) {
+  auto* const release = std::get_if<Release>(&message.body);
+  if (release != nullptr && release->successor == message.to && serving_ &&
+      lead_ == release->released.ballot) {
+    release->bequest = machine_->Bequeath();
+  }
+  // The flag is set this late so that a reply which waited for the disk cannot undo KeepUp().
+  if (auto* const accepted = std::get_if<Accepted>(&message.body)) {
+    accepted->may_lag =
+        MayLag() && home_.world().level().Allows(runtime::feature::kLaggingFollowers);
+    lags_in_ = accepted->may_lag ? std::optional(accepted->ballot) : std::nullopt;
+  }
+  const auto node = nodes_.find(message.to);
+  if (node != nodes_.end()) home_.Send(node->second, id_, message);
+}
+
 void Group::HandOut(Ready ready) {
   if (nodes_noted_ != replica_.hard_state().configuration_slot) NoteMembers();
-  for (Message& message : ready.messages) {
-    auto* const release = std::get_if<Release>(&message.body);
-    if (release != nullptr && release->successor == message.to && serving_ &&
-        lead_ == release->released.ballot) {
-      release->bequest = machine_->Bequeath();
-    }
-    const auto node = nodes_.find(message.to);
-    if (node != nodes_.end()) home_.Send(node->second, id_, message);
-  }
+  for (Message& message : ready.messages) Send(std::move(message));
   if (ready.save) {
     SaveUnderWay save{ready.save->id, std::nullopt};
     for (const AcceptedEntry& accepted : ready.save->entries) {
       save.first = std::min(save.first.value_or(accepted.slot), accepted.slot);
       save.last = std::max(save.last, accepted.slot);
       log_meter_.Wrote(accepted.slot, accepted.entry.bytes());
+      const Entry& entry = accepted.entry;
+      if (entry.kind != EntryKind::kCommand || !machine_->OnlyReadsAwait(*entry.command)) KeepUp();
     }
     saves_.push_back(save);
     home_.Save({id_, founding_, *std::move(ready.save)});
@@ -196,7 +207,7 @@ bool Group::ApplyAtOnce() {
   const ReplicaOptions& options = home_.options().replica;
   const LogWindow& window = replica_.window();
   return !slot_waiters_[Until::kApplied].empty() || (lead_ && !serving_) ||
-         window.open_slots() > options.open_slots_max / 2 ||
+         (applier_.lags() && !MayLag()) || window.open_slots() > options.open_slots_max / 2 ||
          window.open_bytes() > options.open_bytes_max / 2;
 }
 
@@ -227,6 +238,25 @@ void Group::WatchLead() {
     const std::optional<Release> release = std::exchange(inherited_, std::nullopt);
     if (release && Next(release->last_slot) == lead_after_) machine_->Inherit(release->bequest);
   }
+}
+
+// --- Lagging (PX-LAG) ---
+
+bool Group::MayLag() const {
+  if (replica_.role() != Role::kFollower) return false;
+  const MonotonicTime now = runtime::Now();
+  return now >= keeps_up_until_ && home_.IsBusy(now);
+}
+
+void Group::KeepUp() {
+  if (ended_ || lead_) return;
+  keeps_up_until_ = In(home_.options().read_lasts);
+  if (applier_.lags()) applier_.Hurry();
+  if (!lags_in_) return;
+  home_.world().experiments().Probe("paxos.lag_ended");
+  replica_.EndLag(*lags_in_);
+  lags_in_.reset();
+  Changed();
 }
 
 // --- Applying ---

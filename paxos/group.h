@@ -199,6 +199,9 @@ class Group final : private Applier::Listener {
   // Keeps the safe time moving for a while, and lets a leader that has rested renew its lease on
   // disk (PX-REST). Proposals, promises and guards do this themselves.
   void Wake();
+  // Call it before each read. A follower that lags catches up at once, and then keeps up for a
+  // while (PX-LAG).
+  void KeepUp();
   // Whether the replica's host rests. The safe time may then stand still.
   bool rests() const;
   // Waits until `slot` is applied here.
@@ -333,6 +336,7 @@ class Group final : private Applier::Listener {
   void AppliedThrough(Slot slot, const std::vector<Chosen>& chosen) override;
   void CameNearer() override;
   void StateLost() override;
+  bool MayLag() const override;
 
   // Schedules Drive() after a call into the kernel.
   void Changed() { home_.WorkFor(this); }
@@ -369,6 +373,8 @@ class Group final : private Applier::Listener {
 
   // --- The parts of Drive() ---
   void HandOut(Ready ready);
+  // Adds what only the driver knows to a message, and sends it.
+  void Send(Message message);
   void GiveToApply();
   // Whether to skip the batching delay, because a caller is waiting or the backlog is large.
   bool ApplyAtOnce();
@@ -411,6 +417,11 @@ class Group final : private Applier::Listener {
   std::optional<Release> inherited_;  // The hand-over that named this replica, until it serves.
   // New proposals wait until this time, so that the pipeline drains for a membership change.
   MonotonicTime hold_until_ = MonotonicTime::Min();
+
+  // PX-LAG: a follower does not lag before this time.
+  MonotonicTime keeps_up_until_ = MonotonicTime::Min();
+  // The ballot of the last Accepted, if that said that this replica may lag.
+  std::optional<Ballot> lags_in_;
 
   uint64_t begun_snapshot_;
   bool catching_up_ = false;

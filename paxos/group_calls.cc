@@ -327,6 +327,7 @@ Timestamp Group::PaxosSafeTime() const {
 runtime::Task<absl::Status> Group::WaitUntilApplied(Slot slot) {
   while (!ended_) {
     if (applier_.current() && applier_.applied() >= slot) co_return absl::OkStatus();
+    KeepUp();
     applier_.Hurry();
     CO_RETURN_IF_ERROR(co_await changed_.Wait());
   }

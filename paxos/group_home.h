@@ -78,6 +78,8 @@ class GroupHome {
   virtual void Send(runtime::NodeId node, storage::GroupId group, const Message& message) = 0;
   // Queues a save, and calls Group::Saved() when it is durable. A group's saves finish in order.
   virtual void Save(GroupSave save) = 0;
+  // Whether the host saves so many entries that its followers gain by lagging (PX-LAG).
+  virtual bool IsBusy(runtime::MonotonicTime now) const = 0;
 
   // Limits concurrent snapshot installs.
   virtual Permits& installs() = 0;

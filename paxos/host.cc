@@ -22,6 +22,9 @@ constexpr Slot kAfterAll(kSlotMax);
 // The minimum timer delay, so that a kernel that always wants a tick cannot spin.
 constexpr Duration kAlarmMin = std::chrono::milliseconds(1);
 
+// The span in which a host counts its entries (HostOptions::busy_entries).
+constexpr Duration kBusySpan = std::chrono::milliseconds(100);
+
 // The rules that can be switched off are read once, here.
 HostOptions WithExperiments(HostOptions options, runtime::Experiments& experiments) {
   Without& without = options.replica.without;
@@ -210,9 +213,19 @@ void Host::Core::Send(runtime::NodeId node, storage::GroupId group, const Messag
 }
 
 void Host::Core::Save(GroupSave save) {
-  if (!save.save.entries.empty()) entry_saved_at_ = executor_.Now();
+  if (!save.save.entries.empty()) CountEntries(save.save.entries.size());
   saves_->Add(std::move(save));
   TurnSoon();
+}
+
+void Host::Core::CountEntries(size_t count) {
+  entry_saved_at_ = executor_.Now();
+  if (entry_saved_at_ >= counts_until_) {
+    counts_until_ = entry_saved_at_ + kBusySpan;
+    entries_counted_ = 0;
+  }
+  entries_counted_ += count;
+  if (entries_counted_ >= options_.busy_entries) busy_until_ = counts_until_ + kBusySpan;
 }
 
 void Host::Core::EndTurn() {

@@ -76,6 +76,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   void WorkFor(Group* group) override;
   void Send(runtime::NodeId node, storage::GroupId group, const Message& message) override;
   void Save(GroupSave save) override;
+  bool IsBusy(MonotonicTime now) const override { return now < busy_until_; }
   Permits& installs() override { return installs_; }
   CopyPace& copy_pace() override { return copy_pace_; }
   void Erase(storage::GroupId group) override;
@@ -139,6 +140,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   void Dismiss(runtime::NodeId node, storage::GroupId group, const Message& asked);
   // The nodes that share a group with this host.
   std::set<runtime::NodeId> OtherNodes() const;
+  void CountEntries(size_t count);
   void SaveIsDurable(storage::GroupId group, SaveId save);
 
   // --- Recovery (host_recovery.cc) ---
@@ -313,6 +315,11 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   uint64_t requests_ = 0;
   size_t saving_given_ = 0;
   bool counting_own_ = false;
+
+  // The entries saved in the span that ends at `counts_until_`.
+  size_t entries_counted_ = 0;
+  MonotonicTime counts_until_ = MonotonicTime::Min();
+  MonotonicTime busy_until_ = MonotonicTime::Min();
 
   std::vector<std::shared_ptr<Group>> due_;
   std::set<std::pair<MonotonicTime, storage::GroupId>> alarms_;

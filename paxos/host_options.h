@@ -83,6 +83,11 @@ struct HostOptions {
 
   // The batching delay for applying entries that no caller is waiting for.
   Duration apply_pause = std::chrono::milliseconds(2);
+  // A follower may lag (PX-LAG) while its host saves `busy_entries` in a tenth of a second, unless
+  // it was read within `read_lasts`. It then applies once in each `lagging_apply_period`.
+  size_t busy_entries = 10;
+  Duration read_lasts = std::chrono::milliseconds(250);
+  Duration lagging_apply_period = std::chrono::milliseconds(48);
   // The longest delay of a checkpoint (StateMachine::NeedsCheckpoint()). A longer delay means more
   // replay after a crash, but short-lived state is never written. 0 checkpoints every batch.
   Duration checkpoint_pause = std::chrono::milliseconds(500);

@@ -85,6 +85,10 @@ class StateMachine {
   // that they do not delay the rest of a batch.
   virtual bool Due(const Command&) const { return true; }
 
+  // Whether only a read at this replica could wait for the command. If not, a follower that gets it
+  // stops lagging (PX-LAG).
+  virtual bool OnlyReadsAwait(const std::string& /*command*/) const { return true; }
+
   // Adds the commands' changes to `batch`, which outlives the task. May wait (TX-COMMIT-WAIT), and
   // is cancelled when the group ends. Any other error counts as a store failure, and Restored()
   // follows.

@@ -11,6 +11,7 @@
 #include "paxos/store_rescue.h"
 #include "runtime/status_macros.h"
 #include "storage/store/stored_key.h"
+#include "txn/shard/outcome_records.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/vacant_state.h"
 
@@ -61,6 +62,7 @@ class ShardRepairPlanner {
     ASSIGN_OR_RETURN(const storage::StoredGroup stored, paxos::ReadStoredGroup(&from_, group_));
     RETURN_IF_ERROR(PlaceInLog(stored));
     RETURN_IF_ERROR(ChooseRange());
+    RETURN_IF_ERROR(CoverOutcomePages());
     RETURN_IF_ERROR(from_.ForEach(
         storage::StoredState(group_, txn::PreparedKeys()),
         [this](const std::string& key, absl::string_view value) { return Review(key, value); }));
@@ -128,11 +130,11 @@ class ShardRepairPlanner {
   // Keeps a prepared transaction unless it has ended, or the log prepares it again.
   absl::Status Review(const std::string& key, absl::string_view value) {
     ASSIGN_OR_RETURN(const txn::PreparedTransaction prepared, txn::DecodePrepared(value));
-    ASSIGN_OR_RETURN(const auto outcome, from_.Find(StoredOutcomeKey(prepared.id)));
+    ASSIGN_OR_RETURN(const bool ended, HasOutcome(prepared.id));
     const bool overwritten = std::ranges::any_of(prepared.writes, [&](const txn::Write& one) {
       return replayed_.written.contains(one.key);
     });
-    if ((outcome && !prepared.committed) || replayed_.prepared.contains(prepared.id)) {
+    if ((ended && !prepared.committed) || replayed_.prepared.contains(prepared.id)) {
       plan_.changes[key] = std::nullopt;
     } else if (overwritten && !replayed_.outcomes.contains(prepared.id)) {
       plan_.changes[key] = std::nullopt;
@@ -186,7 +188,7 @@ class ShardRepairPlanner {
     for (const auto& [id, outcome] : replayed_.outcomes) {
       if (!outcome.committed || replayed_.prepared.contains(id)) continue;
       meta_.marks.newest = std::max(meta_.marks.newest, id);
-      ASSIGN_OR_RETURN(const auto known, from_.Find(StoredOutcomeKey(id)));
+      ASSIGN_OR_RETURN(const bool known, HasOutcome(id));
       if (known) continue;
       plan_.changes[StoredOutcomeKey(id)] = txn::EncodeOutcome(outcome);
       ++plan_.lost_transactions;
@@ -202,6 +204,38 @@ class ShardRepairPlanner {
       if (!storage::DamageIn(from_.damage(), parts).empty()) ++plan_.damaged_stagings;
     }
     return absl::OkStatus();
+  }
+
+  // New pages of outcomes must begin above the stored ones, even if the shard's record is lost.
+  absl::Status CoverOutcomePages() {
+    const auto cover = [this](const std::string& stored, absl::string_view) -> absl::Status {
+      ASSIGN_OR_RETURN(const storage::Key key, storage::KeyOfStateKey(stored));
+      ASSIGN_OR_RETURN(meta_.marks.newest, txn::IdOfKey(key));
+      return absl::OkStatus();
+    };
+    return from_.ForEach(StoredPagesFrom(meta_.marks.newest), cover);
+  }
+
+  absl::StatusOr<bool> HasOutcome(const txn::TransactionId& id) {
+    ASSIGN_OR_RETURN(const auto own_record, from_.Find(StoredOutcomeKey(id)));
+    if (own_record) return true;
+    if (id < meta_.marks.swept_before) return false;
+    std::optional<std::string> page;
+    const absl::Status read =
+        from_.ForEach(StoredPagesFrom(id), [&page](const std::string&, absl::string_view value) {
+          page = std::string(value);
+          return absl::CancelledError("only the first page is needed");
+        });
+    if (!page) {
+      RETURN_IF_ERROR(read);
+      return false;
+    }
+    ASSIGN_OR_RETURN(const std::optional<txn::Outcome> outcome, txn::FindInPage(*page, id));
+    return outcome.has_value();
+  }
+
+  storage::KeyRange StoredPagesFrom(const txn::TransactionId& id) const {
+    return storage::StoredState(group_, txn::OutcomePageKeys(id));
   }
 
   std::string StoredOutcomeKey(const txn::TransactionId& id) const {

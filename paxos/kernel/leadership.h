@@ -23,6 +23,8 @@ struct SecondWave {
   Slot first;
   std::vector<Entry> entries;  // In consecutive slots from `first`.
   size_t bytes = 0;
+  // Set while its members lag (PX-LAG): when they get these entries and the news of chosen slots.
+  std::optional<MonotonicTime> lags_until;
 };
 
 class Leadership {
@@ -83,8 +85,8 @@ class Leadership {
     Slot end;    // Slots from here on were not overdue.
   };
   std::optional<Backlog> backlog;
-  // The chosen_through last announced to all members, and the deadline for announcing the current
-  // value and sending the second wave.
+  // The chosen_through last announced, except to a second wave that is still to be sent. Then the
+  // deadline for telling the members that may not lag.
   Slot told_chosen;
   std::optional<MonotonicTime> tell_by;
 

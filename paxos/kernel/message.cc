@@ -62,6 +62,7 @@ struct Printer {
     }
     PrintVote(accepted.vote_expiry);
     out << ", durable " << accepted.durable_through;
+    if (accepted.may_lag) out << ", may lag";
   }
   void operator()(const Refuse& refuse) {
     out << "ballot " << refuse.ballot << ": " << ReasonName(refuse.reason) << ", promised "

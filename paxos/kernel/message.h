@@ -96,7 +96,7 @@ struct Accept {
 
 struct Accepted {
   Ballot ballot;
-  Slot first;
+  Slot first;          // 0 if this answers nothing, and only ends the sender's lag (PX-LAG).
   uint64_t count = 0;  // Slots [first, first + count) are accepted.
   std::optional<Timestamp> vote_expiry;
   // Every slot up to here is chosen, and on the sender's disk.
@@ -104,6 +104,8 @@ struct Accepted {
   HeldSupport support = {};  // What the vote rests on, if anything.
   // In a group with a witness: the sender has truncated its log through here.
   Slot truncated_through = {};
+  // Nobody reads the sender, so entries and news may reach it late (PX-LAG). The driver sets it.
+  bool may_lag = false;
 };
 
 enum class RefuseReason : uint8_t {

@@ -24,6 +24,13 @@ struct Moment {
   Duration election_slack{};
 };
 
+// The next multiple of `period` after `time`, or `time` if the period is 0. Timers that use it fire
+// together in all groups of a loop, which then share a message or a write.
+inline MonotonicTime EndOfPeriod(MonotonicTime time, Duration period) {
+  if (period == Duration(0)) return time;
+  return time + (period - Duration(time.nanoseconds() % period.count()));
+}
+
 }  // namespace paxos
 
 #endif  // PAXOS_KERNEL_MOMENT_H_

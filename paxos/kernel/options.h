@@ -38,6 +38,8 @@ struct ReplicaOptions {
   Duration retransmit_after = std::chrono::milliseconds(100);
   // How long news of chosen slots waits to piggyback on a proposal before it is sent alone.
   Duration tell_after = std::chrono::milliseconds(2);
+  // The period at which entries and news go to members that may lag (PX-LAG).
+  Duration lag_period = std::chrono::milliseconds(16);
   // How long a candidate tries to win before it gives up, if the peers are near.
   Duration candidacy_max = std::chrono::milliseconds(500);
   // The maximum random delay before an election, so that candidates rarely collide.

@@ -19,6 +19,8 @@ class AnswerTime {
     if (!open_) open_ = {last, now};
   }
   void Answered(Slot last, MonotonicTime now);
+  // The usual reply time; 0 before the first reply.
+  Duration usual() const { return usual_.value_or(Duration(0)); }
   // Returns the usual reply time, or the age of the unanswered request if that is greater. Returns
   // nullopt before the first reply.
   std::optional<Duration> Expect(MonotonicTime now) const {
@@ -43,7 +45,9 @@ struct Peer {
   // (docs/internals/paxos.md, "Two waves").
   bool first_wave = true;
   AnswerTime answers = {};
-  Slot truncated_through = {};  // As in Accepted.
+  // As in the peer's last Accepted.
+  Slot truncated_through = {};
+  bool may_lag = false;
 };
 
 using Peers = std::map<ReplicaId, Peer>;

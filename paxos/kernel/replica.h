@@ -134,6 +134,9 @@ class Replica {
   // Takes chosen entries fetched from a member, as far as they extend the local chosen prefix.
   void Learn(std::vector<AcceptedEntry> chosen, const Moment& moment);
   void FetchEnded() { fetching_ = false; }
+  // Asks the leader of `ballot`, which has heard that this replica may lag, for all that it has
+  // held back (PX-LAG).
+  void EndLag(Ballot ballot);
   // The state machine now holds a snapshot taken at `slot`, which is not before applied().
   void Installed(Slot slot, Timestamp timestamp, const Configuration& configuration,
                  Slot configuration_slot, const Moment& moment);
@@ -282,14 +285,8 @@ class Replica {
   void PreferOther(const Moment& moment);
   void FinishAbdication(const Moment& moment);
   void SendUnsent(const Moment& moment);
-  // Sends `accept`, of size `bytes`, to the first wave, and queues it for the second.
-  void SendInWaves(const Accept& accept, size_t bytes, const Moment& moment);
-  void SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment);
   void Retransmit(const Moment& moment);
   void Renew(const Moment& moment);
-  void TellChosenInTime(const Moment& moment);
-  // Announces the chosen slots to all members, and sends the second wave.
-  void TellChosen(const Moment& moment);
   // Proposes a new leader's opening no-op, once its lease extends past all earlier timestamps.
   void Open();
   void LoseLead();
@@ -303,6 +300,20 @@ class Replica {
   // later slots and that were not reproposed.
   bool Drained() const { return leadership_->next() == Next(chosen_through()); }
   bool HasLogDurably(const Configuration& configuration, const Moment& moment) const;
+
+  // --- When the members get entries and news (replica_waves.cc) ---
+  // Sends `accept`, of size `bytes`, to the first wave, and queues it for the second.
+  void SendInWaves(const Accept& accept, size_t bytes, const Moment& moment);
+  void SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment);
+  // Sends the second wave and the news of chosen slots if they are due, or else sets the timer.
+  void TellChosenInTime(const Moment& moment);
+  // Announces the chosen slots to all members, and sends the second wave.
+  void TellChosen(const Moment& moment);
+  // Announces the chosen slots to the first wave, if one of its members may not lag.
+  void TellFirstWaveInTime(const Moment& moment);
+  bool SecondWaveMayLag() const;
+  // When the first wave is late with its next reply; Max() if the second wave would not help.
+  MonotonicTime FirstWaveLateAt() const;
 
   // --- Chosen entries ---
   // Processes newly chosen slots: adopts configurations and detects the end of recovery.

@@ -43,8 +43,7 @@ void Replica::TickLeader(const Moment& moment) {
   // PX-STALL: a leader whose disk does not answer lets its lease run out.
   if (moment.monotonic >= leadership_->renew_at && !Stalled(moment)) {
     Renew(moment);
-  } else if (leadership_->told_chosen < chosen_through() ||
-             !leadership_->second_wave.entries.empty()) {
+  } else {
     TellChosenInTime(moment);
   }
   // Each step may end the leadership, if the local acceptor refuses.
@@ -84,43 +83,10 @@ void Replica::Renew(const Moment& moment) {
   if (!AcceptOwn(accept, moment)) LoseLead();
 }
 
-void Replica::TellChosenInTime(const Moment& moment) {
-  std::optional<MonotonicTime>& tell_by = leadership_->tell_by;
-  if (!tell_by) {
-    tell_by = moment.monotonic + options_.tell_after;
-    // Round up to a multiple of the period, so that all groups of a node announce together.
-    const int64_t period = options_.tell_after.count();
-    if (period > 0) *tell_by = *tell_by + Duration(period - tell_by->nanoseconds() % period);
-  }
-  if (moment.monotonic < *tell_by) return WakeBy(*tell_by);
-  TellChosen(moment);
-}
-
 void Replica::AnnounceChosen() {
   if (!leadership_) return;
   leadership_->renew_at = MonotonicTime::Min();
   wake_ = MonotonicTime::Min();
-}
-
-void Replica::TellChosen(const Moment& moment) {
-  Leadership& leader = *leadership_;
-  const Accept news = NewAccept();
-  Accept proposals = news;
-  SecondWave wave = std::exchange(leader.second_wave, {});
-  proposals.first = wave.first;
-  proposals.entries = std::move(wave.entries);
-  for (const Member& member : configuration().members()) {
-    if (member.replica == self()) continue;
-    const auto peer = leader.peers.find(member.replica);
-    const bool second = peer != leader.peers.end() && !peer->second.first_wave;
-    if (second && !proposals.entries.empty()) {
-      SendProposals(member.replica, proposals, &peer->second, moment);
-    } else if (leader.told_chosen < chosen_through()) {
-      outbox_.Send(member.replica, news);
-    }
-  }
-  leader.MarkAnnounced(chosen_through());
-  ChooseFirstWave(configuration(), self(), moment.monotonic, &leader.peers);
 }
 
 bool Replica::AcceptOwn(const Accept& accept, const Moment& moment) {
@@ -224,31 +190,6 @@ void Replica::SendToOthers(const Accept& accept) {
   }
 }
 
-void Replica::SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment) {
-  peer->answers.Asked(Slot(accept.first.value() + accept.entries.size() - 1), moment.monotonic);
-  // A silent peer gets only heartbeats, and nothing is queued for it. It fetches the missed entries
-  // when it returns.
-  if (moment.monotonic - peer->heard_at <= options_.renew_every * 2) outbox_.Send(to, accept);
-}
-
-void Replica::SendInWaves(const Accept& accept, size_t bytes, const Moment& moment) {
-  Leadership& leader = *leadership_;
-  bool all = true;
-  for (const Member& member : configuration().members()) {
-    if (member.replica == self()) continue;
-    Peer& peer =
-        leader.peers.try_emplace(member.replica, Peer{.heard_at = moment.monotonic}).first->second;
-    if (peer.first_wave) SendProposals(member.replica, accept, &peer, moment);
-    all = all && peer.first_wave;
-  }
-  if (all) return;
-  SecondWave& wave = leader.second_wave;
-  if (wave.entries.empty()) wave.first = accept.first;
-  wave.entries.insert(wave.entries.end(), accept.entries.begin(), accept.entries.end());
-  wave.bytes += bytes;
-  if (wave.bytes >= options_.message_bytes_max) TellChosen(moment);
-}
-
 void Replica::SendUnsent(const Moment& moment) {
   while (leadership_ && !leadership_->unsent.empty()) {
     Leadership& leader = *leadership_;
@@ -291,6 +232,8 @@ void Replica::On(ReplicaId from, const Accepted& accepted, const Moment& moment)
   Leadership& leader = *leadership_;
   Peer& peer = leader.peers[from];
   peer.heard_at = moment.monotonic;
+  peer.may_lag = accepted.may_lag;
+  if (accepted.first == Slot()) return TellChosen(moment);
   peer.durable_through = std::max(peer.durable_through, accepted.durable_through);
   peer.truncated_through = accepted.truncated_through;
   if (accepted.count > 0) {

@@ -32,6 +32,9 @@ paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   host.collect_period = OneOf<Duration>(random, {300ms, 1s, 10s});
   host.cut_period = OneOf<Duration>(random, {200ms, 1s, 5s});
   host.apply_pause = OneOf<Duration>(random, {0ms, 2ms, 20ms});
+  // Few scenarios write enough to make followers lag by themselves.
+  if (host.apply_pause != 2ms) host.busy_entries = 1;
+  host.read_lasts = 10ms + 5 * host.apply_pause;
   host.checkpoint_pause = OneOf<Duration>(random, {0ms, 20ms, 500ms, 3s});
   host.apply_bytes_max = OneOf<size_t>(random, {1, 1 << 10, 1 << 20});
   host.fetch_bytes_max = OneOf<size_t>(random, {256, 4 << 10, 1 << 20});

@@ -124,6 +124,7 @@ runtime::Task<RegisterReply> RegisterService::Read(GroupPtr group, RegisterReque
 
 runtime::Task<RegisterReply> RegisterService::ReadAt(GroupPtr group, RegisterRequest request) {
   if (group->witness()) co_return Refusal(Retry::kElsewhere, "a witness has no rows");
+  group->KeepUp();
   const Timestamp safe = group->PaxosSafeTime();
   Timestamp at = safe;
   if (request.offset.count() > 0) at = truetime_.Now().latest - request.offset;

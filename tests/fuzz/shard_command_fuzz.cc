@@ -6,6 +6,7 @@
 
 #include "runtime/check.h"
 #include "txn/shard/commands.h"
+#include "txn/shard/outcome_records.h"
 #include "txn/shard/shard_records.h"
 
 namespace txn {
@@ -28,6 +29,9 @@ void Records(const std::string& bytes) {
   }
   if (const auto outcome = DecodeOutcome(bytes); outcome.ok()) {
     CHECK(DecodeOutcome(EncodeOutcome(*outcome))->committed == outcome->committed);
+  }
+  if (const auto page = DecodeOutcomePage(bytes); page.ok()) {
+    CHECK(*FindInPage(bytes, page->back().first) == page->back().second);
   }
   if (const auto waiting = DecodeWaiting(bytes); waiting.ok()) {
     CHECK(*DecodeWaiting(EncodeWaiting(*waiting)) == *waiting);

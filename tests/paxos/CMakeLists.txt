@@ -7,6 +7,7 @@ add_isochron_test(
     copy_pace_test.cc
     garbage_test.cc
     host_test.cc
+    lag_test.cc
     log_meter_test.cc
     renewals_test.cc
     repair_test.cc

@@ -55,6 +55,7 @@ std::vector<Body> Bodies() {
                  SafeTimePromise{Slot(3), Timestamp(9)}},
           Accept{kBallot, Slot(1), {}, Slot(0), std::nullopt, std::nullopt},
           Accepted{kBallot, Slot(4), 3, Timestamp(8), Slot(2)},
+          Accepted{kBallot, Slot(4), 3, std::nullopt, Slot(2), {}, {}, /*may_lag=*/true},
           Refuse{kBallot, RefuseReason::kClock, kBallot, Slot(2), std::chrono::milliseconds(7)},
           Release{released, ReplicaId(2)},
           Removed{Slot(99)}};

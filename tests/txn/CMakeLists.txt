@@ -6,7 +6,9 @@ add_isochron_test(
     gateway_faults_test.cc
     gateway_walk_test.cc
     hot_row_test.cc
+    lagging_reads_test.cc
     leader_locks_test.cc
+    outcome_records_test.cc
     lock_ledger_test.cc
     reshaping_test.cc
     read_walk_test.cc

@@ -1,5 +1,6 @@
 #include "tests/txn/shard_replica.h"
 
+#include <map>
 #include <sstream>
 #include <utility>
 
@@ -39,6 +40,7 @@ std::vector<CommandResult> ShardReplica::ApplyNext(size_t count, Checkpoint chec
                                   .configuration_slot = {},
                                   .range = state_->rows()}));
   }
+  batch_bytes_ = batch.bytes();
   const absl::Status written = rig_.Write(std::move(batch));
   CHECK(written.ok()) << written;
   changes_ = state_->Written();
@@ -55,6 +57,7 @@ void ShardReplica::Restore() {
   CHECK(applied.ok()) << applied.status();
   applied_ = *applied ? paxos::DecodeAppliedState(**applied)->slot.value() : 0;
   state_ = std::make_unique<ShardState>(kGroup, founding_, recent_outcomes_max_);
+  state_->outcome_records().PageIf([this] { return pages_; });
   const absl::Status restored = state_->Restore(&rig_.store());
   CHECK(restored.ok()) << restored;
 }
@@ -84,8 +87,22 @@ std::string ShardReplica::Contents() {
   storage::View view = NewView();
   const auto state = view.ScanState({}, 1'000'000);
   CHECK(state.ok()) << state.status();
+  std::multimap<Key, std::string> records;
+  const TransactionId swept_before = state_->outcomes().marks().swept_before;
   for (const storage::StateEntry& entry : *state) {
-    text << absl::CEscape(entry.key) << " = " << absl::CEscape(entry.value) << "\n";
+    // A page that the sweep has passed should be gone, so it is shown as it is.
+    if (!OutcomePageKeys(swept_before).Contains(entry.key)) {
+      records.emplace(entry.key, entry.value);
+      continue;
+    }
+    const absl::StatusOr<OutcomePage> page = DecodeOutcomePage(entry.value);
+    CHECK(page.ok()) << page.status();
+    for (const auto& [id, outcome] : *page) {
+      if (id >= swept_before) records.emplace(OutcomeKey(id), EncodeOutcome(outcome));
+    }
+  }
+  for (const auto& [key, value] : records) {
+    text << absl::CEscape(key) << " = " << absl::CEscape(value) << "\n";
   }
   for (char c = 'a'; c <= 'z'; ++c) {
     const auto versions = view.Versions(Key(1, c), Timestamp::Max(), 1'000'000);

@@ -36,6 +36,11 @@ class ShardReplica {
   // The changes made by the last batch.
   const std::vector<ShardChange>& changes() const { return changes_; }
 
+  // Whether checkpoints may write pages of outcomes, as they do from level 3.
+  void SetPaging(bool pages) { pages_ = pages; }
+  // The size of the last batch.
+  size_t batch_bytes() const { return batch_bytes_; }
+
   // Reloads the state from the store's last checkpoint.
   void Restore();
   // Discards unsynced data and restarts from the store.
@@ -48,7 +53,8 @@ class ShardReplica {
   std::optional<Outcome> OutcomeOf(const TransactionId& id);
   // Returns the key's value at a timestamp, or "-" if there is no row.
   std::string Read(const Key& key, int64_t at);
-  // Returns all row versions and the group state as text, for comparing replicas.
+  // Returns all row versions and the group state as text, for comparing replicas. It shows the
+  // outcomes of a page as single records.
   std::string Contents();
 
  private:
@@ -62,6 +68,8 @@ class ShardReplica {
   storage::StoreRig rig_;
   std::vector<Chosen> log_;
   size_t applied_ = 0;
+  bool pages_ = true;
+  size_t batch_bytes_ = 0;
   std::unique_ptr<ShardState> state_;
   std::vector<ShardChange> changes_;
 };

@@ -41,6 +41,7 @@ std::string ShardWalk::Run(int steps) {
   std::string wrong;
   for (int step = 0; step < steps && wrong.empty(); ++step) {
     now_ = now_ + runtime::Duration(random_.Uniform(1, 20));
+    second_.shard.SetPaging(step > steps / 2);  // As if the cluster reached level 3 then.
     const ShardCommand command = SomeCommand();
     const CommandResult result = WithoutReason(model_.Apply(command, now_));
     if (!result.already) {

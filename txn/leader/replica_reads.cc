@@ -92,6 +92,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::Read(ReplicaRead read) {
   if (group->witness()) {
     co_return ToStatus(Translate(paxos::NotLeader(read.group, group->leader_node())));
   }
+  group->KeepUp();
   absl::StatusOr<ReplicaRows> rows = co_await ReadIn(group, std::move(read));
   const runtime::NodeId leader = group->leader_node().value_or(runtime::NodeId());
   if (rows.ok()) {
@@ -155,6 +156,7 @@ Task<void> ReplicaReads::WaitUntilSafe(GroupPtr group, std::vector<KeyRange> ran
   const MonotonicTime end = begin + wait_max;
   while (Now() < end && !group->ended()) {
     if (Now() - begin > kInstallWait && IsInstalling(group, ranges)) co_return;
+    group->KeepUp();
     if (!(co_await group->WaitForChange(std::min(end, Now() + kLook))).ok()) co_return;
     if (SafeTime(group, ranges, AppliedThrough(group, ranges, at)) >= at) co_return;
   }
@@ -188,6 +190,7 @@ std::optional<ReplicaRows> ReplicaReads::TryRead(const ReplicaRead& read) {
       read.at == ReplicaRead::At::kAtLeast) {
     return std::nullopt;
   }
+  group->KeepUp();
   const std::vector<KeyRange> ranges = read.wanted.ranges();
   ReplicaRows rows{.timestamp = read.timestamp};
   if (read.at == ReplicaRead::At::kNewest) {

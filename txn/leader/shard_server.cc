@@ -146,6 +146,8 @@ std::unique_ptr<paxos::StateMachine> ShardServer::Core::MakeMachine(GroupId grou
   // UP-LEVEL: a replica of an earlier release would keep the journal without adding to it.
   machine->journal().StoreIf(
       [world = &world_] { return world->level().Allows(runtime::feature::kChangeScans); });
+  machine->outcome_records().PageIf(
+      [world = &world_] { return world->level().Allows(runtime::feature::kOutcomePages); });
   auto shard = std::make_shared<Shard>(&context_, group);
   shard->SetMachine(machine.get());
   machine->SetListener(shard);

@@ -389,4 +389,21 @@ bool IsUnstage(absl::string_view bytes) {
          static_cast<Tag>(bytes[1]) == Tag::kUnstage;
 }
 
+bool IsRoutine(absl::string_view bytes) {
+  if (bytes.size() < kHeadBytes || bytes[0] != kVersion) return false;
+  switch (static_cast<Tag>(bytes[1])) {
+    case Tag::kCommit:
+    case Tag::kPrepare:
+    case Tag::kDecide:
+    case Tag::kAbort:
+    case Tag::kResolve:
+    case Tag::kOutcomeBatch:
+    case Tag::kForget:
+    case Tag::kTrim:
+      return true;
+    default:
+      return false;
+  }
+}
+
 }  // namespace txn

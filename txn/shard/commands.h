@@ -233,6 +233,9 @@ Timestamp ShownAt(absl::string_view bytes, Timestamp t);
 bool IsMerge(absl::string_view bytes);
 // Whether the command is an Unstage, which writes far more than its own size.
 bool IsUnstage(absl::string_view bytes);
+// Whether the command is a step of an ordinary transaction, or discards outcomes. The others change
+// the shard or belong to a large transaction, and no follower lags behind them (PX-LAG).
+bool IsRoutine(absl::string_view bytes);
 
 }  // namespace txn
 

@@ -163,6 +163,7 @@ class ShardMachine final : public paxos::StateMachine {
   // The request statistics of this replica.
   LoadMeter& load() { return load_; }
   KeyJournal& journal() { return journal_; }
+  OutcomeRecords& outcome_records() { return state_.outcome_records(); }
 
   // --- paxos::StateMachine ---
 
@@ -171,6 +172,7 @@ class ShardMachine final : public paxos::StateMachine {
   runtime::Task<absl::Status> Restored(storage::Store* store, storage::Slot applied,
                                        Timestamp timestamp) override;
   bool Due(const paxos::Command& command) const override;
+  bool OnlyReadsAwait(const std::string& command) const override { return IsRoutine(command); }
   runtime::Task<absl::Status> Apply(std::vector<paxos::Command> commands,
                                     storage::ApplyBatch* batch) override;
   bool NeedsCheckpoint() const override { return state_.NeedsCheckpoint(); }

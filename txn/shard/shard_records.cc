@@ -19,6 +19,7 @@ std::string KeyOf(char kind, const TransactionId& id) {
 }  // namespace
 
 std::string OutcomeKey(const TransactionId& id) { return KeyOf('o', id); }
+std::string OutcomePageKey(const TransactionId& last) { return KeyOf('k', last); }
 std::string PreparedKey(const TransactionId& id) { return KeyOf('p', id); }
 std::string WaitingKey(const TransactionId& id) { return KeyOf('w', id); }
 
@@ -44,6 +45,7 @@ KeyRange WaitingKeys() { return {"w", "x"}; }
 KeyRange OutcomeKeys(const TransactionId& from, const TransactionId& before) {
   return {OutcomeKey(from), OutcomeKey(before)};
 }
+KeyRange OutcomePageKeys(const TransactionId& from) { return {OutcomePageKey(from), "l"}; }
 
 absl::StatusOr<TransactionId> IdOfKey(absl::string_view key) {
   if (key.empty()) return wire::Bad("an empty key");

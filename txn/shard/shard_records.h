@@ -1,6 +1,7 @@
 // The records in a shard's group state (ApplyBatch::PutState), and their keys. Range snapshots
 // include them.
 //
+//   k | id       a page with the outcomes of transactions up to this one (outcome_records.h)
 //   l            the locks that a split handed over, until the first checkpoint
 //   m            ShardMeta, once
 //   o | id       the outcome of a transaction
@@ -34,6 +35,7 @@ inline constexpr absl::string_view kPartsFenceKey = "x";
 inline constexpr absl::string_view kJournalPrefix = "y";
 inline constexpr absl::string_view kJournalHeadKey = "z";
 std::string OutcomeKey(const TransactionId& id);
+std::string OutcomePageKey(const TransactionId& last);
 std::string PreparedKey(const TransactionId& id);
 std::string WaitingKey(const TransactionId& id);
 std::string StagedKey(const TransactionId& id);
@@ -44,6 +46,8 @@ KeyRange PreparedKeys();
 KeyRange WaitingKeys();
 KeyRange StagedKeys();
 KeyRange OutcomeKeys(const TransactionId& from, const TransactionId& before);
+// The pages that end at `from` or later. Only the first of them can have `from`.
+KeyRange OutcomePageKeys(const TransactionId& from);
 // Extracts the transaction id from an outcome, prepared or waiting key.
 absl::StatusOr<TransactionId> IdOfKey(absl::string_view key);
 

@@ -120,6 +120,7 @@ absl::Status ShardState::Restore(storage::Store* store) {
                   return absl::OkStatus();
                 }));
   outcomes_.Restore(meta.marks, std::move(waiting));
+  outcome_records_.Restore(meta.marks);
 
   ASSIGN_OR_RETURN(const std::optional<std::string> locks, read.State(kSplitLocksKey));
   stored_split_locks_ = locks.has_value();
@@ -173,14 +174,7 @@ void ShardState::Checkpoint(storage::ApplyBatch* batch) {
     if (!prepared_.contains(id)) batch->DeleteState(group_, PreparedKey(id));
   }
   stored_prepared_ = prepared_;
-  for (const TransactionId& id : outcomes_.unwritten()) {
-    const Outcome* const outcome = outcomes_.Find(id).outcome;
-    if (outcome != nullptr) {
-      batch->PutState(group_, OutcomeKey(id), EncodeOutcome(*outcome));
-    } else {
-      batch->DeleteState(group_, OutcomeKey(id));
-    }
-  }
+  outcome_records_.Checkpoint(outcomes_, batch);
   for (const auto& [id, waits] : outcomes_.unwritten_waiting()) {
     if (waits) {
       batch->PutState(group_, WaitingKey(id), EncodeWaiting(outcomes_.waiting().at(id)));
@@ -300,16 +294,9 @@ absl::StatusOr<CommandResult> ShardState::Apply(Trim* trim, Timestamp) {
   outcomes_.ForgetBefore(trim->forget_begun_before);
   if (outcomes_.swept()) return CommandResult{};
   ASSIGN_OR_RETURN(storage::View* const read, view());
-  const OutcomeMarks& marks = outcomes_.marks();
-  const TransactionId end{marks.forgotten_before, {}, 0};
-  ASSIGN_OR_RETURN(const std::vector<storage::StateEntry> entries,
-                   read->ScanState(OutcomeKeys(marks.swept_before, end),
-                                   kSweptAtOnce + outcomes_.unwritten().size() + 1));
-  std::vector<TransactionId> stored;
-  stored.reserve(entries.size());
-  for (const storage::StateEntry& entry : entries) {
-    ASSIGN_OR_RETURN(stored.emplace_back(), IdOfKey(entry.key));
-  }
+  ASSIGN_OR_RETURN(const std::vector<TransactionId> stored,
+                   outcome_records_.ListForSweep(read, outcomes_.marks(),
+                                                 kSweptAtOnce + outcomes_.unwritten().size() + 1));
   outcomes_.Sweep(stored, kSweptAtOnce);
   return CommandResult{};
 }
@@ -347,10 +334,7 @@ absl::StatusOr<std::optional<Outcome>> ShardState::Find(const TransactionId& id)
   if (found.outcome != nullptr) return *found.outcome;
   if (found.certain) return std::nullopt;
   ASSIGN_OR_RETURN(storage::View* const read, view());
-  ASSIGN_OR_RETURN(const std::optional<std::string> bytes, read->State(OutcomeKey(id)));
-  if (!bytes) return std::nullopt;
-  ASSIGN_OR_RETURN(Outcome outcome, DecodeOutcome(*bytes));
-  return outcome;
+  return OutcomeRecords::Find(read, outcomes_.marks(), id);
 }
 
 bool ShardState::InRange(const std::vector<Write>& writes) const {

@@ -49,6 +49,7 @@
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/prepared_table.h"
 #include "txn/shard/commands.h"
+#include "txn/shard/outcome_records.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/staging_area.h"
 
@@ -127,6 +128,7 @@ class ShardState {
   bool closed() const { return closed_; }
   const std::map<TransactionId, PreparedTable::Entry>& prepared() const { return prepared_; }
   const Outcomes& outcomes() const { return outcomes_; }
+  OutcomeRecords& outcome_records() { return outcome_records_; }
   const StagingArea& staging() const { return staging_; }
   // Whether a large transaction writes `key` or a later one. Those keys cannot leave the shard.
   bool HasStagedFrom(const Key& key) const;
@@ -188,6 +190,7 @@ class ShardState {
   // Whether a merge offer is prepared, which blocks all writes (SH-MERGE).
   bool offers_keys_ = false;
   Outcomes outcomes_;
+  OutcomeRecords outcome_records_{group_};
   StagingArea staging_;
   std::string split_locks_;
   std::optional<Timestamp> repaired_through_;
