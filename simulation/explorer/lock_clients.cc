@@ -113,7 +113,8 @@ std::string LockClients::TakeAndJudge(const LockEvent& event) {
 bool LockClients::Collide(uint8_t lock, uint8_t other) const {
   const txn::Lock& a = plan_.menu[lock];
   const txn::Lock& b = plan_.menu[other];
-  return Conflicts(a.mode, b.mode) && a.range.start < b.range.end && b.range.start < a.range.end;
+  return Conflicts(a.strength(), b.strength()) && a.range.start < b.range.end &&
+         b.range.start < a.range.end;
 }
 
 bool LockClients::HoldsAgainst(const Client& holder, uint8_t lock) const {

@@ -54,7 +54,8 @@ const TransactionId* FindRival(const txn::LockTable& table, const TransactionId&
   if (lock.range.empty()) return rival;
   table.segments().ForEach(lock.range, [&](const txn::LockSegments::Segment& segment) {
     for (const txn::LockSegments::Holder& holder : segment.holders) {
-      if (holder.owner->id != id && Conflicts(holder.mode, lock.mode)) rival = &holder.owner->id;
+      if (holder.owner->id != id && Conflicts(holder.strength, lock.strength()))
+        rival = &holder.owner->id;
     }
   });
   return rival;
@@ -201,8 +202,8 @@ void LockWatcher::Core::WatchLedgers(const NodeHosts& sight, Node* node) {
         uint64_t& fingerprint = ledgers_.emplace_back(id.sequence);
         Mix(&fingerprint, group.value(), known.ballot->round, known.generation);
         size_t ranges = 0;
-        for (const auto& [mode, held] : locked->second.ranges) {
-          Mix(&fingerprint, mode, held.bytes());
+        for (const auto& [strength, held] : locked->second.ranges) {
+          Mix(&fingerprint, strength.mode, strength.columns, held.bytes());
           ranges += held.size();
         }
         if (ranges > kLedgerRangesMax || std::ranges::count(node->ledgers, fingerprint) > 0)
@@ -307,7 +308,7 @@ void LockWatcher::Core::CheckConflicts(const LeaderSight& leader, const Transact
     contested = true;
     if (!other.MayServe(now)) continue;
     for (const txn::HeldLock& held : locks) {
-      check(other, {txn::Intersection(held.lock.range, both), held.lock.mode});
+      check(other, {txn::Intersection(held.lock.range, both), held.lock.mode, held.lock.columns});
     }
   }
   if (!contested) contested_.erase(leader.group->id());
@@ -318,12 +319,17 @@ void LockWatcher::Core::CheckPrepared(Leader* leader) {
   if (!sight.group->current()) return;
   for (const auto& [id, prepared] : sight.machine().prepared().entries()) {
     if (std::exchange(leader->holders[id].writes_checked, true)) continue;
-    for (const KeyRange& range : ExclusiveRanges(*prepared)) {
-      const Lock lock{range, txn::LockMode::kExclusive};
+    std::vector<Lock> needed;
+    for (const KeyRange& range : prepared->locks)
+      needed.push_back({range, txn::LockMode::kExclusive});
+    for (const txn::Write& write : prepared->writes) {
+      needed.push_back({txn::PointRange(write.key), txn::LockMode::kExclusive, write.columns});
+    }
+    for (const Lock& lock : needed) {
       if (sight.table().prepared(id) && sight.table().Holds(id, lock)) continue;
       // TX-EARLY-RELEASE: the next holder must find the write among the proposed commits.
       const txn::ProposedCommits& proposed = sight.participant->proposed();
-      if (proposed.IsUnlocked(id) && proposed.WritesIn(range)) continue;
+      if (proposed.IsUnlocked(id) && proposed.WritesIn(lock.range)) continue;
       return universe_.Fail(absl::StrCat("TX-2PC: ", sight.Name(), " does not keep ",
                                          DescribeLock(id, lock), ", which is prepared there"));
     }

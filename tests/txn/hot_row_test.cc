@@ -1,5 +1,5 @@
 // Hot rows at a distance: locks go before their commit is applied (TX-EARLY-RELEASE), and writers
-// follow each other along the log (TX-FOLLOW).
+// follow each other along the log (TX-FOLLOW), and readers of other columns pass (TX-COLUMNS).
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -253,6 +253,163 @@ TEST_F(HotRowTest, AnEntryAbortsUnlessThoseThatItFollowsHaveCommitted) {
   EXPECT_EQ(Log(commit(new_id(), {committed})), Kind::kCommitted);
   EXPECT_EQ(Log(prepare(prepared, {committed})), Kind::kPrepared);
   EXPECT_EQ(Log(prepare(new_id(), {prepared})), Kind::kAborted);
+}
+
+// --- Locks by column, and blocks that follow ---
+
+class ColumnsTest : public HotRowTest {
+ protected:
+  static constexpr ColumnMask kTax = 2;
+  static constexpr ColumnMask kTotal = 4;
+
+  ColumnsTest() : HotRowTest(Options()) { CHECK(Finish(StartWrite({"a", "b"}, "0")).ok()); }
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options{.universe = {.buggify = false}};
+    options.shards.participant.inquire_after = 60s;
+    return options;
+  }
+
+  Later<absl::StatusOr<ReadResult>> StartRead(Transaction* reader, ColumnMask columns) {
+    return Start(reader->Read({.keys = {"a"}, .columns = columns}));
+  }
+  static ReadQuery ForUpdate(ColumnMask changed, ColumnMask shown) {
+    return {.keys = {"a"}, .lock = LockMode::kExclusive, .columns = changed, .shown = shown};
+  }
+  Later<absl::StatusOr<Timestamp>> StartUpdate(ColumnMask columns, const char* value) {
+    Transaction* const writer = Begin();
+    CHECK(writer->Update("a", value, columns).ok());
+    return Start(writer->Commit());
+  }
+};
+
+TEST_F(ColumnsTest, AReaderWaitsOnlyWhenItAsksForAChangedColumn) {
+  Transaction* const reader = Begin();
+  EXPECT_EQ(Finish(StartRead(reader, kTax)).value().values, Values{"0"});
+  const auto written = StartUpdate(kTotal, "1");
+  // This frees the locks of the commit, so the others meet it among the proposed ones.
+  Transaction* const follower = Begin();
+  ASSERT_TRUE(*Start(follower->Read(ForUpdate(kTotal, 0))));
+  cluster_.Begin(1, follower->Rollback());
+  EXPECT_EQ(StartRead(reader, kTax)->value().value().values, Values{"0"});
+  EXPECT_TRUE(*Start(Begin()->Scan({.range = {"a", "c"}, .columns = kTax}, LockMode::kShared)));
+
+  const auto widened = StartRead(reader, kTotal);
+  EXPECT_FALSE(*widened || *written);
+  EXPECT_EQ(Finish(widened).value().values, Values{"1"});
+  EXPECT_GE(Await(reader->Commit()).value(), Finish(written).value());
+}
+
+TEST_F(ColumnsTest, ACommitLocksTheColumnsOfAllWritesOfARow) {
+  Transaction* const reader = Begin();
+  ASSERT_TRUE(Finish(StartRead(reader, kTax)).ok());
+  Transaction* const writer = Begin();
+  ASSERT_TRUE(Await(writer->Read(ForUpdate(kTotal, kAllColumns))).ok());
+  ASSERT_TRUE(writer->Update("a", "1", kTax).ok() && writer->Update("a", "2", kTotal).ok());
+  const auto written = Start(writer->Commit());
+  cluster_.RunFor(5 * kTrip);
+  ASSERT_FALSE(*written);
+  const Timestamp read_at = Await(reader->Commit()).value();
+  EXPECT_GT(Finish(written).value(), read_at);
+}
+
+TEST_F(ColumnsTest, AHandOverKeepsTheColumnsOfReadersAndOfPreparedWriters) {
+  Transaction* const reader = Begin();
+  ASSERT_TRUE(Finish(StartRead(reader, kTax)).ok());
+  const TransactionId id{cluster_.universe().true_time(), runtime::NodeId(4), 1};
+  ASSERT_EQ(
+      Log(Prepare{
+          .id = id, .age = Age::Of(id), .coordinator = GroupId(2), .writes = {{"a", "1", kTotal}}}),
+      CommandResult::Kind::kPrepared);
+  MoveLead(1, 2);
+  const LockTable& locks =
+      *cluster_.program(2)->shards().FindShard(GroupId(1))->participant().lock_table();
+  EXPECT_EQ(locks.StrengthOn(reader->id(), "a"),
+            (LockStrength{LockMode::kShared, kTax | kRowPresence}));
+  EXPECT_EQ(locks.StrengthOn(id, "a"), (LockStrength{LockMode::kExclusive, kTotal}));
+}
+
+TEST_F(ColumnsTest, ADistantReaderKeepsOnlyRowsThatItHasLockedWhole) {
+  Transaction* const reader = Begin(2);
+  ASSERT_TRUE(Await(reader->Read({.keys = {"a"}, .columns = kTax}), 2).ok());
+  const auto written = StartUpdate(kTotal, "1");
+  cluster_.RunFor(5 * kTrip);
+  const Values again = Await(reader->Read({.keys = {"a"}, .columns = kTotal}), 2).value().values;
+  EXPECT_EQ(again, Values{*written ? "1" : "0"});
+}
+
+TEST_F(ColumnsTest, AtLevel2LocksCoverWholeRowsAndNoBlockFollows) {
+  for (int node = 1; node <= 3; ++node) cluster_.world(node).level().Set(runtime::Level::k2);
+  const auto written = StartUpdate(kTotal, "1");
+  const auto read = StartRead(Begin(), kTax);
+  Transaction* const block = Begin();
+  const auto followed = Start(block->Read(ForUpdate(kTotal, 0)));
+  EXPECT_FALSE(*read || *followed);
+  EXPECT_EQ(Finish(read).value().values, Values{"1"});
+}
+
+TEST_F(ColumnsTest, ABlockFollowsUntilItShowsAColumnInDoubt) {
+  const auto written = StartUpdate(kTotal, "1");
+  Transaction* const block = Begin();
+  EXPECT_EQ(Start(block->Read(ForUpdate(kTotal, kTax)))->value().value().values, Values{"1"});
+  ASSERT_TRUE(block->Update("a", "2", kTotal).ok());
+  EXPECT_TRUE(*StartRead(block, kTax));
+  EXPECT_TRUE(*Start(block->Get({"b"}, LockMode::kExclusive)));
+  EXPECT_TRUE(block->follows());
+
+  const auto shown = StartRead(block, kTotal);
+  EXPECT_FALSE(*shown || *written);
+  EXPECT_EQ(Finish(shown).value().values, Values{"2"});
+  EXPECT_FALSE(block->follows());
+  EXPECT_GT(Await(block->Commit()).value(), Finish(written).value());
+}
+
+TEST_F(ColumnsTest, ABlockWaitsForEachCommitOfAChainThatChangesWhatItShows) {
+  const auto first = StartUpdate(kTax, "1");
+  Transaction* const second = Begin();
+  ASSERT_TRUE(*Start(second->Read(ForUpdate(kTotal, 0))));
+  ASSERT_TRUE(second->Update("a", "2", kTotal).ok());
+  Start(second->Commit());
+  const auto third = Start(Begin()->Read(ForUpdate(kTotal, kTax)));
+  EXPECT_FALSE(*third);
+  EXPECT_EQ(Finish(third).value().values, Values{"2"});
+  EXPECT_TRUE(Finish(first).ok());
+}
+
+TEST_F(ColumnsTest, ABlockShowsNothingOfACommitThatIsLost) {
+  CutOffNode1();
+  const auto written = StartUpdate(kTotal, "1");
+  Transaction* const block = Begin();
+  ASSERT_TRUE(*Start(block->Read(ForUpdate(kTotal, 0))));
+  ASSERT_TRUE(block->Update("a", "2", kTotal).ok());
+  const auto shown = StartRead(block, kTotal);
+  ASSERT_TRUE(
+      cluster_.RunUntil([&] { return Replica(2, 1)->leading() || Replica(3, 1)->leading(); }));
+  cluster_.universe().Heal();
+  EXPECT_FALSE(Finish(written).ok());
+  EXPECT_FALSE(Finish(shown).ok());
+  EXPECT_EQ(Read({"a"}), Values{"0"});
+}
+
+// The second commit carries the first one's column, although it has not changed that itself.
+Task<std::vector<ColumnMask>> DoubtsAroundAFailure() {
+  LeaderLocks locks(GroupId(1), {}, PrintKeys);
+  locks.Begin({}, {});
+  ProposedCommits proposed(&locks);
+  const auto id = [](uint64_t n) { return TransactionId{Timestamp(1), runtime::NodeId(1), n}; };
+  for (const ColumnMask columns : {2U, 4U}) {
+    const auto writes = std::make_shared<std::vector<Write>>(1, Write{"a", "", columns});
+    proposed.Add({.id = id(columns), .timestamp = Timestamp(columns), .writes = writes});
+    proposed.Unlock(id(columns));
+  }
+  CHECK(locks.TryAcquire(id(9), Age::Of(id(9)), {{PointRange("a"), LockMode::kExclusive}}));
+  std::vector<ColumnMask> doubts = {proposed.Under(id(9), {}).doubtful};
+  proposed.Remove(id(2), /*committed=*/false);
+  doubts.push_back(proposed.Under(id(9), {}).doubtful);
+  co_return doubts;
+}
+
+TEST_F(ColumnsTest, AFailedCommitPutsAllColumnsOfTheLaterOnesInDoubt) {
+  EXPECT_THAT(Await(DoubtsAroundAFailure()), testing::ElementsAre(6, kAllColumns));
 }
 
 // --- An outcome that only a participant has logged ---

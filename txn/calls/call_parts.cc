@@ -39,6 +39,7 @@ void Encode(const std::vector<Lock>& locks, Locks* out) {
     proto::Lock& one = *out->Add();
     Encode(lock.range, one.mutable_range());
     one.set_mode(static_cast<proto::LockMode>(lock.mode));
+    one.set_other_columns(~lock.columns);
   }
 }
 
@@ -51,6 +52,9 @@ absl::StatusOr<std::vector<Lock>> Decode(const Locks& in) {
     // Clamps an unknown mode to the nearest known one, so a higher value excludes all others.
     lock.mode = static_cast<LockMode>(
         std::clamp<int>(one.mode(), proto::LockMode_MIN, proto::LockMode_MAX));
+    if (lock.mode == LockMode::kShared || lock.mode == LockMode::kExclusive) {
+      lock.columns = ~one.other_columns();
+    }
     locks.push_back(std::move(lock));
   }
   return locks;

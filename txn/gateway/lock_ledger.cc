@@ -22,7 +22,7 @@ std::vector<Lock> LockLedger::Escalate(const ReadSet& reads, GroupId group,
   for (const Lock& lock : missing) added += LockBytes(lock.range);
   size_t total = added;
   if (const auto locked = reads.locked().find(group); locked != reads.locked().end()) {
-    for (const auto& [mode, held] : locked->second.ranges) total += held.bytes();
+    for (const auto& [strength, held] : locked->second.ranges) total += held.bytes();
   }
   const bool overflows = total > bytes_max;
   // After an escalation, large requests are widened at once, which spares the leader their keys.

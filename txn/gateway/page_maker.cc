@@ -85,7 +85,8 @@ absl::StatusOr<std::vector<PageMaker::Stretch>> PageMaker::NextStretches(
     stretches.push_back({.group = shard->group,
                          .query = {.range = Intersection(rest, shard->range),
                                    .backward = backward(),
-                                   .rows_max = wanted}});
+                                   .rows_max = wanted,
+                                   .columns = query_.columns}});
     if (shard->range.Contains(rest)) break;
     (backward() ? rest.end : rest.start) = backward() ? shard->range.start : shard->range.end;
   }

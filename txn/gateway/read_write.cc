@@ -143,21 +143,22 @@ void ReadWrite::KeptAlive(GroupId group, const absl::Status& kept) {
 
 // --- Writes ---
 
-absl::Status ReadWrite::Put(Key key, std::string value) {
+absl::Status ReadWrite::Update(Key key, std::string value, ColumnMask columns) {
   if (const size_t limit = core_.options().value_bytes_max; value.size() > limit) {
     return absl::ResourceExhaustedError(
         absl::StrCat("a row has ", value.size(), " bytes; the limit is ", limit));
   }
-  return Set(std::move(key), std::move(value));
+  return Set(std::move(key), std::move(value), ColumnsToLock(LockMode::kExclusive, columns));
 }
 
-absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullopt); }
+absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullopt, kAllColumns); }
 
-absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value) {
+absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value, ColumnMask columns) {
   RETURN_IF_ERROR(CheckOpen());
+  followed_.NoteWrite(key, columns);
   if (!staged_.empty()) RETURN_IF_ERROR(after_staging_.Set(key, value));
   if (writes_.bytes() > core_.options().write_bytes_max / 2) sender().NoteWrite(key);
-  RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value)));
+  RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value), columns));
   absl::Status spilled = spiller_.SpillIfFull();
   if (std::optional<SpilledRun> run = spiller_.TakeSpilled()) {
     sender().NoteSpill(*std::move(run), &writes_, ledger_);
@@ -166,7 +167,7 @@ absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value) {
 }
 
 bool ReadWrite::StartOver() {
-  if (state_ != State::kOpen || reads_.IsSpeculative() || sender_ != nullptr || !staged_.empty() ||
+  if (state_ != State::kOpen || IsSpeculative() || sender_ != nullptr || !staged_.empty() ||
       spiller_.outgrown()) {
     return false;
   }

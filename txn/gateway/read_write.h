@@ -29,6 +29,7 @@
 #include "runtime/task.h"
 #include "txn/calls/call_parts.h"
 #include "txn/gateway/distant_rows.h"
+#include "txn/gateway/followed_rows.h"
 #include "txn/gateway/foreseen_locks.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/lock_ledger.h"
@@ -61,10 +62,11 @@ class ReadWrite final : public Transaction {
   void LimitLockWaits(runtime::Duration limit, absl::Status error) override;
   void Speculate(Speculation speculation) override;
   runtime::Task<absl::Status> ConfirmReads() override;
+  bool follows() const override { return !followed_.empty(); }
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
 
-  absl::Status Put(Key key, std::string value) override;
+  absl::Status Update(Key key, std::string value, ColumnMask columns) override;
   absl::Status Delete(Key key) override;
   Savepoint Save() override { return writes_.Save(); }
   void RollBackTo(Savepoint savepoint) override;
@@ -99,6 +101,8 @@ class ReadWrite final : public Transaction {
     LockMode mode;
     OnConflict on_conflict;
     bool may_lock_later = false;
+    ColumnMask columns = kAllColumns;
+    ColumnMask shown = kAllColumns;
     Values values = {};
     absl::InlinedVector<bool, 16> written = {};  // The value is the transaction's own.
     std::vector<bool> locked = {};               // Only with SKIP.
@@ -109,7 +113,8 @@ class ReadWrite final : public Transaction {
   struct LookupPart {
     storage::GroupId group;
     absl::InlinedVector<size_t, 4> positions = {};
-    std::vector<Key> sought = {};  // The keys of foreseen existence locks, which are read last.
+    std::vector<Key> sought = {};      // The keys of foreseen existence locks, which are read last.
+    ColumnMask columns = kAllColumns;  // Those that its request locks.
   };
   using LookupParts = absl::InlinedVector<LookupPart, 1>;
   // A search for a locked key with a version above `since`.
@@ -153,7 +158,7 @@ class ReadWrite final : public Transaction {
   void End(State state, absl::Status end);
   void ReleaseAllBut(const Plan& kept, std::optional<runtime::Timestamp> committed = {});
 
-  absl::Status Set(Key key, WriteBuffer::Value value);
+  absl::Status Set(Key key, WriteBuffer::Value value, ColumnMask columns);
 
   // --- Reads; read_write_reads.cc ---
 
@@ -172,10 +177,12 @@ class ReadWrite final : public Transaction {
   // that it appends. Errors are refusals.
   absl::Status LookUpIn(LookupPart* part, Lookup* lookup, bool may_call, MonotonicTime deadline,
                         std::vector<runtime::Task<absl::Status>>* tasks);
+  // Lets the read of a lookup's keys follow proposed commits, where that is allowed.
+  void AllowFollowing(const Lookup& lookup, LockedRead* read) const;
   LockedRead RequestFor(LookupPart* part, Lookup* lookup);
   runtime::Task<absl::Status> AwaitRows(LockedRead read, LookupPart* part, Lookup* lookup,
                                         MonotonicTime deadline);
-  void TakeRows(RowsFound found, LookupPart* part, Lookup* lookup);
+  void TakeRows(LockedRows reply, LookupPart* part, Lookup* lookup);
   runtime::Task<absl::StatusOr<ReadResult>> FindChange(std::vector<Key> keys, LockMode mode,
                                                        runtime::Timestamp since);
   runtime::Task<absl::StatusOr<ReadResult>> ScanInTurn(ReadQuery query);
@@ -215,6 +222,9 @@ class ReadWrite final : public Transaction {
   bool ReadsAreFinished() const;
   // Waits for the commits that the transaction follows.
   runtime::Task<absl::Status> AwaitWriters();
+  runtime::Task<absl::StatusOr<ReadResult>> ReadAfterWriters(ReadQuery query);
+  // Whether the caller may have used rows that are not certain, and relies on a check of them.
+  bool IsSpeculative() const { return reads_.IsSpeculative() && !follows(); }
   // Makes the reads on `ground` hold through `t`.
   runtime::Task<absl::Status> Extend(Ground ground, runtime::Timestamp t, MonotonicTime deadline);
   runtime::Task<absl::Status> Do(Duty duty, MonotonicTime deadline);
@@ -237,6 +247,8 @@ class ReadWrite final : public Transaction {
 
   // --- Locks: errors are refusals; read_write_locks.cc ---
 
+  // Returns the columns of a lock in `mode` for which the caller has named `columns`.
+  ColumnMask ColumnsToLock(LockMode mode, ColumnMask columns) const;
   // Signs the request, leaves out the locks that are held, and records those that are granted.
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read, MonotonicTime deadline);
   // Its steps: Sign(), and then TryAccess() or, if that returns false, AwaitAccess().
@@ -348,6 +360,7 @@ class ReadWrite final : public Transaction {
   std::vector<ShardLocation> entered_;  // The last shards that it has read by key.
   ForeseenLocks foreseen_;
   DistantRows distant_rows_;
+  FollowedRows followed_;  // It stays empty after Speculate().
   ReadSet reads_;
   Speculation speculation_;
   bool spares_locks_;

@@ -61,7 +61,7 @@ absl::StatusOr<ReadWrite::Plan> ReadWrite::MakePlan() const {
   for (const auto& [key, written] : (staged_.empty() ? writes_ : after_staging_).writes()) {
     if (!location || !location->range.Contains(key)) location = core_.map().Find(key);
     if (!location) return NoShard(PointRange(key));
-    plan[location->group].push_back({key, written.value});
+    plan[location->group].push_back({key, written.value, written.columns});
   }
   if (!fixed_coordinator_ || plan.empty()) return plan;
   // TX-FORWARD: the outcome will be asked for there, even if nothing is written there.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/network.h"
 #include "runtime/status_macros.h"
@@ -114,6 +115,7 @@ Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
 
 Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
   CO_RETURN_IF_ERROR(CheckOpen());
+  if (follows()) CO_RETURN_IF_ERROR(co_await AwaitWriters());  // The snapshot shows own writes.
   reads_.Saw(snapshot);
   co_return co_await FinishRead(absl::OkStatus());
 }
@@ -213,11 +215,34 @@ Task<absl::Status> ReadWrite::AwaitWriter(Duty duty) {
 
 Task<absl::Status> ReadWrite::AwaitWriters() {
   speculation_.follows_writers = false;
-  if (reads_.Count(Ground::kProposedCommit) == 0) co_return absl::OkStatus();
-  const absl::Status done = co_await Extend(Ground::kProposedCommit, kForGood, core_.Deadline());
-  SpendOnLocks(TimelineStep::Kind::kLock);
-  if (done.ok()) co_return done;
-  co_return state_ == State::kOpen ? Fail(done) : TransactionError(done);
+  absl::Status done;
+  if (reads_.Count(Ground::kProposedCommit) > 0) {
+    done = co_await Extend(Ground::kProposedCommit, kForGood, core_.Deadline());
+    SpendOnLocks(TimelineStep::Kind::kLock);
+  }
+  if (!done.ok() && state_ == State::kOpen) co_return co_await FailRead(std::move(done));
+  if (!done.ok()) co_return TransactionError(done);
+  followed_.Clear();
+  co_return done;
+}
+
+Task<absl::StatusOr<ReadResult>> ReadWrite::ReadAfterWriters(ReadQuery query) {
+  CO_RETURN_IF_ERROR(CheckOpen());
+  Spend(TimelineStep::Kind::kSession);
+  core_.world().experiments().Probe("txn.block_awaits_followed");
+  CO_RETURN_IF_ERROR(co_await AwaitWriters());
+  co_return co_await Read(std::move(query));
+}
+
+void ReadWrite::AllowFollowing(const Lookup& lookup, LockedRead* read) const {
+  read->may_follow = speculation_.follows_writers && lookup.mode >= LockMode::kExclusive;
+  if (read->may_follow || lookup.shown == kAllColumns || lookup.mode != LockMode::kExclusive ||
+      IsSpeculative() || !followed_.HasRoomFor(lookup.keys.size()) ||
+      !core_.world().level().Allows(runtime::feature::kFollowingBlocks)) {
+    return;
+  }
+  read->may_follow = true;
+  read->following.shown = lookup.shown | kRowPresence;
 }
 
 // --- Lock, and check that no version is newer ---

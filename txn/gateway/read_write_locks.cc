@@ -35,6 +35,14 @@ void ReadWrite::LimitLockWaits(runtime::Duration limit, absl::Status error) {
   lock_wait_error_ = std::move(error);
 }
 
+ColumnMask ReadWrite::ColumnsToLock(LockMode mode, ColumnMask columns) const {
+  if (columns == kAllColumns || !core_.world().level().Allows(runtime::feature::kColumnLocks)) {
+    return kAllColumns;
+  }
+  if (mode == LockMode::kShared) return columns | kRowPresence;
+  return mode == LockMode::kExclusive && columns != 0 ? columns : kAllColumns;
+}
+
 Attempt ReadWrite::AttemptIn(GroupId group) const {
   const LockLedger::Group* const known = ledger_.Find(group);
   if (known == nullptr || !known->ballot) return {.id = id_, .age = age_};
@@ -101,6 +109,7 @@ absl::Status ReadWrite::Sign(LockedRead* read) {
   }
   ledger_.At(group);
   read->attempt = AttemptIn(group);
+  read->following.keys = followed_.Keys();
   read->timed = timeline_.has_value();
   read->promise_for = core_.options().promise_length;
   return absl::OkStatus();
@@ -164,7 +173,7 @@ absl::StatusOr<ReadWrite::LocksByGroup> ReadWrite::CutAtShards(std::vector<Lock>
       if (!shard || !shard->range.Contains(start)) shard = core_.map().Find(start);
       if (!shard) return NoShard(lock.range);
       if (shard->range.Contains(lock.range)) break;
-      cut[shard->group].push_back({{start, shard->range.end}, lock.mode});
+      cut[shard->group].push_back({{start, shard->range.end}, lock.mode, lock.columns});
       lock.range.start = shard->range.end;
     }
     cut[shard->group].push_back(std::move(lock));
@@ -213,7 +222,7 @@ Task<absl::Status> ReadWrite::FailRead(absl::Status error) {
   const bool interrupted = cancel != nullptr && cancel->cancelled() && error == cancel->reason();
   // A transaction that has read rows before it locked them, or rows of a commit in progress, cannot
   // go on: only the end of this call would have confirmed them.
-  if (!interrupted || !patient() || state_ != State::kOpen || reads_.IsSpeculative() ||
+  if (!interrupted || !patient() || state_ != State::kOpen || IsSpeculative() ||
       !core_.world().level().Allows(runtime::feature::kWithdrawals)) {
     co_return Fail(error);
   }
@@ -297,6 +306,7 @@ Task<bool> ReadWrite::Reopen() {
   // TX-FORWARD: the gateway that has chosen the id would not know a new one.
   if (fixed_coordinator_ || locks_promised_) co_return false;
   const absl::Status aborted = end_;
+  if (follows() && absl::IsAborted(aborted)) (co_await AwaitWriters()).IgnoreError();
   // The rows that it has read may have changed, or may never have existed.
   if (reads_.IsSpeculative()) co_return false;
   // Staged parts are bound to the old id.

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
@@ -85,7 +86,7 @@ absl::Status ReadWrite::LookUpIn(LookupPart* part, Lookup* lookup, bool may_call
   if (read.locks.empty()) return absl::OkStatus();
   RETURN_IF_ERROR(Sign(&read));
   if (LockedRows reply; may_call && TryAccess(&read, &reply)) {
-    TakeRows(std::move(reply.found), part, lookup);
+    TakeRows(std::move(reply), part, lookup);
   } else {
     tasks->push_back(AwaitRows(std::move(read), part, lookup, deadline));
   }
@@ -98,12 +99,15 @@ LockedRead ReadWrite::RequestFor(LookupPart* part, Lookup* lookup) {
   LockedRead read = core_.NewRequest();
   read.group = group;
   read.on_conflict = lookup->on_conflict;
-  read.may_follow = speculation_.follows_writers && lookup->mode >= LockMode::kExclusive;
+  AllowFollowing(*lookup, &read);
+  // TX-LOCK-LATER: a distant row is kept, and then serves the reads of all its columns.
+  const bool is_partial = lookup->mode == LockMode::kShared && lookup->columns != kAllColumns;
+  part->columns = is_partial && HasDistantLeader(group) ? kAllColumns : lookup->columns;
   std::vector<Key>& get = read.wanted.get;
   read.locks.reserve(part->positions.size());
   for (const size_t i : part->positions) {
     if (!only_locks && !lookup->written[i]) get.push_back(lookup->keys[i]);
-    read.locks.push_back({PointRange(lookup->keys[i]), lookup->mode});
+    read.locks.push_back({PointRange(lookup->keys[i]), lookup->mode, part->columns});
   }
   std::vector<Key>& sought = part->sought;
   if (const auto foreseen = lookup->foreseen.extract(group)) {
@@ -122,24 +126,29 @@ LockedRead ReadWrite::RequestFor(LookupPart* part, Lookup* lookup) {
 Task<absl::Status> ReadWrite::AwaitRows(LockedRead read, LookupPart* part, Lookup* lookup,
                                         MonotonicTime deadline) {
   CO_ASSIGN_OR_RETURN(LockedRows reply, co_await AwaitAccess(std::move(read), deadline));
-  TakeRows(std::move(reply.found), part, lookup);
+  TakeRows(std::move(reply), part, lookup);
   co_return absl::OkStatus();
 }
 
-void ReadWrite::TakeRows(RowsFound found, LookupPart* part, Lookup* lookup) {
+void ReadWrite::TakeRows(LockedRows reply, LookupPart* part, Lookup* lookup) {
+  RowsFound& found = reply.found;
   const GroupId group = part->group;
   const size_t own_cells = found.cells.size() - part->sought.size();
   for (size_t i = 0; i < part->sought.size(); ++i) {
     if (found.cells[own_cells + i]) foreseen_.Found(std::move(part->sought[i]));
   }
+  if (reply.doubtful != 0) {
+    core_.world().experiments().Probe("txn.block_follows");
+    for (const size_t i : part->positions) followed_.Add(lookup->keys[i], reply.doubtful);
+  }
   // The row of a proposed commit may never be stored.
-  const bool keeps_rows =
-      lookup->mode >= LockMode::kShared && !speculation_.follows_writers && HasDistantLeader(group);
+  const bool keeps_rows = Covers({lookup->mode, part->columns}, {LockMode::kShared}) &&
+                          !speculation_.follows_writers && !follows() && HasDistantLeader(group);
   size_t next = 0;
   for (const size_t i : part->positions) {
     lookup->done[i] = true;
     if (lookup->on_conflict == proto::AccessRequest::SKIP) {
-      const Lock lock{PointRange(lookup->keys[i]), lookup->mode};
+      const Lock lock{PointRange(lookup->keys[i]), lookup->mode, part->columns};
       lookup->locked[i] = reads_.Missing(group, {lock}).empty();
     } else if (!lookup->written[i]) {
       std::optional<storage::Cell>& cell = found.cells[next++];

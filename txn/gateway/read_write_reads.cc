@@ -80,6 +80,7 @@ Task<absl::Status> ScanStretch(ReadOnly* snapshot, ScanQuery query, KeyRange str
 }  // namespace
 
 Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
+  if (follows() && followed_.Shows(query)) return ReadAfterWriters(std::move(query));
   const auto may_spare = [&](const Key& key) {
     return query.lock_is_optional && MaySpareLock(key);
   };
@@ -94,8 +95,12 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
   if (!query.lock) return GetUnrecorded(std::move(query.keys));
   const LockMode mode = *query.lock;
   if (query.changed_since) return FindChange(std::move(query.keys), mode, *query.changed_since);
-  Lookup lookup{std::move(query.keys), mode, OnConflictFor(query.at_conflict),
-                query.may_lock_later};
+  Lookup lookup{std::move(query.keys),
+                mode,
+                OnConflictFor(query.at_conflict),
+                query.may_lock_later,
+                ColumnsToLock(mode, query.columns),
+                query.shown};
   if (query.at_conflict == AtConflict::kWait && !lookup.keys.empty()) {
     if (std::ranges::all_of(lookup.keys, may_spare))
       return GetUnderSafeTime(std::move(lookup.keys));
@@ -166,6 +171,7 @@ void ReadWrite::Foresee(std::vector<Lock> locks) {
   std::erase_if(locks, [this](const Lock& lock) {
     return lock.mode == LockMode::kExistence && MaySpareLock(lock.range.start);
   });
+  for (Lock& lock : locks) lock.columns = ColumnsToLock(lock.mode, lock.columns);
   // A leader of release 0.1.0 cannot mix reads under existence locks with others.
   if (core_.world().level().Allows(runtime::feature::kForeseenLocks))
     foreseen_.Set(std::move(locks));
@@ -251,9 +257,10 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> qu
 
 Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
                                      MonotonicTime deadline) {
-  LockedRead read{.group = stretch->group,
-                  .locks = {{stretch->query.range, mode}},
-                  .wanted = {.scan = wire::WithinLimits(stretch->query)}};
+  LockedRead read{
+      .group = stretch->group,
+      .locks = {{stretch->query.range, mode, ColumnsToLock(mode, stretch->query.columns)}},
+      .wanted = {.scan = wire::WithinLimits(stretch->query)}};
   CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
   stretch->rows.reserve(reply.found.scanned.rows.size());
   for (storage::Row& row : reply.found.scanned.rows) {
@@ -278,7 +285,8 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanAtOnce(std::vector<ScanQuery> qu
     const std::optional<ShardLocation> shard =
         queries[i].backward ? core_.map().FindBelow(range.end) : core_.map().Find(range.start);
     if (!shard) co_return Fail(NoShard(range));
-    locks.push_back({Intersection(range, shard->range), mode});
+    locks.push_back(
+        {Intersection(range, shard->range), mode, ColumnsToLock(mode, queries[i].columns)});
     positions.push_back(i);
   }
   if (locks.empty()) co_return result;
@@ -404,7 +412,8 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(Lookup lookup,
   foreseen_.Set({});  // The commit takes all locks at once.
   if (at_hand) {
     for (Key& key : lookup.keys)
-      reads_.AddUnlocked(Ground::kNone, {PointRange(std::move(key)), lookup.mode}, earlier->at);
+      reads_.AddUnlocked(Ground::kNone, {PointRange(std::move(key)), lookup.mode, lookup.columns},
+                         earlier->at);
     co_return ReadResult{.values = std::move(earlier->values)};
   }
   lookup.values.resize(lookup.keys.size());
@@ -435,7 +444,9 @@ Task<absl::Status> ReadWrite::GetAheadIn(std::vector<size_t> positions, Lookup* 
   const std::optional<Timestamp> at = snapshot.timestamp();
   for (size_t i = 0; i < positions.size(); ++i) {
     lookup->values[positions[i]] = std::move(found[i]);
-    if (at) reads_.AddUnlocked(Ground::kNone, {PointRange(std::move(keys[i])), lookup->mode}, *at);
+    if (at)
+      reads_.AddUnlocked(Ground::kNone,
+                         {PointRange(std::move(keys[i])), lookup->mode, lookup->columns}, *at);
   }
   co_return absl::OkStatus();
 }

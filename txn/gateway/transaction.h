@@ -24,6 +24,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -78,6 +79,13 @@ struct ReadQuery {
 
   // --- For keys ---
 
+  // Narrows a shared lock to the columns that the caller uses, or an exclusive one to those that it
+  // will change (TX-COLUMNS). Under a shared lock, the other columns may be out of date.
+  ColumnMask columns = kAllColumns;
+  // Under an exclusive lock: the caller shows nothing that follows from other columns than these,
+  // and uses them only for an Update() of their own row. Before it reports an error, it calls
+  // ConfirmReads(). They may then come from commits that are only proposed (TX-FOLLOW-BLOCK).
+  ColumnMask shown = kAllColumns;
   AtConflict at_conflict = AtConflict::kWait;
   // In place of the values, looks for a key that another transaction has written above this
   // timestamp. Under an existence lock, only a deletion counts. It needs a cluster of level 2.
@@ -151,6 +159,9 @@ class Transaction {
   virtual void Speculate(Speculation speculation) = 0;
   // Ends that. Returns ABORTED unless the rows that were read are committed and still the newest.
   virtual runtime::Task<absl::Status> ConfirmReads() = 0;
+  // Whether a read with `shown` relies on a commit whose outcome is not known yet. Later reads wait
+  // for it where they must, and so do ConfirmReads() and HoldLocksThrough().
+  virtual bool follows() const = 0;
 
   // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
   // locks, its errors do not end the transaction, and it must not outlive the transaction.
@@ -162,7 +173,11 @@ class Transaction {
   // --- Writes ---
 
   // A write fails with RESOURCE_EXHAUSTED if the value is too large or the disk is full.
-  virtual absl::Status Put(Key key, std::string value) = 0;
+  absl::Status Put(Key key, std::string value) {
+    return Update(std::move(key), std::move(value), kAllColumns);
+  }
+  // Like Put(), for a value that differs only in `columns` from the row that was read for it.
+  virtual absl::Status Update(Key key, std::string value, ColumnMask columns) = 0;
   virtual absl::Status Delete(Key key) = 0;
 
   // Rolling back to a savepoint undoes writes but keeps locks.

@@ -17,7 +17,7 @@ size_t WriteBuffer::Cost(const Before& before) {
   return Cost(before.key, before.written ? before.written->value : std::nullopt);
 }
 
-absl::Status WriteBuffer::Set(Key key, Value value) {
+absl::Status WriteBuffer::Set(Key key, Value value, ColumnMask columns) {
   // Bulk writes often come in key order, and then need no search.
   const bool is_last = writes_.empty() || writes_.rbegin()->first < key;
   const auto found = is_last ? writes_.end() : writes_.lower_bound(key);
@@ -38,10 +38,11 @@ absl::Status WriteBuffer::Set(Key key, Value value) {
   saved_ = false;
   const size_t undo = before || is_new ? undo_.size() : found->second.undo;
   if (before) undo_.push_back(*std::move(before));
+  if (!runs_.empty()) columns = kAllColumns;  // A run may have an earlier write of the key.
   if (is_new) {
-    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer, undo});
+    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer, undo, columns});
   } else {
-    found->second = {std::move(value), layer, undo};
+    found->second = {std::move(value), layer, undo, found->second.columns | columns};
   }
   return absl::OkStatus();
 }

@@ -44,6 +44,7 @@ class WriteBuffer {
     Value value;
     size_t layer = 0;  // The number of savepoints at the time of the write.
     size_t undo = 0;   // Above layer 0, the position of the key's previous entry in the undo list.
+    ColumnMask columns = kAllColumns;  // Those that this and the earlier writes have changed.
   };
   using Writes = std::map<Key, Written>;
 
@@ -53,7 +54,7 @@ class WriteBuffer {
   explicit WriteBuffer(size_t bytes_max) : bytes_max_(bytes_max) {}
 
   // Returns RESOURCE_EXHAUSTED, and changes nothing, if the write would exceed the limit.
-  absl::Status Set(Key key, Value value);
+  absl::Status Set(Key key, Value value, ColumnMask columns = kAllColumns);
 
   Savepoint Save();
   // Undoes the writes since `savepoint` and discards later savepoints. CHECKs that it exists.

@@ -1,5 +1,5 @@
-// Lock: a key range and a lock mode. A lock also covers the keys of its range that do not exist,
-// which prevents phantoms (TX-LOCKS).
+// Lock: a key range, a lock mode and its columns. A lock also covers the keys of its range that do
+// not exist, which prevents phantoms (TX-LOCKS).
 #ifndef TXN_KERNEL_LOCK_H_
 #define TXN_KERNEL_LOCK_H_
 
@@ -23,7 +23,9 @@ using RequestId = runtime::StrongId<struct RequestIdTag, uint64_t>;
 struct Lock {
   KeyRange range;
   LockMode mode = LockMode::kShared;
+  ColumnMask columns = kAllColumns;  // See LockStrength.
 
+  LockStrength strength() const { return {mode, columns}; }
   friend bool operator==(const Lock&, const Lock&) = default;
 };
 

@@ -27,8 +27,8 @@ struct LockOwner {
   TransactionId id;
   Age age;
   bool prepared = false;
-  // The locks as requested, which may overlap. Invariant: the owner's mode in each segment is the
-  // strongest of the locks that cover the segment.
+  // The locks as requested, which may overlap. Invariant: the owner's strength in each segment
+  // combines those of the locks that cover the segment.
   std::vector<HeldLock> held = {};
   std::vector<RequestId> waiting = {};
   // Set if the transaction was wounded. It then has no locks and no waiting requests.

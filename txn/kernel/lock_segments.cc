@@ -30,30 +30,30 @@ auto PlaceOf(Waiters& waiters, const LockWaiter& waiter) {
 
 }  // namespace
 
-std::optional<LockMode> LockSegments::Segment::ModeOf(const LockOwner& owner) const {
+std::optional<LockStrength> LockSegments::Segment::StrengthOf(const LockOwner& owner) const {
   const auto place = PlaceOf(holders, owner);
   if (place == holders.end() || place->owner != &owner) return std::nullopt;
-  return place->mode;
+  return place->strength;
 }
 
-void LockSegments::AddHolder(const KeyRange& range, LockOwner* owner, LockMode mode) {
+void LockSegments::AddHolder(const KeyRange& range, LockOwner* owner, LockStrength strength) {
   Add(range, [&](Segment& segment) {
     const auto place = PlaceOf(segment.holders, *owner);
     if (place != segment.holders.end() && place->owner == owner) {
-      place->mode = std::max(place->mode, mode);
+      place->strength = Combined(place->strength, strength);
     } else {
-      segment.holders.insert(place, {owner, mode});
+      segment.holders.insert(place, {owner, strength});
     }
   });
 }
 
-void LockSegments::AddWaiter(const KeyRange& range, LockWaiter* waiter, LockMode mode) {
+void LockSegments::AddWaiter(const KeyRange& range, LockWaiter* waiter, LockStrength strength) {
   Add(range, [&](Segment& segment) {
     const auto place = PlaceOf(segment.waiters, *waiter);
     if (place != segment.waiters.end() && place->waiter == waiter) {
-      place->mode = std::max(place->mode, mode);
+      place->strength = Combined(place->strength, strength);
     } else {
-      segment.waiters.insert(place, {waiter, mode});
+      segment.waiters.insert(place, {waiter, strength});
     }
   });
 }
@@ -76,7 +76,8 @@ void LockSegments::Join(const KeyRange& range) {
   Remove(range, [](Segment&) {});
 }
 
-bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode mode) const {
+bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner,
+                         LockStrength strength) const {
   if (range.empty()) return true;
   // The keys before the first segment have no locks.
   const auto at = FirstOf(range);
@@ -85,10 +86,10 @@ bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner, LockMode
   // of its locks, and the search ends at one that covers the whole range.
   auto lock = owner->held.begin();
   for (auto segment = at; IsIn(segments_, segment, range); ++segment) {
-    const std::optional<LockMode> held = segment->second.ModeOf(*owner);
-    if (!held || *held < mode) return false;
+    const std::optional<LockStrength> held = segment->second.StrengthOf(*owner);
+    if (!held || !Covers(*held, strength)) return false;
     if (segment == at || lock == owner->held.end()) continue;
-    if (lock->lock.mode >= mode && lock->lock.range.Contains(range)) return true;
+    if (Covers(lock->lock.strength(), strength) && lock->lock.range.Contains(range)) return true;
     ++lock;
   }
   return true;

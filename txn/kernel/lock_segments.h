@@ -27,13 +27,13 @@ class LockSegments {
  public:
   struct Holder {
     LockOwner* owner;
-    LockMode mode;
+    LockStrength strength;
 
     friend bool operator==(const Holder&, const Holder&) = default;
   };
   struct Waiter {
     LockWaiter* waiter;
-    LockMode mode;
+    LockStrength strength;
 
     friend bool operator==(const Waiter&, const Waiter&) = default;
   };
@@ -43,8 +43,8 @@ class LockSegments {
     absl::InlinedVector<Waiter, 1> waiters;
 
     size_t entries() const { return holders.size() + waiters.size(); }
-    // Returns the mode in which `owner` holds these keys, if it does.
-    std::optional<LockMode> ModeOf(const LockOwner& owner) const;
+    // Returns the strength with which `owner` holds these keys, if it does.
+    std::optional<LockStrength> StrengthOf(const LockOwner& owner) const;
     friend bool operator==(const Segment&, const Segment&) = default;
   };
 
@@ -52,9 +52,9 @@ class LockSegments {
   LockSegments(const LockSegments&) = delete;
   LockSegments& operator=(const LockSegments&) = delete;
 
-  // Adds an entry for all keys of `range`. An existing entry keeps the stronger mode.
-  void AddHolder(const KeyRange& range, LockOwner* owner, LockMode mode);
-  void AddWaiter(const KeyRange& range, LockWaiter* waiter, LockMode mode);
+  // Adds an entry for all keys of `range`. An existing entry combines both strengths.
+  void AddHolder(const KeyRange& range, LockOwner* owner, LockStrength strength);
+  void AddWaiter(const KeyRange& range, LockWaiter* waiter, LockStrength strength);
   // Removes the entry from all segments that `range` touches. Adjacent locks of one owner or
   // request may share a segment, so a caller that removes one lock must remove them all.
   void RemoveHolder(const KeyRange& range, const LockOwner* owner);
@@ -62,8 +62,8 @@ class LockSegments {
   // Merges the equal neighbours in `range`.
   void Join(const KeyRange& range);
 
-  // Whether `owner` holds `mode`, or a stronger one, on all keys of `range`.
-  bool Holds(const KeyRange& range, const LockOwner* owner, LockMode mode) const;
+  // Whether `owner` holds at least `strength` on all keys of `range`.
+  bool Holds(const KeyRange& range, const LockOwner* owner, LockStrength strength) const;
 
   // Calls `visit` with the segments that `range` touches, in the order of the keys.
   template <typename Visit>

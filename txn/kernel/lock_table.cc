@@ -176,8 +176,8 @@ bool LockTable::HoldsUp(const LockOwner& holder, const LockWaiter& waiter) const
   if (holder.held.empty()) return false;
   return std::ranges::any_of(waiter.wants, [&](const Lock& want) {
     return segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
-      const std::optional<LockMode> held = segment.ModeOf(holder);
-      return held && Conflicts(*held, want.mode);
+      const std::optional<LockStrength> held = segment.StrengthOf(holder);
+      return held && Conflicts(*held, want.strength());
     });
   });
 }
@@ -187,10 +187,10 @@ bool LockTable::Passes(const LockOwner& owner, bool passes, const LockWaiter& wa
 }
 
 bool LockTable::OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner,
-                           LockMode mode, bool passes) const {
+                           LockStrength strength, bool passes) const {
   for (const LockSegments::Waiter& other : segment.waiters) {
     if (!IsOlder(*other.waiter->owner, owner)) return false;
-    if (Conflicts(other.mode, mode) && !Passes(owner, passes, *other.waiter)) return true;
+    if (Conflicts(other.strength, strength) && !Passes(owner, passes, *other.waiter)) return true;
   }
   return false;
 }
@@ -206,14 +206,15 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
       // Splitting at the range's start copies the first segment; at its end, the last one.
       if (visited++ == 0) obstacles.growth_max += last_entries;
       for (const LockSegments::Holder& holder : segment.holders) {
-        if (holder.owner == &owner || !Conflicts(holder.mode, want.mode)) continue;
+        if (holder.owner == &owner || !Conflicts(holder.strength, want.strength())) continue;
         if (MayWound(owner, *holder.owner)) {
           obstacles.victims.push_back(holder.owner);
         } else {
           obstacles.must_wait = true;
         }
       }
-      obstacles.must_wait = obstacles.must_wait || OlderWaits(segment, owner, want.mode, false);
+      obstacles.must_wait =
+          obstacles.must_wait || OlderWaits(segment, owner, want.strength(), false);
     });
     // The lock adds one entry per segment, and splitting may add two segments.
     obstacles.growth_max += last_entries + visited + 2;
@@ -228,7 +229,7 @@ LockTable::Obstacles LockTable::Survey(const LockOwner& owner,
 bool LockTable::IsBeingCommitted(const KeyRange& range) const {
   return segments_.AnyOf(range, [](const LockSegments::Segment& segment) {
     return std::any_of(segment.holders.begin(), segment.holders.end(), [](const auto& holder) {
-      return holder.mode >= LockMode::kExclusive && holder.owner->prepared;
+      return holder.strength.mode >= LockMode::kExclusive && holder.owner->prepared;
     });
   });
 }
@@ -237,11 +238,11 @@ bool LockTable::IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants
                           bool passes) const {
   return std::any_of(wants.begin(), wants.end(), [&](const Lock& want) {
     const auto conflicts = [&](const LockSegments::Holder& holder) {
-      return holder.owner != &owner && Conflicts(holder.mode, want.mode);
+      return holder.owner != &owner && Conflicts(holder.strength, want.strength());
     };
     return segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
       return std::ranges::any_of(segment.holders, conflicts) ||
-             OlderWaits(segment, owner, want.mode, passes);
+             OlderWaits(segment, owner, want.strength(), passes);
     });
   });
 }
@@ -258,9 +259,9 @@ void LockTable::Hold(LockOwner* owner, Locks&& locks, MonotonicTime now) {
   constexpr size_t kUsualLocks = 8;
   bool widened = false;
   for (auto& lock : locks) {
-    if (segments_.Holds(lock.range, owner, lock.mode)) continue;
+    if (segments_.Holds(lock.range, owner, lock.strength())) continue;
     if (owner->held.empty()) owner->held.reserve(kUsualLocks);
-    segments_.AddHolder(lock.range, owner, lock.mode);
+    segments_.AddHolder(lock.range, owner, lock.strength());
     widened = widened || !IsPoint(lock.range);
     owner->held.push_back({std::move(lock), now});
     ++locks_;
@@ -272,11 +273,13 @@ void LockTable::Absorb(LockOwner* owner) {
   std::vector<HeldLock> all = std::exchange(owner->held, {});
   std::ranges::sort(all, {},
                     [](const HeldLock& one) -> const Key& { return one.lock.range.start; });
-  std::map<LockMode, KeyRange> furthest;  // For each mode, the kept lock that ends last.
+  std::map<LockStrength, KeyRange> furthest;  // For each strength, the kept lock that ends last.
   for (HeldLock& one : all) {
-    const auto covers = [&one](const auto& kept) { return kept.second.Contains(one.lock.range); };
-    if (std::any_of(furthest.lower_bound(one.lock.mode), furthest.end(), covers)) continue;
-    furthest[one.lock.mode] = one.lock.range;
+    const auto covers = [&one](const auto& kept) {
+      return Covers(kept.first, one.lock.strength()) && kept.second.Contains(one.lock.range);
+    };
+    if (std::ranges::any_of(furthest, covers)) continue;
+    furthest[one.lock.strength()] = one.lock.range;
     segments_.Join(one.lock.range);
     owner->held.push_back(std::move(one));
   }
@@ -292,7 +295,7 @@ void LockTable::Wait(RequestId request, LockOwner* owner, std::vector<Lock> want
           .first->second;
   owner->waiting.push_back(request);
   locks_ += waiter.wants.size();
-  for (const Lock& want : waiter.wants) segments_.AddWaiter(want.range, &waiter, want.mode);
+  for (const Lock& want : waiter.wants) segments_.AddWaiter(want.range, &waiter, want.strength());
 }
 
 void LockTable::StopWaiting(LockWaiter* waiter, std::vector<KeyRange>* freed) {
@@ -365,15 +368,18 @@ std::vector<LockWaiter*> LockTable::FirstInLine(const std::vector<KeyRange>& fre
   std::vector<LockWaiter*> first;
   for (const KeyRange& range : freed) {
     segments_.ForEach(range, [&](const LockSegments::Segment& segment) {
-      // An older transaction that waits for an exclusive lock blocks all but existence locks.
+      // An older transaction that waits for an exclusive lock blocks nearly all others.
       const LockWaiter* barrier = nullptr;
-      for (const auto& [waiter, mode] : segment.waiters) {
-        if (barrier != nullptr && waiter->owner != barrier->owner && mode != LockMode::kExistence &&
+      LockStrength barred;
+      for (const auto& [waiter, strength] : segment.waiters) {
+        if (barrier != nullptr && waiter->owner != barrier->owner && Conflicts(barred, strength) &&
             !Passes(*waiter->owner, waiter->passes, *barrier)) {
           continue;
         }
         first.push_back(waiter);
-        if (mode >= LockMode::kExclusive) barrier = waiter;
+        if (strength.mode < LockMode::kExclusive) continue;
+        barrier = waiter;
+        barred = strength;
       }
     });
   }

@@ -146,9 +146,11 @@ class LockTable {
 
   // --- Queries ---
 
-  // Whether the transaction holds `lock`, or a stronger mode, on the whole range. A prepare or a
+  // Whether the transaction holds `lock`, or a stronger one, on the whole range. A prepare or a
   // single-group commit checks this for each lock that it relies on.
   bool Holds(const TransactionId& transaction, const Lock& lock) const;
+  // Returns what the transaction's locks amount to on this key, or nullopt if it has none there.
+  std::optional<LockStrength> StrengthOn(const TransactionId& transaction, const Key& key) const;
   // Returns the transaction's locks as requested, if any. Valid until the next call.
   const std::vector<HeldLock>& HeldBy(const TransactionId& transaction) const;
   // Returns why the transaction was wounded, or null if it is unwounded or unknown. Valid until the
@@ -208,9 +210,9 @@ class LockTable {
   Obstacles Survey(const LockOwner& owner, const std::vector<Lock>& wants) const;
   // Whether a waiting request must keep waiting.
   bool IsBlocked(const LockOwner& owner, const std::vector<Lock>& wants, bool passes = false) const;
-  // Whether a request of `owner` for `mode` stands behind any waiter of the segment.
-  bool OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner, LockMode mode,
-                  bool passes) const;
+  // Whether a request of `owner` for `strength` stands behind any waiter of the segment.
+  bool OlderWaits(const LockSegments::Segment& segment, const LockOwner& owner,
+                  LockStrength strength, bool passes) const;
   // Whether a conflicting request of the younger `owner` goes ahead of `waiter`.
   bool Passes(const LockOwner& owner, bool passes, const LockWaiter& waiter) const;
   // Whether `holder` holds a lock that `waiter` waits for.

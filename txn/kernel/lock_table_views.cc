@@ -11,7 +11,7 @@ namespace {
 // The first of `wants` that conflicts with `lock`; null if none does.
 const Lock* FirstConflict(const std::vector<Lock>& wants, const Lock& lock) {
   const auto found = std::find_if(wants.begin(), wants.end(), [&](const Lock& want) {
-    return Conflicts(want.mode, lock.mode) && Overlap(want.range, lock.range);
+    return Conflicts(want.strength(), lock.strength()) && Overlap(want.range, lock.range);
   });
   return found == wants.end() ? nullptr : &*found;
 }
@@ -42,25 +42,36 @@ std::vector<WaitEdge> EdgesOf(std::vector<const LockWaiter*> waiters, bool passa
 
 bool LockTable::Holds(const TransactionId& transaction, const Lock& lock) const {
   const LockOwner* const owner = Find(transaction);
-  return owner != nullptr && segments_.Holds(lock.range, owner, lock.mode);
+  return owner != nullptr && segments_.Holds(lock.range, owner, lock.strength());
+}
+
+std::optional<LockStrength> LockTable::StrengthOn(const TransactionId& transaction,
+                                                  const Key& key) const {
+  const LockOwner* const owner = Find(transaction);
+  std::optional<LockStrength> held;
+  if (owner == nullptr) return held;
+  segments_.ForEach(PointRange(key), [&](const LockSegments::Segment& segment) {
+    held = segment.StrengthOf(*owner);
+  });
+  return held;
 }
 
 bool LockTable::IsContended(const TransactionId& transaction, const Lock& lock, bool passes) const {
-  const auto contends = [&](const LockOwner* other, LockMode mode) {
-    return other->id != transaction && Conflicts(mode, lock.mode);
+  const auto contends = [&](const LockOwner* other, LockStrength strength) {
+    return other->id != transaction && Conflicts(strength, lock.strength());
   };
   if (Holds(transaction, lock)) return false;
   return segments_.AnyOf(lock.range, [&](const LockSegments::Segment& segment) {
     bool is_free = true;
-    for (const auto& [holder, mode] : segment.holders) {
-      if (!contends(holder, mode)) continue;
+    for (const auto& [holder, strength] : segment.holders) {
+      if (!contends(holder, strength)) continue;
       if (!holder->prepared) return true;
       is_free = false;
     }
     return std::ranges::any_of(segment.waiters, [&](const LockSegments::Waiter& one) {
       const bool yields =
           passes && is_free && !one.waiter->passes && IsPassable(*one.waiter->owner);
-      return contends(one.waiter->owner, one.mode) && !yields;
+      return contends(one.waiter->owner, one.strength) && !yields;
     });
   });
 }
@@ -102,8 +113,9 @@ std::vector<WaitEdge> LockTable::WaitersFor(const TransactionId& holder) const {
   std::vector<const LockWaiter*> found;
   for (const HeldLock& held : HeldBy(holder)) {
     segments_.ForEach(held.lock.range, [&](const LockSegments::Segment& segment) {
-      for (const auto& [waiter, mode] : segment.waiters) {
-        if (waiter->owner->id != holder && Conflicts(held.lock.mode, mode)) found.push_back(waiter);
+      for (const auto& [waiter, strength] : segment.waiters) {
+        if (waiter->owner->id != holder && Conflicts(held.lock.strength(), strength))
+          found.push_back(waiter);
       }
     });
   }
@@ -117,10 +129,10 @@ std::vector<WaitEdge> LockTable::WaitersBehind(RequestId request,
   std::vector<const LockWaiter*> found;
   for (const Lock& want : ahead.wants) {
     segments_.ForEach(want.range, [&](const LockSegments::Segment& segment) {
-      const std::optional<LockMode> held = holder ? segment.ModeOf(*holder) : std::nullopt;
-      if (held && *held >= want.mode && Conflicts(*held, want.mode)) return;
+      const std::optional<LockStrength> held = holder ? segment.StrengthOf(*holder) : std::nullopt;
+      if (held && Covers(*held, want.strength()) && Conflicts(*held, want.strength())) return;
       for (auto at = segment.waiters.rbegin(); IsOlder(*ahead.owner, *at->waiter->owner); ++at) {
-        if (Conflicts(want.mode, at->mode) &&
+        if (Conflicts(want.strength(), at->strength) &&
             !Passes(*at->waiter->owner, at->waiter->passes, ahead)) {
           found.push_back(at->waiter);
         }
@@ -172,17 +184,18 @@ std::vector<WaitView> LockTable::ListWaits(size_t requests_max, size_t waits_for
 std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
                                                       size_t seen_max) const {
   std::vector<Blocker> blockers;
-  const auto collect = [&](const LockSegments::Segment& segment, LockMode mode) {
+  const auto collect = [&](const LockSegments::Segment& segment, LockStrength strength) {
     for (const LockSegments::Holder& holder : segment.holders) {
       if (blockers.size() >= seen_max) return true;
-      if (holder.owner != waiter.owner && Conflicts(holder.mode, mode)) {
+      if (holder.owner != waiter.owner && Conflicts(holder.strength, strength)) {
         blockers.push_back({holder.owner, nullptr});
       }
     }
     for (const LockSegments::Waiter& other : segment.waiters) {
       if (blockers.size() >= seen_max) return true;
       if (!IsOlder(*other.waiter->owner, *waiter.owner)) break;
-      if (Conflicts(other.mode, mode) && !Passes(*waiter.owner, waiter.passes, *other.waiter)) {
+      if (Conflicts(other.strength, strength) &&
+          !Passes(*waiter.owner, waiter.passes, *other.waiter)) {
         blockers.push_back({other.waiter->owner, other.waiter});
       }
     }
@@ -190,7 +203,7 @@ std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
   };
   for (const Lock& want : waiter.wants) {
     const bool enough = segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
-      return collect(segment, want.mode);
+      return collect(segment, want.strength());
     });
     if (enough) break;
   }

@@ -33,13 +33,20 @@ using storage::GroupId;
 struct Write {
   Key key;
   std::optional<std::string> value;  // Nullopt deletes the row.
+  // The columns in which the value may differ from the row that it replaces (TX-COLUMNS).
+  ColumnMask columns = kAllColumns;
 
   friend bool operator==(const Write&, const Write&) = default;
 };
 
-// Returns the lock that a write needs.
+// These return the lock that a write needs.
+inline LockStrength StrengthFor(const Write& write) {
+  if (!write.value) return {LockMode::kDelete};
+  return {LockMode::kExclusive, write.columns};
+}
 inline Lock LockFor(const Write& write) {
-  return {PointRange(write.key), write.value ? LockMode::kExclusive : LockMode::kDelete};
+  const LockStrength strength = StrengthFor(write);
+  return {PointRange(write.key), strength.mode, strength.columns};
 }
 
 // A group's record of phase 1 of two-phase commit.
@@ -65,7 +72,7 @@ struct PreparedTransaction {
   friend bool operator==(const PreparedTransaction&, const PreparedTransaction&) = default;
 };
 
-// Returns all ranges that the transaction has locked exclusively, for LockTable::Restore().
+// Returns all ranges that the transaction has locked exclusively.
 std::vector<KeyRange> ExclusiveRanges(const PreparedTransaction& prepared);
 
 class PreparedTable {

@@ -14,7 +14,7 @@ void ReadSet::AddLocked(GroupId group, const std::vector<Lock>& locks, Timestamp
                         Timestamp guard) {
   if (locks.empty() && !locked_.contains(group)) return;
   Locked& locked = locked_[group];
-  for (const Lock& lock : locks) locked.ranges[lock.mode].Add(lock.range);
+  for (const Lock& lock : locks) locked.ranges[lock.strength()].Add(lock.range);
   locked.at = std::max(locked.at, at);
   locked.through = std::max({locked.through, at, guard});
 }
@@ -125,8 +125,9 @@ std::vector<Lock> ReadSet::LocksIn(GroupId group) const {
   std::vector<Lock> locks;
   const auto found = locked_.find(group);
   if (found == locked_.end()) return locks;
-  for (const auto& [mode, held] : found->second.ranges) {
-    for (const auto& [start, end] : held.ends()) locks.push_back({{start, end}, mode});
+  for (const auto& [strength, held] : found->second.ranges) {
+    for (const auto& [start, end] : held.ends())
+      locks.push_back({{start, end}, strength.mode, strength.columns});
   }
   return locks;
 }
@@ -134,10 +135,12 @@ std::vector<Lock> ReadSet::LocksIn(GroupId group) const {
 std::vector<Lock> ReadSet::Missing(GroupId group, std::vector<Lock> wants) const {
   const auto found = locked_.find(group);
   if (found == locked_.end()) return wants;
-  const std::map<LockMode, RangeSet>& ranges = found->second.ranges;
+  const std::map<LockStrength, RangeSet>& ranges = found->second.ranges;
   std::erase_if(wants, [&ranges](const Lock& lock) {
-    return std::any_of(ranges.lower_bound(lock.mode), ranges.end(),
-                       [&lock](const auto& held) { return held.second.Contains(lock.range); });
+    return std::any_of(
+        ranges.lower_bound(lock.strength()), ranges.end(), [&lock](const auto& held) {
+          return Covers(held.first, lock.strength()) && held.second.Contains(lock.range);
+        });
   });
   return wants;
 }
@@ -146,9 +149,9 @@ std::optional<GroupId> ReadSet::FindEarlierOwner(GroupId group,
                                                  const std::vector<Lock>& locks) const {
   if (locks.empty() || locked_.size() == locked_.count(group)) return std::nullopt;
   KeyRange hull = locks.front().range;
-  for (const auto& [range, mode] : locks) {
-    if (range.start < hull.start) hull.start = range.start;
-    if (!hull.Contains(range)) hull.end = range.end;
+  for (const Lock& lock : locks) {
+    if (lock.range.start < hull.start) hull.start = lock.range.start;
+    if (!hull.Contains(lock.range)) hull.end = lock.range.end;
   }
   for (const auto& [other, locked] : locked_) {
     if (other == group) continue;

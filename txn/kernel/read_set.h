@@ -56,7 +56,7 @@ class ReadSet {
  public:
   // The locks in one group. If they are lost, writes to their keys go above `through`.
   struct Locked {
-    std::map<LockMode, RangeSet> ranges = {};
+    std::map<LockStrength, RangeSet> ranges = {};
     runtime::Timestamp at = runtime::Timestamp::Min();
     runtime::Timestamp through = runtime::Timestamp::Min();
   };
@@ -102,7 +102,7 @@ class ReadSet {
 
   const std::map<storage::GroupId, Locked>& locked() const { return locked_; }
   std::vector<Lock> LocksIn(storage::GroupId group) const;
-  // Returns the locks of `wants` that are not yet held in their mode or a stronger one.
+  // Returns the locks of `wants` that no held lock covers.
   std::vector<Lock> Missing(storage::GroupId group, std::vector<Lock> wants) const;
   // Returns another group that earlier granted a lock on any of these keys. The keys have then
   // moved between shards, so that lock must be reclaimed (TX-RECLAIM).

@@ -20,6 +20,7 @@ struct ScanQuery {
   // The scan stops when it reaches either limit. One row is returned even if it is too large.
   size_t rows_max = 1000;
   size_t bytes_max = 1 << 20;
+  ColumnMask columns = kAllColumns;  // Those to lock, as in ReadQuery. The rows come whole.
 };
 
 struct ScannedRow {

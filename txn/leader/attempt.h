@@ -11,6 +11,7 @@
 #include "runtime/time.h"
 #include "storage/ids.h"
 #include "txn/calls/call_parts.h"
+#include "txn/kernel/lock.h"
 #include "txn/kernel/transaction_id.h"
 
 namespace txn {
@@ -26,6 +27,14 @@ struct WaitTerms {
   bool IsWithdrawnBy(uint64_t count) const {
     return try_max > runtime::Duration(0) && withdrawals < count;
   }
+};
+
+// What a request of a block says about proposed commits (TX-FOLLOW-BLOCK).
+struct Following {
+  // The columns that must be certain, if the request may follow. 0 outside a block.
+  ColumnMask shown = 0;
+  // The rows that the block has already read from such commits. Its gateway watches over these.
+  std::vector<Key> keys = {};
 };
 
 struct Attempt {

@@ -161,10 +161,17 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
     command.follows.push_back(id);
   }
   const auto entry = std::make_shared<const ShardCommand>(std::move(command));
-  const auto assigned = [this, &entry](paxos::Proposed slot) {
+  const auto has_failed = [this, &group](const TransactionId& id) {
+    if (participant_.proposed().Has(id)) return false;
+    const std::optional<Outcome> outcome = OutcomeAt(group, id).value_or(std::nullopt);
+    return !outcome || !outcome->committed;
+  };
+  const auto assigned = [this, &entry, &has_failed](paxos::Proposed slot) {
     const auto& one = std::get<txn::Commit>(*entry);
-    participant_.CommitProposed(
-        {.id = one.id, .timestamp = slot.timestamp, .writes = {entry, &one.writes}});
+    participant_.CommitProposed({.id = one.id,
+                                 .timestamp = slot.timestamp,
+                                 .writes = {entry, &one.writes},
+                                 .suspect = std::ranges::any_of(one.follows, has_failed)});
   };
   const absl::StatusOr<paxos::Proposed> proposed = co_await group->Propose(
       EncodeCommand(*entry), at_least, paxos::Until::kApplied, participant_.Epoch(commit->ballot),

@@ -87,14 +87,12 @@ void LeaderLocks::Begin(Ballot ballot,
   ballot_ = ballot;
   table_.emplace(options_);
   for (const auto& [id, entry] : prepared) {
-    table_->Restore(id, entry->age, ExclusiveRanges(*entry), Now());
-    std::vector<Lock> deletions;
-    for (const Write& write : entry->writes) {
-      if (!write.value) deletions.push_back(LockFor(write));
-    }
+    table_->Restore(id, entry->age, entry->locks, Now());
+    std::vector<Lock> locks;
+    for (const Write& write : entry->writes) locks.push_back(LockFor(write));
     // Staged parts may delete any key of their ranges, and a merge takes all keys away.
-    for (const KeyRange& range : entry->locks) deletions.push_back({range, LockMode::kDelete});
-    CHECK(TryAcquire(id, entry->age, std::move(deletions)));
+    for (const KeyRange& range : entry->locks) locks.push_back({range, LockMode::kDelete});
+    CHECK(TryAcquire(id, entry->age, std::move(locks)));
   }
 }
 

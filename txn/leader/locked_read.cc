@@ -23,6 +23,8 @@ proto::AccessRequest Encode(const LockedRead& read) {
     request.set_existence_gets(static_cast<uint32_t>(read.existence_gets));
   }
   request.set_may_follow(read.may_follow);
+  request.set_shown_columns(read.following.shown);
+  for (const Key& key : read.following.keys) request.add_followed(key);
   Encode(read.watched, request.mutable_watched());
   request.set_unchanged_since(read.unchanged_since.nanoseconds());
   request.set_wait_max(read.wait_max.count());
@@ -36,6 +38,8 @@ absl::StatusOr<LockedRead> Decode(proto::AccessRequest* request) {
                   .attempt = AttemptOf(*request),
                   .on_conflict = request->on_conflict(),
                   .may_follow = request->may_follow(),
+                  .following = {request->shown_columns(),
+                                {request->followed().begin(), request->followed().end()}},
                   .unchanged_since = Timestamp(request->unchanged_since()),
                   .wait_max = runtime::Duration(request->wait_max()),
                   .promise_for = runtime::Duration(request->promise_for()),
@@ -59,6 +63,7 @@ proto::AccessReply Encode(LockedRows rows) {
   SetFound(std::move(rows.found), &reply);
   reply.set_read_through(rows.read_through.nanoseconds());
   Encode(rows.follows, reply.mutable_follows());
+  reply.set_doubtful_columns(rows.doubtful);
   if (rows.changed) reply.set_changed(*std::move(rows.changed));
   reply.set_lock_wait(rows.lock_wait.count());
   if (!rows.waited_for.empty()) reply.set_waited_for(std::move(rows.waited_for));
@@ -73,6 +78,7 @@ absl::StatusOr<LockedRows> Decode(const RowsWanted& wanted, proto::AccessReply* 
                   .skipped = {reply->skipped().begin(), reply->skipped().end()},
                   .read_through = Timestamp(reply->read_through()),
                   .follows = Decode(reply->follows()),
+                  .doubtful = reply->doubtful_columns(),
                   .lock_wait = runtime::Duration(reply->lock_wait()),
                   .waited_for = reply->waited_for()};
   if (reply->has_changed()) rows.changed = reply->changed();

@@ -30,6 +30,7 @@ struct LockedRead {
   RowsWanted wanted = {};     // It has no program.
   size_t existence_gets = 0;  // This many keys at the end of `wanted.get` need no value.
   bool may_follow = false;
+  Following following = {};
   std::vector<Lock> watched = {};
   runtime::Timestamp unchanged_since = {};
   runtime::Duration wait_max{};
@@ -46,6 +47,7 @@ struct LockedRows {
   RowsFound found = {};
   runtime::Timestamp read_through = {};
   std::vector<TransactionId> follows = {};
+  ColumnMask doubtful = 0;
   std::optional<Key> changed = {};
   runtime::Duration lock_wait{};
   std::string waited_for = {};

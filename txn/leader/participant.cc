@@ -88,7 +88,7 @@ void Participant::HasEnded(const Ended& ended) {
   // The gateway sends no release to a written group, and may never have heard of its children.
   ReleaseHeirs(ended.id, ended.outcome.committed.value_or(Timestamp::Min()));
   open_.erase(ended.id);
-  proposed_.Remove(ended.id);
+  proposed_.Remove(ended.id, ended.outcome.committed.has_value());
   locks_.Release(ended.id);
 }
 
@@ -96,7 +96,7 @@ void Participant::GiveUp(const TransactionId& id, const std::string& why) {
   if (!locks_.ballot()) return;
   Remember(id, {why});
   open_.erase(id);
-  proposed_.Remove(id);
+  proposed_.Remove(id, /*committed=*/false);
   locks_.Release(id);
 }
 
@@ -327,7 +327,7 @@ Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead 
   if (read.existence_gets > 0) CO_RETURN_IF_ERROR(co_await AwaitInserts(group, id, ballot, &read));
   if (!proposed_.empty()) {
     const MonotonicTime granted = Now();
-    CO_RETURN_IF_ERROR(co_await AwaitProposed(group, id, sees, read.wait_max));
+    CO_RETURN_IF_ERROR(co_await AwaitProposed(group, id, sees, read.wait_max, read.following));
     reply.lock_wait += Now() - granted;
   }
   // Leadership may have been lost by now, even if the locks were granted without a wait.
@@ -336,9 +336,10 @@ Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead 
   const paxos::Moment moment = group->Now();
   Certify(group, id, moment, &reply);
   // The transaction builds on these commits, and all later entries are above them.
-  ProposedCommits::Beneath beneath = proposed_.Under(id);
+  ProposedCommits::Beneath beneath = proposed_.Under(id, read.following);
   reply.held_at = std::max(reply.held_at, beneath.latest);
   reply.follows = std::move(beneath.uncertain);
+  if (read.following.shown != 0) reply.doubtful = beneath.doubtful;
   reply.promised = Promise(group, id, read.promise_for, moment);
   if (!read.watched.empty()) {
     CO_ASSIGN_OR_RETURN(reply.changed,
@@ -400,7 +401,7 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
                                          size_t existence_gets, LockedRows* reply) {
   const bool scans = wanted.scan.has_value();
   ProposedCommits::Cells proposed;
-  if (existence_gets == 0) proposed = proposed_.Find(wanted.get);
+  if (existence_gets == 0) proposed = proposed_.Find(id, wanted.get);
   CO_ASSIGN_OR_RETURN(RowsFound found, co_await Read(group, id, std::move(wanted), existence_gets));
   for (auto& [position, cell] : proposed) found.cells[position] = std::move(cell);
   // An absent key may have been deleted by any commit so far, also by a proposed one.
@@ -430,7 +431,7 @@ absl::Status Participant::CheckLocked(const TransactionId& id, const RowsWanted&
   for (size_t i = 0; i < wanted.get.size() + (wanted.scan ? 1 : 0); ++i) {
     const bool existence = i < wanted.get.size() && i + existence_gets >= wanted.get.size();
     const Lock lock{i < wanted.get.size() ? PointRange(wanted.get[i]) : wanted.scan->range,
-                    existence ? LockMode::kExistence : LockMode::kShared};
+                    existence ? LockMode::kExistence : LockMode::kShared, kRowPresence};
     if (locks_.Holds(id, lock)) continue;
     RETURN_IF_ERROR(locks_.CheckNotWounded(id));
     return Refuse(Refusal::Kind::kInvalid,
@@ -525,17 +526,17 @@ void Participant::CommitProposed(ProposedCommit commit) {
 }
 
 Task<absl::Status> Participant::AwaitProposed(GroupPtr group, TransactionId id, Sees sees,
-                                              Duration wait_max) {
+                                              Duration wait_max, Following following) {
   const std::optional<Ballot> ballot = locks_.ballot();
   const uint64_t changes = key_changes_;
   const MonotonicTime end = Now() + std::min(wait_max, context_.options.calls.attempt_max / 2);
   while (true) {
-    const ProposedCommits::Beneath beneath = proposed_.Under(id);
-    if (!beneath.IsSeenBy(sees)) {
+    const ProposedCommits::Beneath beneath = proposed_.Under(id, following);
+    if (!beneath.IsSeenBy(sees, following.shown)) {
       if (Now() >= end) co_return Refuse(Refusal::Kind::kNotNow, "its keys are being committed");
       CO_RETURN_IF_ERROR(co_await proposed_.removed().Wait(end));
-    } else if (beneath.certain != Timestamp::Min() && !context_.truetime.After(beneath.certain)) {
-      CO_RETURN_IF_ERROR(co_await context_.truetime.WaitUntilAfter(beneath.certain));
+    } else if (beneath.to_pass != Timestamp::Min() && !context_.truetime.After(beneath.to_pass)) {
+      CO_RETURN_IF_ERROR(co_await context_.truetime.WaitUntilAfter(beneath.to_pass));
     } else {
       co_return absl::OkStatus();
     }

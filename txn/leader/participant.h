@@ -143,7 +143,7 @@ class Participant {
   // Waits until the transaction can read what unlocked commits have written under its locks. Call
   // it between taking locks and reading. It does not suspend after its last check.
   runtime::Task<absl::Status> AwaitProposed(GroupPtr group, TransactionId id, Sees sees,
-                                            runtime::Duration wait_max);
+                                            runtime::Duration wait_max, Following following = {});
   // The last entry of a commit has got its slot. Frees the locks if that helps a waiting request.
   void CommitProposed(ProposedCommit commit);
   const ProposedCommits& proposed() const { return proposed_; }

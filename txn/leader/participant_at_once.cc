@@ -27,8 +27,13 @@ bool Participant::MeetsProposed(const LockedRead& read) const {
   if (proposed_.IsUnlocked(read.attempt.id)) return true;
   if (proposed_.empty()) return false;
   const auto is_written = [this](const Lock& lock) { return proposed_.WritesIn(lock.range); };
+  // The cache lacks the rows that the transaction follows.
+  const auto is_followed = [&read](const Key& key) {
+    return std::ranges::count(read.following.keys, key) > 0;
+  };
   return std::ranges::any_of(read.locks, is_written) ||
-         !proposed_.Under(read.attempt.id).IsSeenBy(Sees::kApplied);
+         std::ranges::any_of(read.wanted.get, is_followed) ||
+         !proposed_.Under(read.attempt.id, read.following).IsSeenBy(Sees::kApplied, kAllColumns);
 }
 
 bool Participant::TryAccess(const GroupPtr& group, const LockedRead& read, LockedRows* reply) {

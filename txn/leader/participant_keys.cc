@@ -26,7 +26,7 @@ proto::Bequest::Holder HolderOf(const TransactionId& id, const Age& age, const L
   std::vector<Lock> locks;
   for (const HeldLock& held : table.HeldBy(id)) {
     KeyRange both = Intersection(held.lock.range, range);
-    if (!both.empty()) locks.push_back({std::move(both), held.lock.mode});
+    if (!both.empty()) locks.push_back({std::move(both), held.lock.mode, held.lock.columns});
   }
   proto::Bequest::Holder holder;
   wire::Encode(id, holder.mutable_id());

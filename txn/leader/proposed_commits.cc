@@ -28,7 +28,7 @@ void ProposedCommits::UnlockFor(const std::vector<Lock>& wanted, Sees sees) {
   for (const Lock& lock : wanted) {
     locks_.table().segments().ForEach(lock.range, [&](const LockSegments::Segment& segment) {
       for (const LockSegments::Holder& holder : segment.holders) {
-        if (!holder.owner->prepared || !Conflicts(holder.mode, lock.mode)) continue;
+        if (!holder.owner->prepared || !Conflicts(holder.strength, lock.strength())) continue;
         const auto found = commits_.find(holder.owner->id);
         if (found != commits_.end() && (found->second.commit.certain || sees == Sees::kProposed)) {
           holders.push_back(found->first);
@@ -39,7 +39,7 @@ void ProposedCommits::UnlockFor(const std::vector<Lock>& wanted, Sees sees) {
   for (const TransactionId& id : holders) Unlock(id);
 }
 
-void ProposedCommits::Remove(const TransactionId& id) {
+void ProposedCommits::Remove(const TransactionId& id, bool committed) {
   const auto found = commits_.find(id);
   if (found == commits_.end()) return;
   const ProposedCommit& commit = found->second.commit;
@@ -48,6 +48,9 @@ void ProposedCommits::Remove(const TransactionId& id) {
       std::vector<Written>& all = written_.at(write.key);
       std::erase_if(all, [&commit](const Written& one) { return one.by == &commit; });
       if (all.empty()) written_.erase(write.key);
+    }
+    if (!committed) {
+      for (auto& [other, entry] : commits_) entry.commit.suspect = true;
     }
     removed_.Raise();
   }
@@ -86,32 +89,47 @@ bool ProposedCommits::WritesIn(const KeyRange& range) const {
   return first != written_.end() && range.Contains(first->first);
 }
 
-ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder) const {
+ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
+                                                const Following& following) const {
   Beneath beneath;
   if (written_.empty()) return beneath;
   std::set<TransactionId> uncertain;
-  const auto deletes = [](const Written& one) { return !one.write->value; };
   for (const HeldLock& held : locks_.table().HeldBy(holder)) {
     ForEachKey(held.lock.range, [&](const std::vector<Written>& all) {
-      // TX-EXISTS: such a lock admits writers, and depends only on deletions.
-      if (held.lock.mode == LockMode::kExistence && std::ranges::none_of(all, deletes)) return;
-      const ProposedCommit& first = *all.front().by;
-      const ProposedCommit& last = *all.back().by;
-      if (first.certain) beneath.certain = std::max(beneath.certain, first.timestamp);
-      if (!last.certain) uncertain.insert(last.id);
-      beneath.latest = std::max(beneath.latest, last.timestamp);
+      if (std::ranges::count(following.keys, all.front().write->key) > 0) return;
+      const ProposedCommit* last = nullptr;
+      for (const auto& [by, write] : all) {
+        const LockStrength needed = StrengthFor(*write);
+        if (!Conflicts(held.lock.strength(), needed)) continue;
+        last = by;
+        if (!by->certain) beneath.doubtful |= by->suspect ? kAllColumns : needed.columns;
+        // A block goes on to read its clock, which must not be behind that of the writer's node.
+        const bool of_other_clock = following.shown != 0 && by->id.gateway != holder.gateway;
+        if (by->certain || of_other_clock)
+          beneath.to_pass = std::max(beneath.to_pass, by->timestamp);
+      }
+      if (last == nullptr) return;
+      if (!last->certain) uncertain.insert(last->id);
+      beneath.latest = std::max(beneath.latest, last->timestamp);
     });
   }
   beneath.uncertain.assign(uncertain.begin(), uncertain.end());
   return beneath;
 }
 
-ProposedCommits::Cells ProposedCommits::Find(const std::vector<Key>& keys) const {
+ProposedCommits::Cells ProposedCommits::Find(const TransactionId& holder,
+                                             const std::vector<Key>& keys) const {
   Cells cells;
   for (size_t i = 0; i < keys.size() && !written_.empty(); ++i) {
     const auto found = written_.find(keys[i]);
     if (found == written_.end()) continue;
-    const auto& [by, write] = found->second.back();
+    const LockStrength held = locks_.table().StrengthOn(holder, keys[i]).value_or(LockStrength());
+    const std::vector<Written>& all = found->second;
+    const auto last = std::find_if(all.rbegin(), all.rend(), [held](const Written& one) {
+      return Conflicts(held, StrengthFor(*one.write));
+    });
+    if (last == all.rend()) continue;
+    const auto& [by, write] = *last;
     std::optional<storage::Cell>& cell = cells.emplace_back(i, std::nullopt).second;
     if (const std::optional<std::string>& value = write->value)
       cell = {by->timestamp, Stamped(*value, by->timestamp)};

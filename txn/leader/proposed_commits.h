@@ -4,7 +4,8 @@
 // Two kinds:   a *certain* commit is prepared here, and its outcome is known. A commit in one group
 //              is uncertain: its entry may be lost, or abort when it is applied.
 // Unlocked:    the store lacks the writes of an unlocked commit. The next holder of its locks must
-//              wait until it is applied, or read its writes here.
+//              wait until it is applied, or read its writes here. A lock that would not have
+//              conflicted with a write ignores it (TX-COLUMNS).
 // Place:       part of Participant. It is empty whenever the ballot changes.
 // Concurrency: one loop.
 // Paper:       Graefe et al.: Controlled Lock Violation (SIGMOD 2013).
@@ -33,6 +34,8 @@ struct ProposedCommit {
   Timestamp timestamp;
   bool certain = false;
   std::shared_ptr<const std::vector<Write>> writes;
+  // It may have built on a commit that has failed, so any column of its rows may be wrong.
+  bool suspect = false;
 };
 
 // Which unlocked commits a request can take into account without waiting for the store.
@@ -42,14 +45,15 @@ class ProposedCommits {
  public:
   // What the unlocked commits have written under one transaction's locks.
   struct Beneath {
-    Timestamp certain = Timestamp::Min();  // The latest of the certain ones.
+    Timestamp to_pass = Timestamp::Min();  // The holder may read them once this has passed.
     Timestamp latest = Timestamp::Min();   // The latest of all.
     // The uncertain ones that were the last to write some key, ascending.
     std::vector<TransactionId> uncertain = {};
+    ColumnMask doubtful = 0;  // The columns that any uncertain one may have changed.
 
-    bool IsSeenBy(Sees sees) const {
+    bool IsSeenBy(Sees sees, ColumnMask shown) const {
       if (sees == Sees::kApplied) return latest == Timestamp::Min();
-      return sees == Sees::kProposed || uncertain.empty();
+      return sees == Sees::kProposed ? (doubtful & shown) == 0 : uncertain.empty();
     }
   };
   using Cells = std::vector<std::pair<size_t, std::optional<storage::Cell>>>;
@@ -64,11 +68,12 @@ class ProposedCommits {
   // Frees the locks of the commits that hold up a request for `wanted`, if it can see them.
   void UnlockFor(const std::vector<Lock>& wanted, Sees sees);
   // The commit was applied, or has failed. Does nothing for any other transaction.
-  void Remove(const TransactionId& id);
+  void Remove(const TransactionId& id, bool committed);
   void Clear();
   // Raised whenever an unlocked commit is removed.
   paxos::Signal& removed() { return removed_; }
 
+  bool Has(const TransactionId& id) const { return commits_.contains(id); }
   bool IsUnlocked(const TransactionId& id) const;
   // Returns the highest timestamp of the commits whose locks are free, or Min() if there is none.
   runtime::Timestamp NewestUnlocked() const;
@@ -77,9 +82,10 @@ class ProposedCommits {
 
   bool empty() const { return written_.empty(); }
   bool WritesIn(const KeyRange& range) const;
-  Beneath Under(const TransactionId& holder) const;
-  // Returns the newest row or deletion of those of `keys` that have one, with the key's position.
-  Cells Find(const std::vector<Key>& keys) const;
+  Beneath Under(const TransactionId& holder, const Following& following) const;
+  // Returns the newest row or deletion of those of `keys` that have one under the holder's locks,
+  // with the key's position.
+  Cells Find(const TransactionId& holder, const std::vector<Key>& keys) const;
   // Returns the certain commits that write any of these keys, ascending. They are still prepared,
   // so an entry that writes the keys must follow them.
   std::vector<TransactionId> PreparedIn(const std::vector<Write>& writes,

@@ -66,6 +66,8 @@ std::string Encode(const Commit& commit) {
   proto::Commit out;
   wire::Encode(commit.id, out.mutable_id());
   wire::Encode(commit.writes, out.mutable_writes());
+  // No leader restores the locks of this entry.
+  for (proto::Write& write : *out.mutable_writes()) write.clear_columns();
   out.set_valid_through(commit.valid_through.nanoseconds());
   out.set_generation(commit.generation);
   wire::Encode(commit.follows, out.mutable_follows());

@@ -95,6 +95,7 @@ void Encode(const std::vector<Write>& writes, Writes* out) {
     proto::Write& one = *out->Add();
     one.set_key(write.key);
     if (write.value) one.set_value(*write.value);
+    if (write.columns != kAllColumns) one.set_columns(write.columns);
   }
 }
 
@@ -105,6 +106,7 @@ absl::StatusOr<std::vector<Write>> Decode(Writes* in) {
     Write& write = writes.emplace_back();
     write.key = std::move(*one.mutable_key());
     if (one.has_value()) write.value = std::move(*one.mutable_value());
+    if (one.columns() != 0) write.columns = one.columns();
   }
   if (!InOrder(writes)) return Bad("writes out of order");
   return writes;

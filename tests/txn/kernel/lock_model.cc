@@ -1,6 +1,7 @@
 #include "tests/txn/kernel/lock_model.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 
 #include "absl/strings/str_cat.h"
@@ -10,7 +11,7 @@ namespace txn {
 bool InConflict(const std::vector<Lock>& some, const std::vector<Lock>& others) {
   for (const Lock& a : some) {
     for (const Lock& b : others) {
-      if (Conflicts(a.mode, b.mode) && Overlap(a.range, b.range)) return true;
+      if (Conflicts(a.strength(), b.strength()) && Overlap(a.range, b.range)) return true;
     }
   }
   return false;
@@ -178,9 +179,13 @@ bool LockModel::Holds(const TransactionId& transaction, const Lock& lock,
   return std::all_of(places.begin(), places.end(), [&](const Key& place) {
     if (!lock.range.Contains(place)) return true;
     const std::vector<Lock>& held = found->second.held;
-    return std::any_of(held.begin(), held.end(), [&](const Lock& h) {
-      return h.mode >= lock.mode && h.range.Contains(place);
-    });
+    std::optional<ColumnMask> columns;
+    for (const Lock& one : held) {
+      if (!one.range.Contains(place)) continue;
+      if (one.mode > lock.mode) return true;
+      if (one.mode == lock.mode) columns = columns.value_or(0) | one.columns;
+    }
+    return columns && (*columns & lock.columns) == lock.columns;
   });
 }
 

@@ -36,7 +36,8 @@ LockWalk::LockWalk(uint64_t seed)
       attempts_max_(static_cast<size_t>(random_.Uniform(2, 12))),
       ranges_(random_.Chance(0.3) ? 0 : random_.Fraction()),
       exclusive_(random_.Fraction()),
-      wounding_(seed % 2 == 1 ? 1 : (seed % 8 == 0 ? 0.5 : 0)) {
+      wounding_(seed % 2 == 1 ? 1 : (seed % 8 == 0 ? 0.5 : 0)),
+      by_column_(seed % 3 == 0) {
   places_.emplace_back();
   for (int64_t i = 0; i < keys_; ++i) {
     const Key key(1, static_cast<char>('a' + i));
@@ -168,7 +169,7 @@ std::string LockWalk::CompareEdges(const Attempt& attempt) {
 
 std::string LockWalk::Ask(const Attempt& attempt) {
   for (int i = 0; i < 10; ++i) {
-    const Lock lock{SomeRange(), SomeMode()};
+    const Lock lock = SomeLock();
     if (table_.Holds(attempt.id, lock) != model_.Holds(attempt.id, lock, places_)) {
       return absl::StrCat("Holds() is wrong for ", PrintKeys(lock.range));
     }
@@ -236,9 +237,18 @@ LockWalk::Attempt LockWalk::Begin() {
 std::vector<Lock> LockWalk::SomeLocks() {
   std::vector<Lock> locks;
   for (int64_t count = random_.Chance(0.7) ? 1 : random_.Uniform(2, 4); count > 0; --count) {
-    locks.push_back({SomeRange(), SomeMode()});
+    locks.push_back(SomeLock());
   }
   return locks;
+}
+
+Lock LockWalk::SomeLock() {
+  Lock lock{SomeRange(), SomeMode()};
+  const bool reads = lock.mode == LockMode::kShared;
+  if (by_column_ && (reads || lock.mode == LockMode::kExclusive) && random_.Chance(0.8)) {
+    lock.columns = static_cast<ColumnMask>(random_.Uniform(1, 7)) << 1 | (reads ? kRowPresence : 0);
+  }
+  return lock;
 }
 
 KeyRange LockWalk::SomeRange() {

@@ -45,6 +45,7 @@ class LockWalk {
   // Starts a new transaction or retries an ended one.
   Attempt Begin();
   std::vector<Lock> SomeLocks();
+  Lock SomeLock();
   KeyRange SomeRange();
   LockMode SomeMode();
 
@@ -58,6 +59,7 @@ class LockWalk {
   double ranges_;
   double exclusive_;
   double wounding_;  // The share of requests that wound.
+  bool by_column_;
   bool all_wound() const { return wounding_ == 1; }
   std::vector<Key> places_;
   std::vector<Attempt> attempts_;

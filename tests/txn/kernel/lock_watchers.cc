@@ -19,7 +19,7 @@ bool Goes(const Age& age_a, const TransactionId& a, const Age& age_b, const Tran
 std::string CheckHolders(const std::vector<LockView>& locks) {
   for (const LockView& a : locks) {
     for (const LockView& b : locks) {
-      if (a.transaction < b.transaction && Conflicts(a.lock.mode, b.lock.mode) &&
+      if (a.transaction < b.transaction && Conflicts(a.lock.strength(), b.lock.strength()) &&
           Overlap(a.lock.range, b.lock.range)) {
         return absl::StrCat("TX-LOCKS: locks in conflict are held by ", ToText(a.transaction),
                             " and ", ToText(b.transaction), " on ",
@@ -39,7 +39,8 @@ std::string CheckWaiter(const WaitView& wait, const std::vector<LockView>& locks
   for (const LockView& held : locks) {
     if (held.transaction == wait.transaction) continue;
     const bool conflict = std::any_of(wait.wants.begin(), wait.wants.end(), [&](const Lock& want) {
-      return Conflicts(want.mode, held.lock.mode) && Overlap(want.range, held.lock.range);
+      return Conflicts(want.strength(), held.lock.strength()) &&
+             Overlap(want.range, held.lock.range);
     });
     if (!conflict) continue;
     if (std::find(wait.waits_for.begin(), wait.waits_for.end(), held.transaction) ==

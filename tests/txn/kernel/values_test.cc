@@ -105,6 +105,34 @@ TEST(LockMode, ConflictsFollowTheCompatibilityMatrix) {
   }
 }
 
+TEST(LockMode, ColumnsPartOnlyAReaderFromAWriter) {
+  using enum LockMode;
+  const LockStrength writer{kExclusive, 0b010};
+  EXPECT_FALSE(Conflicts(writer, {kShared, 0b101}));
+  EXPECT_TRUE(Conflicts(writer, {kShared, 0b011}));
+  EXPECT_TRUE(Conflicts(writer, {kExclusive, 0b100}));
+  EXPECT_TRUE(Conflicts(writer, {kUpdate}));
+  EXPECT_TRUE(Conflicts({kShared, kRowPresence}, {kExclusive}));
+  EXPECT_TRUE(Conflicts({kShared, kRowPresence}, {kDelete}));
+}
+
+TEST(LockMode, ACombinedLockHasTheConflictsOfBothAndNoOthers) {
+  using enum LockMode;
+  std::vector<LockStrength> all = {{kExistence}, {kUpdate}, {kDelete}};
+  for (ColumnMask columns = 0; columns < 8; ++columns) {
+    all.insert(all.end(), {{kShared, columns}, {kExclusive, columns}});
+  }
+  for (const LockStrength a : all) {
+    for (const LockStrength b : all) {
+      const LockStrength both = Combined(a, b);
+      EXPECT_EQ(Covers(a, b), both == a);
+      for (const LockStrength other : all) {
+        EXPECT_EQ(Conflicts(both, other), Conflicts(a, other) || Conflicts(other, b));
+      }
+    }
+  }
+}
+
 TEST(KeyRange, AnIntersectionHasTheCommonKeys) {
   struct Row {
     KeyRange a, b;
