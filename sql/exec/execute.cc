@@ -66,6 +66,7 @@ class StatementCursor final : public Cursor {
     context->row_by_row = statement.row_by_row;
     context->changes_overlap = statement.changes_overlap;
     context->has_volatile_calls = (statement.traits & kVolatile) != 0;
+    context->changed_columns = statement.update_masks.changed;
     context->constraints = &constraints_;
     context->kept = &kept_;
     context->subqueries = &subqueries_;

@@ -113,6 +113,7 @@ struct ExecutionContext {
   bool row_by_row = false;
   bool changes_overlap = false;
   bool has_volatile_calls = false;
+  txn::ColumnMask changed_columns = txn::kAllColumns;
   ReadAhead* ahead = nullptr;      // The innermost step that is within ReadAhead::Run().
   Rehearsal* rehearsal = nullptr;  // Null in the real run.
   // The table whose partitions are being asked at once, or null (ReadAhead::OfPartitions()).

@@ -363,17 +363,21 @@ bool ReadAhead::MoveTo(size_t item, size_t end) {
 }
 
 Task<absl::StatusOr<txn::Values>> ReadAhead::Get(ExecutionContext* context, Source source,
-                                                 std::vector<txn::Key> keys) {
+                                                 std::vector<txn::Key> keys,
+                                                 txn::ColumnMask columns) {
   if ((context->ahead == nullptr && context->rehearsal == nullptr) || keys.empty())
-    return context->rows->Get(std::move(keys), source.lock);
+    return context->rows->GetColumns(std::move(keys), source.lock, {columns});
   return Request::ReadKeys(context, source, std::move(keys));
 }
 
 Task<absl::StatusOr<ScanPages>> ReadAhead::ScanEach(ExecutionContext* context, Source source,
                                                     std::vector<txn::ScanQuery> queries,
-                                                    txn::RowProgramPtr program) {
-  if ((context->ahead == nullptr && context->rehearsal == nullptr) || queries.empty())
+                                                    txn::RowProgramPtr program,
+                                                    txn::ColumnMask columns) {
+  if ((context->ahead == nullptr && context->rehearsal == nullptr) || queries.empty()) {
+    for (txn::ScanQuery& query : queries) query.columns = columns;
     return context->rows->ScanEach(std::move(queries), source.lock, std::move(program));
+  }
   return Request::Read(context, source, std::move(queries), std::move(program));
 }
 

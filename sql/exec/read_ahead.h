@@ -66,11 +66,13 @@ class ReadAhead {
     friend bool operator==(const Source&, const Source&) = default;
   };
   // These stand for the calls of `context->rows`, and serve the steps that are within Run().
+  // Those lock whole rows, because a kept result may serve a read of other columns.
   static runtime::Task<absl::StatusOr<txn::Values>> Get(ExecutionContext* context, Source source,
-                                                        std::vector<txn::Key> keys);
+                                                        std::vector<txn::Key> keys,
+                                                        txn::ColumnMask columns);
   static runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       ExecutionContext* context, Source source, std::vector<txn::ScanQuery> queries,
-      txn::RowProgramPtr program);
+      txn::RowProgramPtr program, txn::ColumnMask columns);
 
   class Request;  // A read of the store that the reads of rehearsals join.
 

@@ -157,10 +157,13 @@ txn::ReadQuery TransactionRows::QueryFor(RowLock lock) const {
           .may_lock_later = lock == RowLock::kForWrite};
 }
 
-Task<absl::StatusOr<txn::Values>> TransactionRows::Get(std::vector<txn::Key> keys, RowLock lock) {
+Task<absl::StatusOr<txn::Values>> TransactionRows::GetColumns(std::vector<txn::Key> keys,
+                                                              RowLock lock, ColumnUse use) {
   if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
   txn::ReadQuery read = QueryFor(lock);
   read.keys = std::move(keys);
+  read.columns = use.columns;
+  read.shown = use.shown;
   return ReadPart(&transaction_, std::move(read), &txn::ReadResult::values);
 }
 
@@ -197,6 +200,10 @@ Task<absl::StatusOr<std::vector<bool>>> TransactionRows::TryLock(std::vector<txn
 
 absl::Status TransactionRows::Put(txn::Key key, std::string value) {
   return transaction_.Put(std::move(key), std::move(value));
+}
+
+absl::Status TransactionRows::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
+  return transaction_.Update(std::move(key), std::move(value), columns);
 }
 
 absl::Status TransactionRows::Delete(txn::Key key) { return transaction_.Delete(std::move(key)); }

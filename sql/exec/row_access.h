@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -23,12 +24,23 @@ struct UsageTally;    // Defined in usage_tally.h.
 
 txn::LockMode ModeOf(RowLock lock);
 
+// These stand for the fields of txn::ReadQuery.
+struct ColumnUse {
+  txn::ColumnMask columns = txn::kAllColumns;
+  txn::ColumnMask shown = txn::kAllColumns;
+};
+
 class RowAccess {
  public:
   virtual ~RowAccess() = default;
 
   virtual runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys,
                                                          RowLock lock) = 0;
+  // Like Get(), but it may lock only some columns (TX-COLUMNS). By default it locks them all.
+  virtual runtime::Task<absl::StatusOr<txn::Values>> GetColumns(std::vector<txn::Key> keys,
+                                                                RowLock lock, ColumnUse /*use*/) {
+    return Get(std::move(keys), lock);
+  }
   virtual runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) = 0;
   // Returns one page per query, in order. If `program` is set, the pages hold its output instead of
   // the rows. Where that pays, the queries run concurrently and the program at the shards.
@@ -90,6 +102,10 @@ class RowAccess {
 
   // Writes fail with 25006 in a snapshot.
   virtual absl::Status Put(txn::Key key, std::string value) = 0;
+  // Like Put(), for a row that differs only in `columns` from the one that it replaces.
+  virtual absl::Status Update(txn::Key key, std::string value, txn::ColumnMask /*columns*/) {
+    return Put(std::move(key), std::move(value));
+  }
   virtual absl::Status Delete(txn::Key key) = 0;
 };
 
@@ -101,7 +117,12 @@ class TransactionRows final : public RowAccess {
   // While this is on, Get(), Scan() and ScanEach() take update locks in place of shared ones.
   void ReadForUpdate(bool on) { for_update_ = on; }
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys,
+                                                 RowLock lock) override {
+    return GetColumns(std::move(keys), lock, {});
+  }
+  runtime::Task<absl::StatusOr<txn::Values>> GetColumns(std::vector<txn::Key> keys, RowLock lock,
+                                                        ColumnUse use) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
@@ -110,6 +131,7 @@ class TransactionRows final : public RowAccess {
   runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
                                                            RowLock lock) override;
   absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Update(txn::Key key, std::string value, txn::ColumnMask columns) override;
   absl::Status Delete(txn::Key key) override;
 
  private:

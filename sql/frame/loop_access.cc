@@ -265,7 +265,8 @@ void LoopRows::DropReadPoint() {
   if (read_point_ != nullptr) read_point_->reset();
 }
 
-Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowLock lock) {
+Task<absl::StatusOr<txn::Values>> LoopRows::GetColumns(std::vector<txn::Key> keys, RowLock lock,
+                                                       ColumnUse use) {
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
@@ -277,9 +278,12 @@ Task<absl::StatusOr<txn::Values>> LoopRows::Get(std::vector<txn::Key> keys, RowL
   if (lock == RowLock::kExclusive && !frame_.has_locking_clause() &&
       isolation() == Isolation::kSerializable) {
     lock = RowLock::kForWrite;
+    // The entries of a secondary index are locked whole, and must be certain.
+    if (use.columns != txn::kAllColumns) use.shown = shown_;
   }
-  return Read(Noting(rows_->Get(std::move(keys), lock), std::move(asked), lock), hold,
-              std::move(listed));
+  return Read(
+      Noting(rows_->reader().GetColumns(std::move(keys), lock, use), std::move(asked), lock), hold,
+      std::move(listed));
 }
 
 Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
@@ -416,11 +420,11 @@ absl::Status LoopRows::RecordIfWritten(const Table& table, const txn::Key& key) 
   return sql::RecordIfWritten(frame_, table, key);
 }
 
-absl::Status LoopRows::Put(txn::Key key, std::string value) {
+absl::Status LoopRows::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
   const runtime::OnLoop on_loop;
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
-  return rows_->Put(std::move(key), std::move(value));
+  return rows_->reader().Update(std::move(key), std::move(value), columns);
 }
 
 absl::Status LoopRows::Delete(txn::Key key) {

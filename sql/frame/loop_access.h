@@ -52,7 +52,15 @@ class LoopRows final : public RowAccess {
     send_programs_ = send_programs;
   }
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  // Says that the plan shows only these columns of the rows that it updates (TX-FOLLOW-BLOCK).
+  void ShowOnly(txn::ColumnMask columns) { shown_ = columns; }
+
+  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys,
+                                                 RowLock lock) override {
+    return GetColumns(std::move(keys), lock, {});
+  }
+  runtime::Task<absl::StatusOr<txn::Values>> GetColumns(std::vector<txn::Key> keys, RowLock lock,
+                                                        ColumnUse use) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
@@ -79,7 +87,10 @@ class LoopRows final : public RowAccess {
   void NoteInsertion(TableId table) override;
   bool RecordsPassingRows(const Table& table) const override;
   absl::Status RecordIfWritten(const Table& table, const txn::Key& key) override;
-  absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Put(txn::Key key, std::string value) override {
+    return Update(std::move(key), std::move(value), txn::kAllColumns);
+  }
+  absl::Status Update(txn::Key key, std::string value, txn::ColumnMask columns) override;
   absl::Status Delete(txn::Key key) override;
 
  private:
@@ -120,6 +131,7 @@ class LoopRows final : public RowAccess {
   const ExecutionContext* measured_ = nullptr;
   const txn::ShardMap* map_ = nullptr;
   bool send_programs_ = true;
+  txn::ColumnMask shown_ = txn::kAllColumns;
   const Frame& frame_;
   SqlTransaction* const rows_;
   txn::ReadPoint* const read_point_;

@@ -260,10 +260,9 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   if (NeedsRoles(plan, run->frame_)) {
     CO_RETURN_IF_ERROR(co_await run->frame_.UseCatalogWithRoles());
   }
-  if (plan.single_read && !session.block.open()) {
-    transaction.ExpectOneRead();
-  }
+  if (plan.single_read && !session.block.open()) transaction.ExpectOneRead();
   session.replayer.NotePlan(plan);
+  if (session.replayer.MayFollow(query)) run->rows_.ShowOnly(plan.update_masks.shown);
 
   if (options.measure) run->Measure();
   CO_ASSIGN_OR_RETURN(run->cursor_,

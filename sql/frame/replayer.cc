@@ -155,6 +155,11 @@ void Replayer::NotePlan(const PlannedStatement& plan) {
   if (running_ != nullptr) LockLearner::NoteTables(plan, running_);
 }
 
+bool Replayer::MayFollow(const BoundStatement* query) const {
+  return running_ != nullptr && query != nullptr && running_->step.statement == query &&
+         session_.settings.effects().replay && !session_.block.log().obstacle();
+}
+
 Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink) {
   TransactionBlock& block = session_.block;
   SqlTransaction* const attempt = block.transaction();

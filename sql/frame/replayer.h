@@ -29,6 +29,10 @@ class Replayer {
   runtime::Task<absl::Status> Run(Frame* caller, BlockStep step, ResultSink* sink);
   // Tells which plan the running step uses. Does nothing outside a step.
   void NotePlan(const PlannedStatement& plan);
+  // Whether `query` may follow proposed commits (TX-FOLLOW-BLOCK). It must be the running step's
+  // own statement, so that no handler sees its error before those commits have ended. And a replay
+  // must be possible, in case they fail.
+  bool MayFollow(const BoundStatement* query) const;
 
  private:
   class StepOfBlock;

@@ -1,7 +1,7 @@
 add_floor(
   sql/plan
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
-          column_shares.cc statistics.cc
+          column_masks.cc column_shares.cc statistics.cc
           estimates.cc explain.cc explain_format.cc key_tests.cc
           term_tests.cc
           logical.cc named_queries.cc placement.cc planner.cc
@@ -32,6 +32,6 @@ add_floor(
           step_parts.cc write/routine_reach.cc write/write_order.cc
           key_libraries.cc
           bind/field_call_binder.cc
-  FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/expression
+  FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

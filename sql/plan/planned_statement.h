@@ -12,6 +12,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/expression/function.h"
+#include "sql/plan/column_masks.h"
 #include "sql/plan/column_shares.h"
 #include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
@@ -50,7 +51,8 @@ struct PlannedStatement {
   bool needs_read_point = false;
   // Each row passes through all its clauses and writes before the next (write/write_order.h).
   bool row_by_row = false;
-  bool changes_overlap = false;          // Two of its parts may update or delete the same row.
+  bool changes_overlap = false;  // Two of its parts may update or delete the same row.
+  UpdateMasks update_masks;
   std::vector<CommonTablePlan> changes;  // These WITH queries run even if nothing reads them.
   // The tables and views that the statement uses, also through foreign keys. Sorted.
   std::vector<TableId> relations;

@@ -86,6 +86,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.needs_read_point |= planned.row_by_row;
   // A function that reads must not see what the statement has written so far.
   planned.needs_read_point |= planned.changes_rows && (planned.traits & kReadsRows) != 0;
+  planned.update_masks = MasksOfUpdate(planned);
   planned.routines = RoutinesInPlan(binding);
   planned.own_functions = std::move(binding->own_functions());
   planned.single_read = ReadsOneKey(*planned.plan) && (planned.traits & kReadsRows) == 0 &&

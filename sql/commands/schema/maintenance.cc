@@ -56,6 +56,8 @@ Task<absl::Status> AnalyzeTables(Frame* frame) {
   LoopShared& database = frame->session().database;
   SqlTransaction* const transaction =
       frame->transaction() != nullptr ? frame->transaction() : frame->block().transaction();
+  // The samples include the transaction's own writes (TX-FOLLOW-BLOCK).
+  if (transaction != nullptr) CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
   const SnapshotMaker snapshot = [transaction, &database] {
     const txn::ReadBound now = txn::ReadBound::At(database.catalogs().truetime().Now().latest);
     return transaction != nullptr && transaction->writes() != nullptr

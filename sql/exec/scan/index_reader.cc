@@ -11,6 +11,7 @@
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/plan/column_masks.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -51,6 +52,13 @@ uint64_t CountFound(const txn::Values& values) {
 
 }  // namespace
 
+txn::ColumnMask ColumnsLockedBy(const ScanPlan& plan, const Index& index,
+                                const ExecutionContext& context) {
+  if (&index != &plan.table->primary()) return txn::kAllColumns;
+  if (plan.lock == RowLock::kPlain) return MaskOfColumns(*plan.table, plan.columns);
+  return plan.lock == RowLock::kExclusive ? context.changed_columns : txn::kAllColumns;
+}
+
 IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context, const ScanPlan* counted)
     : plan_(*plan),
       counted_(counted != nullptr ? *counted : *plan),
@@ -79,7 +87,9 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
     keys.resize(count);
   }
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await ReadAhead::Get(&context_, source, keys));
+  CO_ASSIGN_OR_RETURN(txn::Values values,
+                      co_await ReadAhead::Get(&context_, source, keys,
+                                              ColumnsLockedBy(plan_, *plan_.index, context_)));
   entry_fetch_.Learn(values);
   CountEntries(context_.rows, counted_, CountFound(values));
   for (size_t i = 0; i < keys.size(); ++i) {
@@ -98,7 +108,8 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(
       std::vector<txn::ScanPage> stored,
-      co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_));
+      co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_,
+                                   ColumnsLockedBy(plan_, *plan_.index, context_)));
   Found found;
   uint64_t entries = 0;
   std::vector<txn::Key> row_keys;
@@ -156,7 +167,8 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
     CO_ASSIGN_OR_RETURN(const txn::Values values,
-                        co_await ReadAhead::Get(&context_, source, std::move(keys)));
+                        co_await ReadAhead::Get(&context_, source, std::move(keys),
+                                                ColumnsLockedBy(plan_, *source.index, context_)));
     fetched += row_fetch_.Learn(values);
     CountUse(context_.rows, *plan_.table, plan_.index, Use::kRowsFetched, CountFound(values));
     for (size_t i = begin; i < end; ++i) {

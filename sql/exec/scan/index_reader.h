@@ -21,6 +21,11 @@
 
 namespace sql {
 
+// Returns the columns that a scan locks in the entries of `index` (TX-COLUMNS). A plain read locks
+// those that it decodes, so no other part of a row can reach the statement.
+txn::ColumnMask ColumnsLockedBy(const ScanPlan& plan, const Index& index,
+                                const ExecutionContext& context);
+
 class IndexReader {
  public:
   // The arguments must outlive this object. If `counted` is set, the reads count as that scan's.

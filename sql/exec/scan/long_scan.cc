@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/step.h"
@@ -104,6 +105,7 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
   std::vector<txn::ScanQuery> queries;
   for (txn::KeyRange& range : context.rows->CutAtShards(std::move(ranges))) {
     queries.push_back({std::move(range), backward, (in_order ? 4 : 1) * kBatchRows});
+    queries.back().columns = ColumnsLockedBy(plan, *plan.index, context);
   }
   if (backward) std::ranges::reverse(queries);
   return {std::move(queries),

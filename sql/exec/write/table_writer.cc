@@ -52,6 +52,7 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
       marker_(context->writes) {
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
+  changing_ = MaskOfColumns(table_, changing);
   needs_old_rows_ = !rules->parents.empty();
   parts_.reserve(table_.indexes.size());
   for (const Index& index : table_.indexes) {
@@ -114,6 +115,7 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
   if (change.before != nullptr && change.after != nullptr && !part.touched) {
     if (!part.primary) return absl::OkStatus();
     entry.added = part.codec.Encode(*change.after);
+    entry.columns = changing_;
     entries->push_back(std::move(entry));
     return absl::OkStatus();
   }
@@ -233,8 +235,8 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
     CO_RETURN_IF_ERROR(MarkArrival(entry));
     if (const Index& index = *entry.part->index; index.excludes())
       CO_RETURN_IF_ERROR(context_.constraints->NoteEntry(table_, index, AsEntryRow(*entry.added)));
-    CO_RETURN_IF_ERROR(
-        context_.writes->Put(std::move(entry.added->key), std::move(entry.added->value)));
+    CO_RETURN_IF_ERROR(context_.writes->Update(std::move(entry.added->key),
+                                               std::move(entry.added->value), entry.columns));
   }
   if (pass != Pass::kRemovals) CountChanges(changes);
   co_return absl::OkStatus();
@@ -362,7 +364,7 @@ void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) const {
   for (const Entry& entry : entries) {
     if (entry.removed) locks.push_back({txn::PointRange(*entry.removed), txn::LockMode::kDelete});
     if (!entry.added || entry.is_checked) continue;
-    locks.push_back({txn::PointRange(entry.added->key), txn::LockMode::kExclusive});
+    locks.push_back({txn::PointRange(entry.added->key), txn::LockMode::kExclusive, entry.columns});
   }
   if (!locks.empty()) context_.rows->Foresee(std::move(locks));
 }

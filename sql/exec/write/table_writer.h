@@ -103,6 +103,7 @@ class TableWriter {
     std::optional<StoredRow> added = {};
     bool is_checked = false;              // The key of `added` must be checked for uniqueness.
     std::vector<txn::Key> in_peers = {};  // The keys of other partitions that must be absent.
+    txn::ColumnMask columns = txn::kAllColumns;  // Those that `added` may change (TX-COLUMNS).
   };
 
   runtime::Task<absl::Status> LearnChanges(const std::vector<Change>* changes);
@@ -150,6 +151,7 @@ class TableWriter {
   const TableRules& rules_;
   ExecutionContext& context_;
   std::vector<Part> parts_;
+  txn::ColumnMask changing_ = txn::kAllColumns;  // The assigned and the generated columns.
   bool needs_old_rows_ = false;
   bool moves_unique_keys_ = false;
   bool reads_ahead_ = false;

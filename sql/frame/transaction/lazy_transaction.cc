@@ -76,7 +76,9 @@ void LazyTransaction::Speculate() {
 }
 
 runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
-  if (!std::exchange(speculates_, false) || transaction_ == nullptr) co_return absl::OkStatus();
+  const bool speculated = std::exchange(speculates_, false);
+  if (transaction_ == nullptr || !(speculated || transaction_->follows()))
+    co_return absl::OkStatus();
   co_return NoteLoss(
       co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
 }

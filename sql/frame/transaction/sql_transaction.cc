@@ -71,7 +71,7 @@ Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
 
 // A locking read sees the newest rows, also those that a schema change has written or removed.
 Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
-  // After Speculate(), the error may come from a row that is out of date or never committed.
+  // The error may come from a row that was read ahead, or from a commit that is only proposed.
   const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
                        HasState(error, sqlstate::kLockNotAvailable) ||
                        HasState(error, sqlstate::kQueryCancelled);

@@ -170,7 +170,7 @@ TEST_F(ReplayInputsTest, ASeenValueIsKeptIfTheOtherHolderHasDrawnNothingUnderThe
   for (const char* const other :
        {"INSERT INTO entry DEFAULT VALUES; SELECT FROM t WHERE id = 1 FOR UPDATE",
         "SELECT FROM t WHERE id = 2 FOR UPDATE; UPDATE t SET n = 0 WHERE id = 2;"
-        "INSERT INTO entry DEFAULT VALUES; SELECT FROM t WHERE id = 1"}) {
+        "INSERT INTO entry DEFAULT VALUES; SELECT n FROM t WHERE id = 1"}) {
     SCOPED_TRACE(other);
     Begin();
     Ada("UPDATE t SET n = n + 1 WHERE id = 1");

@@ -114,11 +114,11 @@ class ServicesForTests final : public ClusterServices {
 };
 
 Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node, RowCounter* counter,
-                        std::unique_ptr<Database>* database) {
+                        bool spread_tables, std::unique_ptr<Database>* database) {
   static auto* const services = new ServicesForTests();
   *database = std::make_unique<Database>(
       &cluster->world(node), &cluster->program(node)->truetime(), cluster->gateway(node), services,
-      DatabaseOptions{.spread_tables = true, .row_counter = counter});
+      DatabaseOptions{.spread_tables = spread_tables, .row_counter = counter});
   co_return true;
 }
 
@@ -146,11 +146,12 @@ txn::TransactionClusterOptions WithPrograms(txn::TransactionClusterOptions optio
 
 }  // namespace
 
-SqlCluster::SqlCluster(uint64_t seed, txn::TransactionClusterOptions options, RowCounter* counter)
+SqlCluster::SqlCluster(uint64_t seed, txn::TransactionClusterOptions options, RowCounter* counter,
+                       bool spread_tables)
     : cluster_(seed, WithPrograms(std::move(options))) {
   for (int node = 1; node <= txn::TransactionCluster::kNodes; ++node) {
-    CHECK(cluster_.Await(
-        node, OpenDatabase(&cluster_, node, counter, &databases_[static_cast<size_t>(node)])));
+    CHECK(cluster_.Await(node, OpenDatabase(&cluster_, node, counter, spread_tables,
+                                            &databases_[static_cast<size_t>(node)])));
   }
 }
 

@@ -64,7 +64,7 @@ class SqlCluster {
  public:
   // `counter` serves all nodes. Without one, only ANALYZE gives the planner sizes and statistics.
   explicit SqlCluster(uint64_t seed = 1, txn::TransactionClusterOptions options = {},
-                      RowCounter* counter = nullptr);
+                      RowCounter* counter = nullptr, bool spread_tables = true);
   ~SqlCluster();
 
   txn::TransactionCluster& cluster() { return cluster_; }

@@ -106,6 +106,13 @@ Task<absl::StatusOr<txn::Values>> LockingReader::Get(std::vector<txn::Key> keys,
   return Read(std::move(allowed), Rows().Get(std::move(keys), lock));
 }
 
+Task<absl::StatusOr<txn::Values>> LockingReader::GetColumns(std::vector<txn::Key> keys,
+                                                            RowLock lock, ColumnUse use) {
+  if (isolation() != Isolation::kSerializable) return Get(std::move(keys), lock);
+  absl::Status allowed = NoteReads(keys);
+  return Read(std::move(allowed), Rows().GetColumns(std::move(keys), lock, use));
+}
+
 Task<absl::StatusOr<txn::ScanPage>> LockingReader::Scan(txn::ScanQuery query, RowLock lock) {
   absl::Status allowed = NoteReads(StartOf(query));
   return Read(std::move(allowed), Rows().Scan(std::move(query), lock));
@@ -159,6 +166,12 @@ absl::Status LockingReader::NoteWrite(const txn::Key& key) {
 absl::Status LockingReader::Put(txn::Key key, std::string value) {
   RETURN_IF_ERROR(NoteWrite(key));
   return Rows().Put(std::move(key), std::move(value));
+}
+
+absl::Status LockingReader::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
+  if (isolation() != Isolation::kSerializable) return Put(std::move(key), std::move(value));
+  RETURN_IF_ERROR(NoteWrite(key));
+  return Rows().Update(std::move(key), std::move(value), columns);
 }
 
 absl::Status LockingReader::Delete(txn::Key key) {

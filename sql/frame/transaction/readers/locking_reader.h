@@ -42,6 +42,9 @@ class LockingReader : public Reader {
   bool reads_for_update() const override { return for_update_; }
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
+  // At the weaker levels, this and Update() lock whole rows.
+  runtime::Task<absl::StatusOr<txn::Values>> GetColumns(std::vector<txn::Key> keys, RowLock lock,
+                                                        ColumnUse use) override;
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
   runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
@@ -51,6 +54,7 @@ class LockingReader : public Reader {
                                                            RowLock lock) override;
   void Foresee(std::vector<txn::Lock>&& locks) override;
   absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status Update(txn::Key key, std::string value, txn::ColumnMask columns) override;
   absl::Status Delete(txn::Key key) override;
 
  protected:
