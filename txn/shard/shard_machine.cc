@@ -195,7 +195,6 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     ASSIGN_OR_RETURN(ShardCommand command, DecodeCommand(*one.bytes));
     ASSIGN_OR_RETURN(CommandResult result, state_.Apply(std::move(command), one.timestamp, batch));
     decided_.emplace_back(one.slot, std::move(result));
-    written_slot_ = std::max(written_slot_, one.slot);
     if (std::optional<paxos::Birth> birth = state_.TakeBirth()) {
       birth->slot = one.slot;
       births_.push_back(*std::move(birth));
@@ -207,6 +206,7 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
       journal_.AddMerged(takeover->group, gained, one.timestamp);
     }
   }
+  if (batch->versions() > 0) written_slot_ = std::max(written_slot_, commands.back().slot);
   newest_written_ = std::max(newest_written_, batch->newest());
   journal_.Add(*batch);
   for (paxos::Birth& child : births_) journal_.HandOn(store_, &child);
