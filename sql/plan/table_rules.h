@@ -12,6 +12,7 @@
 #include "absl/status/status.h"
 #include "sql/catalog/table.h"
 #include "sql/plan/attribute.h"
+#include "sql/rows/row_codec.h"
 
 namespace sql {
 
@@ -42,7 +43,8 @@ struct BoundReference {
   std::vector<size_t> parent_columns = {};
   // Computes the key from a row of the child. A value that the parent's type lacks becomes null.
   std::vector<ExpressionPtr> child_key = {};
-  const PartitionTree* parent_partitions = nullptr;  // Set if the parent is partitioned.
+  const PartitionTree* parent_partitions = nullptr;     // Set if the parent is partitioned.
+  std::shared_ptr<const IndexCodec> parent_codec = {};  // Set if it is not.
 };
 
 struct BoundTrigger {
@@ -55,6 +57,7 @@ struct TableRules {
   std::vector<ExpressionPtr> checks = {};      // Parallel to Table::checks.
   std::vector<ComputedColumn> generated = {};  // The stored generated columns.
   std::vector<IndexRules> indexes = {};        // Parallel to Table::indexes.
+  std::vector<IndexCodec> codecs = {};         // Likewise.
   std::vector<BoundReference> parents = {};    // The table's own foreign keys.
   std::vector<BoundReference> children = {};   // The foreign keys that reference the table.
   std::vector<BoundTrigger> triggers = {};     // All but the disabled ones.

@@ -102,10 +102,7 @@ std::optional<txn::Key> ParentEntries::Of(const Row& key) {
   Row parent(reference_.parent->columns.size());
   for (size_t i = 0; i < key.size(); ++i) parent[reference_.parent_columns[i]] = key[i];
   const PartitionTree* const tree = reference_.parent_partitions;
-  if (tree == nullptr) {
-    if (!codec_) codec_.emplace(catalog_, *reference_.parent, *reference_.parent_index);
-    return codec_->KeyOf(parent);
-  }
+  if (tree == nullptr) return reference_.parent_codec->KeyOf(parent);
   // A unique key has the partition keys of all levels, and these are plain columns.
   const std::optional<size_t> leaf = tree->Find(parent).value_or(std::nullopt);
   const Index* const index = leaf ? tree->IndexOf(*reference_.parent_index, *leaf) : nullptr;

@@ -57,7 +57,7 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
   parts_.reserve(table_.indexes.size());
   for (const Index& index : table_.indexes) {
     Part& part = parts_.emplace_back(Part{.index = &index,
-                                          .codec = IndexCodec(*context->catalog, table_, index),
+                                          .codec = rules->codecs[parts_.size()],
                                           .rows = IndexRows(rules->Of(index), context->session),
                                           .primary = &index == &table_.primary()});
     part.touched = assigned == nullptr || IsTouched(part, changing);

@@ -86,7 +86,7 @@ class TableWriter {
   // The write state of one index. The first part is the primary index, which stores the rows.
   struct Part {
     const Index* index = nullptr;
-    IndexCodec codec;
+    const IndexCodec& codec;
     IndexRows rows;
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.

@@ -112,6 +112,7 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
   }
   for (const Index& index : table.indexes) {
     ASSIGN_OR_RETURN(rules.indexes.emplace_back(), BindIndexRules(catalog, table, index));
+    rules.codecs.emplace_back(catalog, table, index);
     rules.writable.Update(CheckKeysAreCurrent(table, index));
   }
   RETURN_IF_ERROR(BindPartitionRules(catalog, &rules));
@@ -243,6 +244,8 @@ absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table
                            .parent_columns = parent->PositionsOf(referenced)};
   if (parent->partitioning) {
     ASSIGN_OR_RETURN(reference.parent_partitions, PartitionTreeOf(catalog, *parent));
+  } else {
+    reference.parent_codec = std::make_shared<const IndexCodec>(catalog, *parent, *index);
   }
   Binding binding(catalog, {});
   binding.AddTable(child);
