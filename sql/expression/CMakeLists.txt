@@ -3,7 +3,7 @@ find_package(ICU REQUIRED COMPONENTS uc)
 add_floor(
   sql/expression
   SOURCES array_search.cc evaluator.cc expression.cc expression_text.cc fold.cc function.cc
-          letters.cc program.cc shared_operands.cc
+          letters.cc literals.cc program.cc shared_operands.cc
           function_library.cc function_text.cc registered.cc routine_function.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
@@ -31,7 +31,7 @@ add_floor(
           json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/collations.cc
-          resolver/missing_functions.cc resolver/resolver.cc
+          resolver/missing_functions.cc resolver/resolver.cc resolver/unknown_literals.cc
           resolver/resolver_common.cc resolver/subscripts.cc
           search/analyzer.cc search/conversion.cc search/document_functions.cc search/headline.cc
           search/matching.cc search/query_functions.cc search/ranking.cc search/rewrite.cc

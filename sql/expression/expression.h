@@ -24,8 +24,9 @@ struct Expression;
 using ExpressionPtr = std::shared_ptr<const Expression>;
 struct Function;  // Defined in function.h.
 enum class Volatility : uint8_t;
-struct Program;  // Defined in program.h.
-struct Subplan;  // Defined by the planner.
+struct Program;      // Defined in program.h.
+struct Subplan;      // Defined by the planner.
+class OpenLiterals;  // Defined in literals.h.
 
 struct Constant {
   Datum value;
@@ -39,6 +40,8 @@ struct ColumnRef {
 // A reference to a statement parameter. $1 has index 0.
 struct ParameterRef {
   size_t index = 0;
+  // While a template is planned, its literals are such parameters, and count as constants.
+  std::weak_ptr<OpenLiterals> literals = {};
 };
 // A value that the executor sets: a column of an outer query's row, or a key that it has computed.
 struct VariableRef {
@@ -159,6 +162,25 @@ ExpressionPtr Relabelled(ExpressionPtr operand, const Type& type);
 template <typename T>
 const T* As(const ExpressionPtr& expression) {
   return std::get_if<T>(&expression->node);
+}
+// As<Constant>() also gives the value of a template's literal. The plan then serves only texts with
+// that value (literals.h), so prefer the two tests below where they suffice.
+const Constant* PinnedConstant(const ParameterRef& parameter);
+template <>
+inline const Constant* As<Constant>(const ExpressionPtr& expression) {
+  const auto* const parameter = std::get_if<ParameterRef>(&expression->node);
+  return parameter != nullptr ? PinnedConstant(*parameter)
+                              : std::get_if<Constant>(&expression->node);
+}
+inline bool IsConstant(const Expression& expression) {
+  const auto* const parameter = std::get_if<ParameterRef>(&expression.node);
+  return parameter != nullptr ? !parameter->literals.expired()
+                              : std::holds_alternative<Constant>(expression.node);
+}
+inline bool IsConstant(const ExpressionPtr& expression) { return IsConstant(*expression); }
+inline bool IsNullConstant(const ExpressionPtr& expression) {
+  const auto* const constant = std::get_if<Constant>(&expression->node);
+  return constant != nullptr && constant->value.is_null();
 }
 
 // PartsOf() returns an expression's children in order. WithParts() copies it with new children.

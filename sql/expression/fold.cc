@@ -5,20 +5,14 @@
 
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
+#include "sql/expression/literals.h"
 #include "sql/expression/shared_operands.h"
 
 namespace sql {
 namespace {
 
-bool IsConstant(const ExpressionPtr& expression) { return As<Constant>(expression) != nullptr; }
-
-bool IsNullConstant(const ExpressionPtr& expression) {
-  const auto* const constant = As<Constant>(expression);
-  return constant != nullptr && constant->value.is_null();
-}
-
 bool AllConstant(const std::vector<ExpressionPtr>& expressions) {
-  return std::all_of(expressions.begin(), expressions.end(), IsConstant);
+  return std::ranges::all_of(expressions, [](const ExpressionPtr& one) { return IsConstant(one); });
 }
 
 // Drops the terms that cannot change the result. `decisive` is false for AND and true for OR.
@@ -152,6 +146,8 @@ class Folder {
   // Returns the value as a constant. Keeps the expression if the value is too large, or if it
   // fails, which defers the error to run time.
   ExpressionPtr Evaluated(const ExpressionPtr& expression) const {
+    if (const auto literals = OpenLiterals::Within(*expression))
+      return literals->Compute(expression, expression->position).value_or(expression);
     absl::StatusOr<Datum> value = Evaluate(*expression, run_ != nullptr ? *run_ : Evaluation());
     if (!value.ok() || IsTooLargeToKeep(*expression, *value)) return expression;
     return MakeExpression(expression->type, Constant{*std::move(value)}, expression->position);

@@ -17,6 +17,7 @@ add_floor(
     session_state.cc
     transact.cc
     trigger_calls.cc
+    validity.cc
     results/held_results.cc
     results/traced_results.cc
     settings/exact_time.cc

@@ -1,14 +1,11 @@
 #include "sql/frame/bound_statement.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/text_template.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
@@ -16,47 +13,55 @@ namespace sql {
 
 namespace {
 
-// Whether constants in place of the parameters may give a better plan.
-bool MayGainFromConstants(const PlannedStatement& plan) {
-  const auto may_gain = [&plan](TableId id) {
-    const Table* const table = plan.catalog->FindTable(id);
-    return table == nullptr || table->kind != Table::Kind::kStored || table->partitioning ||
-           std::ranges::any_of(table->indexes, &Index::partial) ||
-           std::ranges::any_of(table->columns, &Column::is_index_expression);
-  };
-  return plan.relations.empty() || plan.decisive_tables.size() > 1 ||
-         std::ranges::any_of(plan.relations, may_gain);
+bool RunsTemplate(const BoundStatement& query) {
+  return query.written != nullptr && query.written->own == nullptr;
+}
+
+// Returns null if the template has no plan for the text.
+PlannedPtr PlanOfTemplate(const BoundStatement& query,
+                          const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
+                          Isolation isolation, const SessionFacts* session, Row* values) {
+  ParsedStatement& shared = *query.parsed;
+  const uint64_t displaced = shared.displaced_plans();
+  *values = query.written->literals.values;
+  absl::StatusOr<PlannedPtr> plan = shared.Plan(catalog, {}, sizes, isolation,
+                                                {.parameters = values, .session = session}, values);
+  if (shared.displaced_plans() != displaced) query.written->cache->NoteMisfit(query.written->text);
+  return std::move(plan).value_or(nullptr);
+}
+
+// Plans a text that has a template. Only the text's own tree can give its errors.
+absl::StatusOr<PlannedPtr> PlanOfWritten(const BoundStatement& query,
+                                         const std::shared_ptr<const Catalog>& catalog,
+                                         TableSizes* sizes, Isolation isolation,
+                                         const SessionFacts* session, Row* values) {
+  WrittenText& written = *query.written;
+  const bool tries_template = RunsTemplate(query) && !query.of_cursor;
+  if (tries_template) {
+    if (PlannedPtr plan = PlanOfTemplate(query, catalog, sizes, isolation, session, values))
+      return plan;
+  }
+  values->clear();
+  if (written.own == nullptr) RETURN_IF_ERROR(written.cache->LeaveTemplate(&written));
+  BoundStatement own = BoundStatement::Of(written.own);
+  own.of_cursor = query.of_cursor;
+  ASSIGN_OR_RETURN(PlannedPtr plan, own.Plan(catalog, sizes, isolation, session));
+  // The tree needs a literal where it has a placeholder, as in ORDER BY (1).
+  if (tries_template) query.parsed->set_needs_constants();
+  return plan;
 }
 
 }  // namespace
 
-BoundStatement BoundStatement::Of(ParsedStatementPtr parsed) {
+BoundStatement BoundStatement::Of(ParsedStatementPtr parsed, std::shared_ptr<WrittenText> written) {
   const syntax::Statement* const statement = &parsed->statement();
-  return {.parsed = std::move(parsed), .statement = statement};
-}
-
-std::optional<BoundStatement> BoundStatement::OfTemplate(const std::string& text,
-                                                         StatementCache* cache) {
-  const std::optional<syntax::TextTemplate> made = syntax::TemplateOf(text);
-  if (!made) return std::nullopt;
-  const absl::StatusOr<std::shared_ptr<const ParsedText>> parsed = cache->Parse(made->text);
-  if (!parsed.ok() || (*parsed)->size() != 1 || (*parsed)->front()->needs_constants())
-    return std::nullopt;
-  BoundStatement bound = Of((*parsed)->front());
-  if (!bound.IsQuery() || !bound.statement->names_with_database.empty() ||
-      bound.statement->current_of) {
-    return std::nullopt;
-  }
-  bound.types.assign(made->values.size(), kIntegerType);
-  for (const int64_t value : made->values) bound.parameters.emplace_back(value);
-  bound.written = text;
-  return bound;
+  return {.parsed = std::move(parsed), .statement = statement, .written = std::move(written)};
 }
 
 absl::string_view BoundStatement::Text() const {
-  if (written.empty()) return statement->text;
-  const absl::string_view own = absl::string_view(written).substr(statement->position);
-  return absl::StripSuffix(absl::StripTrailingAsciiWhitespace(own), ";");
+  if (written == nullptr) return statement->text;
+  const std::string_view own = parsed->sample().StatementIn(written->text);
+  return {own.data(), own.size()};
 }
 
 BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
@@ -69,13 +74,7 @@ BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
           .cursor_row = cursor_row};
 }
 
-bool BoundStatement::IsQuery() const {
-  return std::holds_alternative<syntax::Select>(statement->node) ||
-         std::holds_alternative<syntax::Insert>(statement->node) ||
-         std::holds_alternative<syntax::Update>(statement->node) ||
-         std::holds_alternative<syntax::Delete>(statement->node) ||
-         std::holds_alternative<syntax::Merge>(statement->node);
-}
+bool BoundStatement::IsQuery() const { return syntax::IsQuery(*statement); }
 
 bool BoundStatement::IsPlainSelect() const {
   const auto* const select = std::get_if<syntax::Select>(&statement->node);
@@ -84,9 +83,11 @@ bool BoundStatement::IsPlainSelect() const {
 
 absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Catalog>& catalog,
                                                 TableSizes* sizes, Isolation isolation,
-                                                const SessionFacts* session) const {
+                                                const SessionFacts* session, Row* values) const {
   const Evaluation run{.parameters = &parameters, .session = session};
   const auto plan_exactly = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
+    if (Row unused; written != nullptr)
+      return PlanOfWritten(*this, catalog, sizes, isolation, session, values ? values : &unused);
     if (statement == &parsed->statement() && !of_cursor)
       return parsed->Plan(catalog, given, sizes, isolation, run);
     const auto plan = of_cursor ? PlanCursor : PlanStatement;
@@ -99,14 +100,6 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
                                  : plan_exactly(given);
   };
   absl::StatusOr<PlannedPtr> plan = plan_with(types);
-  // An error's position, too, must come from the text as it was written.
-  if (!written.empty() && (!plan.ok() || MayGainFromConstants(**plan))) {
-    ASSIGN_OR_RETURN(const std::vector<syntax::Statement> own, syntax::Parse(written));
-    ASSIGN_OR_RETURN(PlannedStatement planned,
-                     PlanStatement(own.front(), catalog, types, sizes, isolation, run));
-    parsed->set_needs_constants();
-    return std::make_shared<const PlannedStatement>(std::move(planned));
-  }
   if (described == nullptr) return plan;
   // A new schema may suggest other parameter types, but the client sends the described ones.
   if (!plan.ok() || !std::ranges::equal((*plan)->parameters, described->parameters, SameType)) {
@@ -116,6 +109,27 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
   RETURN_IF_ERROR(of_cursor ? CheckColumns((*plan)->ColumnsWithoutKeys())
                             : CheckColumns((*plan)->plan->output));
   return plan;
+}
+
+PlannedPtr BoundStatement::CheckedPlan(uint64_t stamp, Isolation isolation,
+                                       const SessionFacts* session, Row* values) const {
+  if (stamp == 0 || of_cursor || statement != &parsed->statement()) return nullptr;
+  if (written != nullptr && !RunsTemplate(*this)) return nullptr;
+  Row* const literals = written != nullptr ? values : nullptr;
+  if (literals != nullptr) {
+    literals->reserve(3 * written->literals.values.size());  // Each may be read, and then fitted.
+    *literals = written->literals.values;
+  }
+  const Evaluation run{.parameters = literals != nullptr ? literals : &parameters,
+                       .session = session};
+  PlannedPtr plan =
+      parsed->CheckedPlan(stamp, types, isolation, session != nullptr ? &run : nullptr, literals);
+  if (plan == nullptr || described == nullptr) return plan;
+  // The sessions of the loop share the plan, but each has its own description.
+  const bool is_as_described =
+      std::ranges::equal(plan->parameters, described->parameters, SameType) &&
+      CheckColumns(plan->plan->output).ok();
+  return is_as_described ? plan : nullptr;
 }
 
 absl::Status BoundStatement::CheckColumns(const std::vector<OutputColumn>& columns) const {

@@ -38,12 +38,9 @@ struct BoundStatement {
   bool of_cursor = false;  // It is planned by PlanCursor().
   // For Statement::current_of. A replay uses this row, wherever the cursor has moved since.
   std::shared_ptr<const CursorRow> cursor_row = {};
-  std::string written = {};  // The client's text, if `parsed` is its template.
+  std::shared_ptr<WrittenText> written = {};  // The client's text, if `parsed` is its template.
 
-  static BoundStatement Of(ParsedStatementPtr parsed);
-  // Returns the template of a text with the text's integers as its parameters (text_template.h).
-  // Returns nullopt if the text must be parsed as it is.
-  static std::optional<BoundStatement> OfTemplate(const std::string& text, StatementCache* cache);
+  static BoundStatement Of(ParsedStatementPtr parsed, std::shared_ptr<WrittenText> written = {});
   // Returns the statement as the client wrote it.
   absl::string_view Text() const;
   BoundStatement Within(const syntax::Statement& inner) const;
@@ -53,8 +50,14 @@ struct BoundStatement {
   bool IsPlainSelect() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails. `session` helps estimates.
+  // For a template, `values` receives the parameters with which the plan must run.
   absl::StatusOr<PlannedPtr> Plan(const std::shared_ptr<const Catalog>& catalog, TableSizes* sizes,
-                                  Isolation isolation, const SessionFacts* session = nullptr) const;
+                                  Isolation isolation, const SessionFacts* session = nullptr,
+                                  Row* values = nullptr) const;
+  // Like Plan(), but returns only a plan that was checked under `stamp` (validity.h), or else null.
+  // Without `session`, the plan only describes the statement.
+  PlannedPtr CheckedPlan(uint64_t stamp, Isolation isolation, const SessionFacts* session,
+                         Row* values) const;
   // Fails with 0A000 if the statement was described with other names or types than `columns`.
   absl::Status CheckColumns(const std::vector<OutputColumn>& columns) const;
 };

@@ -119,7 +119,8 @@ void Decode(const proto::ForwardedDraws& in, SessionState* session) {
 // --- The statement ---
 
 void Encode(const BoundStatement& statement, proto::ForwardedStatement* out) {
-  out->set_text(statement.parsed->statement().text);
+  out->set_text(statement.written != nullptr ? std::string(statement.Text())
+                                             : statement.parsed->statement().text);
   out->set_prepared_in_sql(statement.statement != &statement.parsed->statement());
   for (const Type& type : statement.types) AppendType(type, out->add_types());
   out->set_parameters(EncodeRow(statement.parameters));

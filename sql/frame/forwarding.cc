@@ -77,7 +77,7 @@ forward::Reply ReplyWithError(const absl::Status& error) {
 }
 
 absl::StatusOr<forward::Request> Errand::MakeRequest(const BoundStatement& statement) {
-  size_t bytes = statement.parsed->statement().text.size();
+  size_t bytes = std::max(statement.parsed->statement().text.size(), statement.Text().size());
   for (const Datum& value : statement.parameters) bytes += value.bytes();
   if (bytes > forward::kBytesMax) return absl::ResourceExhaustedError("the statement is too large");
   forward::Request request;

@@ -187,6 +187,7 @@ void HideValuesOfPendingChecks(const Frame& frame) {
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
     : frame_(caller, query, caller->transaction()),
       transaction_(*caller->transaction()),
+      written_(query != nullptr ? query->written : nullptr),
       memory_(caller->memory_limits()),
       context_{.rows = &rows_,
                .session = &frame_,
@@ -217,9 +218,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   run->frame_.snapshot_ =
       calling != nullptr ? calling->snapshot_ : transaction.reader().query_snapshot();
   if (calling != nullptr) run->frame_.read_point_ = calling->read_point_;
-  CO_RETURN_IF_ERROR(transaction.reader().has_old_catalog()
-                         ? co_await UseRightsInForce(&run->frame_)
-                         : CheckIdentity(run->frame_));
+  if (transaction.reader().has_old_catalog())
+    CO_RETURN_IF_ERROR(co_await UseRightsInForce(&run->frame_));
   CO_RETURN_IF_ERROR(run->MakePlan(options));
   CountedTables& sizes = session.database.sizes();
   if (!options.planner && !sizes.AreSettled(run->plan().decisive_tables) &&
@@ -238,7 +238,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   // Transact() then starts again with a read-write transaction, before any row has been sent.
   if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
     co_return ReadOnlyViolation("a function that writes");
-  CO_RETURN_IF_ERROR(CheckRightsOf(plan, run->frame_));
+  CO_RETURN_IF_ERROR(run->CheckRightsOnce());
   if (!copied.ok() && ReadsStoredRows(plan)) co_return copied;
   CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
   if (TableLockWaits* const waits = TableLockWaitsFor(plan, *caller)) {
@@ -272,18 +272,18 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   co_return run;
 }
 
-absl::Status QueryRun::MakePlan(const QueryOptions& options) {
-  RETURN_IF_ERROR(CheckDatabaseExists(frame_));
+absl::Status QueryRun::PlanAndCheck(const QueryOptions& options) {
   const BoundStatement* const query = frame_.statement_;
+  ++frame_.session().database.statements().counts().checks;
   const int64_t heap_before = runtime::ThreadHeapBytes();
   if (options.planner) {
     ASSIGN_OR_RETURN(PlannedStatement plan, options.planner(frame_));
     RETURN_IF_ERROR(CheckParameterCount(query, plan.parameters.size()));
     plan_ = std::make_shared<const PlannedStatement>(std::move(plan));
   } else {
-    RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
     const auto plan_with = [&](TableSizes* sizes) {
-      return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation(), &frame_);
+      return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation(), &frame_,
+                         &context_.parameters);
     };
     ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
     if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
@@ -294,7 +294,33 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   // A new plan counts against the memory limit until the query ends, apart from its large values.
   const int64_t bytes =
       runtime::ThreadHeapBytes() - heap_before - static_cast<int64_t>(large_value_room);
-  if (bytes > 0) RETURN_IF_ERROR(memory_.Take(static_cast<size_t>(bytes)));
+  return bytes > 0 ? memory_.Take(static_cast<size_t>(bytes)) : absl::OkStatus();
+}
+
+absl::Status QueryRun::CheckRightsOnce() {
+  if (is_checked_) return absl::OkStatus();
+  RETURN_IF_ERROR(CheckRightsOf(*plan_, frame_));
+  const BoundStatement* const query = frame_.statement_;
+  if (query != nullptr && query->parsed != nullptr) query->parsed->NoteChecked(plan_, stamp_);
+  return absl::OkStatus();
+}
+
+absl::Status QueryRun::MakePlan(const QueryOptions& options) {
+  const BoundStatement* const query = frame_.statement_;
+  Validity& validity = frame_.session().validity;
+  stamp_ = validity.StampOf(frame_);
+  if (stamp_ == 0) {
+    RETURN_IF_ERROR(CheckIdentity(frame_));
+    RETURN_IF_ERROR(CheckDatabaseExists(frame_));
+    stamp_ = validity.Renew(frame_);
+  }
+  if (!options.planner) {
+    RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
+    plan_ = query->CheckedPlan(stamp_, transaction_.isolation(), &frame_, &context_.parameters);
+  }
+  is_checked_ = !options.planner && plan_ != nullptr &&
+                !transaction_.reader().HasUnfitIndexes(plan_->relations);
+  if (!is_checked_) RETURN_IF_ERROR(PlanAndCheck(options));
   frame_.set_plan(plan_.get());
   StatementTally& tally = frame_.session().tally;
   if (query != nullptr && tally.running != nullptr && query->parsed.get() == tally.running)
@@ -386,10 +412,15 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (plan_->changes_rows) HideValuesOfPendingChecks(frame_);
   transaction_.reader().UseSnapshot(outer);
   // Interrupted code may have stopped early without an error.
-  if (!batch.ok()) co_return WithoutHiddenValues(batch.status(), *plan_, frame_);
+  if (!batch.ok()) co_return Reported(batch.status());
   CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (first && rows_changed() > 0) NoteChanges();
   co_return batch;
+}
+
+absl::Status QueryRun::Reported(const absl::Status& error) const {
+  absl::Status shown = WithoutHiddenValues(error, *plan_, frame_);
+  return written_ != nullptr ? written_->WithOwnPosition(std::move(shown)) : shown;
 }
 
 std::string QueryRun::Tag(uint64_t rows_given) const {

@@ -33,7 +33,7 @@ struct QueryOptions {
   bool measure = false;                      // Count the rows and the time of each step.
 };
 
-// CheckRights() for the frame's user. QueryRun::Open() calls it for each run.
+// CheckRights() for the frame's user. QueryRun::Open() calls it once for each stamp (validity.h).
 absl::Status CheckRightsOf(const PlannedStatement& plan, const Frame& frame);
 
 // Makes the errors of the deferred checks show no values, if the frame's user or the session's
@@ -81,12 +81,18 @@ class QueryRun {
 
  private:
   absl::Status MakePlan(const QueryOptions& options);
+  // The part of MakePlan() that a stamp saves (validity.h).
+  absl::Status PlanAndCheck(const QueryOptions& options);
+  absl::Status CheckRightsOnce();
   void AnnounceTables(const QueryOptions& options);
   void Measure();
   void NoteChanges();
+  // Returns an error of the plan as the client may see it.
+  absl::Status Reported(const absl::Status& error) const;
 
   Frame frame_;
   SqlTransaction& transaction_;
+  const std::shared_ptr<const WrittenText> written_;  // See BoundStatement.
   PlannedPtr plan_;
   LoopRows rows_{&frame_, &transaction_, &frame_.read_point_};
   LoopRows newest_rows_{&frame_, &transaction_, /*read_point=*/nullptr};
@@ -96,6 +102,8 @@ class QueryRun {
   OpenPartitions partitions_{&context_};
   std::vector<StepFigures> figures_;
   std::unique_ptr<Cursor> cursor_;
+  uint64_t stamp_ = 0;
+  bool is_checked_ = false;  // The plan had passed all checks under `stamp_` before this run.
   bool started_ = false;
 };
 

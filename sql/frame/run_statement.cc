@@ -122,10 +122,16 @@ Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,
   SessionState& session = caller->session();
   Frame frame(caller, statement);
   if (!statement->IsQuery()) co_return co_await session.commands->Describe(&frame);
-  CO_RETURN_IF_ERROR(co_await LoadCatalog(&frame, statement));
-  CO_ASSIGN_OR_RETURN(const PlannedPtr plan,
-                      statement->Plan(frame.visible_catalog(), &session.database.sizes(),
-                                      Served(session.isolation())));
+  const Isolation isolation = Served(session.isolation());
+  Row unused;
+  PlannedPtr plan = statement->CheckedPlan(session.validity.StampOfNextQuery(frame), isolation,
+                                           /*session=*/nullptr, &unused);
+  if (plan == nullptr) {
+    ++session.database.statements().counts().checks;
+    CO_RETURN_IF_ERROR(co_await LoadCatalog(&frame, statement));
+    CO_ASSIGN_OR_RETURN(
+        plan, statement->Plan(frame.visible_catalog(), &session.database.sizes(), isolation));
+  }
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
   if (QueryRun::HasColumns(*plan)) description.columns = plan->ColumnsWithoutKeys();
   description.cursor_keys = plan->cursor_keys;
@@ -151,6 +157,12 @@ absl::StatusOr<std::shared_ptr<const ParsedText>> ParseShortText(const Frame& fr
   ASSIGN_OR_RETURN(auto parsed, frame.session().database.statements().Parse(text));
   RETURN_IF_ERROR(CheckDatabaseNames(*parsed, frame));
   return parsed;
+}
+
+absl::StatusOr<ClientText> ReadShortText(const Frame& frame, const std::string& text) {
+  ASSIGN_OR_RETURN(ClientText read, frame.session().database.statements().Read(text));
+  RETURN_IF_ERROR(CheckDatabaseNames(*read.parsed, frame));
+  return read;
 }
 
 Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> ParseText(Frame* frame, std::string text) {

@@ -36,6 +36,8 @@ inline constexpr size_t kLongText = 64 << 10;
 // Parses a text of at most kLongText bytes, or finds it in the loop's cache.
 absl::StatusOr<std::shared_ptr<const ParsedText>> ParseShortText(const Frame& frame,
                                                                  const std::string& text);
+// The same for a client's text, which may get a template (StatementCache::Read()).
+absl::StatusOr<ClientText> ReadShortText(const Frame& frame, const std::string& text);
 // Parses a longer text in the background, so that it can be cancelled meanwhile.
 runtime::Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> ParseText(Frame* frame,
                                                                            std::string text);

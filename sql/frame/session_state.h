@@ -27,6 +27,7 @@
 #include "sql/frame/transaction/route.h"
 #include "sql/frame/transaction/step_inputs.h"
 #include "sql/frame/transaction/transaction_block.h"
+#include "sql/frame/validity.h"
 #include "txn/gateway/timeline.h"
 
 namespace sql {
@@ -123,6 +124,7 @@ struct SessionState {
     std::shared_ptr<const Catalog> merged;
   };
   PresentRights present_rights;
+  Validity validity;
 
   // What the session has put into the audit trail (auditing.h).
   struct Audited {

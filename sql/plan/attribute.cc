@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "sql/expression/literals.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/types/collation.h"
-#include "sql/types/format.h"
 
 namespace sql {
 namespace {
@@ -15,14 +15,7 @@ struct SameNode {
   const Expression& b;
 
   bool operator()(const Constant& node) const {
-    if (a.type != b.type) return false;
-    const Datum& other = std::get<Constant>(b.node).value;
-    if (node.value.is_null() || other.is_null()) return node.value.is_null() == other.is_null();
-    if (other.kind() == Datum::Kind::kText) return node.value.text() == other.text();
-    if (Compare(a.type, node.value, other) != 0) return false;
-    // Equal values can still differ: 1.0 and 1.00, one day and 24 hours.
-    return other.kind() == Datum::Kind::kInteger ||
-           ToText(a.type, node.value, {}) == ToText(a.type, other, {});
+    return a.type == b.type && AreSameValues(a.type, node.value, std::get<Constant>(b.node).value);
   }
   bool operator()(const ColumnRef& node) const {
     return node.slot == std::get<ColumnRef>(b.node).slot;
@@ -128,6 +121,12 @@ bool Alike(const Expression& a, const Expression& b) {
 
 bool AlikeButForType(const Expression& a, const Expression& b) {
   if (&a == &b) return true;
+  if (IsConstant(a) && IsConstant(b)) {
+    for (const Expression* const side : {&a, &b}) {
+      if (const auto literals = OpenLiterals::Of(*side))
+        return a.type == b.type && literals->AreSame(a, b);
+    }
+  }
   if (a.node.index() != b.node.index()) return false;
   if (!std::visit(SameNode{a, b}, a.node)) return false;
   const std::vector<ExpressionPtr> parts = PartsOf(a);
@@ -162,7 +161,5 @@ bool EqualValuesMayDiffer(const Type& type) {
   }
   return type.collation && !type.collation->spec().deterministic;
 }
-
-bool IsConstant(const ExpressionPtr& expression) { return As<Constant>(expression) != nullptr; }
 
 }  // namespace sql

@@ -74,8 +74,6 @@ bool EqualValuesMayDiffer(const Type& type);
 inline bool IsVolatile(const ExpressionPtr& expression) {
   return VolatilityOf(*expression) == Volatility::kVolatile;
 }
-// Whether the expression is a Constant node.
-bool IsConstant(const ExpressionPtr& expression);
 
 }  // namespace sql
 

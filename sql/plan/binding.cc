@@ -4,10 +4,12 @@
 #include <functional>
 #include <string>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/expression/literals.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
@@ -34,6 +36,16 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       [this](uint32_t domain, const std::string& check, const ExpressionPtr& value) {
         return Use(BindDomainCheck(catalog_, domain, check, value));
       });
+}
+
+absl::StatusOr<ExpressionPtr> Binding::BindPlaceholder(const syntax::Literal& placeholder,
+                                                       int position) {
+  size_t number = 0;
+  if (literals_ == nullptr || !absl::SimpleAtoi(placeholder.text, &number) ||
+      number >= literals_->values().size()) {
+    return InternalError("a template is planned without its literals");
+  }
+  return literals_->Bind(number, position);
 }
 
 absl::StatusOr<ExpressionPtr> Binding::Use(absl::StatusOr<ExpressionPtr> bound) {

@@ -58,6 +58,10 @@ class Binding {
   Estimator& estimator() const { return *estimator_; }
   Resolver& resolver() { return resolver_; }
   ParameterTypes& parameters() { return parameters_; }
+  // Null unless the statement is a template. They must outlive the binding.
+  OpenLiterals* literals() const { return literals_; }
+  void set_literals(OpenLiterals* literals) { literals_ = literals; }
+  absl::StatusOr<ExpressionPtr> BindPlaceholder(const syntax::Literal& placeholder, int position);
 
   // Passes on an expression that was bound elsewhere, such as a default, and collects its traits.
   absl::StatusOr<ExpressionPtr> Use(absl::StatusOr<ExpressionPtr> bound);
@@ -198,6 +202,7 @@ class Binding {
   const std::unique_ptr<Estimator> estimator_;
   const Isolation isolation_;
   ParameterTypes parameters_;
+  OpenLiterals* literals_ = nullptr;
   Resolver resolver_;
   std::vector<AttributeInfo> attributes_;
   std::deque<std::string> names_;

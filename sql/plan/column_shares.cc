@@ -30,13 +30,16 @@ bool IsFixedInRun(const Expression& value) {
 
 // Returns nullopt if the value is not known before the statement runs.
 std::optional<Datum> ValueBeforeRun(const ExpressionPtr& value, const Evaluation& in) {
-  if (const Constant* const constant = As<Constant>(value)) return constant->value;
+  // A literal of a template is read as a parameter, so the plan gets an assumption and no pin.
+  if (const auto* const constant = std::get_if<Constant>(&value->node)) return constant->value;
   const auto is_missing = [&in](const Expression& part) {
     const auto* const parameter = std::get_if<ParameterRef>(&part.node);
     return parameter != nullptr &&
            (in.parameters == nullptr || parameter->index >= in.parameters->size() ||
             !IsHeldAs(part.type, (*in.parameters)[parameter->index]));
   };
+  if (const ParameterRef* const parameter = As<ParameterRef>(value))
+    return is_missing(*value) ? std::nullopt : std::optional((*in.parameters)[parameter->index]);
   if (!IsFixedInRun(*value) || AnyPart(*value, is_missing) ||
       (in.session == nullptr && VolatilityOf(*value) != Volatility::kImmutable))
     return std::nullopt;
@@ -168,7 +171,7 @@ double ColumnTest::Share(const Evaluation& in) const {
 
 bool ColumnTest::DependsOnRun() const {
   const auto varies = [](const ExpressionPtr& value) {
-    return !IsConstant(value) && IsFixedInRun(*value);
+    return !std::holds_alternative<Constant>(value->node) && IsFixedInRun(*value);
   };
   if (!values.empty())
     return (array || !column->common.empty()) && std::ranges::any_of(values, varies);

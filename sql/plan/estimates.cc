@@ -5,6 +5,7 @@
 
 #include "runtime/interrupt.h"
 #include "sql/expression/function.h"
+#include "sql/expression/literals.h"
 #include "sql/plan/partition_tree.h"
 
 namespace sql {
@@ -277,16 +278,18 @@ std::optional<double> Estimator::ShareByValues(const Known& known, const Express
   const bool reads_more = AnyPart(*condition, [&](const Expression& part) {
     if (const auto* const column = std::get_if<ColumnRef>(&part.node))
       return std::exchange(only, column->slot).value_or(column->slot) != column->slot;
-    return std::holds_alternative<ParameterRef>(part.node) ||
+    return (std::holds_alternative<ParameterRef>(part.node) && !IsConstant(part)) ||
            std::holds_alternative<VariableRef>(part.node);
   });
   if (reads_more || !only || !known.table.Has(*only) || Waits(*condition) ||
       VolatilityOf(*condition) != Volatility::kImmutable ||
       known.DistinctOf(*only - known.table.first) == 0)
     return std::nullopt;
-  const ExpressionPtr on_value = Rewrite(condition, [](const ExpressionPtr& part) {
+  ExpressionPtr on_value = Rewrite(condition, [](const ExpressionPtr& part) {
     return As<ColumnRef>(part) != nullptr ? MakeColumnRef(part->type, 0, {}) : nullptr;
   });
+  if (const auto literals = OpenLiterals::Within(*on_value))
+    on_value = literals->ForEstimate(on_value);
   const double share =
       ShareAmongListedValues(*known.StatisticsOf(*only - known.table.first), *on_value);
   evaluated_.emplace_back(condition, std::max(share, 1 / known.table.rows));

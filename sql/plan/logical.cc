@@ -281,6 +281,7 @@ AttributeSet OuterAttributesOf(const Subquery& subquery) {
 bool IsNeverNull(const Relation& relation, const Expression& expression) {
   if (const auto* constant = std::get_if<Constant>(&expression.node))
     return !constant->value.is_null();
+  if (IsConstant(expression)) return true;  // A literal of a template.
   const auto* const column = std::get_if<ColumnRef>(&expression.node);
   return column != nullptr && relation.attributes.Has(column->slot) &&
          std::visit(NeverNull{column->slot}, relation.node);

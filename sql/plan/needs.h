@@ -1,7 +1,7 @@
 // Need: a privilege without which a plan must not run.
 //
 // The binder records the needs and does not check them, so that roles can share a plan and a
-// REVOKE need not reach any cache. CheckRights() checks them before each run.
+// REVOKE need not reach any cache. CheckRights() checks them for each user and catalog.
 #ifndef SQL_PLAN_NEEDS_H_
 #define SQL_PLAN_NEEDS_H_
 

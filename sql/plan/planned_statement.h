@@ -12,6 +12,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/expression/function.h"
+#include "sql/expression/literals.h"
 #include "sql/plan/column_masks.h"
 #include "sql/plan/column_shares.h"
 #include "sql/plan/needs.h"
@@ -71,6 +72,8 @@ struct PlannedStatement {
   bool for_one_user = false;
   std::vector<TableId> decisive_tables;  // Their statistics have chosen an index or a join order.
   std::vector<Assumption> assumptions;   // For other parameters, another plan may be better.
+  // For a template: they test the literals of a text, and turn them into the plan's parameters.
+  std::vector<LiteralStep> literal_steps;
   std::vector<CursorKey> cursor_keys;
 
   std::vector<OutputColumn> ColumnsWithoutKeys() const {

@@ -32,6 +32,29 @@ bool ReadsOneKey(const Plan& plan) {
   return scan != nullptr && ReadsOneRow(*scan);
 }
 
+// Whether the plan reads, locks or changes one row by its primary key, and reads nothing else. No
+// estimate can change such a plan.
+bool UsesOneKey(const Plan& plan) {
+  if (const auto* update = std::get_if<UpdatePlan>(&plan.node)) return UsesOneKey(*update->input);
+  if (const auto* remove = std::get_if<DeletePlan>(&plan.node)) return UsesOneKey(*remove->input);
+  if (const auto* lock = std::get_if<LockRowsPlan>(&plan.node)) return UsesOneKey(*lock->input);
+  if (const auto* project = std::get_if<ProjectPlan>(&plan.node))
+    return UsesOneKey(*project->input);
+  return ReadsOneKey(plan);
+}
+
+// Records for which other parameters or literals the estimates of the plan are good enough.
+void KeepEstimates(PlannedStatement* planned, Binding* binding) {
+  planned->decisive_tables = binding->estimator().DecisiveTables();
+  if (UsesOneKey(*planned->plan) && binding->inline_subqueries().empty() &&
+      planned->changes.empty()) {
+    return;
+  }
+  planned->assumptions = binding->estimator().TakeAssumptions();
+  if (binding->literals() != nullptr && !planned->decisive_tables.empty())
+    binding->literals()->PinEstimated();
+}
+
 // Fails if the type of a parameter could not be inferred.
 absl::Status CheckParameters(const std::vector<Type>& types, size_t count) {
   for (size_t i = 0; i < std::max(count, types.size()); ++i) {
@@ -107,8 +130,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                          std::back_inserter(planned.relations));
   std::ranges::set_difference(binding->related(), binding->relations(),
                               std::back_inserter(planned.related));
-  planned.decisive_tables = binding->estimator().DecisiveTables();
-  if (!planned.single_read) planned.assumptions = binding->estimator().TakeAssumptions();
+  KeepEstimates(&planned, binding);
   return planned;
 }
 
@@ -167,6 +189,20 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
   const Catalog& tables = *catalog;
   Binding binding(tables, std::move(parameters), sizes, isolation, run);
   return PlanWritten(statement, &binding, std::move(catalog));
+}
+
+absl::StatusOr<PlannedStatement> PlanTemplate(const syntax::Statement& statement,
+                                              std::shared_ptr<const Catalog> catalog, Row* literals,
+                                              TableSizes* sizes, Isolation isolation,
+                                              const SessionFacts* session) {
+  const auto open = std::make_shared<OpenLiterals>(*literals);
+  Binding binding(*catalog, {}, sizes, isolation,
+                  {.parameters = &open->values(), .session = session});
+  binding.set_literals(open.get());
+  ASSIGN_OR_RETURN(PlannedStatement planned, PlanWritten(statement, &binding, std::move(catalog)));
+  planned.literal_steps = open->TakeSteps();
+  *literals = open->values();
+  return planned;
 }
 
 absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,

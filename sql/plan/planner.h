@@ -25,6 +25,13 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                Isolation isolation = Isolation::kSerializable,
                                                const Evaluation& run = {});
 
+// Plans the tree of a template as the text with these literals would be planned. On success, it
+// appends the other parameters of the plan to `literals`. An error may not be that of the text.
+absl::StatusOr<PlannedStatement> PlanTemplate(const syntax::Statement& statement,
+                                              std::shared_ptr<const Catalog> catalog, Row* literals,
+                                              TableSizes* sizes, Isolation isolation,
+                                              const SessionFacts* session);
+
 // Like PlanStatement(), but adds PlannedStatement::cursor_keys if the query is updatable.
 absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
                                             std::shared_ptr<const Catalog> catalog,

@@ -153,9 +153,17 @@ Task<absl::StatusOr<BoundStatement>> Guests::Visit::Prepare() {
   for (const std::string& id : request_.ids()) {
     CO_ASSIGN_OR_RETURN(ids_.emplace_back(), txn::DecodeTransactionId(id));
   }
-  CO_ASSIGN_OR_RETURN(const auto parsed,
-                      co_await ParseText(&guest_.base, request_.statement().text()));
-  co_return forward::Decode(request_.statement(), *parsed);
+  const std::string& text = request_.statement().text();
+  ClientText read;
+  if (text.size() <= kLongText && request_.statement().types().empty()) {
+    CO_ASSIGN_OR_RETURN(read, ReadShortText(guest_.base, text));
+  } else {
+    CO_ASSIGN_OR_RETURN(read.parsed, co_await ParseText(&guest_.base, text));
+  }
+  CO_ASSIGN_OR_RETURN(BoundStatement statement,
+                      forward::Decode(request_.statement(), *read.parsed));
+  statement.written = std::move(read.written);
+  co_return statement;
 }
 
 void Guests::Visit::BeginAttempt() {

@@ -144,24 +144,27 @@ Task<absl::Status> RequestRunner::RunReplicationCommand(std::string text, Result
   co_return status;
 }
 
-Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> RequestRunner::Parse(std::string text) {
-  std::shared_ptr<const ParsedText> parsed;
-  if (text.size() <= kLongText) {
-    CO_ASSIGN_OR_RETURN(parsed, ParseShortText(base_, text));
+Task<absl::StatusOr<ClientText>> RequestRunner::Parse(std::string text, bool passing) {
+  ClientText read;
+  if (text.size() > kLongText) {
+    CO_RETURN_IF_ERROR(co_await Bounded(ParseLongText(&base_, std::move(text), &read.parsed)));
+  } else if (passing && !lacks_defaults_) {
+    CO_ASSIGN_OR_RETURN(read, ReadShortText(base_, text));
   } else {
-    CO_RETURN_IF_ERROR(co_await Bounded(ParseLongText(&base_, std::move(text), &parsed)));
+    CO_ASSIGN_OR_RETURN(read.parsed, ParseShortText(base_, text));
   }
-  if (lacks_defaults_) CO_RETURN_IF_ERROR(co_await Bounded(CatchUpOnDefaults(parsed.get())));
-  co_return parsed;
+  if (lacks_defaults_) CO_RETURN_IF_ERROR(co_await Bounded(CatchUpOnDefaults(read.parsed.get())));
+  co_return read;
 }
 
 Task<absl::Status> RequestRunner::RunText(std::string text, StatementLog* log, ResultSink* sink) {
-  StatementCache& cache = session_.database.statements();
-  if (const auto one = lacks_defaults_ ? std::nullopt : BoundStatement::OfTemplate(text, &cache)) {
-    log->Announce(*one->statement);
-    CO_RETURN_IF_ERROR(co_await RunOne(&*one, sink));
+  CO_ASSIGN_OR_RETURN(ClientText read, co_await Parse(std::move(text), /*passing=*/true));
+  const std::shared_ptr<const ParsedText>& parsed = read.parsed;
+  if (read.written != nullptr) {
+    const BoundStatement one = BoundStatement::Of(parsed->front(), std::move(read.written));
+    log->Announce(*one.statement);
+    CO_RETURN_IF_ERROR(co_await RunOne(&one, sink));
   } else {
-    CO_ASSIGN_OR_RETURN(const auto parsed, co_await Parse(std::move(text)));
     if (parsed->empty()) co_return co_await sink->Complete("");
     for (const ParsedStatementPtr& each : *parsed) log->Announce(each->statement());
     session_.request.atomic = parsed->size() > 1;

@@ -43,7 +43,8 @@ class RequestRunner {
   void BeginStatement(absl::string_view text);
   // On a standby, call it next. It finds out whether the cluster has been promoted.
   runtime::Task<void> LookForPromotion();
-  runtime::Task<absl::StatusOr<std::shared_ptr<const ParsedText>>> Parse(std::string text);
+  // A text that is `passing` may get a template, and is not kept before it has come again.
+  runtime::Task<absl::StatusOr<ClientText>> Parse(std::string text, bool passing);
   // Runs `work` so that Cancel() and statement_timeout end it.
   runtime::Task<absl::Status> Bounded(runtime::Task<absl::Status> work);
   // Fails an explicit block and rolls back an implicit one.

@@ -103,15 +103,16 @@ Task<absl::Status> Session::Prepare(std::string name, std::string text,
   requests.BeginStatement(text);
   if (name.empty()) statements.Close(name);
   CO_RETURN_IF_ERROR(statements.CheckNameFree(name));
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const ParsedText> parsed,
-                      co_await requests.Parse(text));
+  CO_ASSIGN_OR_RETURN(const ClientText read,
+                      co_await requests.Parse(text, name.empty() && parameters.empty()));
   co_return co_await requests.Bounded(statements.Prepare(
-      requests.frame(), std::move(name), std::move(text), parsed.get(), std::move(parameters)));
+      requests.frame(), std::move(name), std::move(text), &read, std::move(parameters)));
 }
 
 Task<absl::Status> Session::Revalidate(std::string name) {
   RequestRunner& requests = parts_->requests;
   CO_ASSIGN_OR_RETURN(PreparedPtr statement, parts_->commands.statements().Find(name));
+  if (IsStillValid(*requests.frame(), *statement)) co_return absl::OkStatus();
   co_return co_await requests.Bounded(RevalidatePrepared(requests.frame(), std::move(statement)));
 }
 

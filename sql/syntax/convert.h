@@ -79,6 +79,7 @@ class Conversion {
   std::optional<CurrentOf> current_of = {};  // Likewise.
   // Null outside the body of a routine.
   VariableFinder find_variable = nullptr;
+  LiteralEditor edit_literal = nullptr;
   std::map<Name, VariableUse> variables = {};  // What it has found.
 
  private:

@@ -15,8 +15,11 @@ using Converted = absl::StatusOr<ExpressionPtr>;
 
 Converted FromConstant(const PgQuery__AConst& constant, Conversion* conversion) {
   const int position = conversion->At(constant.location);
-  const auto literal = [position](Literal::Kind kind, std::string text) {
-    return MakeExpression(Literal{.kind = kind, .text = std::move(text)}, position);
+  const auto literal = [&](Literal::Kind kind, std::string text) {
+    Literal made{.kind = kind, .text = std::move(text)};
+    if (conversion->edit_literal && constant.location >= 0)
+      conversion->edit_literal(static_cast<size_t>(constant.location), &made);
+    return MakeExpression(std::move(made), position);
   };
   switch (constant.val_case) {
     case PG_QUERY__A__CONST__VAL_IVAL:

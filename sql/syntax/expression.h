@@ -38,10 +38,19 @@ struct TypeName {
 };
 
 struct Literal {
-  enum class Kind : uint8_t { kNull, kBoolean, kInteger, kNumber, kString, kBitString };
+  enum class Kind : uint8_t {
+    kNull,
+    kBoolean,
+    kInteger,
+    kNumber,
+    kString,
+    kBitString,
+    kPlaceholder
+  };
   Kind kind = Kind::kNull;
   // The literal as written. kInteger is for integers that fit in 32 bits, and kNumber for all other
-  // numbers. A kBoolean is "true" or "false".
+  // numbers. A kBoolean is "true" or "false". A kPlaceholder stands for a value of a template
+  // (text_template.h), and has the number of that value.
   std::string text = {};
 };
 

@@ -30,7 +30,7 @@ Fingerprint FingerprintOf(std::string_view statement, int parameters) {
   Lexeme last{kBlank, {}};
   bool after_blank = false;
   bool is_cut = false;
-  bool in_keys = false;  // In the list of ORDER BY or GROUP BY, where a number names a column.
+  ColumnNumbers column_numbers;
   const absl::string_view whole(statement.data(), statement.size());
   std::optional<bool> names_secret;  // Few statements need it.
   while (!statement.empty()) {
@@ -40,7 +40,7 @@ Fingerprint FingerprintOf(std::string_view statement, int parameters) {
       after_blank = last.kind != kBlank;
       continue;
     }
-    const bool is_key = in_keys && (last.IsWord("by") || last.text == ",");
+    const bool is_key = column_numbers.Pass(last, next);
     bool is_constant = next.kind == kString || (next.kind == kNumber && !is_key);
     // The value of a secret setting may be written as a name.
     if ((next.kind == kWord || next.kind == kQuotedName) &&
@@ -48,8 +48,6 @@ Fingerprint FingerprintOf(std::string_view statement, int parameters) {
       if (!names_secret) names_secret = WithoutSecretSettings(whole) != whole;
       is_constant = *names_secret;
     }
-    in_keys =
-        next.IsWord("by") || (in_keys && next.text != "(" && next.text != ")" && next.text != "[");
     const bool is_value = is_constant || next.kind == kParameter;
     hash = HashLexeme(hash, is_value ? "'" : next.text, next.kind == kWord);
     is_cut |= result.text.size() + (is_constant ? 0 : next.text.size()) >= Fingerprint::kTextMax;

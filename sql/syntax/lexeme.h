@@ -24,6 +24,22 @@ struct Lexeme {
 // minus belongs to a number.
 Lexeme FirstLexeme(std::string_view text, const Lexeme& last);
 
+// Finds the places in ORDER BY and GROUP BY at which a number names a column.
+class ColumnNumbers {
+ public:
+  // Call it with each lexeme that is no blank, and the one before. Returns whether `next` is at
+  // such a place.
+  bool Pass(const Lexeme& last, const Lexeme& next) {
+    const bool begins_key = in_keys_ && (last.text == "," || last.IsWord("by"));
+    in_keys_ = (next.text.size() == 2 && next.IsWord("by")) ||
+               (in_keys_ && next.text != "(" && next.text != ")" && next.text != "[");
+    return begins_key;
+  }
+
+ private:
+  bool in_keys_ = false;
+};
+
 }  // namespace sql::syntax
 
 #endif  // SQL_SYNTAX_LEXEME_H_

@@ -56,12 +56,13 @@ size_t SkipBlanks(absl::string_view text, size_t position) {
 }
 
 absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_view text,
-                                      const VariableFinder& finder) {
+                                      const VariableFinder& finder, const LiteralEditor& editor) {
   const size_t start = SkipBlanks(text, raw.stmt_location);
   const size_t end = raw.stmt_len == 0 ? text.size() : raw.stmt_location + raw.stmt_len;
   const absl::string_view own = absl::StripTrailingAsciiWhitespace(text.substr(start, end - start));
   Conversion conversion(static_cast<int>(start), own.size());
   conversion.find_variable = finder;
+  conversion.edit_literal = editor;
   ASSIGN_OR_RETURN(Statement::Node node, ToStatement(raw.stmt, own, &conversion));
   return Statement{.node = std::move(node),
                    .text = std::string(own),
@@ -73,13 +74,14 @@ absl::StatusOr<Statement> ToStatement(const PgQuery__RawStmt& raw, absl::string_
 
 // The grammar reads `shown`, which is `text` or has blanks in place of a part of it.
 absl::StatusOr<std::vector<Statement>> ParseAs(absl::string_view text, const std::string& shown,
-                                               const VariableFinder& finder) {
+                                               const VariableFinder& finder,
+                                               const LiteralEditor& editor = nullptr) {
   RETURN_IF_ERROR(CheckNesting(shown));
   ASSIGN_OR_RETURN(const PgTree tree, PgTree::Parse(shown));
   std::vector<Statement> statements;
   statements.reserve(tree.statements().size());
   for (const PgQuery__RawStmt* raw : tree.statements()) {
-    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, text, finder));
+    ASSIGN_OR_RETURN(Statement statement, ToStatement(*raw, text, finder, editor));
     statements.push_back(std::move(statement));
   }
   return statements;
@@ -130,6 +132,12 @@ absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text, const Varia
   RETURN_IF_ERROR(CheckSource(text));
   if (auto statements = ParseWithLiteralRows(text, finder)) return *std::move(statements);
   return ParseAs(text, std::string(text), finder);
+}
+
+absl::StatusOr<std::vector<Statement>> ParseAndEditLiterals(absl::string_view text,
+                                                            const LiteralEditor& editor) {
+  RETURN_IF_ERROR(CheckSource(text));
+  return ParseAs(text, std::string(text), /*finder=*/nullptr, editor);
 }
 
 absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text) {

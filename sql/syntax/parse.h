@@ -25,6 +25,11 @@ using VariableFinder = std::function<VariableUse(const Name& name)>;
 // Parses a text in the body of a routine. Statement::parameters does not count the variables.
 absl::StatusOr<std::vector<Statement>> Parse(absl::string_view text, const VariableFinder& finder);
 
+// Gets each literal with its offset in the text, and may change it before it enters the tree.
+using LiteralEditor = std::function<void(size_t start, Literal* literal)>;
+absl::StatusOr<std::vector<Statement>> ParseAndEditLiterals(absl::string_view text,
+                                                            const LiteralEditor& editor);
+
 // Parses a single expression, such as a default or a check stored in the catalog.
 absl::StatusOr<ExpressionPtr> ParseExpression(absl::string_view text);
 

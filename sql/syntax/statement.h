@@ -431,6 +431,14 @@ struct Statement {
   std::optional<CurrentOf> current_of = {};
 };
 
+// Whether the statement is SELECT, INSERT, UPDATE, DELETE or MERGE.
+inline bool IsQuery(const Statement& statement) {
+  const Statement::Node& node = statement.node;
+  return std::holds_alternative<Select>(node) || std::holds_alternative<Insert>(node) ||
+         std::holds_alternative<Update>(node) || std::holds_alternative<Delete>(node) ||
+         std::holds_alternative<Merge>(node);
+}
+
 }  // namespace sql::syntax
 
 #endif  // SQL_SYNTAX_STATEMENT_H_

@@ -2,102 +2,167 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstddef>
-#include <initializer_list>
+#include <cstdint>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "sql/syntax/lexeme.h"
+#include "sql/syntax/parse.h"
+#include "sql/types/format.h"
+#include "sql/types/utf8.h"
 
 namespace sql::syntax {
 
 namespace {
 
-constexpr size_t kTemplateBytesMax = 1000;
-// With more digits, a literal may be a bigint.
-constexpr size_t kIntegerDigitsMax = 9;
+// A text with more is a bulk load, whose rows Parse() reads quickly (literal_rows.h).
+constexpr size_t kTemplateLiteralsMax = 2000;
 
-bool IsAnyWord(const Lexeme& lexeme, std::initializer_list<const char*> words) {
-  return std::ranges::any_of(words, [&lexeme](const char* word) { return lexeme.IsWord(word); });
+bool BeginsQuery(const Lexeme& first) {
+  static constexpr const char* kWords[] = {"select", "insert", "update", "delete",
+                                           "with",   "merge",  "values"};
+  return first.text == "(" ||
+         std::ranges::any_of(kWords, [&first](const char* word) { return first.IsWord(word); });
 }
 
-// Follows the lexemes of a statement, and knows where a parameter may stand for a constant.
-class ValuePlaces {
- public:
-  // Takes the next lexeme that is no blank.
-  void Pass(const Lexeme& next) {
-    const bool is_operator = next.kind == Lexeme::Kind::kSign &&
-                             std::string_view("=<>!+-").find(next.text) != std::string_view::npos;
-    const bool after_name =
-        last_.kind == Lexeme::Kind::kWord || last_.kind == Lexeme::Kind::kQuotedName;
-    after_operator_ = is_operator && (after_name || after_operator_);
-    if (next.text == "(") ++depth_;
-    if (next.text == ")") --depth_;
-    if (next.kind == Lexeme::Kind::kWord) {
-      if (depth_ == 0) in_values_ = next.IsWord("values");
-      ends_between_ = in_between_ && next.IsWord("and");
-      in_between_ = next.IsWord("between") || (in_between_ && !ends_between_);
-    }
-    last_ = next;
+// Returns nullopt for a string with a prefix, in dollar quotes, or without an end.
+std::optional<Datum> ValueOfString(std::string_view written) {
+  if (written.front() != '\'') return std::nullopt;
+  std::string content;
+  for (size_t at = 1; at < written.size();) {
+    const size_t quote = written.find('\'', at);
+    if (quote == std::string_view::npos) break;
+    const bool is_last = quote + 1 == written.size();
+    content.append(written, at, quote - at + (is_last ? 0 : 1));
+    if (is_last) return Datum(std::move(content));
+    at = quote + 2;
   }
+  return std::nullopt;
+}
 
-  bool TakesValue() const {
-    if (in_values_ && depth_ == 1 && (last_.text == "(" || last_.text == ",")) return true;
-    return after_operator_ || last_.IsWord("between") || (ends_between_ && last_.IsWord("and"));
+// Returns nullopt for a malformed number, and for the one integer whose digits alone are a bigint.
+std::optional<Datum> ValueOfNumber(std::string_view written) {
+  int64_t integer = 0;
+  const auto [end, error] = std::from_chars(written.begin(), written.end(), integer);
+  if (error == std::errc() && end == written.end())
+    return integer == INT32_MIN ? std::nullopt : std::optional(Datum(integer));
+  if (!absl::ascii_isdigit(written.back()) && written.back() != '.') return std::nullopt;
+  absl::StatusOr<Datum> decimal = FromText(kNumericType, {written.data(), written.size()}, {});
+  return decimal.ok() ? std::optional(*std::move(decimal)) : std::nullopt;
+}
+
+char LetterOfType(const Datum& value) {
+  if (value.kind() != Datum::Kind::kInteger) return value.kind() == Datum::Kind::kText ? 's' : 'n';
+  return value.integer() >= INT32_MIN && value.integer() <= INT32_MAX ? 'i' : 'b';
+}
+
+// A minus may change how the grammar reads the tokens around it, as in -1::text and a !=-1. It
+// cannot where the number is a whole item of a list.
+bool IsWholeItem(const Lexeme& last, std::string_view rest) {
+  const size_t next = rest.find_first_not_of(' ');
+  return (last.text == "(" || last.text == ",") && next != std::string_view::npos &&
+         (rest[next] == ',' || rest[next] == ')');
+}
+
+// Whether the grammar has read the literal as the scanner has.
+bool IsReadAs(const Literal& literal, std::string_view written, const Datum& value) {
+  switch (literal.kind) {
+    case Literal::Kind::kString:
+      return value.kind() == Datum::Kind::kText && literal.text == value.text();
+    case Literal::Kind::kInteger:
+      return value.kind() == Datum::Kind::kInteger && literal.text == absl::StrCat(value.integer());
+    case Literal::Kind::kNumber:
+      return literal.text == written;
+    default:
+      return false;
   }
-  const Lexeme& last() const { return last_; }
-
- private:
-  Lexeme last_;
-  int depth_ = 0;
-  bool in_values_ = false;
-  bool after_operator_ = false;  // A name and an operator came last.
-  bool in_between_ = false;      // BETWEEN has come, and its AND has not.
-  bool ends_between_ = false;    // The last word was the AND of a BETWEEN.
-};
-
-// Replaces the constant, unless it is no small integer.
-bool AddParameter(std::string_view constant, TextTemplate* result) {
-  // A minus without a blank before it may be the end of an operator, as in `a !=-1`.
-  const bool negative = constant.starts_with('-');
-  if (negative && std::string_view(" (,").find(result->text.back()) == std::string_view::npos)
-    return false;
-  if (constant.size() > kIntegerDigitsMax + (negative ? 1 : 0)) return false;
-  const char* const end = constant.end();
-  if (std::from_chars(constant.begin(), end, result->values.emplace_back()).ptr != end)
-    return false;
-  absl::StrAppend(&result->text, "$", result->values.size());
-  return true;
 }
 
 }  // namespace
 
 std::optional<TextTemplate> TemplateOf(std::string_view text) {
   using enum Lexeme::Kind;
-  if (text.size() > kTemplateBytesMax) return std::nullopt;
-  TextTemplate result;
-  ValuePlaces places;
-  while (!text.empty()) {
-    const Lexeme& last = places.last();
-    const Lexeme next = FirstLexeme(text, last);
-    text.remove_prefix(next.text.size());
-    if (next.kind == kString || next.kind == kParameter) return std::nullopt;
-    if (next.kind == kNumber && !last.IsWord("limit")) {
-      if (!places.TakesValue() || !AddParameter(next.text, &result)) return std::nullopt;
-    } else {
-      result.text += next.text;
+  TextTemplate made;
+  ColumnNumbers column_numbers;
+  Lexeme last;
+  size_t copied = 0;  // The key has the text up to here.
+  for (size_t at = 0; at < text.size();) {
+    if (text[at] == ' ') {
+      ++at;
+      continue;
     }
+    const Lexeme next = FirstLexeme(text.substr(at), last);
+    const size_t start = std::exchange(at, at + next.text.size());
     if (next.kind == kBlank) continue;
-    if (last.kind == kBlank && !IsAnyWord(next, {"select", "insert", "update", "delete"}))
-      return std::nullopt;
-    // These clauses compare expressions with each other, and $1 differs from $2.
-    if (IsAnyWord(next, {"group", "distinct", "conflict", "over"})) return std::nullopt;
-    // A cast binds tighter than a minus, and only a parameter can have a subscript or a field.
-    if (last.kind == kNumber && (next.text == ":" || next.text == "[" || next.text == "."))
-      return std::nullopt;
-    places.Pass(next);
+    if (next.kind == kParameter || last.text == ";") return std::nullopt;
+    if (last.kind == kBlank && !BeginsQuery(next)) return std::nullopt;
+    const bool names_column = column_numbers.Pass(last, next);
+    const Lexeme before = std::exchange(last, next);
+    if (next.kind != kString && (next.kind != kNumber || names_column)) continue;
+    std::optional<Datum> value =
+        next.kind == kString ? ValueOfString(next.text) : ValueOfNumber(next.text);
+    if (!value) continue;
+    if (made.values.size() == kTemplateLiteralsMax) return std::nullopt;
+    if (made.values.empty()) {
+      made.key.reserve(text.size() + 16);
+      made.values.reserve(8);
+      made.places.reserve(8);
+    }
+    made.key.append(text, copied, start - copied);
+    if (next.text[0] == '-' && !IsWholeItem(before, text.substr(at))) made.key += '-';
+    made.key += '\0';
+    made.key += LetterOfType(*value);
+    made.values.push_back(*std::move(value));
+    made.places.push_back({start, next.text.size()});
+    copied = at;
   }
-  if (result.values.empty()) return std::nullopt;
-  return result;
+  // A valid text has no zero byte, so a key cannot be mistaken for another.
+  if (made.values.empty() || !CheckText({text.data(), text.size()}).ok()) return std::nullopt;
+  made.key.append(text, copied);
+  return made;
+}
+
+std::optional<Statement> TemplateSample::Parse(const std::string& text, const TextTemplate& made) {
+  places_ = made.places;
+  const auto spelling = [&](size_t number) {
+    return std::string_view(text).substr(places_[number].start, places_[number].size);
+  };
+  std::vector<bool> varies(places_.size());
+  const auto replace = [&](size_t start, Literal* literal) {
+    const auto place = std::ranges::lower_bound(places_, start, {}, &TextTemplate::Place::start);
+    if (place == places_.end() || place->start != start) return;
+    const auto number = static_cast<size_t>(place - places_.begin());
+    if (!IsReadAs(*literal, spelling(number), made.values[number])) return;
+    varies[number] = true;
+    *literal = {.kind = Literal::Kind::kPlaceholder, .text = absl::StrCat(number)};
+  };
+  absl::StatusOr<std::vector<Statement>> statements = ParseAndEditLiterals(text, replace);
+  if (!statements.ok() || statements->size() != 1) return std::nullopt;
+  for (size_t i = 0; i < varies.size(); ++i) {
+    if (!varies[i]) fixed_.emplace_back(i, spelling(i));
+  }
+  Statement& statement = statements->front();
+  bytes_before_ = static_cast<size_t>(statement.position);
+  bytes_after_ = text.size() - bytes_before_ - statement.text.size();
+  return std::move(statement);
+}
+
+bool TemplateSample::Fits(std::string_view text, const TextTemplate& made) const {
+  return std::ranges::all_of(fixed_, [&](const auto& fixed) {
+    const TextTemplate::Place& place = made.places[fixed.first];
+    return text.substr(place.start, place.size) == fixed.second;
+  });
+}
+
+std::string_view TemplateSample::StatementIn(std::string_view text) const {
+  return text.substr(bytes_before_, text.size() - bytes_before_ - bytes_after_);
+}
+
+int TemplateSample::PositionIn(const TextTemplate& made, int position) const {
+  const size_t offset = bytes_before_ + static_cast<size_t>(position);
+  for (size_t i = 0; i < places_.size() && places_[i].start < offset; ++i)
+    position += static_cast<int>(made.places[i].size) - static_cast<int>(places_[i].size);
+  return position;
 }
 
 }  // namespace sql::syntax

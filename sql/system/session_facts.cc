@@ -57,7 +57,8 @@ Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
 
 Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
   const BoundStatement& statement = frame->ClientStatement();
-  if (!statement.written.empty()) co_return Datum(syntax::WithoutSecretSettings(statement.written));
+  if (statement.written != nullptr)
+    co_return Datum(syntax::WithoutSecretSettings(statement.written->text));
   // No statement of the client is running when a commit fires the deferred triggers of a text.
   const std::string* const source = statement.parsed->source();
   co_return Datum(source != nullptr ? syntax::WithoutSecretSettings(*source)

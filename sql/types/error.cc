@@ -238,6 +238,13 @@ absl::Status At(int position, absl::Status error) {
   return WithFields(std::move(error), report);
 }
 
+absl::Status MovedTo(int position, absl::Status error) {
+  if (error.ok() || !error.GetPayload(kPayload)) return error;
+  ErrorReport report = ReportOf(error);
+  report.position = position;
+  return WithFields(std::move(error), report);
+}
+
 absl::Status WithContext(absl::Status error, absl::string_view line) {
   if (error.ok() || line.empty() || !error.GetPayload(kPayload)) return error;
   ErrorReport report = ReportOf(error);

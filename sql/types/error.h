@@ -166,6 +166,8 @@ bool IsWarning(absl::string_view sqlstate);
 bool HasState(const absl::Status& error, absl::string_view sqlstate);
 // Adds `position` to an SQL error that has no position yet.
 absl::Status At(int position, absl::Status error);
+// Like At(), but replaces a position that the error has.
+absl::Status MovedTo(int position, absl::Status error);
 // Adds a line to the context of an SQL error. Errors of lower layers stay as they are.
 absl::Status WithContext(absl::Status error, absl::string_view line);
 // Says that an error comes from `query`, which a routine has run. If the error has a position in

@@ -32,7 +32,10 @@ Task<absl::StatusOr<PreparedPtr>> MakePrepared(Frame* frame, BoundStatement boun
   StatementDescription description;
   if (bound.parsed != nullptr) {
     CO_ASSIGN_OR_RETURN(description, co_await DescribeStatement(frame, &bound));
-    if (bound.IsQuery()) statement->checked_with = frame->visible_catalog();
+    if (bound.IsQuery()) {
+      statement->checked_with = frame->visible_catalog();
+      statement->stamp = frame->session().validity.StampOf(*frame);
+    }
     // CREATE TABLE AS binds its query again when it runs, and must not infer other types then.
     if (std::holds_alternative<syntax::SchemaChange>(bound.statement->node)) {
       bound.types = description.parameters;
@@ -60,9 +63,14 @@ Task<absl::Status> RevalidatePrepared(Frame* frame, PreparedPtr statement) {
   const bool checks_columns = bound.IsQuery() && !session.ReadOptions().time.is_past();
   const bool has_defined_types = HasDefinedType(bound.described->parameters);
   if (!checks_columns && !has_defined_types) co_return absl::OkStatus();
+  ++session.database.statements().counts().checks;
   CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, &bound));
   const std::shared_ptr<const Catalog>& catalog = frame->visible_catalog();
-  if (statement->checked_with.lock() == catalog) co_return absl::OkStatus();
+  const uint64_t stamp = session.validity.StampOf(*frame);
+  if (statement->checked_with.lock() == catalog) {
+    statement->stamp = stamp;
+    co_return absl::OkStatus();
+  }
   if (bound.IsQuery()) {
     CO_RETURN_IF_ERROR(
         bound.Plan(catalog, &session.database.sizes(), Served(session.isolation())).status());
@@ -73,7 +81,17 @@ Task<absl::Status> RevalidatePrepared(Frame* frame, PreparedPtr statement) {
                              .columns = bound.described->columns});
   }
   statement->checked_with = catalog;
+  statement->stamp = stamp;
   co_return absl::OkStatus();
+}
+
+bool IsStillValid(const Frame& frame, const PreparedStatement& statement) {
+  const BoundStatement& bound = statement.bound;
+  if (bound.parsed == nullptr) return true;
+  if (frame.block().failed() || BorrowsColumns(*bound.statement)) return false;
+  if (!bound.IsQuery() && !HasDefinedType(bound.described->parameters)) return true;
+  return statement.stamp != 0 &&
+         statement.stamp == frame.session().validity.StampOfNextQuery(frame);
 }
 
 absl::StatusOr<PreparedPtr> PreparedStatements::Find(absl::string_view name) const {
@@ -106,14 +124,15 @@ absl::Status PreparedStatements::Count(const Frame& frame, PreparedStatement* st
 }
 
 Task<absl::Status> PreparedStatements::Prepare(Frame* frame, std::string name, std::string text,
-                                               const ParsedText* parsed, std::vector<Type> types) {
+                                               const ClientText* read, std::vector<Type> types) {
+  const ParsedText* const parsed = read->parsed.get();
   if (parsed->size() > 1) {
     co_return SqlError(sqlstate::kSyntaxError,
                        "cannot insert multiple commands into a prepared statement");
   }
   BoundStatement bound;
   if (!parsed->empty()) {
-    bound = BoundStatement::Of(parsed->front());
+    bound = BoundStatement::Of(parsed->front(), read->written);
     bound.types = std::move(types);
     CO_RETURN_IF_ERROR(CheckAccepted(frame->block(), *bound.statement));
   }

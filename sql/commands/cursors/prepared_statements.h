@@ -32,6 +32,7 @@ struct PreparedStatement {
   int64_t uses = 0;
   // The last catalog for which the description was found valid.
   std::weak_ptr<const Catalog> checked_with = {};
+  uint64_t stamp = 0;                       // The session's stamp at that time (frame/validity.h).
   std::shared_ptr<const void> memory = {};  // See PreparedStatements::Count().
 };
 using PreparedPtr = std::shared_ptr<PreparedStatement>;
@@ -43,6 +44,8 @@ runtime::Task<absl::StatusOr<PreparedPtr>> MakePrepared(Frame* frame, BoundState
 // Brings the description up to date, before the client gets it or sends parameters for it. Fails
 // with 0A000 if the result columns of a query have changed. Running the query checks that again.
 runtime::Task<absl::Status> RevalidatePrepared(Frame* frame, PreparedPtr statement);
+// If this is true, RevalidatePrepared() would do nothing.
+bool IsStillValid(const Frame& frame, const PreparedStatement& statement);
 
 class PreparedStatements {
  public:
@@ -54,9 +57,9 @@ class PreparedStatements {
   // Fails with 42P05 if it does.
   absl::Status CheckNameFree(absl::string_view name) const;
 
-  // Implements the protocol's Parse. `parsed` is the result of parsing `text`.
+  // Implements the protocol's Parse. `read` is the result of parsing `text`.
   runtime::Task<absl::Status> Prepare(Frame* frame, std::string name, std::string text,
-                                      const ParsedText* parsed, std::vector<Type> types);
+                                      const ClientText* read, std::vector<Type> types);
   void Add(const std::string& name, PreparedPtr statement) {
     statements_[name] = std::move(statement);
   }

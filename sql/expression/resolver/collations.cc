@@ -155,8 +155,7 @@ bool TakesDefaultCollation(const ExpressionPtr& value) {
 // Implements Recollated(), also for the strings inside a value.
 ExpressionPtr Reordered(const ExpressionPtr& operand, CollationPtr collation) {
   Expression::Node node = operand->node;
-  if (operand->type.collation != collation && !As<Constant>(operand) &&
-      !As<ParameterRef>(operand)) {
+  if (operand->type.collation != collation && !IsConstant(operand) && !As<ParameterRef>(operand)) {
     static const auto* const convert =
         new Function{.name = "collate", .arguments = {}, .result = {}, .body = Wrap<SameString>};
     node = Call{FunctionUnder(convert, collation.compares_bytes() ? CollationPtr() : collation),

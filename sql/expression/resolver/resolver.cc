@@ -18,11 +18,13 @@
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/records.h"
+#include "sql/expression/literals.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/missing_functions.h"
 #include "sql/expression/resolver/routine_choice.h"
+#include "sql/expression/resolver/unknown_literals.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -104,46 +106,6 @@ DefinitionPtr GenericDefinition(const Signature& signature,
   return common.value_or(DefinitionPtr());
 }
 
-// Converts a literal of unknown type to the type `to`.
-absl::StatusOr<ExpressionPtr> ReadLiteral(const ExpressionPtr& literal, const Datum& value, Type to,
-                                          int position) {
-  // Keep the modifier for parsing: it gives the unit of the number in interval '5' hour.
-  const Type written = to;
-  to.modifier = -1;
-  if (value.is_null()) return MakeExpression(to, Constant{}, literal->position);
-  if (literal->position >= 0) position = literal->position;
-  if (!to.array && IsText(to.id) && to.id != TypeId::kName) {
-    return MakeExpression(to, Constant{value}, position);
-  }
-  if (!IsFixedText(written, value.text())) {
-    const CastPath& path = FindCast(kTextType, to);
-    if (path.kind != CastPath::Kind::kFunction)
-      return NotSupported(absl::StrCat("a literal of type ", KindName(to)), position);
-    return MakeExpression(to, Call{path.function, {MakeConstant(kTextType, value)}}, position);
-  }
-  absl::StatusOr<Datum> read = FromText(written, value.text(), FormatOptions());
-  if (!read.ok()) return At(position, read.status());
-  return MakeExpression(to, Constant{*std::move(read)}, position);
-}
-
-// Like ReadLiteral(), but reads dates in this order.
-absl::StatusOr<ExpressionPtr> ReadOrderedLiteral(const ExpressionPtr& literal, const Datum& value,
-                                                 const Type& to, int position, DateOrder order) {
-  if (value.is_null()) return ReadLiteral(literal, value, to, position);
-  const absl::StatusOr<std::optional<std::string>> iso = WithIsoDates(to, value.text(), order);
-  if (!iso.ok()) return At(literal->position >= 0 ? literal->position : position, iso.status());
-  if (!iso->has_value()) return ReadLiteral(literal, value, to, position);
-  return ReadLiteral(literal, Datum(**iso), to, position);
-}
-
-// The name of a configuration becomes a constant at once, so that the call matches an index.
-absl::StatusOr<ExpressionPtr> ReadSearchLiteral(const Expression& literal, const Datum& value,
-                                                const Type& to, const Catalog* catalog) {
-  const absl::StatusOr<int64_t> oid = ReadSearchName(to.id, value.text(), catalog);
-  if (!oid.ok()) return At(literal.position, oid.status());
-  return MakeExpression(to, Constant{Datum(*oid)}, literal.position);
-}
-
 ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
   std::vector<ExpressionPtr> arguments = {std::move(operand),
                                           MakeConstant(kIntegerType, Datum(int64_t{to.modifier})),
@@ -153,10 +115,8 @@ ExpressionPtr ModifierCall(ExpressionPtr operand, const Type& to, bool cut) {
 
 // Makes the value fit the modifier of `to`, if that has one and the value is not known to fit.
 ExpressionPtr WithModifier(ExpressionPtr operand, const Type& to, bool cut) {
-  if (to.modifier < 0 || operand->type == to) return Relabelled(std::move(operand), to);
-  if (const auto* constant = As<Constant>(operand); constant && constant->value.is_null()) {
+  if (to.modifier < 0 || operand->type == to || IsNullConstant(operand))
     return Relabelled(std::move(operand), to);
-  }
   return ModifierCall(std::move(operand), to, cut);
 }
 
@@ -201,7 +161,7 @@ ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
       return Converted(Converted(std::move(operand), *former, cut), to, cut);
     // char(n) is held like text but ignores trailing blanks. A call keeps the planner from using
     // the operand's index or order for it.
-    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !As<Constant>(operand))
+    if (path.kind == CastPath::Kind::kRelabel && to.id == TypeId::kBpchar && !IsConstant(operand))
       return ModifierCall(std::move(operand), to, cut);
     if (IsInteger(operand->type.id) && SameKind(to, {TypeId::kBit}))
       return IntegerAsBits(std::move(operand), to);
@@ -216,7 +176,9 @@ ExpressionPtr Converted(ExpressionPtr operand, const Type& to, bool cut) {
 // Applies the modifier to a literal now, so that an error is reported while binding.
 absl::StatusOr<ExpressionPtr> FittedLiteral(const ExpressionPtr& read, const Type& to, bool cut) {
   ExpressionPtr fitted = WithModifier(read, to, cut);
-  if (As<Constant>(fitted) || !As<Constant>(read)) return fitted;
+  if (IsConstant(fitted) || !IsConstant(read)) return fitted;
+  if (const auto literals = OpenLiterals::Of(*read))
+    return literals->Compute(fitted, read->position);
   ASSIGN_OR_RETURN(Datum value, Evaluate(*fitted, Evaluation()));
   return MakeExpression(to, Constant{std::move(value)}, read->position);
 }
@@ -311,7 +273,8 @@ void Resolver::AddCalled(const Function* function) {
 
 ExpressionPtr Resolver::Decided(ExpressionPtr expression) const {
   const auto* const parameter = As<ParameterRef>(expression);
-  if (parameter == nullptr || !IsUnknown(expression->type)) return expression;
+  if (parameter == nullptr || !IsUnknown(expression->type) || IsConstant(expression))
+    return expression;
   return Relabelled(std::move(expression), parameters_.types[parameter->index]);
 }
 
@@ -335,13 +298,8 @@ absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Typ
   Type base = PlainTypeOf(to);
   base.modifier = to.modifier;
   const bool unknown = IsUnknown(operand->type);
-  if (const auto* constant = As<Constant>(operand); unknown && constant != nullptr) {
-    const DateOrder order = catalog_ == nullptr ? DateOrder::kMdy : catalog_->scope().date_order;
-    const bool names_search = !base.array && IsSearchName(base.id) && !constant->value.is_null();
-    ASSIGN_OR_RETURN(operand,
-                     names_search
-                         ? ReadSearchLiteral(*operand, constant->value, base, catalog_)
-                         : ReadOrderedLiteral(operand, constant->value, base, position, order));
+  if (unknown && IsConstant(operand)) {
+    ASSIGN_OR_RETURN(operand, ReadUnknownLiteral(operand, base, position, catalog_));
     ASSIGN_OR_RETURN(operand, FittedLiteral(operand, base, cut));
   } else if (const auto* parameter = As<ParameterRef>(operand); unknown && parameter != nullptr) {
     const Type& type = parameters_.types[parameter->index] = PlainTypeOf(to);
@@ -411,7 +369,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
       continue;
     }
     if (IsUnknown(signature[i])) {
-      if (IsUnknown(arguments[i]->type) && As<Constant>(arguments[i]) == nullptr) {
+      if (IsUnknown(arguments[i]->type) && !IsConstant(arguments[i])) {
         ASSIGN_OR_RETURN(arguments[i],
                          Cast(arguments[i], kTextType, CastContext::kAssignment, position));
       }
@@ -447,7 +405,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
   }
   const std::vector<Type> types = TypesOf(arguments);
   if ((traits & kNamesType) && types.size() == 1 &&
-      (types[0].definition || (IsUnknown(types[0]) && As<Constant>(arguments[0])))) {
+      (types[0].definition || (IsUnknown(types[0]) && IsConstant(arguments[0])))) {
     return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
   }
   const Choice choice = ChooseFunction(candidates, arguments, types, false);

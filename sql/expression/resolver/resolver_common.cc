@@ -144,7 +144,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
     // An untyped '{1,2}' or $1 becomes an array of the left operand's type. varchar has no
     // operators of its own.
     const bool as_text = IsUnknown(operand->type) ||
-                         (SameKind(operand->type, {TypeId::kVarchar}) && As<Constant>(array));
+                         (SameKind(operand->type, {TypeId::kVarchar}) && IsConstant(array));
     Type element = as_text ? kTextType : operand->type;
     if (element.array)
       return WantsArray("op ANY/ALL (array) requires array on right side", position);

@@ -143,6 +143,8 @@ class Settings {
   void RollBackTo(const Mark& mark);
   // Whether all values are as at `mark`, both those in effect and those that a commit leaves.
   bool AreAsAt(const Mark& mark) const;
+  // A quicker test, of the values in effect. It may be false although they are the same again.
+  bool AreUntouchedSince(const Mark& mark) const { return current_ == mark.current_; }
   // Gives these settings the values that they had at `mark`, unless a plain SET has changed them.
   void Restore(const std::vector<std::string>& names, const Mark& mark);
   // Discards the values of SET LOCAL.

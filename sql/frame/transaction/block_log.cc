@@ -21,7 +21,11 @@ size_t BlockLog::BytesOfStatement(const BoundStatement& statement) const {
   const size_t text = std::any_of(recent, steps_.end(), shares_tree)
                           ? 0
                           : statement.parsed->statement().text.size();
-  return sizeof(statement) + BytesOf(statement.parameters) + kTreeBytesPerTextByte * text;
+  const WrittenText* const written = statement.written.get();
+  const size_t literals =
+      written == nullptr ? 0 : 2 * written->text.size() + BytesOf(written->literals.values);
+  return sizeof(statement) + BytesOf(statement.parameters) + literals +
+         kTreeBytesPerTextByte * text;
 }
 
 bool BlockLog::Reserve(size_t bytes) {

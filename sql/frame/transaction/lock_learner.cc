@@ -65,7 +65,7 @@ bool LockLearner::IsCandidate(const LoggedStep& step) const {
 }
 
 StatementKind LockLearner::KindOf(const LoggedStep& step) const {
-  return KindOfStatement(step.step.statement->statement->text, session_.database);
+  return KindOfStatement(step.step.statement->Text(), session_.database);
 }
 
 Task<absl::Status> LockLearner::Run(LoggedStep* step, Frame* frame, SqlTransaction* transaction,

@@ -128,6 +128,7 @@ class SqlTransaction final : public RowAccess {
 
   // Requires a read-write transaction, and an earlier call of Catalog().
   Migration& migration();
+  bool may_change_schema() const { return core_.migration != nullptr; }
   TableChanges& changes() { return changes_; }
   PendingStamps& stamps() { return stamps_; }
   LockMarks& lock_marks() { return lock_marks_; }

@@ -147,7 +147,7 @@ void SortDistinctValues(const Catalog& catalog, AggregateCallPlan* plan) {
     const ExpressionPtr& argument = plan->arguments[i];
     // A sort key is evaluated apart from the argument, which would repeat a volatile call.
     if (!IsComparable(argument->type) || VolatilityOf(*argument) == Volatility::kVolatile) return;
-    if (As<Constant>(argument) == nullptr)
+    if (!IsConstant(argument))
       plan->order.push_back({InDefaultOrder(catalog, argument), SortOrder()});
   }
 }

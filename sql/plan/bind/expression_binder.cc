@@ -174,6 +174,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Literal& 
       if (!number.ok()) return At(position, number.status());
       return constant(kNumericType, *std::move(number));
     }
+    case syntax::Literal::Kind::kPlaceholder:
+      return binding_.BindPlaceholder(node, position);
     case syntax::Literal::Kind::kBitString:
       break;
   }

@@ -9,6 +9,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/literals.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
@@ -172,10 +173,12 @@ Membership AsMembership(const syntax::Expression& term) {
 absl::Status CheckConstantCondition(const ExpressionPtr& condition) {
   const auto varies = [](const Expression& part) {
     const Call* const call = std::get_if<Call>(&part.node);
-    if (call == nullptr) return !std::holds_alternative<Constant>(part.node);
+    if (call == nullptr) return !IsConstant(part);
     return call->function->volatility != Volatility::kImmutable || call->function->waits();
   };
-  return AnyPart(*condition, varies) ? absl::OkStatus() : Evaluate(*condition, {}).status();
+  if (AnyPart(*condition, varies)) return absl::OkStatus();
+  const auto literals = OpenLiterals::Within(*condition);
+  return literals ? literals->Compute(condition, -1).status() : Evaluate(*condition, {}).status();
 }
 
 class WhereBinder {

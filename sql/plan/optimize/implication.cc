@@ -15,14 +15,14 @@ struct ConstantTest {
   ExpressionPtr operand;
   Comparison comparison = Comparison::kEqual;
   Type type = kBooleanType;
-  std::vector<Datum> values = {};
+  std::vector<ExpressionPtr> values = {};  // Constants, which are read only if the operands match.
 };
 
 std::optional<ConstantTest> TestAgainst(ConstantTest test,
                                         const std::vector<ExpressionPtr>& values) {
   for (const ExpressionPtr& value : values) {
-    if (!IsConstant(value) || As<Constant>(value)->value.is_null()) return std::nullopt;
-    test.values.push_back(As<Constant>(value)->value);
+    if (!IsConstant(value) || IsNullConstant(value)) return std::nullopt;
+    test.values.push_back(value);
   }
   return test;
 }
@@ -41,7 +41,7 @@ std::optional<ConstantTest> AsConstantTest(const ExpressionPtr& condition) {
   }
   const auto* const negation = As<NotExpression>(condition);
   return ConstantTest{.operand = negation != nullptr ? negation->term : condition,
-                      .values = {Datum(negation == nullptr)}};
+                      .values = {MakeConstant(kBooleanType, Datum(negation == nullptr))}};
 }
 
 // Whether `x known a` implies `x wanted b`, where `order` compares a with b. With a at 0 and b at
@@ -57,9 +57,10 @@ bool ComparisonImplies(Comparison known, Comparison wanted, int order) {
 bool TestImplies(const ConstantTest& known, const ConstantTest& wanted) {
   if (!SameKind(known.type, wanted.type) || !AlikeButForType(*known.operand, *wanted.operand))
     return false;
-  return std::ranges::all_of(known.values, [&](const Datum& a) {
-    return std::ranges::any_of(wanted.values, [&](const Datum& b) {
-      return ComparisonImplies(known.comparison, wanted.comparison, Compare(known.type, a, b));
+  return std::ranges::all_of(known.values, [&](const ExpressionPtr& a) {
+    return std::ranges::any_of(wanted.values, [&](const ExpressionPtr& b) {
+      const int order = Compare(known.type, As<Constant>(a)->value, As<Constant>(b)->value);
+      return ComparisonImplies(known.comparison, wanted.comparison, order);
     });
   });
 }

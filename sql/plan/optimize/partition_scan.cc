@@ -9,6 +9,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/partition_map.h"
+#include "sql/expression/literals.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/optimize/access_path.h"
@@ -107,6 +108,32 @@ absl::Status AddValuesOfBounds(const TableColumns& columns, Binding* binding,
   if (FixesUniqueKey({.table = columns, .conditions = all}, leaf.primary()))
     *conditions = std::move(all);
   return absl::OkStatus();
+}
+
+// Leaves are pruned and planned when a run reaches them, and a template's literals are parameters
+// by then. That serves as well as a constant only for the value of a comparison, and only if no
+// leaf has a partial index. So the conditions get constants for all other literals.
+Conditions WithLiteralsForLeaves(const PartitionTree& tree, Conditions conditions,
+                                 OpenLiterals* literals) {
+  if (literals == nullptr) return conditions;
+  const bool has_partial = std::ranges::any_of(tree.leaves(), [](const PartitionTree::Leaf& leaf) {
+    return std::ranges::any_of(leaf.table->indexes, &Index::partial);
+  });
+  for (ExpressionPtr& condition : conditions) {
+    const Call* const call = As<Call>(condition);
+    const bool compares = call != nullptr ? call->function->comparison != Comparison::kNone
+                                          : As<InExpression>(condition) != nullptr;
+    if (has_partial || !compares) {
+      condition = literals->Pinned(condition);
+      continue;
+    }
+    std::vector<ExpressionPtr> parts = PartsOf(*condition);
+    for (ExpressionPtr& part : parts) {
+      if (!AttributesOf(*part).empty()) part = literals->Pinned(part);
+    }
+    condition = WithParts(*condition, std::move(parts));
+  }
+  return conditions;
 }
 
 }  // namespace
@@ -221,9 +248,11 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
   layout.insert(layout.end(), left.begin(), left.end());
   const size_t leaves = table.partitions->leaves().size();
   const Row* const parameters = binding_.estimator().run().parameters;
+  const Conditions of_leaves =
+      WithLiteralsForLeaves(*table.partitions, conditions, binding_.literals());
   return {.catalog = &catalog,
           .tree = table.partitions,
-          .conditions = Lower(conditions, layout),
+          .conditions = Lower(of_leaves, layout),
           .left_width = left.size(),
           .leaf_rows = table.rows / static_cast<double>(std::max<size_t>(1, leaves)),
           .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves),

@@ -29,7 +29,7 @@ Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attribute
 
 // Whether the expression is the literal NULL, possibly inside casts.
 bool IsWrittenNull(const ExpressionPtr& expression) {
-  if (const auto* constant = As<Constant>(expression)) return constant->value.is_null();
+  if (IsConstant(expression)) return IsNullConstant(expression);
   const Call* const call = As<Call>(expression);
   return call != nullptr && call->function->is_cast && call->function->strict &&
          IsWrittenNull(call->arguments[0]);

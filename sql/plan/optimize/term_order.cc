@@ -29,12 +29,13 @@ bool IsHarmlessCall(const Call& call) {
     return !from.array && (to == TypeId::kText || (IsInteger(from.id) && (to == TypeId::kNumeric ||
                                                                           to == TypeId::kDouble)));
   }
-  const Constant* const last =
-      call.arguments.size() == 2 ? As<Constant>(call.arguments[1]) : nullptr;
+  const bool ends_in_constant = call.arguments.size() == 2 && IsConstant(call.arguments[1]);
   // A search, such as LIKE, fails only for a bad pattern.
-  if (function.index != nullptr && last != nullptr) return true;
-  if (function.name == "%" && last != nullptr && IsInteger(function.result.id))
-    return last->value.is_null() || last->value.integer() != 0;
+  if (function.index != nullptr && ends_in_constant) return true;
+  if (function.name == "%" && ends_in_constant && IsInteger(function.result.id)) {
+    const Datum& divisor = As<Constant>(call.arguments[1])->value;
+    return divisor.is_null() || divisor.integer() != 0;
+  }
   if (function.name == "length") return call.arguments.size() == 1;
   return std::ranges::count(kTotalFunctions, function.name) > 0;
 }

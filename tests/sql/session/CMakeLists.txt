@@ -30,6 +30,8 @@ add_isochron_test(
     sql_cluster.cc
     statement_cache_test.cc
     statistics_test.cc
+    templates_test.cc
+    validity_test.cc
     stored_defaults_test.cc
     system_catalog_test.cc
     failure_hint_test.cc
@@ -52,7 +54,7 @@ add_isochron_test(
     stream_events_test.cc
     stored_bytes_test.cc
     standby_mark_test.cc
-  LINK sql_session runtime_simulated)
+  LINK sql_session runtime_simulated workload)
 target_compile_definitions(
   sql_session_test
   PRIVATE "ISOCHRON_LOGIC=\"${logic}\""

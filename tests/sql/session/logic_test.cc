@@ -1,6 +1,6 @@
 // Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
 // the files are overwritten with the actual output; review the diff.
-// The files about writes run a second time, on partitioned tables.
+// All files run a second time through templates, and those about writes on partitioned tables.
 #include <gtest/gtest.h>
 
 #include <istream>
@@ -32,6 +32,23 @@ TEST_P(LogicTest, MatchesTheExpectedOutput) {
 std::vector<std::string> Files() { return absl::StrSplit(ISOCHRON_LOGIC, ' '); }
 
 INSTANTIATE_TEST_SUITE_P(Files, LogicTest, testing::ValuesIn(Files()),
+                         [](const auto& test) { return test.param; });
+
+class TemplateLogicTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(TemplateLogicTest, MatchesTheOutputOfTheTexts) {
+  const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + GetParam() + ".slt";
+  tests::TellAgain(path, [](std::istream& original) {
+    std::stringstream file;
+    file << original.rdbuf();
+    SqlCluster cluster;
+    cluster.UseTemplatesAtOnce();
+    EXPECT_EQ(LogicStory(&cluster).Retell(file), file.str());
+    return file.str();
+  });
+}
+
+INSTANTIATE_TEST_SUITE_P(Files, TemplateLogicTest, testing::ValuesIn(Files()),
                          [](const auto& test) { return test.param; });
 
 // Returns what follows the columns of CREATE TABLE to partition it by its first column. Returns

@@ -10,6 +10,7 @@
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/syntax/text_template.h"
 #include "sql/system/session_builtins.h"
 #include "sql/types/format.h"
 #include "sql/views/catalog_builtins.h"
@@ -139,6 +140,25 @@ Task<bool> CloseSession(std::unique_ptr<Session>* session) {
 
 Task<void> Detached(Task<bool> task) { (void)co_await std::move(task); }
 
+// Changes the last digit of each literal, or else its last letter. It mostly stays valid.
+std::string WithOtherLiterals(std::string text, const syntax::TextTemplate& made, int step) {
+  for (const syntax::TextTemplate::Place& place : made.places) {
+    const size_t found = text.substr(place.start, place.size).find_last_of("0123456789");
+    char& last = text[place.start + (found != std::string::npos ? found : place.size - 2)];
+    if (last == '\'' || (last & 0x80) != 0) continue;
+    const bool is_digit = last >= '0' && last <= '9';
+    last = static_cast<char>(is_digit ? '0' + (last - '0' + step) % 10 : 'p' + step);
+  }
+  return text;
+}
+
+// A failure changes nothing in the session, because only its caller would fail the block.
+Task<bool> DescribeOnly(Session* session, std::string text) {
+  (co_await session->Prepare("", std::move(text), {})).IgnoreError();
+  session->CloseStatement("");
+  co_return true;
+}
+
 txn::TransactionClusterOptions WithPrograms(txn::TransactionClusterOptions options) {
   options.shards.programs = &ScanProgram::Read;
   return options;
@@ -177,9 +197,20 @@ Client* SqlCluster::client(const std::string& name, int node) {
   return connection.client.get();
 }
 
+void SqlCluster::MakeTemplate(const std::string& name, const std::string& text) {
+  const std::optional<syntax::TextTemplate> made = syntax::TemplateOf(text);
+  if (!uses_templates_ || !made) return;
+  const Connection& connection = connections_[name];
+  for (const int step : {2, 1}) {
+    CHECK(cluster_.Await(connection.node, DescribeOnly(connection.session.get(),
+                                                       WithOtherLiterals(text, *made, step))));
+  }
+}
+
 Client& SqlCluster::Run(const std::string& name, const std::string& text,
                         const std::string& copy_data) {
   Client* const found = client(name);
+  MakeTemplate(name, text);
   CHECK(cluster_.Await(connections_[name].node, found->Run(text, copy_data))) << text;
   return *found;
 }
@@ -187,6 +218,7 @@ Client& SqlCluster::Run(const std::string& name, const std::string& text,
 void SqlCluster::Begin(const std::string& name, const std::string& text,
                        const std::string& copy_data) {
   Client* const found = client(name);
+  MakeTemplate(name, text);
   cluster_.Begin(connections_[name].node, Detached(found->Run(text, copy_data)));
   // Give the statement time to start and to reach any lock wait.
   cluster_.RunFor(std::chrono::milliseconds(50));

@@ -74,6 +74,9 @@ class SqlCluster {
   Client* client(const std::string& name, int node = 1);
   // Runs a query text to completion.
   Client& Run(const std::string& name, const std::string& text, const std::string& copy_data = {});
+  // From now on, Run() and Begin() first have the session describe two texts with other literals.
+  // So a query runs through a template, and with the plan of another text if that suits it.
+  void UseTemplatesAtOnce() { uses_templates_ = true; }
   // Starts a query text without waiting for it to finish.
   void Begin(const std::string& name, const std::string& text, const std::string& copy_data = {});
   // Waits for the text that Begin() started. Returns false if it does not finish.
@@ -86,7 +89,10 @@ class SqlCluster {
     std::unique_ptr<Client> client;
   };
 
+  void MakeTemplate(const std::string& name, const std::string& text);
+
   txn::TransactionCluster cluster_;
+  bool uses_templates_ = false;
   std::array<std::unique_ptr<Database>, txn::TransactionCluster::kNodes + 1> databases_;
   std::map<std::string, Connection> connections_;
 };

@@ -10,8 +10,6 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
-#include "sql/frame/bound_statement.h"
-#include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {
@@ -126,35 +124,6 @@ TEST_F(CachedPlans, FollowTheEditsOfATransaction) {
   EXPECT_EQ(Run(query), "1|3");
   Run("ROLLBACK");
   EXPECT_EQ(Run(query), "1");
-}
-
-TEST_F(CachedPlans, ServeTextsThatDifferInTheirIntegers) {
-  const auto plan_of = [this](const std::string& text) {
-    const BoundStatement bound = BoundStatement::OfTemplate(text, &cache_).value();
-    return *bound.Plan(Newest(), &sizes_, Isolation::kSerializable);
-  };
-  const PlannedPtr shared = plan_of("UPDATE parent SET n = n + 1 WHERE id = 2");
-  EXPECT_EQ(plan_of("UPDATE parent SET n = n + -30 WHERE id = 400"), shared);
-  Run("INSERT INTO parent VALUES (1, 10)");
-  Run("INSERT INTO parent VALUES (-2, 200)");
-  EXPECT_EQ(Run("SELECT n - 1 FROM parent WHERE id = 1"), "9");
-  EXPECT_EQ(Run("SELECT n - 50 FROM parent WHERE id = -2"), "150");
-
-  // Only a constant can show that a partial index has the rows.
-  Run("CREATE INDEX ON parent (n) WHERE n > 100");
-  EXPECT_NE(plan_of("SELECT id FROM parent WHERE n = 200"),
-            cache_.Parse("SELECT id FROM parent WHERE n = $1")
-                .value()
-                ->front()
-                ->Plan(Newest(), {kIntegerType}, &sizes_)
-                .value());
-  EXPECT_FALSE(BoundStatement::OfTemplate("SELECT id FROM parent WHERE n = 300", &cache_));
-}
-
-TEST_F(CachedPlans, LeaveAnErrorWhereTheClientWroteIt) {
-  const std::string text = "  SELECT n FROM parent WHERE id = 123456 AND missing = 1";
-  EXPECT_EQ(ReportOf(cluster_.Run("a", text).status()).position,
-            ReportOf(cluster_.Run("a", text + " AND 'no template' > ''").status()).position);
 }
 
 }  // namespace

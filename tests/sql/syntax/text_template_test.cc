@@ -5,54 +5,75 @@
 #include <optional>
 #include <string>
 
-#include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "sql/syntax/fingerprint.h"
 
 namespace sql::syntax {
 namespace {
 
-std::string TemplateAndValues(const std::string& text) {
+std::string ShownKey(const std::string& text) {
   const std::optional<TextTemplate> made = TemplateOf(text);
-  if (!made) return "none";
-  const Fingerprint written = FingerprintOf(text, 0);
-  const Fingerprint shared = FingerprintOf(made->text, static_cast<int>(made->values.size()));
-  EXPECT_EQ(shared.id, written.id) << text;
-  EXPECT_EQ(shared.text, written.text);
-  return absl::StrCat(made->text, " | ", absl::StrJoin(made->values, " "));
+  return made ? absl::StrReplaceAll(made->key, {{std::string(1, '\0'), "?"}}) : "none";
 }
 
-TEST(TextTemplate, HasAParameterForEachInteger) {
-  EXPECT_EQ(TemplateAndValues("UPDATE t1 SET n = n + -5 WHERE \"id\"=7;"),
-            "UPDATE t1 SET n = n + $1 WHERE \"id\"=$2; | -5 7");
-  EXPECT_EQ(TemplateAndValues("insert into t (a, b) values (1, now()), (-2, b-3)"),
-            "insert into t (a, b) values ($1, now()), ($2, b-$3) | 1 -2 3");
-  EXPECT_EQ(TemplateAndValues("SELECT a FROM t WHERE a BETWEEN 1 AND 9 AND b <> 999999999 LIMIT 3"),
-            "SELECT a FROM t WHERE a BETWEEN $1 AND $2 AND b <> $3 LIMIT 3 | 1 9 999999999");
+// Whether the tree of the first text serves the second.
+bool SharesTree(const std::string& first, const std::string& second) {
+  const std::optional<TextTemplate> of_first = TemplateOf(first);
+  const std::optional<TextTemplate> of_second = TemplateOf(second);
+  if (!of_first || !of_second || of_first->key != of_second->key) return false;
+  EXPECT_EQ(FingerprintOf(first, 0).id, FingerprintOf(second, 0).id) << first;
+  EXPECT_EQ(FingerprintOf(first, 0).text, FingerprintOf(second, 0).text);
+  TemplateSample sample;
+  return sample.Parse(first, *of_first) && sample.Fits(second, *of_second);
 }
 
-TEST(TextTemplate, IsNotMadeWhereAParameterWouldDiffer) {
-  for (const char* text : {"SELECT a FROM t",
-                           "SELECT 1",
-                           "SET a = 1",
-                           "EXPLAIN SELECT * FROM t WHERE a = 1",
-                           "SELECT * FROM t WHERE 1 = 0",
-                           "SELECT * FROM t WHERE a = 1 ORDER BY 1",
-                           "SELECT * FROM t WHERE a = 1 AND 2",
-                           "SELECT * FROM t WHERE a = 2147483648",
-                           "SELECT * FROM t WHERE a = 1.0",
-                           "SELECT * FROM t WHERE a = 1e3",
-                           "SELECT * FROM t WHERE a = 1 AND b = 'x'",
-                           "SELECT * FROM t WHERE a = 1 AND b = $1",
-                           "SELECT * FROM t WHERE a = -1 ::text",
-                           "SELECT * FROM t WHERE a = 1[b]",
-                           "SELECT * FROM t WHERE a !=-1",
-                           "SELECT * FROM t WHERE a between-1 AND 2",
-                           "SELECT a + 1 FROM t GROUP BY a + 1",
-                           "SELECT DISTINCT a + 1 FROM t ORDER BY a + 1",
-                           "INSERT INTO t VALUES (1, a::numeric(5, 2))",
-                           "INSERT INTO t VALUES (1) ON CONFLICT (a) WHERE b = 1 DO NOTHING"}) {
-    EXPECT_EQ(TemplateAndValues(text), "none") << text;
+TEST(TextTemplate, HasTheTypeOfEachLiteralInItsKey) {
+  EXPECT_EQ(ShownKey("UPDATE t1 SET n = n + -5, s = 'it''s' WHERE \"1\"=2147483648;"),
+            "UPDATE t1 SET n = n + -?i, s = ?s WHERE \"1\"=?b;");
+  EXPECT_EQ(
+      ShownKey("insert into t values (1.5, -2, 1e3, 99999999999999999999, date '2020-01-02')"),
+      "insert into t values (?n, ?i, ?n, ?n, date ?s)");
+  EXPECT_EQ(ShownKey("SELECT 1 /* 2 */, E'3', $$4$$, b'1', -2147483648 ORDER BY 1, 2 LIMIT 5"),
+            "SELECT ?i /* 2 */, E'3', $$4$$, b'1', -2147483648 ORDER BY 1, 2 LIMIT ?i");
+  const Row values = TemplateOf("SELECT '', '''', 'a''''b', -7")->values;
+  EXPECT_EQ(values[0].text() + "|" + values[1].text() + "|" + values[2].text(), "|'|a''b");
+  EXPECT_EQ(values[3].integer(), -7);
+}
+
+TEST(TextTemplate, IsOnlyForOneQueryWithLiterals) {
+  for (const std::string& text :
+       {"SELECT a FROM t", "SET a = 1", "EXPLAIN SELECT 1", "SELECT 1, $1", "SELECT 1; SELECT 2",
+        "SELECT 'open", "SELECT 'open''", "SELECT 1e", "SELECT 1..2", "SELECT '\xff'"}) {
+    EXPECT_EQ(ShownKey(text), "none") << text;
+  }
+  EXPECT_EQ(ShownKey(std::string("SELECT 1, \0i", 12)), "none");
+}
+
+TEST(TextTemplate, ServesTextsThatTheGrammarReadsAlike) {
+  EXPECT_TRUE(SharesTree("SELECT 1, 'a' WHERE b IN (1, -2)", "SELECT 22, '' WHERE b IN (-3, 4)"));
+  EXPECT_TRUE(SharesTree("SELECT 'a'::char(2), -1.5", "SELECT 'b'::char(2), -2e3"));
+  EXPECT_TRUE(SharesTree("SELECT interval '1' day", "SELECT interval '2' day"));
+  EXPECT_FALSE(SharesTree("SELECT 'a'::char(2)", "SELECT 'a'::char(3)"));
+  EXPECT_FALSE(SharesTree("SELECT a::float(5)", "SELECT a::float(50)"));
+  EXPECT_FALSE(SharesTree("SELECT 1::text", "SELECT -1::text"));
+  EXPECT_FALSE(SharesTree("SELECT -1::text", "SELECT -2::text"));
+  EXPECT_FALSE(SharesTree("SELECT -(1)", "SELECT -(2)"));
+  EXPECT_FALSE(SharesTree("SELECT a !=-1", "SELECT a !=-2"));
+  EXPECT_FALSE(SharesTree("SELECT 'a'\n'b'", "SELECT 'c'\n'b'"));
+  EXPECT_FALSE(SharesTree("SELECT 'a'\n''", "SELECT 'a'\n'b'"));
+  EXPECT_FALSE(SharesTree("SELECT U&'a'", "SELECT U&'\\0062'"));
+}
+
+TEST(TextTemplate, FindsTheStatementAndItsPositionsInAnotherText) {
+  const std::string first = " /* c */ SELECT 1, 'a', x ; -- end";
+  const std::string second = " /* c */ SELECT 1000, 'abc', x ; -- end";
+  TemplateSample sample;
+  const std::string statement = sample.Parse(first, *TemplateOf(first))->text;
+  const std::string_view other = sample.StatementIn(second);
+  EXPECT_EQ(other, "SELECT 1000, 'abc', x");
+  for (const char sign : {'S', '1', '\'', 'x'}) {
+    EXPECT_EQ(sample.PositionIn(*TemplateOf(second), static_cast<int>(statement.find(sign))),
+              static_cast<int>(other.find(sign)));
   }
 }
 
