@@ -19,7 +19,7 @@ Result = TypeVar("Result")
 class Costs:
     seconds: float
     cpu_seconds: float
-    first_cpu_seconds: float  # Of the leading node, or of the primary.
+    first_cpu_seconds: float  # The leading node or the primary spends these.
     switches: int
     messages: float | None  # Between nodes: a call counts twice. PostgreSQL has no such counter.
 
