@@ -76,6 +76,12 @@ void Applier::Hurry() {
   hurry_.Raise();
 }
 
+void Applier::EndLag() {
+  // By then the leader sends its second wave, even if it is not asked.
+  catches_up_until_ = runtime::Now() + home_.options().replica.lag_period;
+  hurry_.Raise();
+}
+
 void Applier::StoreChanged() {
   ++store_changes_;
   restored_ = false;
@@ -155,6 +161,7 @@ runtime::Task<absl::Status> Applier::Gather() {
   if (!in_step || hurried_ || state_.slot < gathered_through_) co_return absl::OkStatus();
   const HostOptions& options = home_.options();
   const MonotonicTime now = runtime::Now();
+  if (now < catches_up_until_) co_return absl::OkStatus();
   lags_ = listener_.MayLag();
   const absl::Status waited = co_await hurry_.Wait(
       lags_ ? EndOfPeriod(now, options.lagging_apply_period) : now + options.apply_pause);

@@ -78,6 +78,9 @@ class Applier {
   void Add(std::vector<Chosen> chosen);
   // Applies the next entries without the usual batching delay, because a caller is waiting.
   void Hurry();
+  // Applies the queued entries at once, and those that the leader has held back when they arrive
+  // (PX-LAG). Hurry() would last until the queue is empty, which a steady load can prevent.
+  void EndLag();
   // Reports that the store was reopened or replaced.
   void StoreChanged();
 
@@ -167,6 +170,8 @@ class Applier {
   uint64_t store_changes_ = 0;
   bool hurried_ = false;
   bool lags_ = false;
+  // After EndLag(), there is no batching delay before this time.
+  MonotonicTime catches_up_until_ = MonotonicTime::Min();
   // Slots through this one have already waited for one batching delay, and get no second one.
   Slot gathered_through_;
   Signal hurry_;

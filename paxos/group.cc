@@ -201,13 +201,14 @@ void Group::GiveToApply() {
   }
   applier_.Add(std::move(durable));
   if (ApplyAtOnce()) applier_.Hurry();
+  if (applier_.lags() && !MayLag()) applier_.EndLag();
 }
 
 bool Group::ApplyAtOnce() {
   const ReplicaOptions& options = home_.options().replica;
   const LogWindow& window = replica_.window();
   return !slot_waiters_[Until::kApplied].empty() || (lead_ && !serving_) ||
-         (applier_.lags() && !MayLag()) || window.open_slots() > options.open_slots_max / 2 ||
+         window.open_slots() > options.open_slots_max / 2 ||
          window.open_bytes() > options.open_bytes_max / 2;
 }
 
@@ -251,7 +252,7 @@ bool Group::MayLag() const {
 void Group::KeepUp() {
   if (ended_ || lead_) return;
   keeps_up_until_ = In(home_.options().read_lasts);
-  if (applier_.lags()) applier_.Hurry();
+  if (applier_.lags() || lags_in_) applier_.EndLag();
   if (!lags_in_) return;
   home_.world().experiments().Probe("paxos.lag_ended");
   replica_.EndLag(*lags_in_);

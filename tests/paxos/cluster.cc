@@ -58,6 +58,7 @@ Task<absl::Status> RegisterMachine::Restored(storage::Store*, Slot slot, Timesta
 
 Task<absl::Status> RegisterMachine::Apply(std::vector<Command> commands,
                                           storage::ApplyBatch* batch) {
+  if (apply_time > runtime::Duration(0)) CO_RETURN_IF_ERROR(co_await runtime::SleepFor(apply_time));
   batches.push_back(commands.size());
   for (const Command& command : commands) {
     const size_t equals = command.bytes->find('=');

@@ -44,6 +44,7 @@ class RegisterMachine final : public StateMachine {
   void LeadershipGained(Ballot ballot) override;
   void LeadershipLost(Ballot ballot) override;
 
+  runtime::Duration apply_time{};  // How long each batch waits, as in commit wait.
   Slot applied;
   Timestamp applied_at = Timestamp::Min();
   std::vector<size_t> batches;  // The number of commands in each applied batch.

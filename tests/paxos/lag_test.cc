@@ -160,6 +160,26 @@ TEST(LagTest, TheFirstReadWaitsForOneRoundTripAndLaterOnesAsWithoutLag) {
   }
 }
 
+runtime::Task<void> BeginRead(std::shared_ptr<Group> group) {
+  group->KeepUp();
+  co_return;
+}
+
+// In commit wait, new entries arrive before the last ones are applied.
+TEST(LagTest, AFollowerWhoseQueueIsNeverEmptyLagsAgainAfterARead) {
+  SteadyLoad load;
+  const std::shared_ptr<Group> group = load.cluster.group(SteadyLoad::kFirstWave);
+  const auto unapplied = [&group] {
+    return group->replica().chosen_through().value() - group->applied().value();
+  };
+  load.TimeUntil([&] { return unapplied() < 5; });
+  load.TimeUntil([&] { return unapplied() > 15; });
+  static_cast<RegisterMachine&>(group->state_machine()).apply_time = 4ms;
+  load.cluster.program(SteadyLoad::kFirstWave)->scope().Spawn(BeginRead(group));
+  load.cluster.RunFor(300ms);
+  EXPECT_LT(load.Measure().at(SteadyLoad::kFirstWave).store_writes, 40);
+}
+
 TEST(LagTest, ACommitDoesNotWaitForThePeriodWhenTheFirstWaveFails) {
   for (const Duration later : {0ms, 5ms, 10ms}) {
     SteadyLoad load;
