@@ -11,6 +11,7 @@ add_isochron_test(
     probation_test.cc
     scale_test.cc
     shard_loops_test.cc
+    shard_repair_test.cc
     transaction_rows_test.cc
     redaction_test.cc
     node_sql.cc
