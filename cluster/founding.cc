@@ -25,7 +25,7 @@ Founding PlanFounding(runtime::Random* random, int nodes, int shards, int replic
       on.push_back(founding.nodes[(index + static_cast<size_t>(i)) % founding.nodes.size()]);
     }
     founding.shards.push_back({.group = storage::GroupId(index + 1),
-                               .descriptor = {.range = range, .generation = 1},
+                               .descriptor = {.keys = range, .generation = 1},
                                .configuration = paxos::Configuration::Initial(on)});
   }
   return founding;

@@ -42,8 +42,9 @@ NodeRecord Decode(const wire::Node& in) {
 
 void Encode(const ShardRecord& shard, wire::Shard* out) {
   out->set_group(shard.group.value());
-  out->set_start(shard.descriptor.range.start);
-  out->set_end(shard.descriptor.range.end);
+  out->set_start(shard.descriptor.keys.span().start);
+  out->set_end(shard.descriptor.keys.span().end);
+  out->set_inner(shard.descriptor.keys.EncodeInner());
   out->set_generation(shard.descriptor.generation);
   paxos::EncodeConfiguration(shard.configuration, out->mutable_configuration());
   out->set_configured_at(shard.configured_at.value());
@@ -52,7 +53,9 @@ void Encode(const ShardRecord& shard, wire::Shard* out) {
 absl::StatusOr<ShardRecord> Decode(const wire::Shard& in) {
   ShardRecord shard;
   shard.group = storage::GroupId(in.group());
-  shard.descriptor = {.range = {in.start(), in.end()}, .generation = in.generation()};
+  ASSIGN_OR_RETURN(shard.descriptor.keys,
+                   storage::KeySet::Decode({in.start(), in.end()}, in.inner()));
+  shard.descriptor.generation = in.generation();
   ASSIGN_OR_RETURN(shard.configuration, paxos::DecodeConfiguration(in.configuration()));
   ASSIGN_OR_RETURN(shard.configured_at, paxos::DecodeSlot(in.configured_at()));
   return shard;

@@ -318,7 +318,7 @@ Task<absl::Status> Recovery::WriteReplica(ShardRecord shard) {
                                                            .timestamp = newest_,
                                                            .configuration = shard.configuration,
                                                            .configuration_slot = kRecoveredSlot,
-                                                           .range = shard.descriptor.range}));
+                                                           .keys = shard.descriptor.keys}));
   batch.SetHorizon(shard.group, newest_);  // Older versions were not copied.
   CO_RETURN_IF_ERROR(co_await store_->Write(std::move(batch)));
   paxos::HardState state;
@@ -338,7 +338,7 @@ Task<absl::Status> Recovery::FinishTarget() {
   Directory known;
   for (const KeyRange& range : NewRanges()) {
     const ShardRecord shard{.group = storage::GroupId(known.shards().size() + 1),
-                            .descriptor = {.range = range, .generation = 1},
+                            .descriptor = {.keys = range, .generation = 1},
                             .configuration = paxos::Configuration::Initial(founding.nodes),
                             .configured_at = kRecoveredSlot};
     known.Merge(shard);

@@ -71,20 +71,21 @@ void RecoveryPlanner::ChoosePieces() {
   std::vector<Source> sources;
   for (const SurvivingReplica* const replica : all_) {
     for (const Extent& extent : replica->extents) {
-      if (!extent.shard.range.empty()) sources.emplace_back(replica, &extent);
+      if (!extent.shard.keys.empty()) sources.emplace_back(replica, &extent);
     }
   }
   std::ranges::sort(sources, {}, [](const Source& source) {
     return std::tuple(source.second->shard.generation, source.second->through);
   });
-  // Each source overwrites the older ones in its range. The ranges of shards are finite.
+  // Each source overwrites the older ones in its ranges. The ranges of shards are finite.
   std::map<storage::Key, Source> by_start = {{storage::Key(), Source()}};
   for (const Source& source : sources) {
-    const storage::KeyRange& range = source.second->shard.range;
-    const Source behind = std::prev(by_start.upper_bound(range.end))->second;
-    const auto end = by_start.try_emplace(range.end, behind).first;
-    by_start.erase(by_start.lower_bound(range.start), end);
-    by_start[range.start] = source;
+    for (const storage::KeyRange& range : source.second->shard.keys) {
+      const Source behind = std::prev(by_start.upper_bound(range.end))->second;
+      const auto end = by_start.try_emplace(range.end, behind).first;
+      by_start.erase(by_start.lower_bound(range.start), end);
+      by_start[range.start] = source;
+    }
   }
   for (const auto& [start, source] : by_start) {
     if (!plan_.pieces.empty()) plan_.pieces.back().range.end = start;
@@ -198,10 +199,14 @@ Timestamp RecoveryPlanner::CompleteThrough(GroupId group) const {
   // going back in time restores nothing.
   const auto record = known_.shards().find(group);
   if (record == known_.shards().end()) return Timestamp::Max();
-  const auto piece = std::ranges::find_if(plan_.pieces, [&record](const RecoveryPlan::Piece& one) {
-    return one.range.Contains(record->second.descriptor.range.start);
-  });
-  return piece->replica == nullptr ? Timestamp::Max() : piece->through;
+  const storage::KeySet& keys = record->second.descriptor.keys;
+  Timestamp through = Timestamp::Max();
+  for (const RecoveryPlan::Piece& piece : plan_.pieces) {
+    // A shard that was merged away remembers only its first key.
+    const bool is_its = piece.range.Contains(keys.span().start) || keys.Overlaps(piece.range);
+    if (is_its && piece.replica != nullptr) through = std::min(through, piece.through);
+  }
+  return through;
 }
 
 }  // namespace

@@ -60,13 +60,29 @@ DirectoryJournal::Sums DecodeSums(const wire::CompareRequest::Sums& in) {
   return sums;
 }
 
+// The shard's ranges, each with the gap behind it that the table routes to the shard too. For a
+// shard that was merged away, it is the first key that it had.
+storage::KeySet RoutedTo(const ShardRecord& shard, const ShardTable& table) {
+  const storage::KeySet& keys = shard.descriptor.keys;
+  if (keys.empty()) return {keys.span().start, storage::KeyAfter(keys.span().start)};
+  std::vector<storage::KeyRange> ranges(keys.begin(), keys.end());
+  for (storage::KeyRange& range : ranges) {
+    const std::optional<ShardLocation> routed = table.Find(range.start);
+    if (routed && routed->group == shard.group) range.end = routed->range.end;
+  }
+  return storage::KeySet::Of(std::move(ranges));
+}
+
 Directory RecordsFor(const wire::CompareRequest::Lookup& lookup, const ShardTable& table) {
   Directory found;
   const ShardRecord* const shard = table.FindRecord(GroupId(lookup.group()));
   if (shard != nullptr) found.Merge(*shard);
   if (!lookup.has_start()) return found;
-  for (const GroupId group : table.Covering({lookup.start(), lookup.end()}, kLookedUpMax)) {
-    found.Merge(table.by_group().at(group));
+  const storage::KeyRange span{lookup.start(), lookup.end()};
+  const storage::KeySet keys = storage::KeySet::Decode(span, lookup.inner()).value_or(span);
+  for (const storage::KeyRange& range : keys) {
+    for (const GroupId group : table.Covering(range, kLookedUpMax))
+      found.Merge(table.by_group().at(group));
   }
   return found;
 }
@@ -159,7 +175,7 @@ absl::Status ShardDirectory::CheckMajorities(
   if (counted.empty()) return absl::OkStatus();
   size_t shards = 0;
   for (const auto& [group, shard] : known().shards())
-    shards += shard.descriptor.range.empty() ? 0 : 1;
+    shards += shard.descriptor.keys.empty() ? 0 : 1;
   return absl::UnavailableError(absl::StrCat(
       "no majority for ", counted.size(), " of ", shards, " shards (first: shard ",
       counted.front().value(), "); nodes that do not answer: ", absl::StrJoin(needed, ", ")));
@@ -173,10 +189,13 @@ std::vector<GroupId> ShardDirectory::FindStuckShards() const {
   const auto answers = [this](const paxos::Member& voter) { return Answers(voter.node); };
   std::vector<GroupId> stuck;
   for (const auto& [group, shard] : known().shards()) {
-    if (shard.descriptor.range.empty()) continue;  // The shard was merged away.
+    if (shard.descriptor.keys.empty()) continue;  // The shard was merged away.
     if (shard.configuration.HasMajorityOf(answers)) continue;
     // A stale record may have lost its keys to another shard.
-    if (Find(shard.descriptor.range.start)->group == group) stuck.push_back(group);
+    const auto is_routed_here = [&](const storage::KeyRange& range) {
+      return Find(range.start)->group == shard.group;
+    };
+    if (std::ranges::any_of(shard.descriptor.keys, is_routed_here)) stuck.push_back(group);
   }
   return stuck;
 }
@@ -219,7 +238,7 @@ bool ShardDirectory::IsOver(const Search& search) const {
   if (search.generation == 0) {
     return now != search.stale || (search.answered && revision() > search.revision);
   }
-  // The shard's right neighbour may still be unknown. But some gaps belong to no shard.
+  // A neighbour of the shard may still be unknown. But some gaps belong to no shard.
   return now->generation >= search.generation &&
          (search.answered || !known().table().HasGapBehind(search.group));
 }
@@ -234,10 +253,10 @@ Task<absl::Status> ShardDirectory::Refresh(GroupId group, uint64_t generation) {
   std::set<NodeId> members;
   runtime::Duration patience{};
   if (search.stale) {
-    const storage::KeyRange& range = search.stale->range;
-    const std::optional<ShardLocation> routed = Find(range.start);
-    lookup.set_start(range.start);
-    lookup.set_end(routed && routed->group == group ? routed->range.end : range.end);
+    const storage::KeySet keys = RoutedTo(*known().table().FindRecord(group), known().table());
+    lookup.set_start(keys.span().start);
+    lookup.set_end(keys.span().end);
+    lookup.set_inner(keys.EncodeInner());
     members = {search.stale->nodes.begin(), search.stale->nodes.end()};
     patience = kWidenAfter + 2 * world_.network().round_trip();
   }

@@ -1,5 +1,6 @@
 #include "cluster/shard_table.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <iterator>
 #include <limits>
@@ -13,7 +14,7 @@ namespace {
 
 ShardLocation LocationOf(const ShardRecord& shard) {
   ShardLocation location{.group = shard.group,
-                         .range = shard.descriptor.range,
+                         .range = shard.descriptor.keys.span(),
                          .generation = shard.descriptor.generation};
   for (const paxos::MemberRole role : {paxos::MemberRole::kFull, paxos::MemberRole::kReadOnly}) {
     for (const paxos::Member& member : shard.configuration.members()) {
@@ -45,10 +46,11 @@ bool ShardTable::Merge(const ShardRecord& shard) {
     merged.configured_at = shard.configured_at;
   }
   if (known == nullptr || shard.descriptor.generation > known->descriptor.generation) {
-    if (known != nullptr) by_start_.Erase({known->descriptor.range.start, shard.group});
+    for (const storage::KeyRange& range : merged.descriptor.keys)
+      by_start_.Erase({range.start, shard.group});
     merged.descriptor = shard.descriptor;
-    const storage::KeyRange& range = shard.descriptor.range;
-    if (!range.empty()) by_start_.Put({range.start, shard.group}, {});
+    for (const storage::KeyRange& range : merged.descriptor.keys)
+      by_start_.Put({range.start, shard.group}, {});
   }
   by_group_.Put(shard.group, std::move(merged));
   return true;
@@ -60,7 +62,9 @@ ShardTable::ByStart::Iterator ShardTable::FirstAfter(const storage::Key& key) co
 
 std::optional<ShardLocation> ShardTable::Before(ByStart::Iterator next) const {
   if (next == by_start_.begin()) return std::nullopt;
-  ShardLocation location = LocationOf(by_group_.at(std::prev(next)->first.second));
+  const auto& [start, group] = std::prev(next)->first;
+  ShardLocation location = LocationOf(by_group_.at(group));
+  location.range.start = start;
   location.range.end = next == by_start_.end() ? storage::Key() : next->first.first;
   return location;
 }
@@ -93,10 +97,11 @@ std::vector<GroupId> ShardTable::Covering(const storage::KeyRange& range, size_t
 bool ShardTable::HasGapBehind(GroupId group) const {
   const ShardRecord* const shard = FindRecord(group);
   if (shard == nullptr) return true;
-  const storage::KeyRange& range = shard->descriptor.range;
-  if (range.empty() || range.end.empty()) return false;
-  const auto next = by_start_.lower_bound({range.end, GroupId()});
-  return next == by_start_.end() || next->first.first != range.end;
+  return std::ranges::any_of(shard->descriptor.keys, [this](const storage::KeyRange& range) {
+    if (range.end.empty()) return false;
+    const auto next = by_start_.lower_bound({range.end, GroupId()});
+    return next == by_start_.end() || next->first.first != range.end;
+  });
 }
 
 }  // namespace cluster

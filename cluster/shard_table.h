@@ -33,7 +33,7 @@ class ShardTable {
  public:
   using ByGroup = ChunkedMap<storage::GroupId, ShardRecord>;
 
-  // Whether the record has a newer range or newer members than the table.
+  // Whether the record has newer ranges or newer members than the table.
   bool IsNews(const ShardRecord& shard) const;
   // Takes what is newer. Returns true if the table changed.
   bool Merge(const ShardRecord& shard);
@@ -41,14 +41,15 @@ class ShardTable {
   const ByGroup& by_group() const { return by_group_; }
   // Returns null for an unknown shard.
   const ShardRecord* FindRecord(storage::GroupId group) const;
-  // The shards that have keys of `range` or begin just before it, in key order.
+  // The shards that have keys of `range` or begin just before it, in key order. A shard appears
+  // once for each of those ranges.
   std::vector<storage::GroupId> Covering(const storage::KeyRange& range, size_t count_max) const;
-  // Whether the keys directly after this shard belong to no known shard.
+  // Whether the keys directly after a range of this shard belong to no known shard.
   bool HasGapBehind(storage::GroupId group) const;
 
-  // As in txn::ShardMap. The first two extend the shard's range to the start of the next known
-  // shard. Requests for keys that were just split off thus go to the old shard, which reports the
-  // split.
+  // As in txn::ShardMap. The first two extend the range to the start of the next known one.
+  // Requests for keys that were just split off thus go to a shard that refuses them, and the
+  // caller refreshes the map.
   std::optional<txn::ShardLocation> Find(const storage::Key& key) const;
   std::optional<txn::ShardLocation> FindBelow(const storage::Key& end) const;
   std::optional<txn::ShardLocation> FindGroup(storage::GroupId group) const;
@@ -62,7 +63,7 @@ class ShardTable {
   std::optional<txn::ShardLocation> Before(ByStart::Iterator next) const;
 
   ByGroup by_group_;
-  // Lacks the shards that were merged away (SH-MERGE). If a stale record has the same start as
+  // Has an entry for each range of each shard. If a stale record has the same start as
   // another, the higher number counts.
   ByStart by_start_;
 };

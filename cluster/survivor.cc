@@ -57,7 +57,7 @@ absl::StatusOr<bool> OutcomesFit(const txn::ShardCommand& command, txn::ShardSta
 // A merged shard still has its rows, but the neighbour that took them must rank higher.
 SurvivingReplica::Extent OwnExtent(const SurvivingReplica& replica) {
   const txn::ShardDescriptor& shard = replica.state->descriptor();
-  const uint64_t generation = shard.generation - (shard.range.empty() ? 1 : 0);
+  const uint64_t generation = shard.generation - (shard.keys.empty() ? 1 : 0);
   return {{replica.state->rows(), generation}, replica.through};
 }
 
@@ -195,7 +195,7 @@ absl::StatusOr<bool> Survivor::Replay(const paxos::AcceptedEntry& accepted,
     RETURN_IF_ERROR(state.Apply(std::move(command), t, &discarded).status());
     state.EndBatch();
     if (const std::optional<paxos::Birth> child = state.TakeBirth()) {
-      replica->extents.push_back({{child->range, state.descriptor().generation}, t});
+      replica->extents.push_back({{child->keys, state.descriptor().generation}, t});
     }
     for (const txn::ShardChange& change : state.Written()) NoteChange(change, replica);
   }

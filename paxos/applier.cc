@@ -207,7 +207,7 @@ absl::StatusOr<std::optional<AppliedState>> Applier::ReadState() {
                       .timestamp = Timestamp::Min(),
                       .configuration = founding_->configuration,
                       .configuration_slot = Slot(0),
-                      .range = machine_.range(),
+                      .keys = machine_.keys(),
                       .witness = witness_};
 }
 
@@ -344,7 +344,7 @@ runtime::Task<absl::Status> Applier::ApplyBatch(const std::vector<Chosen>* chose
     state.configuration = *one.entry.configuration;
     state.configuration_slot = one.slot;
   }
-  state.range = machine_.range();
+  state.keys = machine_.keys();
   if (!takeovers.empty()) {
     CHECK(chosen->size() == 1) << "a merge must be applied in a batch of its own";
     CO_RETURN_IF_ERROR(
@@ -460,7 +460,7 @@ absl::StatusOr<bool> Applier::AddBirth(const Birth& birth, const Child& child, T
                                                      .timestamp = birth.timestamp,
                                                      .configuration = child.configuration,
                                                      .configuration_slot = Slot(0),
-                                                     .range = birth.range,
+                                                     .keys = birth.keys,
                                                      .witness = witness_}));
   return true;
 }

@@ -137,16 +137,16 @@ Task<void> ReleaseSnapshot(Group* group, NodeId node, uint64_t snapshot) {
                              home.options().call_timeout);
 }
 
-// Removes the group's local rows outside the snapshot's range. An interrupted install of another
-// range, or a split that this replica missed, may have left them.
-Task<absl::Status> RemoveRemains(Group* group, storage::KeyRange range) {
+// Removes the group's local rows outside the snapshot's keys. An interrupted install of other
+// keys, or a split that this replica missed, may have left them.
+Task<absl::Status> RemoveRemains(Group* group, storage::KeySet keys) {
   storage::Store* const store = group->home().store();
   if (store == nullptr) co_return absl::UnavailableError("the store is being replaced");
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store->Groups());
   for (const storage::StoredGroup& one : stored) {
     if (one.group != group->id()) continue;
-    CO_ASSIGN_OR_RETURN(const storage::KeyRange before, RangeOf(one));
-    if (range.Contains(before) || (one.applied.empty() && !one.install)) continue;
+    CO_ASSIGN_OR_RETURN(const storage::KeySet before, KeysOf(one));
+    if (keys.ContainsAll(before) || (one.applied.empty() && !one.install)) continue;
     std::optional<std::string> resume = "";
     while (resume) {
       CO_ASSIGN_OR_RETURN(const storage::WorkStep step,
@@ -157,19 +157,19 @@ Task<absl::Status> RemoveRemains(Group* group, storage::KeyRange range) {
   co_return absl::OkStatus();
 }
 
-// Claims `range` for the group on this node, and then starts the install. `had_state`: the replica
+// Claims `keys` for the group on this node, and then starts the install. `had_state`: the replica
 // was installed when it asked for the snapshot.
 Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> Begin(Group* group,
-                                                                        storage::KeyRange range,
+                                                                        storage::KeySet keys,
                                                                         uint64_t snapshot,
                                                                         bool had_state) {
   GroupHome& home = group->home();
-  CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await home.Claim(group->id(), range));
+  CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await home.Claim(group->id(), keys));
   if (group->installed() && !had_state) co_return absl::AbortedError("the state was taken back");
   CO_RETURN_IF_ERROR(co_await group->BeginInstall(snapshot));
-  CO_RETURN_IF_ERROR(co_await RemoveRemains(group, range));
+  CO_RETURN_IF_ERROR(co_await RemoveRemains(group, keys));
   if (home.store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
-  co_return co_await storage::SnapshotInstaller::Begin(home.store(), group->id(), range, snapshot);
+  co_return co_await storage::SnapshotInstaller::Begin(home.store(), group->id(), keys, snapshot);
 }
 
 // Installs a snapshot from `node` and returns its id. The caller must release it.
@@ -185,7 +185,7 @@ Task<absl::StatusOr<uint64_t>> InstallFrom(Group* group, NodeId node) {
     co_return absl::FailedPreconditionError("the snapshot is older than this replica's state");
   }
   absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>> begun =
-      co_await Begin(group, state.range, reply.snapshot(), had_state);
+      co_await Begin(group, state.keys, reply.snapshot(), had_state);
   if (!begun.ok()) {
     // If the install never began, release the snapshot: the next attempt may be much later.
     if (group->begun_snapshot() == 0) co_await ReleaseSnapshot(group, node, reply.snapshot());

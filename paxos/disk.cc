@@ -225,11 +225,11 @@ Task<absl::Status> Disk::RemoveStored(storage::GroupId group) const {
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store->Groups());
   for (const storage::StoredGroup& one : stored) {
     if (one.group != group) continue;
-    CO_ASSIGN_OR_RETURN(const storage::KeyRange range, RangeOf(one));
+    CO_ASSIGN_OR_RETURN(const storage::KeySet keys, KeysOf(one));
     std::optional<std::string> resume = "";
     while (resume) {
       CO_ASSIGN_OR_RETURN(storage::WorkStep step,
-                          co_await store->RemoveGroup(group, range, *resume));
+                          co_await store->RemoveGroup(group, keys, *resume));
       resume = std::move(step.resume);
     }
   }

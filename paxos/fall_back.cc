@@ -15,15 +15,16 @@ namespace {
 using storage::Damage;
 using storage::GroupId;
 using storage::KeyRange;
+using storage::KeySet;
 using storage::StoredGroup;
 
 // The rows that each group has or claims in a store.
-using HeldRows = std::map<GroupId, KeyRange>;
+using HeldRows = std::map<GroupId, KeySet>;
 
 absl::StatusOr<HeldRows> RowsHeldBy(const std::vector<StoredGroup>& stored) {
   HeldRows held;
   for (const StoredGroup& one : stored) {
-    ASSIGN_OR_RETURN(held[one.group], RangeOf(one));
+    ASSIGN_OR_RETURN(held[one.group], KeysOf(one));
   }
   return held;
 }
@@ -45,7 +46,7 @@ absl::StatusOr<std::optional<SetAsideCopy>> ReadCopy(storage::Salvage* from, con
   SetAsideCopy copy;
   copy.horizon = stored.horizon;
   ASSIGN_OR_RETURN(copy.state, DecodeAppliedState(stored.applied));
-  if (IsTouched(damage, {storage::StoredData(copy.state.range)})) return std::nullopt;
+  if (!storage::CheckAllRows(damage, copy.state.keys).ok()) return std::nullopt;
   return copy;
 }
 
@@ -66,7 +67,7 @@ absl::StatusOr<bool> IsBetter(const SetAsideCopy& copy, const StoredGroup* store
   ASSIGN_OR_RETURN(const AppliedState state, DecodeAppliedState(stored->applied));
   if (state.slot < copy.state.slot) return true;
   // A replay over a split or a merge would need rows that another group has changed since.
-  return state.range == copy.state.range && IsTouched(damage, {storage::StoredData(state.range)});
+  return state.keys == copy.state.keys && !storage::CheckAllRows(damage, state.keys).ok();
 }
 
 // Whether the keys of `id` may belong to a group that has no record in the store and is about to
@@ -89,11 +90,11 @@ bool AwaitsReplay(const ReplicaCensus& census, const HeldRows& held, GroupId id)
 // older one.
 std::optional<GroupId> FindMisfit(const SetAsideCopies& copies, const ReplicaCensus& census,
                                   HeldRows held) {
-  for (const auto& [id, copy] : copies) held[id] = copy.state.range;
+  for (const auto& [id, copy] : copies) held[id] = copy.state.keys;
   for (const auto& [id, copy] : copies) {
     if (AwaitsReplay(census, held, id)) return id;
     for (const auto& [other, rows] : held) {
-      if (other == id || !Overlap(rows, copy.state.range)) continue;
+      if (other == id || !rows.Overlaps(copy.state.keys)) continue;
       const auto rival = copies.find(other);
       const bool newer =
           rival != copies.end() && rival->second.state.timestamp < copy.state.timestamp;
@@ -104,7 +105,7 @@ std::optional<GroupId> FindMisfit(const SetAsideCopies& copies, const ReplicaCen
 }
 
 // The group counts as not installed, and claims `rows`.
-void Mark(GroupId id, const KeyRange& rows, storage::GenerationWriter* to) {
+void Mark(GroupId id, const KeySet& rows, storage::GenerationWriter* to) {
   to->Put(storage::GroupKey(id),
           storage::EncodeGroupRecord({.install = storage::InstallMark{0, rows, ""}}));
   to->Delete(storage::AppliedKey(id));
@@ -120,13 +121,12 @@ absl::Status WriteCopies(const SetAsideCopies& copies, const HeldRows& held,
   for (const auto& [id, rows] : held) {
     if (!copies.contains(id)) continue;
     Mark(id, rows, to);
-    RETURN_IF_ERROR(erase(storage::StoredData(rows)));
+    for (const KeyRange& range : rows) RETURN_IF_ERROR(erase(storage::StoredData(range)));
   }
   // All claims change in one batch, so that no two of them ever overlap.
-  for (const auto& [id, copy] : copies) Mark(id, copy.state.range, to);
+  for (const auto& [id, copy] : copies) Mark(id, copy.state.keys, to);
   for (const auto& [id, copy] : copies) {
-    for (const KeyRange& stored :
-         {storage::StoredState(id), storage::StoredData(copy.state.range)}) {
+    for (const KeyRange& stored : storage::StoredStateAndRows(id, copy.state.keys)) {
       RETURN_IF_ERROR(erase(stored));
       RETURN_IF_ERROR(to->Copy(copy.files.get(), stored));
     }

@@ -86,19 +86,20 @@ bool GarbageCollector::IsWorthIt(Timestamp horizon) const {
                           runtime::Executor::Current().Now() - passed_at_ >= kPatience);
 }
 
-bool GarbageCollector::Settles(const storage::KeyRange& range) {
+bool GarbageCollector::Settles(const storage::KeySet& keys) {
   storage::Store* const store = home_.store();
   if (knows_all_ || store == nullptr || runtime::Now() >= settled_at_ || IsShortOfSpace())
     return false;
-  const uint64_t bytes = store->ApproximateBytes(range).value_or(0);
+  uint64_t bytes = 0;
+  for (const storage::KeyRange& range : keys) bytes += store->ApproximateBytes(range).value_or(0);
   if (!came_with_bytes_) came_with_bytes_ = bytes;
   const uint64_t much = std::max(kSmallBytes, *came_with_bytes_ / kWorth);
   return bytes > kSmallBytes && bytes <= *came_with_bytes_ + much;
 }
 
 Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest,
-                                             storage::KeyRange range) {
-  if (!IsWorthIt(horizon) || Settles(range)) co_return absl::OkStatus();
+                                             storage::KeySet keys) {
+  if (!IsWorthIt(horizon) || Settles(keys)) co_return absl::OkStatus();
   if (!knows_all_) {
     storage::Store* const store = home_.store();
     if (stopped_ || store == nullptr)
@@ -111,7 +112,7 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
   const Running running(this);
   const bool knew_all = std::exchange(knows_all_, true);
   if (!knew_all) writes_.clear();
-  const absl::StatusOr<storage::WorkStep> pass = co_await CollectFrom(horizon, std::move(range));
+  const absl::StatusOr<storage::WorkStep> pass = co_await CollectFrom(horizon, std::move(keys));
   if (!pass.ok()) {
     knows_all_ = false;
     co_return pass.status();
@@ -125,18 +126,20 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
 }
 
 Task<absl::StatusOr<storage::WorkStep>> GarbageCollector::CollectFrom(Timestamp horizon,
-                                                                      storage::KeyRange range) {
+                                                                      storage::KeySet keys) {
   storage::WorkStep pass;
-  std::optional<std::string> resume = "";
-  while (resume) {
-    storage::Store* const store = home_.store();
-    if (stopped_ || store == nullptr) co_return absl::UnavailableError("it was stopped");
-    CO_ASSIGN_OR_RETURN(storage::WorkStep step,
-                        co_await store->CollectGarbage(group_, range, horizon, *std::move(resume)));
-    home_.instruments().collected.Add(static_cast<double>(step.deleted));
-    pass.examined += step.examined;
-    pass.newest = std::max(pass.newest, step.newest);
-    resume = std::move(step.resume);
+  for (const storage::KeyRange& range : keys) {
+    std::optional<std::string> resume = "";
+    while (resume) {
+      storage::Store* const store = home_.store();
+      if (stopped_ || store == nullptr) co_return absl::UnavailableError("it was stopped");
+      CO_ASSIGN_OR_RETURN(storage::WorkStep step, co_await store->CollectGarbage(
+                                                      group_, range, horizon, *std::move(resume)));
+      home_.instruments().collected.Add(static_cast<double>(step.deleted));
+      pass.examined += step.examined;
+      pass.newest = std::max(pass.newest, step.newest);
+      resume = std::move(step.resume);
+    }
   }
   co_return pass;
 }

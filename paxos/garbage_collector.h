@@ -25,7 +25,7 @@
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/store/work_step.h"
 
 namespace paxos {
@@ -38,10 +38,10 @@ class GarbageCollector {
   // Records newly written row versions. `timestamp` is that of the newest.
   void Wrote(size_t versions, Timestamp timestamp);
 
-  // Deletes the versions in `range` that no read at or above `horizon` needs. `newest` is the last
+  // Deletes the versions of `keys` that no read at or above `horizon` needs. `newest` is the last
   // write's timestamp. Returns UNAVAILABLE if stopped or the store is closed; a later call finishes
   // the work.
-  runtime::Task<absl::Status> Collect(Timestamp horizon, Timestamp newest, storage::KeyRange range);
+  runtime::Task<absl::Status> Collect(Timestamp horizon, Timestamp newest, storage::KeySet keys);
 
   // Whether Collect() could find enough garbage to justify a scan.
   bool IsWorthIt(Timestamp horizon) const;
@@ -61,11 +61,11 @@ class GarbageCollector {
   };
 
   bool IsShortOfSpace() const;
-  // Whether to postpone the scan: the range is new here, large, and has not grown much.
-  bool Settles(const storage::KeyRange& range);
+  // Whether to postpone the scan: the rows are new here, many, and have not grown much.
+  bool Settles(const storage::KeySet& keys);
   // Runs one pass and returns the sum of its steps.
   runtime::Task<absl::StatusOr<storage::WorkStep>> CollectFrom(Timestamp horizon,
-                                                               storage::KeyRange range);
+                                                               storage::KeySet keys);
 
   GroupHome& home_;
   const storage::GroupId group_;

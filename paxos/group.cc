@@ -287,9 +287,9 @@ void Group::CollectAgain() {
   if (!ended_ && begun_snapshot_ == 0) garbage_collector_.Resume();
 }
 
-std::optional<storage::KeyRange> Group::range() const {
+std::optional<storage::KeySet> Group::keys() const {
   if (ended_ || !applier_.installed()) return std::nullopt;
-  return applier_.state().range;
+  return applier_.state().keys;
 }
 
 // --- Catching up ---
@@ -373,7 +373,7 @@ bool Group::MayHaveGarbage() const {
 runtime::Task<absl::Status> Group::CollectGarbage() {
   if (ended_ || !applier_.current()) co_return absl::OkStatus();
   const AppliedState& state = applier_.state();
-  co_return co_await garbage_collector_.Collect(Horizon(), state.timestamp, state.range);
+  co_return co_await garbage_collector_.Collect(Horizon(), state.timestamp, state.keys);
 }
 
 std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {

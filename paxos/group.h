@@ -305,7 +305,7 @@ class Group final : private Applier::Listener {
   // Whether the state machine is restored and has finished any replay.
   bool current() const { return !ended_ && applier_.current(); }
   // The keys that the group owns in the local store; nullopt if it has no state.
-  std::optional<storage::KeyRange> range() const;
+  std::optional<storage::KeySet> keys() const;
   // Whether the kernel's window has room for more fetched entries.
   bool HasRoom() const;
   void Learn(std::vector<AcceptedEntry> chosen);

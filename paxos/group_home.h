@@ -18,7 +18,7 @@
 #include "runtime/strong_id.h"
 #include "runtime/task.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/room.h"
 
 namespace runtime {
@@ -84,10 +84,10 @@ class GroupHome {
   // Limits concurrent snapshot installs.
   virtual Permits& installs() = 0;
   virtual CopyPace& copy_pace() = 0;
-  // Claims `range` for `group`. No other install starts while the permit is held. Returns
+  // Claims `keys` for `group`. No other install starts while the permit is held. Returns
   // UNAVAILABLE if another local group owns some of the keys; it releases them once it catches up.
   virtual runtime::Task<absl::StatusOr<Permits::Permit>> Claim(storage::GroupId group,
-                                                               storage::KeyRange range) = 0;
+                                                               storage::KeySet keys) = 0;
 
   // --- Splits (SH-SPLIT); see host_births.cc ---
 

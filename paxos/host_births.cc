@@ -140,21 +140,21 @@ void Host::Core::Discard(GroupId child) {
 
 // --- Key ownership ---
 
-Task<absl::StatusOr<Permits::Permit>> Host::Core::Claim(GroupId group, storage::KeyRange range) {
+Task<absl::StatusOr<Permits::Permit>> Host::Core::Claim(GroupId group, storage::KeySet keys) {
   CO_ASSIGN_OR_RETURN(Permits::Permit permit, co_await claims_.Take());
   if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
-  CO_RETURN_IF_ERROR(co_await FreeRows(group, range));
+  CO_RETURN_IF_ERROR(co_await FreeRows(group, keys));
   if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
   CO_ASSIGN_OR_RETURN(const std::vector<storage::StoredGroup> stored, co_await store()->Groups());
   const absl::Status taken = absl::UnavailableError(
       "a lagging replica of another group on this node still holds some of the keys");
   for (const std::shared_ptr<Group>& other : groups()) {
-    const std::optional<storage::KeyRange> its = other->range();
-    if (other->id() != group && its && Overlap(*its, range)) co_return taken;
+    const std::optional<storage::KeySet> its = other->keys();
+    if (other->id() != group && its && its->Overlaps(keys)) co_return taken;
   }
   for (const storage::StoredGroup& one : stored) {
-    CO_ASSIGN_OR_RETURN(const storage::KeyRange its, RangeOf(one));
-    if (one.group != group && Overlap(its, range)) co_return taken;
+    CO_ASSIGN_OR_RETURN(const storage::KeySet its, KeysOf(one));
+    if (one.group != group && its.Overlaps(keys)) co_return taken;
   }
   co_return permit;
 }

@@ -81,7 +81,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   CopyPace& copy_pace() override { return copy_pace_; }
   void Erase(storage::GroupId group) override;
   runtime::Task<absl::StatusOr<Permits::Permit>> Claim(storage::GroupId group,
-                                                       storage::KeyRange range) override;
+                                                       storage::KeySet keys) override;
   runtime::Task<absl::Status> Expect(storage::GroupId parent, ReplicaId self, Child child) override;
   void HasApplied(storage::GroupId group, Slot slot) override;
   void Discard(storage::GroupId child) override;
@@ -194,8 +194,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   void BeginThoseOf(storage::GroupId parent, std::optional<Slot> applied);
   runtime::Task<void> BringToLife(storage::GroupId id);
   runtime::Task<absl::Status> TryBringToLife(storage::GroupId id);
-  // Makes other local groups give up the rows in `range` that they no longer own.
-  runtime::Task<absl::Status> FreeRows(storage::GroupId claimer, storage::KeyRange range);
+  // Makes other local groups give up the rows of `keys` that they no longer own.
+  runtime::Task<absl::Status> FreeRows(storage::GroupId claimer, storage::KeySet keys);
   // Whether a replica of the group is on this node, or was.
   bool HasLivedHere(storage::GroupId id) const;
 

@@ -155,9 +155,9 @@ absl::Status Host::Core::CheckLeaderlessReplicas() const {
 
 std::optional<Slot> Host::Core::OldestForFallBack(const Group& group) const {
   const storage::Store* const store = disk_.store();
-  if (store == nullptr || !store->status().ok() || !group.range()) return std::nullopt;
+  if (store == nullptr || !store->status().ok() || !group.keys()) return std::nullopt;
   const storage::Damage& damage = (*store->database())->recorded_damage();
-  if (storage::CheckRows(damage, *group.range()).ok()) return std::nullopt;
+  if (storage::CheckAllRows(damage, *group.keys()).ok()) return std::nullopt;
   return Previous(group.truncated_before());
 }
 

@@ -32,17 +32,17 @@ absl::StatusOr<Held> Host::Core::Hold(const Takeover& takeover) {
     return later;
   }
   if (!group->current()) return later;
-  if (group->range()->empty()) return absl::NotFoundError("the rows were given away here");
+  if (group->keys()->empty()) return absl::NotFoundError("the rows were given away here");
   std::optional<Permits::Permit> permit = claims_.TryTake();
   if (!permit || !group->PauseApplying(takeover.slot)) return later;
   ++takeovers_;
   return Held{group, *std::move(permit)};
 }
 
-Task<absl::Status> Host::Core::FreeRows(storage::GroupId claimer, storage::KeyRange range) {
+Task<absl::Status> Host::Core::FreeRows(storage::GroupId claimer, storage::KeySet keys) {
   for (const std::shared_ptr<Group>& group : groups()) {
-    const std::optional<storage::KeyRange> its = group->range();
-    const bool in_the_way = group->id() != claimer && its && Overlap(*its, range);
+    const std::optional<storage::KeySet> its = group->keys();
+    const bool in_the_way = group->id() != claimer && its && its->Overlaps(keys);
     if (!in_the_way || !group->state_machine().HasRowsOfOthers()) continue;
     if (store() == nullptr) co_return absl::UnavailableError("the store is being replaced");
     if (!group->PauseApplying(Slot(0))) co_return absl::UnavailableError("it applies something");

@@ -126,7 +126,7 @@ absl::StatusOr<AcceptedEntry> DecodeLogEntry(Slot slot, absl::string_view bytes)
 }
 
 AppliedState WithoutRows(AppliedState state) {
-  state.range.end = state.range.start;
+  state.keys = storage::KeySet::None(state.keys.span().start);
   return state;
 }
 
@@ -136,8 +136,9 @@ std::string EncodeAppliedState(const AppliedState& state) {
   out.set_timestamp(state.timestamp.nanoseconds());
   EncodeConfiguration(state.configuration, out.mutable_configuration());
   out.set_configuration_slot(state.configuration_slot.value());
-  out.mutable_range()->set_start(state.range.start);
-  out.mutable_range()->set_end(state.range.end);
+  out.mutable_keys()->set_start(state.keys.span().start);
+  out.mutable_keys()->set_end(state.keys.span().end);
+  out.mutable_keys()->set_inner(state.keys.EncodeInner());
   out.set_witness(state.witness);
   return out.SerializeAsString();
 }
@@ -150,23 +151,17 @@ absl::StatusOr<AppliedState> DecodeAppliedState(absl::string_view bytes) {
   ASSIGN_OR_RETURN(state.configuration, DecodeConfiguration(in.configuration()));
   ASSIGN_OR_RETURN(state.configuration_slot, DecodeSlot(in.configuration_slot()));
   if (state.configuration_slot > state.slot) return NotA("applied state: a later configuration");
-  state.range = {in.range().start(), in.range().end()};
+  const wire::KeySet& keys = in.keys();
+  ASSIGN_OR_RETURN(state.keys, storage::KeySet::Decode({keys.start(), keys.end()}, keys.inner()));
   state.witness = in.witness();
   return state;
 }
 
-bool Overlap(const storage::KeyRange& a, const storage::KeyRange& b) {
-  const bool a_first = a.end.empty() || b.start < a.end;
-  const bool b_first = b.end.empty() || a.start < b.end;
-  return !a.empty() && !b.empty() && a_first && b_first;
-}
-
-absl::StatusOr<storage::KeyRange> RangeOf(const storage::StoredGroup& stored) {
-  if (stored.install) return stored.install->range;
-  if (stored.applied.empty())
-    return storage::KeyRange{storage::Key(1, '\0'), storage::Key(1, '\0')};
+absl::StatusOr<storage::KeySet> KeysOf(const storage::StoredGroup& stored) {
+  if (stored.install) return stored.install->keys;
+  if (stored.applied.empty()) return storage::KeySet::None();
   ASSIGN_OR_RETURN(AppliedState state, DecodeAppliedState(stored.applied));
-  return std::move(state.range);
+  return std::move(state.keys);
 }
 
 std::string ChildKey(storage::GroupId group) {

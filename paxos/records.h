@@ -15,7 +15,7 @@
 #include "paxos/kernel/hard_state.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace storage {
 struct StoredGroup;
@@ -56,8 +56,8 @@ struct AppliedState {
   // The configuration in force after `slot`, and the slot in which it was chosen.
   Configuration configuration;
   Slot configuration_slot;
-  storage::KeyRange range;
-  // PX-WITNESS: this is a witness's state, so the rows of `range` are not in the store.
+  storage::KeySet keys;
+  // PX-WITNESS: this is a witness's state, so the rows of `keys` are not in the store.
   bool witness = false;
 
   friend bool operator==(const AppliedState&, const AppliedState&) = default;
@@ -105,15 +105,13 @@ storage::KeyRange ChildKeys();
 std::string EncodeChild(const Child& child);
 absl::StatusOr<Child> DecodeChild(absl::string_view bytes);
 
-// Returns `state` with an empty range, for a group whose rows another group has taken over.
+// Returns `state` without keys, for a group whose rows another group has taken over.
 AppliedState WithoutRows(AppliedState state);
 std::string EncodeAppliedState(const AppliedState& state);
 absl::StatusOr<AppliedState> DecodeAppliedState(absl::string_view bytes);
 
-// Whether the two ranges share a key.
-bool Overlap(const storage::KeyRange& a, const storage::KeyRange& b);
-// Returns the key range that the group owns in this store; empty if it has no state there.
-absl::StatusOr<storage::KeyRange> RangeOf(const storage::StoredGroup& stored);
+// Returns the keys that the group owns in this store; none if it has no state there.
+absl::StatusOr<storage::KeySet> KeysOf(const storage::StoredGroup& stored);
 
 }  // namespace paxos
 

@@ -135,7 +135,7 @@ Task<absl::StatusOr<wire::FetchSnapshotReply>> ReplicaMove::ReadChunk(std::strin
 }
 
 Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> ReplicaMove::BeginInstall() {
-  CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await to_.Claim(id_, copied_.range));
+  CO_ASSIGN_OR_RETURN(const Permits::Permit claim, co_await to_.Claim(id_, copied_.keys));
   storage::Store* const store = to_.store();
   if (store == nullptr) co_return NotNow(id_, "the store is being replaced");
   store_ = store;
@@ -144,7 +144,7 @@ Task<absl::StatusOr<std::unique_ptr<storage::SnapshotInstaller>>> ReplicaMove::B
   if (std::ranges::count(stored, id_, &storage::StoredGroup::group) > 0) {
     co_return NotNow(id_, "its earlier rows are still being removed");
   }
-  co_return co_await storage::SnapshotInstaller::Begin(store, id_, copied_.range, snapshot_);
+  co_return co_await storage::SnapshotInstaller::Begin(store, id_, copied_.keys, snapshot_);
 }
 
 Task<absl::Status> ReplicaMove::CopyRows() {
@@ -181,7 +181,7 @@ absl::Status ReplicaMove::CheckContinuesSnapshot(const Group& group) const {
   if (group.truncated_before() > Next(copied_.slot)) {
     return NotNow(id_, "its log was truncated during the copy");
   }
-  if (group.applied_state().range != copied_.range || from_.takeovers() != takeovers_ ||
+  if (group.applied_state().keys != copied_.keys || from_.takeovers() != takeovers_ ||
       from_.AwaitsChildOf(id_)) {
     return NotNow(id_, "a split or a merge came during the copy");
   }

@@ -87,7 +87,7 @@ absl::StatusOr<std::shared_ptr<SnapshotShelf::Given>> SnapshotShelf::Begin(
   const uint64_t id = home_.world().random().Next() | 1;
   ASSIGN_OR_RETURN(storage::SnapshotReader reader,
                    storage::SnapshotReader::Create(
-                       std::move(view), state.range, id,
+                       std::move(view), state.keys, id,
                        {.chunk_bytes_max = home_.options().snapshot_chunk_bytes_max}));
   if (request.witness()) {
     state.witness = true;

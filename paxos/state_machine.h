@@ -25,7 +25,7 @@
 #include "paxos/kernel/entry.h"
 #include "runtime/task.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/store/apply_batch.h"
 
 namespace storage {
@@ -51,7 +51,7 @@ struct Birth {
   Timestamp timestamp;
   // Bounds the timestamps that the parent's leaders promised. The new group assigns above it.
   Timestamp floor;
-  storage::KeyRange range;  // The range() of the new group's state machine.
+  storage::KeySet keys;  // The keys() of the new group's state machine.
   storage::ApplyBatch state;
 };
 
@@ -66,9 +66,9 @@ class StateMachine {
  public:
   virtual ~StateMachine() = default;
 
-  // The group's key range as of the last Restored() or Apply(). A snapshot covers this range. The
-  // ranges of the groups on one node do not overlap.
-  virtual storage::KeyRange range() const = 0;
+  // The group's keys as of the last Restored() or Apply(). A snapshot covers all their ranges. The
+  // keys of the groups on one node do not overlap.
+  virtual storage::KeySet keys() const = 0;
 
   // The oldest timestamp that may still be read. Garbage collection keeps only each row's newest
   // version at or below it; Min() keeps all. It must not exceed the timestamp of any future write.

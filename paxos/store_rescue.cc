@@ -1,6 +1,7 @@
 #include "paxos/store_rescue.h"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <vector>
 
@@ -52,7 +53,7 @@ class Rescue {
     std::vector<storage::StoredGroup> groups;
     for (const auto& [id, replica] : census_.replicas) {
       ASSIGN_OR_RETURN(groups.emplace_back(), ReadStoredGroup(&from_, id));
-      ASSIGN_OR_RETURN(const storage::KeyRange rows, RangeOf(groups.back()));
+      ASSIGN_OR_RETURN(const storage::KeySet rows, KeysOf(groups.back()));
       has_merge_ = has_merge_ || (!groups.back().applied.empty() && rows.empty());
     }
     for (const storage::StoredGroup& group : groups) RETURN_IF_ERROR(RescueGroup(group));
@@ -80,10 +81,14 @@ class Rescue {
   absl::Status RescueGroup(const storage::StoredGroup& group) {
     const GroupId id = group.group;
     const bool lone = census_.replicas.at(id).lone;
-    ASSIGN_OR_RETURN(const storage::KeyRange rows, RangeOf(group));
+    ASSIGN_OR_RETURN(const storage::KeySet rows, KeysOf(group));
     ASSIGN_OR_RETURN(const Ranges state, StateOf(id));
     ASSIGN_OR_RETURN(const std::optional<std::string> bad_state, FindBadState(group, state));
-    const Damage bad_rows = storage::DamageIn(found_, storage::StoredData(rows));
+    Damage bad_rows;
+    for (const storage::KeyRange& range : rows) {
+      std::ranges::copy(storage::DamageIn(found_, storage::StoredData(range)),
+                        std::back_inserter(bad_rows));
+    }
     if ((bad_state || !bad_rows.empty()) && MayReplayAlone(id)) return absl::OkStatus();
     if (bad_state || (!lone && !bad_rows.empty())) {
       // The group counts as not installed, and keeps its claim on the keys.
@@ -94,7 +99,10 @@ class Rescue {
     }
     remaining_.insert(remaining_.end(), bad_rows.begin(), bad_rows.end());
     for (const storage::KeyRange& stored : state) RETURN_IF_ERROR(to_.Copy(&from_, stored));
-    return to_.Copy(&from_, storage::StoredData(rows));
+    for (const storage::KeyRange& range : rows) {
+      RETURN_IF_ERROR(to_.Copy(&from_, storage::StoredData(range)));
+    }
+    return absl::OkStatus();
   }
 
   // Returns the damaged file that makes the group's state unusable, if there is one.

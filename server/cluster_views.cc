@@ -78,6 +78,10 @@ constexpr ClusterView kClusterViews[] = {
       "bytes int8, requests float8, not_split text, witnesses int8[], read_only int8[]",
       FillFromCluster, 0, {}, runtime::Level::k1, {{2, runtime::Level::k2}}},
      &ShardViews::Shards},
+    {{15013, "isochron", "ranges",
+      "shard int8, start_key text, end_key text, tables text, bytes int8",
+      FillFromCluster, 0, {}, runtime::Level::k3},
+     &ShardViews::Ranges},
     {{15011, "isochron", "placements",
       "shard int8, tables text, replicas int8, zones text[], leader_zone text, bytes_max int8, "
       "unmet text, placement text",

@@ -146,7 +146,7 @@ Task<std::string> Front::StatusPage() {
   }
   nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();
   for (const auto& [group, record] : base_.directory->known().shards()) {
-    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
+    if (record.descriptor.keys.empty()) continue;  // The shard was merged away.
     nlohmann::ordered_json on = nlohmann::ordered_json::array();
     for (const paxos::Member& member : record.configuration.members()) {
       on.push_back(member.node.value());

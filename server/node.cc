@@ -199,7 +199,7 @@ Task<absl::Status> Node::WaitUntilServing() {
   while (true) {
     std::vector<txn::Key> keys;
     for (const auto& [group, shard] : directory_.known().shards()) {
-      keys.push_back(shard.descriptor.range.start);
+      keys.push_back(shard.descriptor.keys.span().start);
     }
     const std::unique_ptr<txn::ReadOnly> reads = gateway_.BeginReadOnly(txn::ReadBound::Strong());
     if (!keys.empty()) last = (co_await reads->Get(std::move(keys))).status();

@@ -84,7 +84,7 @@ void ReadinessGauge::Show(Readiness readiness) {
 
 bool CountsForReadiness(const cluster::Directory& known, const sql::Catalog& catalog,
                         const cluster::ShardRecord& shard) {
-  const storage::KeyRange& range = shard.descriptor.range;
+  const storage::KeyRange& range = shard.descriptor.keys.span();
   const std::optional<txn::ShardLocation> first = known.table().Find(storage::Key());
   if (!first || sql::TableOfKey(range.start) == sql::TableId()) return true;
   const paxos::Configuration& system = known.shards().at(first->group).configuration;

@@ -52,13 +52,12 @@ absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Sal
 }
 
 // Names every table and index that has keys in `rows`.
-std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeyRange& rows) {
+std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeySet& rows) {
   std::string names;
   const auto add = [&](const storage::KeyRange& owned) {
-    const storage::KeyRange both{std::max(owned.start, rows.start),
-                                 rows.end.empty() ? owned.end : std::min(owned.end, rows.end)};
-    if (both.empty()) return;
-    absl::StrAppend(&names, names.empty() ? "" : ", ", sql::NameKeys(catalog, both));
+    for (const storage::KeyRange& both : rows.Within(owned)) {
+      absl::StrAppend(&names, names.empty() ? "" : ", ", sql::NameKeys(catalog, both));
+    }
   };
   add(sql::TableRange(sql::TableId(0)));
   for (const sql::Table* table : catalog.tables()) {
@@ -66,7 +65,7 @@ std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeyRange
       add(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
     }
   }
-  return names.empty() ? sql::NameKeys(catalog, rows) : names;
+  return names.empty() ? sql::NameKeys(catalog, rows.span()) : names;
 }
 
 // Repairs the store of one shard loop.
@@ -225,7 +224,8 @@ class LoopRepair {
             "shard ", one.group.value(), ": ", one.repair.damaged_stagings,
             " large transactions in progress may commit with only some of their rows"));
       }
-      if (from != newest) DescribeRows(catalog, damage, one.repair.rows);
+      if (from == newest) continue;
+      for (const storage::KeyRange& range : one.repair.rows) DescribeRows(catalog, damage, range);
     }
     return absl::OkStatus();
   }
@@ -236,7 +236,7 @@ class LoopRepair {
       report_.losses.push_back(absl::StrCat(NameDamagedRows(catalog, storage::RowsIn(one.stored)),
                                             ": rows may be missing or out of date (", one.file,
                                             ")"));
-      if (paxos::Overlap(storage::RowsIn(one.stored), sql::TableRange(sql::TableId(0)))) {
+      if (txn::Overlap(storage::RowsIn(one.stored), sql::TableRange(sql::TableId(0)))) {
         report_.losses.emplace_back(
             "the system's rows define tables and roles: a table whose definition is missing is "
             "lost with ALL of its rows, and is not listed here");
@@ -253,8 +253,10 @@ class LoopRepair {
       ASSIGN_OR_RETURN(Salvage* const from, Read(one.generation));
       to.Put(storage::GroupKey(one.group),
              storage::EncodeGroupRecord({.install = storage::InstallMark{0, one.repair.rows, ""}}));
-      RETURN_IF_ERROR(to.Copy(from, storage::StoredState(one.group)));
-      RETURN_IF_ERROR(to.Copy(from, storage::StoredData(one.repair.rows)));
+      for (const storage::KeyRange& stored :
+           storage::StoredStateAndRows(one.group, one.repair.rows)) {
+        RETURN_IF_ERROR(to.Copy(from, stored));
+      }
     }
     // The repair takes effect with this last batch.
     for (const Planned& one : planned_) {

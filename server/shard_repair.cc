@@ -33,6 +33,7 @@ struct ReplayedCommands {
     reshapes = true;
   }
   void Add(const txn::Split&) { reshapes = true; }
+  void Add(const txn::Divide&) { reshapes = true; }
   void Add(const txn::Merge&) { reshapes = true; }
   void Add(const txn::Decide& decide) { outcomes.emplace(decide.id, decide.outcome); }
   void Add(const txn::Resolve& resolve) { outcomes.emplace(resolve.id, resolve.outcome); }
@@ -73,7 +74,7 @@ class ShardRepairPlanner {
     // prepares were below the end of the last lease.
     meta_.repaired_through =
         std::max(applied_.timestamp, replica_.hard_state.vote.expiry) + kClockMargin;
-    plan_.rows = applied_.range;
+    plan_.rows = applied_.keys;
     plan_.changes[storage::StateKey(group_, txn::kShardMetaKey)] = txn::EncodeShardMeta(meta_);
     // TX-JOURNAL: the store may have rows of lost entries, which no replay will list.
     plan_.changes[storage::StateKey(group_, txn::kJournalHeadKey)] = std::nullopt;
@@ -123,7 +124,7 @@ class ShardRepairPlanner {
       return absl::DataLossError(
           absl::StrCat("no file says which keys belong to shard ", group_.value()));
     }
-    applied_.range = meta_.descriptor.range;
+    applied_.keys = meta_.descriptor.keys;
     return absl::OkStatus();
   }
 
@@ -176,7 +177,7 @@ class ShardRepairPlanner {
     prepared.parts = prepare.parts;
     prepared.valid_through = prepare.valid_through;
     for (const txn::Write& write : prepare.writes) {
-      if (applied_.range.Contains(write.key)) prepared.writes.push_back(write);
+      if (applied_.keys.Contains(write.key)) prepared.writes.push_back(write);
     }
     const std::string value = txn::EncodePrepared(prepared);
     plan_.changes[key] = value;

@@ -29,7 +29,7 @@ struct StrandedReplica {
 };
 
 struct ShardRepair {
-  storage::KeyRange rows;
+  storage::KeySet rows;
   // Changes to apply to the surviving data, by stored key. Nullopt deletes the key.
   std::map<std::string, std::optional<std::string>> changes;
   uint64_t lost_entries = 0;       // Entries missing between the state and the start of the log.

@@ -41,13 +41,12 @@ Datum ToNumber(Number number) {
 
 Datum TextOrNull(const std::string& text) { return text.empty() ? Datum() : Datum(text); }
 
-// Tables that have keys in the range.
-std::string TablesIn(const sql::Catalog& catalog, const storage::KeyRange& range) {
+// Tables that have some of the keys.
+std::string TablesIn(const sql::Catalog& catalog, const storage::KeySet& keys) {
   std::vector<std::string> names;
   for (const sql::Table* table : catalog.tables()) {
-    const storage::KeyRange keys = sql::TableRange(table->id);
-    const bool apart = (!range.end.empty() && range.end <= keys.start) || keys.end <= range.start;
-    if (!apart && !table->interleave_in) names.push_back(table->name);
+    if (!table->interleave_in && keys.Overlaps(sql::TableRange(table->id)))
+      names.push_back(table->name);
   }
   return absl::StrJoin(names, ", ");
 }
@@ -99,7 +98,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Nodes(const sql::Catalog*) {
   std::map<NodeId, double> requests;
   // The picture has only the shards with a leader.
   for (const auto& [group, shard] : directory_.known().shards()) {
-    if (shard.descriptor.range.empty()) continue;
+    if (shard.descriptor.keys.empty()) continue;
     for (const paxos::Member& member : shard.configuration.members()) ++replicas[member.node];
   }
   for (const Picture::Shard& shard : picture.shards) {
@@ -144,12 +143,12 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* ca
   }
   std::multimap<storage::Key, storage::GroupId> by_start;
   for (const auto& [group, shard] : directory_.known().shards())
-    by_start.emplace(shard.descriptor.range.start, group);
+    by_start.emplace(shard.descriptor.keys.span().start, group);
   Rows rows;
   for (const auto& [start, group] : by_start) {
     const cluster::ShardRecord& shard = directory_.known().shards().at(group);
-    const storage::KeyRange& range = shard.descriptor.range;
-    if (range.empty()) continue;  // The shard was merged into its neighbour.
+    const storage::KeyRange& range = shard.descriptor.keys.span();
+    if (range.empty()) continue;  // The shard was merged away.
     sql::Array nodes;
     std::map<paxos::MemberRole, sql::Array> by_role;
     for (const paxos::Member& member : shard.configuration.members()) {
@@ -157,15 +156,39 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* ca
       by_role[member.role].elements.push_back(nodes.elements.back());
     }
     const Picture::Shard* const now = led[group];
-    rows.push_back(
-        {ToNumber(group.value()), Datum(Boundary(*catalog, range.start, "the first key")),
-         Datum(Boundary(*catalog, range.end, "the last key")), Datum(TablesIn(*catalog, range)),
-         Datum(std::move(nodes)), now == nullptr ? Datum() : ToNumber(now->leader.value()),
-         now == nullptr ? Datum() : ToNumber(now->load.bytes),
-         now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
-         Datum(std::move(by_role[paxos::MemberRole::kWitness])),
-         Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
+    rows.push_back({ToNumber(group.value()),
+                    Datum(Boundary(*catalog, range.start, "the first key")),
+                    Datum(Boundary(*catalog, range.end, "the last key")),
+                    Datum(TablesIn(*catalog, shard.descriptor.keys)), Datum(std::move(nodes)),
+                    now == nullptr ? Datum() : ToNumber(now->leader.value()),
+                    now == nullptr ? Datum() : ToNumber(now->load.bytes),
+                    now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
+                    Datum(std::move(by_role[paxos::MemberRole::kWitness])),
+                    Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
   }
+  co_return rows;
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ShardViews::Ranges(const sql::Catalog* catalog) {
+  const Picture picture = co_await master_.TakePicture();
+  std::map<storage::GroupId, const Picture::Shard*> led;
+  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
+  std::multimap<storage::Key, Row> by_start;
+  for (const auto& [group, shard] : directory_.known().shards()) {
+    const storage::KeySet& keys = shard.descriptor.keys;
+    const Picture::Shard* const now = led[group];
+    const bool sized = now != nullptr && now->load.sized && now->keys == keys;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      Datum bytes;
+      if (sized) bytes = ToNumber(keys.size() == 1 ? now->load.bytes : now->load.range_bytes[i]);
+      by_start.emplace(keys[i].start, Row{ToNumber(group.value()),
+                                          Datum(Boundary(*catalog, keys[i].start, "the first key")),
+                                          Datum(Boundary(*catalog, keys[i].end, "the last key")),
+                                          Datum(TablesIn(*catalog, keys[i])), std::move(bytes)});
+    }
+  }
+  Rows rows;
+  for (auto& [start, row] : by_start) rows.push_back(std::move(row));
   co_return rows;
 }
 
@@ -178,7 +201,7 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Catalog
     sql::Array zones;
     for (const std::string& zone : rules.zones) zones.elements.emplace_back(zone);
     rows.push_back(
-        {ToNumber(placements[i].group.value()), Datum(TablesIn(*catalog, picture.shards[i].range)),
+        {ToNumber(placements[i].group.value()), Datum(TablesIn(*catalog, picture.shards[i].keys)),
          ToNumber(rules.replicas), rules.zones.empty() ? Datum() : Datum(std::move(zones)),
          TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max), TextOrNull(placements[i].unmet),
          rules.placement ? Datum(rules.placement->name) : Datum()});

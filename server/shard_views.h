@@ -29,6 +29,7 @@ class ShardViews {
   runtime::Task<absl::StatusOr<Rows>> Nodes(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> ClusterLevel(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Shards(const sql::Catalog* catalog);
+  runtime::Task<absl::StatusOr<Rows>> Ranges(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Placements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> NamedPlacements(const sql::Catalog* catalog);
   runtime::Task<absl::StatusOr<Rows>> Operations(const sql::Catalog* catalog);

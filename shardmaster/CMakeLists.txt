@@ -8,12 +8,14 @@ add_floor(
     kernel/decide.cc
     kernel/demand.cc
     kernel/failure_detector.cc
+    kernel/joins.cc
     kernel/known_loads.cc
     kernel/leads.cc
     kernel/ledger.cc
     kernel/loops.cc
     kernel/members.cc
     kernel/order.cc
+    kernel/picture.cc
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc

@@ -190,6 +190,9 @@ Task<ShardFunctions::Lines> ShardFunctions::MergeAt(Arguments arguments,
   CO_ASSIGN_OR_RETURN(const Order done, co_await Give(planned));
   // The merge has happened. A cut that stays on record splits nothing, so this is no failure.
   (co_await SetCut(key, /*wanted=*/false)).IgnoreError();
+  if (done.kind == Order::Kind::kUnite) {
+    co_return Arguments{absl::StrCat("shard ", done.group.value(), " has one range there now")};
+  }
   co_return Arguments{absl::StrCat("shard ", done.group.value(), " has the rows of shard ",
                                    done.other.value(), ", too")};
 }

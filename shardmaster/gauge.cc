@@ -56,19 +56,42 @@ ShardLoad ShardGauge::LoadOf(paxos::Group* group) {
     load.eighths = std::move(halves.eighths);
     load.why_whole = std::move(halves.why_not);
   }
-  const auto size = sizes_.find(group->id());
-  load.sized = size != sizes_.end();
+  load.sized = HasAllRanges(group);
   if (!load.sized) return load;
-  load.bytes = size->second.bytes;
-  load.middle = size->second.middle;
+  const storage::KeySet& keys = MachineOf(group).descriptor().keys;
+  uint64_t largest = 0;
+  for (const storage::KeyRange& range : keys) {
+    const RangeSize& size = *Find(group->id(), range);
+    load.bytes += size.bytes;
+    if (keys.size() > 1) load.range_bytes.push_back(size.bytes);
+    if (size.bytes <= largest) continue;
+    largest = size.bytes;
+    load.middle = size.middle;
+  }
   return load;
+}
+
+const ShardGauge::RangeSize* ShardGauge::Find(storage::GroupId group,
+                                              const storage::KeyRange& range) const {
+  const auto size = sizes_.find(group);
+  if (size == sizes_.end()) return nullptr;
+  const auto found = std::ranges::find(size->second.ranges, range, &RangeSize::range);
+  return found == size->second.ranges.end() ? nullptr : &*found;
+}
+
+bool ShardGauge::HasAllRanges(paxos::Group* group) const {
+  return std::ranges::all_of(
+      MachineOf(group).descriptor().keys,
+      [&](const storage::KeyRange& range) { return Find(group->id(), range) != nullptr; });
 }
 
 bool ShardGauge::IsOutdated(paxos::Group* group) const {
   const auto size = sizes_.find(group->id());
   if (size == sizes_.end()) return true;
+  uint64_t bytes = 0;
+  for (const RangeSize& range : size->second.ranges) bytes += range.bytes;
   const uint64_t since = MachineOf(group).load().bytes_written() - size->second.written;
-  return since > std::max(kBytesMin, size->second.bytes / kShare);
+  return since > std::max(kBytesMin, bytes / kShare);
 }
 
 Task<void> ShardGauge::Work() {
@@ -79,7 +102,7 @@ Task<void> ShardGauge::Work() {
     for (std::shared_ptr<paxos::Group>& group : host_->groups()) {
       if (!group->leading()) {
         sizes_.erase(group->id());
-      } else if (IsOutdated(group.get())) {
+      } else if (IsOutdated(group.get()) || !HasAllRanges(group.get())) {
         outdated.push_back(std::move(group));
       }
     }
@@ -89,27 +112,41 @@ Task<void> ShardGauge::Work() {
 }
 
 Task<void> ShardGauge::Measure(std::shared_ptr<paxos::Group> group) {
-  const uint64_t written = MachineOf(group.get()).load().bytes_written();
+  const bool all = IsOutdated(group.get());
+  Size size{.written = all ? MachineOf(group.get()).load().bytes_written()
+                           : sizes_.at(group->id()).written};
+  const storage::KeySet keys = MachineOf(group.get()).descriptor().keys;
+  for (const storage::KeyRange& range : keys) {
+    if (const RangeSize* const known = all ? nullptr : Find(group->id(), range)) {
+      size.ranges.push_back(*known);
+      continue;
+    }
+    std::optional<RangeSize> measured = co_await MeasureRange(group->id(), range);
+    if (!measured) co_return;
+    size.ranges.push_back(*std::move(measured));
+  }
+  sizes_[group->id()] = std::move(size);
+}
+
+Task<std::optional<ShardGauge::RangeSize>> ShardGauge::MeasureRange(storage::GroupId group,
+                                                                    storage::KeyRange range) {
   storage::Store* const store = host_->store();
-  if (store == nullptr) co_return;
-  absl::StatusOr<storage::View> view = store->NewView(group->id());
-  if (!view.ok()) co_return;
-  const storage::KeyRange range = MachineOf(group.get()).descriptor().range;
+  if (store == nullptr) co_return std::nullopt;
+  absl::StatusOr<storage::View> view = store->NewView(group);
+  if (!view.ok()) co_return std::nullopt;
   const auto survey = std::make_shared<RangeSurvey>(*std::move(view), range);
   while (!survey->done()) {
     const MonotonicTime began = runtime::Executor::Current().Now();
     const absl::Status step = co_await runtime::RunBlocking(
         &world_.blocking(), [survey] { return survey->Step(); }, runtime::Blocks::kLong);
     const Duration took = runtime::Executor::Current().Now() - began;
-    if (!step.ok() || !(co_await runtime::SleepFor(kRest * took)).ok()) co_return;
-    view = store->NewView(group->id());
-    if (!view.ok()) co_return;
+    if (!step.ok() || !(co_await runtime::SleepFor(kRest * took)).ok()) co_return std::nullopt;
+    view = store->NewView(group);
+    if (!view.ok()) co_return std::nullopt;
     survey->MoveTo(*std::move(view));
   }
   const storage::RangeStatistics found = survey->Result();
-  sizes_[group->id()] = {.bytes = found.total_bytes,
-                         .middle = found.middle.value_or(storage::Key()),
-                         .written = written};
+  co_return RangeSize{std::move(range), found.total_bytes, found.middle.value_or(storage::Key())};
 }
 
 }  // namespace shardmaster

@@ -1,7 +1,8 @@
 // ShardGauge: measures the load, size and possible split keys of the shards that this node leads.
 //
 // The shards count their own requests (txn/kernel/load_meter.h). Sizes come from a throttled
-// background scan of one shard at a time, repeated only after substantial writes.
+// background scan of one range at a time. It is repeated only after substantial writes, or if the
+// range has changed.
 //
 // Place:       one per shard loop.
 #ifndef SHARDMASTER_GAUGE_H_
@@ -10,6 +11,8 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
+#include <vector>
 
 #include "paxos/host.h"
 #include "runtime/task.h"
@@ -30,17 +33,25 @@ class ShardGauge {
   ShardLoad LoadOf(paxos::Group* group);
 
  private:
-  struct Size {
+  struct RangeSize {
+    storage::KeyRange range;
     uint64_t bytes = 0;
     storage::Key middle = {};
-    // The shard's total of written bytes at the time of the measurement.
+  };
+  struct Size {
+    std::vector<RangeSize> ranges = {};
+    // The shard's total of written bytes when all of them were last measured.
     uint64_t written = 0;
   };
 
   runtime::Task<void> Work();
   runtime::Task<void> Measure(std::shared_ptr<paxos::Group> group);
-  // Whether the shard needs measuring, judged by the bytes written since its last measurement, if
-  // any.
+  runtime::Task<std::optional<RangeSize>> MeasureRange(storage::GroupId group,
+                                                       storage::KeyRange range);
+  // Returns null unless the shard was measured while it had exactly this range.
+  const RangeSize* Find(storage::GroupId group, const storage::KeyRange& range) const;
+  bool HasAllRanges(paxos::Group* group) const;
+  // Whether all ranges need measuring, judged by the bytes written since the last time, if any.
   bool IsOutdated(paxos::Group* group) const;
 
   runtime::World& world_;

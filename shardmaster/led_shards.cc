@@ -20,9 +20,9 @@ LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>
       absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(led.shard());
       if (!shard.ok()) continue;
       if (known.IsNews(*shard)) all.news.push_back(*shard);
-      if (shard->descriptor.range.empty()) continue;  // The shard was merged away.
+      if (shard->descriptor.keys.empty()) continue;  // The shard was merged away.
       all.shards.push_back({.group = shard->group,
-                            .range = std::move(shard->descriptor.range),
+                            .keys = std::move(shard->descriptor.keys),
                             .generation = shard->descriptor.generation,
                             .configuration = std::move(shard->configuration),
                             .configured_at = shard->configured_at,
@@ -32,13 +32,15 @@ LedShards ReadLedShards(std::vector<std::pair<runtime::NodeId, wire::LeadsReply>
                             .outrun = {led.outrun().begin(), led.outrun().end()},
                             .loop = static_cast<int>(led.loop()),
                             .scattered = led.scattered()});
+      Picture::Shard& added = all.shards.back();
+      added.load.range_bytes.resize(added.keys.size() > 1 ? added.keys.size() : 0);
       for (const uint32_t node : led.filling()) {
-        if (live.contains(runtime::NodeId(node))) all.shards.back().filling.emplace_back(node);
+        if (live.contains(runtime::NodeId(node))) added.filling.emplace_back(node);
       }
     }
   }
   std::ranges::sort(all.shards, {}, [](const Picture::Shard& shard) {
-    return std::tie(shard.range.start, shard.group);
+    return std::tie(shard.keys.span().start, shard.group);
   });
   return all;
 }

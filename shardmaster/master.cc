@@ -272,18 +272,24 @@ Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
   constexpr uint64_t kPartStart = uint64_t{sql::kOwnShardsPart} * sql::kIdsPerPart;
   const storage::KeyRange gap{sql::TableRange(sql::TableId(kPartStart)).start,
                               sql::TableRange(sql::TableId(kPartStart + sql::kFirstTableId)).start};
-  const auto left = std::ranges::adjacent_find(
-      picture->shards, [&gap](const Picture::Shard& a, const Picture::Shard& b) {
-        return a.range.end == gap.start && b.range.start == gap.end && b.unused && b.load.settled;
-      });
-  if (left == picture->shards.end()) co_return absl::OkStatus();
+  const auto any = [picture](auto holds) { return std::ranges::any_of(picture->shards, holds); };
+  const auto ends_before = [&gap](const Picture::Shard& shard) {
+    return shard.keys.span().end == gap.start;
+  };
+  const auto is_bridge = [&gap](const Picture::Shard& shard) {
+    return shard.keys.Contains(gap.start);
+  };
+  const auto waits_behind = [&gap](const Picture::Shard& shard) {
+    return shard.keys.span().start == gap.end && shard.unused && shard.load.settled;
+  };
+  if (!any(waits_behind) || !any(ends_before) || any(is_bridge)) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes before, co_await rows_.ReadWishes());
   const std::vector<NodeId> nodes = PlaceNew(*picture, 1).front();
   if (!before.bridge().empty() || nodes.empty()) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const GroupId group, co_await TakeNumber(gap.start));
   wire::Shard bridge;
   cluster::Encode(cluster::ShardRecord{.group = group,
-                                       .descriptor = {.range = gap, .generation = 1},
+                                       .descriptor = {.keys = gap, .generation = 1},
                                        .configuration = paxos::Configuration::Initial(nodes)},
                   &bridge);
   // SH-COVER: if two masters race, the first record wins. TakeWholePicture() publishes it.
@@ -297,7 +303,7 @@ Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
 
 Task<absl::StatusOr<GroupId>> ShardMaster::TakeNumber(storage::Key start) {
   std::vector<cluster::ShardRecord> shards(1);
-  shards[0].descriptor.range.start = std::move(start);
+  shards[0].descriptor.keys = {std::move(start), ""};
   const GroupId used = directory_.known().shards().rbegin()->first;
   const txn::Gateway::Body body = [used, &shards](txn::Transaction* transaction) {
     return cluster::TakeShardNumbers(transaction, used, &shards);
@@ -333,7 +339,7 @@ Task<absl::Status> ShardMaster::Hold(GroupId group) {
 bool ShardMaster::Knows(GroupId group) const {
   const auto& shards = directory_.known().shards();
   const auto found = shards.find(group);
-  return found != shards.end() && !found->second.descriptor.range.empty();
+  return found != shards.end() && !found->second.descriptor.keys.empty();
 }
 
 Task<absl::Status> ShardMaster::RemoveNode(NodeId node) {
@@ -427,7 +433,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
     // Publishing the bridge shard makes its nodes create their replicas. Skip that once any shard
     // covers its keys.
     const auto covers = [&record](const auto& shard) {
-      return shard.second.descriptor.range.Contains(record.descriptor.range.start);
+      return shard.second.descriptor.keys.Contains(record.descriptor.keys.span().start);
     };
     if (std::ranges::none_of(directory_.known().shards(), covers)) directory_.Learn(record);
   }
@@ -436,6 +442,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   for (const uint32_t node : wishes.removed()) directory_.Remove(NodeId(node));
   Picture picture = co_await TakePicture();
   picture.roles = world_.level().Allows(runtime::feature::kMemberRoles);
+  picture.range_sets = world_.level().Allows(runtime::feature::kRangeSets);
   co_await AddNodeLoads(&picture);
   AddWants(wishes, *catalog, world_.clocks().Realtime(), &picture);
   co_return picture;

@@ -20,6 +20,10 @@ wire::ChangeRequest::Kind Encode(Order::Kind kind) {
       return wire::ChangeRequest::CHANGE_LOOP;
     case Order::Kind::kMerge:
       return wire::ChangeRequest::MERGE;
+    case Order::Kind::kDivide:
+      return wire::ChangeRequest::DIVIDE;
+    case Order::Kind::kUnite:
+      return wire::ChangeRequest::UNITE;
   }
   return wire::ChangeRequest::LEAD;
 }
@@ -36,6 +40,7 @@ void Encode(const ShardLoad& load, wire::Load* out) {
   out->set_settled(load.settled);
   out->set_sized(load.sized);
   for (const storage::Key& key : load.eighths) out->add_eighths(key);
+  for (const uint64_t bytes : load.range_bytes) out->add_range_bytes(bytes);
 }
 
 ShardLoad Decode(const wire::Load& in) {
@@ -47,7 +52,8 @@ ShardLoad Decode(const wire::Load& in) {
           .middle = in.middle(),
           .half = in.half(),
           .eighths = {in.eighths().begin(), in.eighths().end()},
-          .why_whole = in.why_whole()};
+          .why_whole = in.why_whole(),
+          .range_bytes = {in.range_bytes().begin(), in.range_bytes().end()}};
 }
 
 void Encode(const NodeLoad& load, wire::NodeLoad* out) {

@@ -51,7 +51,7 @@ Task<absl::Status> RecordOnce(txn::Transaction* transaction, GroupId used,
       if (!stored.ParseFromString(row.value)) co_return absl::DataLossError("invalid shard record");
       // A row that only reserves the number of a split need not be a valid record.
       const absl::StatusOr<cluster::ShardRecord> shard = cluster::Decode(stored);
-      if (!shard.ok() || shard->descriptor.range != shards->front().descriptor.range) continue;
+      if (!shard.ok() || shard->descriptor.keys != shards->front().descriptor.keys) continue;
       shards->front() = *shard;
       co_return absl::OkStatus();
     }
@@ -93,7 +93,7 @@ Task<absl::Status> NewShards::Create(std::vector<storage::KeyRange> ranges, bool
     if (places[i].empty())
       co_return absl::UnavailableError("no node is available for the new shard");
     shards.push_back({.group = {},
-                      .descriptor = {.range = std::move(ranges[i]), .generation = 1},
+                      .descriptor = {.keys = std::move(ranges[i]), .generation = 1},
                       .configuration = paxos::Configuration::Initial(places[i])});
   }
   const GroupId used = directory_.known().shards().rbegin()->first;

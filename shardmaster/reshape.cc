@@ -13,7 +13,9 @@ using storage::GroupId;
 
 bool ChangesKeys(const wire::ChangeRequest& request) {
   return request.kind() == wire::ChangeRequest::SPLIT ||
-         request.kind() == wire::ChangeRequest::MERGE;
+         request.kind() == wire::ChangeRequest::MERGE ||
+         request.kind() == wire::ChangeRequest::DIVIDE ||
+         request.kind() == wire::ChangeRequest::UNITE;
 }
 
 Task<absl::Status> Reshape(txn::ShardServer* shards, wire::ChangeRequest request) {
@@ -23,6 +25,12 @@ Task<absl::Status> Reshape(txn::ShardServer* shards, wire::ChangeRequest request
     co_return co_await shards->Merge(group, {.generation = request.generation(),
                                              .right = other,
                                              .right_generation = request.other_generation()});
+  }
+  if (request.kind() != wire::ChangeRequest::SPLIT) {
+    co_return co_await shards->Divide(group,
+                                      {.generation = request.generation(),
+                                       .at = std::move(*request.mutable_key()),
+                                       .undo = request.kind() == wire::ChangeRequest::UNITE});
   }
   co_return co_await shards->Split(group, {.generation = request.generation(),
                                            .at = std::move(*request.mutable_key()),

@@ -46,7 +46,9 @@ void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
   for (storage::Key* const cut : {&load.middle, &load.half}) {
     if (cut->empty()) continue;
     *cut = sql::FamilyStart(catalog, *cut);
-    if (*cut > shard->range.start) continue;
+    const bool is_middle = cut == &load.middle;
+    if (is_middle ? shard->keys.DividedAt(*cut).has_value() : *cut > shard->keys.span().start)
+      continue;
     cut->clear();
     load.why_whole = "one row and its interleaved children make up half of it";
   }
@@ -54,11 +56,39 @@ void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
 
 // A split among the rows of a dropped table would be merged away again.
 void MarkUnused(const KeysInUse& used, Picture::Shard* shard) {
-  shard->unused = !used.Overlaps(shard->range);
+  const auto is_used = [&used](const storage::KeyRange& range) { return used.Overlaps(range); };
+  shard->unused = std::ranges::none_of(shard->keys, is_used);
   ShardLoad& load = shard->load;
-  if (load.middle.empty() || used.Overlaps({load.middle, shard->range.end})) return;
+  if (load.middle.empty() || std::ranges::any_of(shard->keys.Within({load.middle, ""}), is_used))
+    return;
   load.middle.clear();
   load.why_whole = "half of it is dropped data that awaits garbage collection";
+}
+
+// `cuts` are the sorted boundaries that users have asked for.
+void MarkByHand(const KeysInUse& used, const std::vector<storage::Key>& cuts,
+                Picture::Shard* shard) {
+  const storage::Key own_shards =
+      sql::TableRange(sql::TableId(uint64_t{sql::kOwnShardsPart} * sql::kIdsPerPart)).start;
+  const auto table_of = [](const storage::Key& cut) {
+    return sql::TableRange(sql::TableOfKey(cut));
+  };
+  const auto table_end = [&table_of](const storage::Key& cut) { return table_of(cut).end; };
+  shard->by_hand = std::ranges::any_of(shard->keys, [&](const storage::KeyRange& range) {
+    const auto cut = std::ranges::upper_bound(cuts, range.start, {}, table_end);
+    if (cut != cuts.end() && storage::KeySet(range).Overlaps(table_of(*cut))) return true;
+    const storage::KeyRange own{std::max(range.start, own_shards), range.end};
+    return !own.empty() && used.Overlaps(own);
+  });
+}
+
+// SH-JOIN: the tables of the first shard may be split off. No merge brings them back.
+void AddSystemEnd(const KeysInUse& used, Picture* picture) {
+  if (!picture->range_sets || picture->shards.empty()) return;
+  const storage::Key end = sql::TableRange(sql::TableId(0)).end;
+  picture->cuts.push_back(end);
+  const storage::KeyRange tables{end, picture->shards.front().keys.span().end};
+  if (!tables.empty() && used.Overlaps(tables)) picture->system_end = end;
 }
 
 // The hold was stamped by another node's clock, so it may lie in the future.
@@ -180,8 +210,11 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   for (const storage::Key& cut : wishes.cuts()) {
     (used.Contains(cut) ? cuts : picture->obsolete_cuts).push_back(cut);
   }
-  AddFoundingCuts(&cuts);
   AddTableCuts(catalog, &cuts);
+  std::ranges::sort(cuts);
+  for (Picture::Shard& shard : picture->shards) MarkByHand(used, cuts, &shard);
+  AddFoundingCuts(&cuts);
+  AddSystemEnd(used, picture);
   for (const storage::KeyRange& range : sql::RangesWithLocalReads(catalog)) {
     picture->edges.insert(picture->edges.end(), {range.start, range.end});
   }

@@ -1,6 +1,6 @@
 add_floor(
   storage
-  SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc
+  SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc key_set.cc
           log/disk_reserve.cc log/log_cleaner.cc log/log_committer.cc log/log_format.cc
           log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc

@@ -27,7 +27,7 @@ storage::Key RowKey(storage::GroupId group, absl::string_view key) {
   return absl::StrCat(Prefix(group.value()), key);
 }
 
-storage::KeyRange PutMachine::range() const {
+storage::KeySet PutMachine::keys() const {
   return {Prefix(group_.value()), Prefix(group_.value() + 1)};
 }
 

@@ -19,7 +19,7 @@ class PutMachine final : public paxos::StateMachine {
  public:
   explicit PutMachine(storage::GroupId group) : group_(group) {}
 
-  storage::KeyRange range() const override;
+  storage::KeySet keys() const override;
   runtime::Task<absl::Status> Restored(storage::Store* store, storage::Slot applied,
                                        runtime::Timestamp timestamp) override;
   runtime::Task<absl::Status> Apply(std::vector<paxos::Command> commands,

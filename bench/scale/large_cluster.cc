@@ -57,7 +57,7 @@ cluster::Founding PlanLargeCluster(runtime::Random* random, ClusterSize size) {
     const storage::Key start = absl::StrFormat("%s%07d", prefix, 2 * shard);
     const storage::Key end = absl::StrFormat("%s%07d", prefix, 2 * shard + 1);
     plan.shards.push_back({.group = storage::GroupId(shard),
-                           .descriptor = {.range = {start, end}, .generation = 1},
+                           .descriptor = {.keys = {start, end}, .generation = 1},
                            .configuration = paxos::Configuration::Initial(members)});
   }
   return plan;

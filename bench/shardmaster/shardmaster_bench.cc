@@ -38,7 +38,7 @@ Picture Draw(uint32_t used) {
                                                 runtime::NodeId((first + 1) % used + 1)};
     picture.shards.push_back(
         {.group = storage::GroupId(i + 1),
-         .range = {key(i), key(i + 1)},
+         .keys = {key(i), key(i + 1)},
          .configuration = paxos::Configuration::Initial(nodes),
          .leader = nodes[0],
          .load = {.requests = static_cast<double>(random.Uniform(0, 1000)),

@@ -52,7 +52,7 @@ ShardTenant::ShardTenant(runtime::World* world, truetime::TrueTime* truetime, in
 
 paxos::StateMachineFactory ShardTenant::Factory() {
   return server_.Factory([](GroupId group) {
-    return txn::ShardDescriptor{.range = RangeOf(static_cast<int>(group.value())), .generation = 1};
+    return txn::ShardDescriptor{.keys = RangeOf(static_cast<int>(group.value())), .generation = 1};
   });
 }
 

@@ -339,8 +339,9 @@ Console::Reply Console::ReadHistory(Call call) {
   const bool of_heat = call.fields.contains("heat");
   std::map<storage::Key, uint64_t> shards;
   for (const auto& [group, shard] : base_.directory->known().shards()) {
-    if (of_heat && !shard.descriptor.range.empty())
-      shards[shard.descriptor.range.start] = group.value();
+    if (!of_heat) break;
+    for (const storage::KeyRange& range : shard.descriptor.keys)
+      shards[range.start] = group.value();
   }
   Heat rows;
   for (const auto& [start, shard] : shards) {

@@ -67,22 +67,28 @@ wire::Survey SumUpShards(const shardmaster::Picture& picture, const cluster::Sha
     return !member.learner() && !live.contains(member.node);
   };
   Heat heat;
+  int shards = 0;
   int leaderless = 0;
   int incomplete = 0;
   for (const auto& [group, record] : known.by_group()) {
-    if (record.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
+    if (record.descriptor.keys.empty()) continue;  // The shard was merged away.
+    ++shards;
     const Picture::Shard* const shard = led[group];
     leaderless += shard == nullptr;
     incomplete += std::ranges::any_of(record.configuration.members(), is_missing) ||
                   (shard != nullptr && !shard->absent.empty());
-    heat.push_back({record.descriptor.range.start});
-    if (shard == nullptr) continue;
-    heat.back().requests = static_cast<float>(shard->load.requests);
-    heat.back().writes = static_cast<float>(shard->load.writes);
+    // A shard does not count its requests by range, so each gets an equal part.
+    const auto ranges = static_cast<double>(record.descriptor.keys.size());
+    for (const storage::KeyRange& range : record.descriptor.keys) {
+      heat.push_back({range.start});
+      if (shard == nullptr) continue;
+      heat.back().requests = static_cast<float>(shard->load.requests / ranges);
+      heat.back().writes = static_cast<float>(shard->load.writes / ranges);
+    }
   }
   wire::Survey survey;
   survey.set_silent_nodes(static_cast<uint32_t>(picture.nodes.size() - live.size()));
-  survey.set_shards(heat.size());
+  survey.set_shards(shards);
   survey.set_leaderless(leaderless);
   survey.set_missing_replicas(incomplete);
   std::ranges::sort(heat, {}, &HeatCell::start);

@@ -40,8 +40,8 @@ using ShardsByStart = std::map<storage::Key, int64_t>;
 Task<ShardsByStart> CopyShardStarts(cluster::ShardDirectory* directory) {
   ShardsByStart starts;
   for (const auto& [group, shard] : directory->known().shards()) {
-    if (!shard.descriptor.range.empty())
-      starts[shard.descriptor.range.start] = static_cast<int64_t>(group.value());
+    for (const storage::KeyRange& range : shard.descriptor.keys)
+      starts[range.start] = static_cast<int64_t>(group.value());
   }
   co_return starts;
 }

@@ -58,7 +58,7 @@ absl::StatusOr<const Picture::Shard*> FindShard(const Picture& picture, GroupId 
 
 absl::StatusOr<const Picture::Shard*> FindKey(const Picture& picture, const Key& key) {
   const auto found = std::ranges::find_if(
-      picture.shards, [&key](const Picture::Shard& shard) { return shard.range.Contains(key); });
+      picture.shards, [&key](const Picture::Shard& shard) { return shard.keys.Contains(key); });
   if (found != picture.shards.end()) return &*found;
   return absl::UnavailableError("the shard of this key has no leader");
 }
@@ -191,7 +191,7 @@ absl::Status CheckPlacementsCanSpare(const Picture& picture, NodeId id) {
 
 absl::StatusOr<Order> SplitAt(const Picture& picture, const Key& key) {
   ASSIGN_OR_RETURN(const Picture::Shard* const shard, FindKey(picture, key));
-  if (key == shard->range.start) {
+  if (key == shard->keys.span().start) {
     return Refuse(
         absl::StrCat(Name(*shard), " begins at this key already: split it at a later one"));
   }
@@ -205,12 +205,21 @@ absl::StatusOr<Order> SplitAt(const Picture& picture, const Key& key) {
 
 absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
   ASSIGN_OR_RETURN(const Picture::Shard* const right, FindKey(picture, key));
-  if (key != right->range.start) {
+  if (right->keys.UnitedAt(key)) {
+    return Order{.kind = Order::Kind::kUnite,
+                 .group = right->group,
+                 .at = key,
+                 .reason = kByHand,
+                 .generation = right->generation,
+                 .configured_at = right->configured_at};
+  }
+  if (std::ranges::count(right->keys, key, &storage::KeyRange::start) == 0) {
     return Refuse(absl::StrCat("no shard begins at this key, which is inside of ", Name(*right),
                                ": name the key where the second of the two begins"));
   }
-  const auto left = std::ranges::find(picture.shards, key,
-                                      [](const Picture::Shard& shard) { return shard.range.end; });
+  const auto left = std::ranges::find_if(picture.shards, [&key](const Picture::Shard& shard) {
+    return std::ranges::count(shard.keys, key, &storage::KeyRange::end) > 0;
+  });
   if (key.empty()) {
     return Refuse(absl::StrCat("there is no shard before ", Name(*right), " to merge it with"));
   }
@@ -218,6 +227,7 @@ absl::StatusOr<Order> MergeAt(const Picture& picture, const Key& key) {
     return absl::UnavailableError(
         absl::StrCat("the shard before ", Name(*right), " has no leader"));
   }
+  if (right->group == GroupId(1)) return Refuse("shard 1 cannot give its keys to another shard");
   if (MembersOf(*left) != MembersOf(*right)) {
     return Refuse(absl::StrCat(Name(*left), " is on ", ListNodes(MembersOf(*left)), " and ",
                                Name(*right), " on ", ListNodes(MembersOf(*right)),

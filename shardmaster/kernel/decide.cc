@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
+#include "shardmaster/kernel/joins.h"
 #include "shardmaster/kernel/leads.h"
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/loops.h"
@@ -29,6 +30,11 @@ std::optional<Order> MoveByHand(Ledger* ledger, size_t shard, const Picture::Mov
   return StepTowards(ledger, shard, roles,
                      absl::StrCat("it was asked for: from node ", move.from.value(), " to node ",
                                   move.to.value()));
+}
+
+template <std::optional<Order> (*Ask)(Ledger*, size_t)>
+std::optional<Order> InSmallCopies(Ledger* ledger, size_t shard) {
+  return KeepCopySmall(*ledger, shard, Ask(ledger, shard));
 }
 
 class Round {
@@ -85,10 +91,11 @@ std::vector<Order> Decide(const Picture& picture) {
     });
   }
   round.ForEachIdle(SplitAtPlacement);
-  // Merges come before repairs: a shard that is moving to its neighbour's nodes would appear to
+  // Merges come before repairs: a shard that is moving to another's nodes would appear to
   // have a surplus replica.
   round.ForEachIdle(MergeWithNext);
-  round.ForEachIdle(RepairMembers);
+  round.ForAll(JoinTeams);
+  round.ForEachIdle(InSmallCopies<RepairMembers>);
   round.ForEachIdle(SplitShard);
   round.ForEachIdle(PlaceLead);
   round.ForAll(LevelLoops);
@@ -97,7 +104,7 @@ std::vector<Order> Decide(const Picture& picture) {
   round.ForAll(RelieveBusyNodes);
   round.ForEachIdle(LevelLead);
   round.ForEachIdle(CopyToClients);
-  round.ForEachIdle(LevelReplicas);
+  round.ForEachIdle(InSmallCopies<LevelReplicas>);
   return round.Take(picture);
 }
 

@@ -24,38 +24,44 @@ std::span<const Ranged> Overlapping(const std::vector<Ranged>& all, const KeyRan
 }  // namespace
 
 void KnownLoads::Complete(Picture* picture) {
+  const std::vector<RangeOfShard> all = ListRanges(*picture);
   for (Picture::Shard& shard : picture->shards) {
     ShardLoad& load = shard.load;
     if (load.settled && load.sized) continue;
-    const Known known = Recall(*picture, shard.range);
+    const Known known = Recall(all, shard.keys);
     if (!load.sized) load.bytes = known.bytes;
     if (load.settled) continue;
     load.requests = std::max(load.requests, known.requests);
     load.writes = std::max(load.writes, known.writes);
   }
-  Remember(*picture);
+  Remember(*picture, all);
 }
 
-KnownLoads::Known KnownLoads::Recall(const Picture& picture, const KeyRange& range) const {
+KnownLoads::Known KnownLoads::Recall(const std::vector<RangeOfShard>& all,
+                                     const storage::KeySet& keys) const {
   Known sum;
-  for (const Known& known : Overlapping(known_, range)) {
-    // Two leaders may briefly report the same keys.
-    const size_t parts = std::max<size_t>(Overlapping(picture.shards, known.range).size(), 1);
-    sum.requests += known.requests / static_cast<double>(parts);
-    sum.writes += known.writes / static_cast<double>(parts);
-    sum.bytes += known.bytes / parts;
+  for (const KeyRange& range : keys) {
+    for (const Known& known : Overlapping(known_, range)) {
+      // Two leaders may briefly report the same keys.
+      const size_t parts = std::max<size_t>(Overlapping(all, known.range).size(), 1);
+      sum.requests += known.requests / static_cast<double>(parts);
+      sum.writes += known.writes / static_cast<double>(parts);
+      sum.bytes += known.bytes / parts;
+    }
   }
   return sum;
 }
 
-void KnownLoads::Remember(const Picture& picture) {
+void KnownLoads::Remember(const Picture& picture, const std::vector<RangeOfShard>& all) {
   // Keep the entries of shards that are missing from the picture: they only lack a leader for now.
-  std::erase_if(known_, [&picture](const Known& known) {
-    return !Overlapping(picture.shards, known.range).empty();
-  });
+  std::erase_if(known_,
+                [&all](const Known& known) { return !Overlapping(all, known.range).empty(); });
   const bool some_are_absent = !known_.empty();
-  for (const Picture::Shard& shard : picture.shards) {
-    known_.push_back({shard.range, shard.load.requests, shard.load.writes, shard.load.bytes});
+  for (const auto& [range, index] : all) {
+    const Picture::Shard& shard = picture.shards[index];
+    const size_t parts = shard.keys.size();
+    known_.push_back({range, shard.load.requests / static_cast<double>(parts),
+                      shard.load.writes / static_cast<double>(parts), shard.load.bytes / parts});
   }
   if (!some_are_absent) return;
   std::ranges::sort(known_,

@@ -6,7 +6,7 @@
 // therefore fills in the missing figures from earlier pictures. A split divides the load evenly
 // among the parts, and a merge adds the loads.
 //
-// Cost:        a copy of the keys where shards begin and end.
+// Cost:        a copy of the keys where ranges begin and end.
 // Concurrency: no synchronization.
 #ifndef SHARDMASTER_KERNEL_KNOWN_LOADS_H_
 #define SHARDMASTER_KERNEL_KNOWN_LOADS_H_
@@ -31,9 +31,10 @@ class KnownLoads {
     uint64_t bytes = 0;
   };
 
-  // Returns the share of the remembered load that falls to `range`.
-  Known Recall(const Picture& picture, const storage::KeyRange& range) const;
-  void Remember(const Picture& picture);
+  // Returns the share of the remembered load that falls to `keys`. `all` lists the ranges of the
+  // present picture.
+  Known Recall(const std::vector<RangeOfShard>& all, const storage::KeySet& keys) const;
+  void Remember(const Picture& picture, const std::vector<RangeOfShard>& all);
 
   std::vector<Known> known_;  // Sorted by range, without overlaps.
 };

@@ -116,6 +116,11 @@ Order HandOver(Ledger* ledger, size_t shard, const Seat& to, std::string reason)
           .reason = std::move(reason)};
 }
 
+bool SuitsAsWell(const Ledger& ledger, size_t shard, size_t node) {
+  return UseNear(ledger, shard, ledger.leader(shard)).minute <=
+         kSuitsRatio * UseNear(ledger, shard, node).minute;
+}
+
 std::optional<Order> PlaceLead(Ledger* ledger, size_t shard) {
   const Ledger::Node& from = ledger->node(ledger->leader(shard));
   const size_t rank = ledger->LeaderRank(shard, ledger->leader(shard));

@@ -27,6 +27,9 @@ bool MayLead(const Ledger& ledger, size_t shard, const Ledger::Seat& seat);
 // Enters a hand-over in the ledger, and returns its order.
 Order HandOver(Ledger* ledger, size_t shard, const Ledger::Seat& to, std::string reason);
 
+// Whether a leader at `node` would be nearly as good for the shard's clients as its present one.
+bool SuitsAsWell(const Ledger& ledger, size_t shard, size_t node);
+
 }  // namespace shardmaster
 
 #endif  // SHARDMASTER_KERNEL_LEADS_H_

@@ -86,11 +86,11 @@ void Ledger::AddShards() {
   size_t place = 0;
   for (const Shard& shard : picture_.shards) {
     while (place < places.size() && !places[place].range.end.empty() &&
-           places[place].range.end <= shard.range.start) {
+           places[place].range.end <= shard.keys.span().start) {
       ++place;
     }
     // A shard that crosses the boundary of a Place keeps the default rules until it is split.
-    const bool inside = place < places.size() && places[place].range.Contains(shard.range);
+    const bool inside = place < places.size() && places[place].range.Contains(shard.keys.span());
     const size_t outside = shard.group == storage::GroupId(1) ? wants_.size() - 1 : 0;
     const size_t index = wants_of_.size();
     wants_of_.push_back(inside ? place + 1 : outside);
@@ -111,6 +111,7 @@ void Ledger::AddShards() {
   }
   first_seat_.push_back(seats_.size());
   busy_.resize(picture_.shards.size());
+  joining_.resize(picture_.shards.size());
   spares_.resize(picture_.shards.size());
 }
 

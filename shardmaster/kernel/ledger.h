@@ -115,6 +115,13 @@ class Ledger {
   // A busy shard gets no further order in this round.
   bool busy(size_t shard) const { return busy_[shard]; }
   void SetBusy(size_t shard) { busy_[shard] = true; }
+  // A shard that is about to be joined with its team is not moved for the sake of balance.
+  bool joining(size_t shard) const { return joining_[shard]; }
+  void SetJoining(size_t shard) { joining_[shard] = true; }
+  // Whether the shard has several ranges, and more bytes than one may have.
+  bool IsLarge(size_t index) const {
+    return shard(index).keys.size() > 1 && shard(index).load.bytes > wants(index).rules->bytes_max;
+  }
   // Whether the member must leave, because it is gone, its node is drained, or no quota is for it.
   bool Leaving(const Seat& seat) const {
     return seat.gone || nodes_[seat.node].drained || seat.quota == nullptr;
@@ -185,6 +192,7 @@ class Ledger {
   std::vector<Wants> wants_;
   std::vector<size_t> wants_of_;
   std::vector<bool> busy_;
+  std::vector<bool> joining_;
   std::vector<size_t> leaders_;
   std::vector<double> lead_costs_;
   std::vector<const Seat*> spares_;

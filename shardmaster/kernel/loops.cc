@@ -117,10 +117,16 @@ std::optional<Order> LoopScales::Relieve(size_t shard) const {
                               " weighs ", FormatWeight(there));
   // The shard master looks for shard 1 on loop 0.
   const bool may_move = it.group != storage::GroupId(1);
-  if (may_move && there + WeightOf(shard) < kLighterShare * here) return order;
-  const bool hot = it.load.requests > ledger_.picture().requests_max &&
-                   !ledger_.node(ledger_.leader(shard)).has_room();
-  if (!hot || there > kLoopWeightMin * here || !Cuts(it.range, it.load.half)) return std::nullopt;
+  const bool has_room = ledger_.node(ledger_.leader(shard)).has_room();
+  if (may_move && there + WeightOf(shard) < kLighterShare * here) {
+    if (!ledger_.IsLarge(shard)) return order;
+    // SH-JOIN: the parts would be joined again.
+    if (has_room && ledger_.demand().InUse(shard)) return std::nullopt;
+    return PartBeforeMove(ledger_, shard, order.reason);
+  }
+  const bool hot = it.load.requests > ledger_.picture().requests_max && !has_room;
+  if (!hot || there > kLoopWeightMin * here || !Cuts(it.keys.span(), it.load.half))
+    return std::nullopt;
   order.kind = Order::Kind::kSplit;
   order.at = it.load.half;
   absl::StrAppend(&order.reason, "; one half can then change its loop");
@@ -155,7 +161,7 @@ std::vector<Order> LevelLoops(Ledger* ledger) {
   }
   std::ranges::sort(heaviest);
   for (const auto& [weight, shard] : heaviest) {
-    if (scales.MustWait(shard)) continue;
+    if (scales.MustWait(shard) || ledger->joining(shard)) continue;
     if (std::optional<Order> order = scales.Relieve(shard)) give(shard, *std::move(order));
   }
   return orders;

@@ -292,8 +292,12 @@ std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Sea
   const bool crowded =
       dense.second > 1 || (dense.first > 1 && ledger.spans_regions() && seat.quota->region.empty());
   if (!crowded && node.replicas < seat.quota->mean_replicas) return std::nullopt;
-  const double margin = std::max(kMarginMin, kMarginShare * seat.quota->mean_replicas);
-  const double most = node.replicas - ledger.Weight(shard, seat.member->role) - margin;
+  const double weight = ledger.Weight(shard, seat.member->role);
+  // SH-JOIN: a large shard is parted for its move, so the gain must be large too.
+  const double margin = std::max(
+      {kMarginMin, kMarginShare * seat.quota->mean_replicas, ledger.IsLarge(shard) ? weight : 0});
+  const double most = node.replicas - weight - margin;
+  const bool may_ease = ledger.shard(shard).load.settled && !ledger.joining(shard);
   std::optional<Spot> best;
   for (size_t zone = 0; zone < ledger.zones(); ++zone) {
     if (!seat.quota->zones[zone]) continue;
@@ -304,7 +308,7 @@ std::optional<Spot> FindBetterSpot(const Ledger& ledger, size_t shard, const Sea
       spot.crowd.first += ledger.zone(zone).region == region ? 0 : 1;
       spot.crowd.second += zone == node.zone ? 0 : 1;
     }
-    const bool eases = ledger.shard(shard).load.settled && spot.weight <= most;
+    const bool eases = may_ease && spot.weight <= most;
     if (spot.crowd > dense || (spot.crowd == dense && !eases)) continue;
     if (!best || spot < *best) best = spot;
   }
@@ -465,6 +469,13 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard) {
                      std::lround(100 * use.minute / total.minute), " % of its transactions"));
   }
   return std::nullopt;
+}
+
+bool HasBetterSpot(const Ledger& ledger, size_t shard) {
+  return std::ranges::any_of(ledger.seats(shard), [&](const Seat& seat) {
+    return seat.quota != nullptr && !ledger.demand().IsMainClient(shard, seat.member->node) &&
+           FindBetterSpot(ledger, shard, seat);
+  });
 }
 
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard) {

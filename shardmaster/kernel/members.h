@@ -41,6 +41,8 @@ std::optional<Order> CopyToClients(Ledger* ledger, size_t shard);
 // RepairMembers() later removes the surplus one. Returns nullopt if the gain would be within the
 // margin. Read-only replicas stay where they are, because nothing tells when their copies end.
 std::optional<Order> LevelReplicas(Ledger* ledger, size_t shard);
+// Whether LevelReplicas() knows a better node for one of the members.
+bool HasBetterSpot(const Ledger& ledger, size_t shard);
 
 }  // namespace shardmaster
 

@@ -23,6 +23,10 @@ const char* KindName(Order::Kind kind) {
       return "merge";
     case Order::Kind::kChangeLoop:
       return "change loop";
+    case Order::Kind::kDivide:
+      return "divide";
+    case Order::Kind::kUnite:
+      return "unite";
   }
   return "?";
 }
@@ -41,6 +45,8 @@ std::string ToText(const Order& order, absl::string_view at) {
     case Order::Kind::kLead:
       return absl::StrCat(text, " to node ", order.node.value());
     case Order::Kind::kSplit:
+    case Order::Kind::kDivide:
+    case Order::Kind::kUnite:
       return at.empty() ? text : absl::StrCat(text, " at ", at);
     case Order::Kind::kMerge:
       return absl::StrCat(text, " with shard ", order.other.value());

@@ -24,15 +24,17 @@ struct Order {
     kSplit,
     kMerge,
     kChangeLoop,
+    kDivide,  // Makes two ranges of one. Both stay in the shard.
+    kUnite,   // The reverse.
   };
 
   Kind kind;
   storage::GroupId group;
-  // The node of the affected replica. Unused for kSplit, kMerge and kChangeLoop.
+  // The node of the affected replica. Only the first four kinds have one.
   runtime::NodeId node = {};
   paxos::ReplicaId replica = {};  // For kPromote, kRemove and kLead.
-  storage::Key at = {};           // For kSplit: the first key of the new shard.
-  storage::GroupId other = {};    // For kMerge: the right neighbour that `group` absorbs.
+  storage::Key at = {};           // For kSplit, kDivide and kUnite: the boundary.
+  storage::GroupId other = {};    // For kMerge: the shard that `group` absorbs.
   uint64_t other_generation = 0;
   int loop = 0;  // For kChangeLoop.
   // For kAddLearner. A witness is then promoted like a full replica, and a read-only replica never.

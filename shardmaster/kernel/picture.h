@@ -18,7 +18,7 @@
 #include "shardmaster/kernel/shard_load.h"
 #include "sql/catalog/named_placement.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace shardmaster {
 
@@ -30,7 +30,7 @@ struct Rules {
   std::vector<std::string> zones = {};
   // The preferred zone for the leader, or empty for no preference.
   std::string leader_zone = {};
-  // A shard above `bytes_max` is split. Neighbours that total less than `bytes_min` are merged.
+  // A range above `bytes_max` is halved. Neighbours that total less than `bytes_min` are merged.
   uint64_t bytes_max = uint64_t{256} << 20;
   uint64_t bytes_min = uint64_t{32} << 20;
   // If set, it alone decides the members and the leader. `replicas` is then its number of votes.
@@ -59,7 +59,7 @@ struct Picture {
   };
   struct Shard {
     storage::GroupId group;
-    storage::KeyRange range = {};
+    storage::KeySet keys = {};
     uint64_t generation = 1;
     paxos::Configuration configuration;
     storage::Slot configured_at = {};
@@ -79,6 +79,8 @@ struct Picture {
     // The shard loop of its replicas. If it is `scattered`, some of them have yet to go there.
     int loop = 0;
     bool scattered = false;
+    // It has rows of a table that a user has split, or that has shards of its own.
+    bool by_hand = false;
   };
   // A key range with its own rules, which therefore gets its own shards.
   struct Place {
@@ -93,7 +95,7 @@ struct Picture {
   };
 
   std::vector<Node> nodes = {};
-  // The shards, sorted by key range.
+  // The shards, sorted by their first keys.
   std::vector<Shard> shards = {};
   Rules rules = {};
   // Sorted by range, without overlaps.
@@ -105,6 +107,8 @@ struct Picture {
   std::vector<storage::Key> edges = {};
   // Requested cuts whose table was dropped or truncated.
   std::vector<storage::Key> obsolete_cuts = {};
+  // Where the system's rows end, if the first shard also has tables. Otherwise it is empty.
+  storage::Key system_end = {};
 
   // Limits for each node (SH-PACE): the copies that it sends at a time, those that it receives,
   // and the leaders that it hands over in a round.
@@ -114,10 +118,19 @@ struct Picture {
   bool roles = true;
   // Whether merges are enabled (SH-MERGE).
   bool merges = true;
+  // Whether the cluster's level allows a shard to have several ranges (SH-RANGES).
+  bool range_sets = false;
   // The rate (requests per second) of a hot shard. Lower limits for splits and merges are
   // fractions of it.
   double requests_max = 5000;
 };
+
+struct RangeOfShard {
+  storage::KeyRange range;
+  size_t shard;  // An index into Picture::shards.
+};
+// Returns the ranges of all shards, sorted by their first keys.
+std::vector<RangeOfShard> ListRanges(const Picture& picture);
 
 }  // namespace shardmaster
 

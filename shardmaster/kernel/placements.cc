@@ -1,6 +1,7 @@
 #include "shardmaster/kernel/placements.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "shardmaster/kernel/ledger.h"
@@ -64,23 +65,25 @@ std::string FindUnmet(const Ledger& ledger, size_t shard) {
                       rules.placement->leaders.front());
 }
 
-void AddProgress(const Ledger& ledger, const Picture::Place& place, Progress* progress) {
-  const std::vector<Picture::Shard>& shards = ledger.picture().shards;
+void AddProgress(const Ledger& ledger, const std::vector<RangeOfShard>& ranges,
+                 const Picture::Place& place, Progress* progress) {
   const auto note = [progress](std::string unmet) {
     if (progress->unmet.empty()) progress->unmet = std::move(unmet);
   };
-  auto shard = std::ranges::partition_point(shards, [&place](const Picture::Shard& one) {
+  auto at = std::ranges::partition_point(ranges, [&place](const RangeOfShard& one) {
     return !one.range.end.empty() && one.range.end <= place.range.start;
   });
-  for (storage::Key next = place.range.start; next < place.range.end; next = shard++->range.end) {
-    if (shard == shards.end() || !shard->range.Contains(next))
+  std::set<size_t> counted;
+  for (storage::Key next = place.range.start; next < place.range.end; next = at++->range.end) {
+    if (at == ranges.end() || !at->range.Contains(next))
       return note("one of its shards has no leader");
-    ++progress->shards;
-    const std::string unmet = place.range.Contains(shard->range)
-                                  ? FindUnmet(ledger, static_cast<size_t>(shard - shards.begin()))
+    const Picture::Shard& shard = ledger.shard(at->shard);
+    if (counted.insert(at->shard).second) ++progress->shards;
+    const std::string unmet = place.range.Contains(shard.keys.span())
+                                  ? FindUnmet(ledger, at->shard)
                                   : "it is not yet split from keys with other rules";
-    if (!unmet.empty()) note(absl::StrCat("shard ", shard->group.value(), ": ", unmet));
-    if (shard->range.end.empty()) return;
+    if (!unmet.empty()) note(absl::StrCat("shard ", shard.group.value(), ": ", unmet));
+    if (at->range.end.empty()) return;
   }
 }
 
@@ -101,9 +104,11 @@ std::vector<Placement> ListPlacements(const Picture& picture) {
 
 std::map<std::string, Progress> ListProgress(const Picture& picture) {
   const Ledger ledger(&picture);
+  const std::vector<RangeOfShard> ranges = ListRanges(picture);
   std::map<std::string, Progress> progress;
   for (const Picture::Place& place : picture.places) {
-    if (place.rules.placement) AddProgress(ledger, place, &progress[place.rules.placement->name]);
+    if (place.rules.placement)
+      AddProgress(ledger, ranges, place, &progress[place.rules.placement->name]);
   }
   return progress;
 }

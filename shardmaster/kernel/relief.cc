@@ -74,7 +74,7 @@ std::optional<Order> SplitToRelieve(Ledger* ledger, size_t shard, const std::str
     return std::nullopt;
   }
   const storage::Key& at = load.eighths[kParts - 1 - parts];
-  if (!Cuts(whole.range, at)) return std::nullopt;
+  if (!Cuts(whole.keys.span(), at)) return std::nullopt;
   ledger->SetBusy(shard);
   return Order{.kind = Order::Kind::kSplit,
                .group = whole.group,

@@ -2,6 +2,7 @@
 #ifndef SHARDMASTER_KERNEL_SHARD_LOAD_H_
 #define SHARDMASTER_KERNEL_SHARD_LOAD_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -18,16 +19,22 @@ struct ShardLoad {
   bool settled = true;
   // Whether the leader has measured the shard's size.
   bool sized = true;
-  // The key that roughly halves the bytes. Empty if none is known.
+  // The key that roughly halves the bytes of the largest range. Empty if none is known.
   storage::Key middle = {};
   // The key that roughly halves the requests. If empty, `why_whole` gives the reason.
   storage::Key half = {};
   // Seven ascending keys that divide the requests into eighths. Set together with `half`.
   std::vector<storage::Key> eighths = {};
   std::string why_whole = {};
+  // The size of each range, or 0 until all are measured. Empty if the shard has only one.
+  std::vector<uint64_t> range_bytes = {};
 
   friend bool operator==(const ShardLoad&, const ShardLoad&) = default;
 };
+
+inline uint64_t LargestRangeBytes(const ShardLoad& load) {
+  return load.range_bytes.empty() ? load.bytes : std::ranges::max(load.range_bytes);
+}
 
 // The load that a replica puts on its node. An idle shard weighs 1, so idle nodes are balanced by
 // shard count and busy ones by their work.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -41,6 +42,26 @@ Key FindEdge(const Picture& picture, const KeyRange& range) {
   return Cuts(range, place->range.end) ? place->range.end : Key();
 }
 
+// Whether some of the keys have rules of their own, or local reads.
+bool HasOwnRules(const Picture& picture, const KeyRange& range) {
+  const auto place = FirstPlaceFrom(picture, range.start);
+  if (place != picture.places.end() && place->range.Contains(range.start)) return true;
+  // The edges are the start and the end of each table with local reads.
+  const auto edges = std::ranges::upper_bound(picture.edges, range.start) - picture.edges.begin();
+  return edges % 2 == 1 || !FindEdge(picture, range).empty();
+}
+
+bool HasOwnRules(const Picture& picture, const Picture::Shard& shard) {
+  return std::ranges::any_of(
+      shard.keys, [&picture](const KeyRange& range) { return HasOwnRules(picture, range); });
+}
+
+// The same as FindEdge() for a shard. A table in a gap between its ranges does not concern it.
+Key FindEdgeOf(const Picture& picture, const Picture::Shard& shard) {
+  if (shard.keys.size() > 1 && !HasOwnRules(picture, shard)) return {};
+  return FindEdge(picture, shard.keys.span());
+}
+
 bool IsKept(const Picture& picture, const Key& cut) {
   if (std::ranges::binary_search(picture.edges, cut)) return true;
   if (std::binary_search(picture.cuts.begin(), picture.cuts.end(), cut)) return true;
@@ -60,54 +81,78 @@ bool TouchesPlacement(const Picture& picture, const KeyRange& range) {
   return false;
 }
 
-}  // namespace
-
-bool Cuts(const KeyRange& range, const Key& key) {
-  return !key.empty() && key > range.start && range.Contains(key);
+// Returns the start of the range that is nearest to the middle of the shard's bytes.
+Key FindMiddleRange(const Picture::Shard& shard) {
+  const std::vector<uint64_t>& bytes = shard.load.range_bytes;
+  // The added byte halves the number of ranges while their sizes are unknown.
+  const auto size_of = [&bytes](size_t i) { return 1 + (i < bytes.size() ? bytes[i] : 0); };
+  uint64_t all = 0;
+  for (size_t i = 0; i < shard.keys.size(); ++i) all += size_of(i);
+  size_t next = 1;
+  for (uint64_t below = size_of(0);
+       next + 1 < shard.keys.size() && 2 * below + size_of(next) < all;) {
+    below += size_of(next++);
+  }
+  return shard.keys[next].start;
 }
 
-std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
-  const Picture& picture = ledger->picture();
-  const Picture::Shard& whole = ledger->shard(shard);
-  const ShardLoad& load = whole.load;
-  const Rules& rules = *ledger->wants(shard).rules;
-  Order order{.kind = Order::Kind::kSplit, .group = whole.group};
-  if (order.at = FindEdge(picture, whole.range); !order.at.empty()) {
-    order.reason = "a table with settings of its own gets shards of its own";
-  } else if (load.bytes > rules.bytes_max && Cuts(whole.range, load.middle)) {
-    order.at = load.middle;
-    order.reason = absl::StrCat("it has ", Megabytes(load.bytes), ", and the limit is ",
-                                Megabytes(rules.bytes_max));
-  } else {
-    return std::nullopt;
+std::string WhyTooLarge(uint64_t bytes, uint64_t limit) {
+  return absl::StrCat(Megabytes(bytes), ", and the limit is ", Megabytes(limit));
+}
+
+std::optional<Order> UniteSmallRanges(const Picture::Shard& shard, const Rules& rules) {
+  const std::vector<uint64_t>& bytes = shard.load.range_bytes;
+  for (size_t i = 1; shard.load.sized && i < bytes.size(); ++i) {
+    const uint64_t both = bytes[i - 1] + bytes[i];
+    if (shard.keys[i - 1].end != shard.keys[i].start || both >= rules.bytes_min) continue;
+    return Order{.kind = Order::Kind::kUnite,
+                 .group = shard.group,
+                 .at = shard.keys[i].start,
+                 .reason = absl::StrCat("together the two ranges have ", Megabytes(both))};
   }
-  ledger->SetBusy(shard);
+  return std::nullopt;
+}
+
+std::optional<Order> KeepSizes(const Ledger& ledger, size_t shard) {
+  const Picture::Shard& whole = ledger.shard(shard);
+  const ShardLoad& load = whole.load;
+  const Rules& rules = *ledger.wants(shard).rules;
+  if (load.bytes <= rules.bytes_max) return UniteSmallRanges(whole, rules);
+  const bool several = whole.keys.size() > 1;
+  const bool collects =
+      MayJoin(ledger.picture(), whole) && (several || ledger.demand().InUse(shard));
+  const uint64_t limit = rules.bytes_max * (collects ? kFullRangesMax : 1);
+  Order order{.kind = Order::Kind::kSplit,
+              .group = whole.group,
+              .reason = "it has " + WhyTooLarge(load.bytes, limit)};
+  if (several && load.bytes > limit) {
+    order.at = FindMiddleRange(whole);
+    return order;
+  }
+  const uint64_t largest = LargestRangeBytes(load);
+  if (largest <= rules.bytes_max || !whole.keys.DividedAt(load.middle))
+    return UniteSmallRanges(whole, rules);
+  order.at = load.middle;
+  if (load.bytes > limit) return order;
+  if (whole.keys.size() < kShardRangesMax) order.kind = Order::Kind::kDivide;
+  order.reason = "a range has " + WhyTooLarge(largest, rules.bytes_max);
   return order;
 }
 
-std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard) {
-  const Picture& picture = ledger->picture();
-  const KeyRange& range = ledger->shard(shard).range;
-  if (FindEdge(picture, range).empty() || !TouchesPlacement(picture, range)) return std::nullopt;
-  return SplitShard(ledger, shard);
+// A merge that leaves several ranges must not take them where they would be parted again.
+bool MayMergeRanges(const Picture& picture, const Picture::Shard& left,
+                    const Picture::Shard& right) {
+  const size_t ranges = left.keys.size() + right.keys.size() - 1;
+  if (ranges == 1) return true;
+  return MayJoin(picture, left) && MayJoin(picture, right) && ranges <= kShardRangesMax &&
+         left.load.bytes + right.load.bytes <= picture.rules.bytes_max;
 }
 
-std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load) {
-  if (load.bytes > rules.bytes_max && load.middle.empty()) {
-    return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
-  }
-  if (!IsTooBusy(picture, load) || !load.half.empty()) return "";
-  return load.why_whole.empty() ? "too few of its requests have been seen yet" : load.why_whole;
-}
-
-std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
+// Marks both shards busy if they are to be merged.
+std::optional<Order> MergeIfIdle(Ledger* ledger, size_t shard, size_t next) {
   const Picture& picture = ledger->picture();
-  if (!picture.merges || shard + 1 >= picture.shards.size() || ledger->busy(shard) ||
-      ledger->busy(shard + 1)) {
-    return std::nullopt;
-  }
   const Picture::Shard& left = ledger->shard(shard);
-  const Picture::Shard& right = ledger->shard(shard + 1);
+  const Picture::Shard& right = ledger->shard(next);
   const uint64_t bytes = left.load.bytes + right.load.bytes;
   const double requests = left.load.requests + right.load.requests;
   const double idle = kIdleShare * picture.requests_max;
@@ -115,8 +160,8 @@ std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
       bytes < ledger->wants(shard).rules->bytes_min && requests < idle && IsKnown(left.load);
   // Such a shard adds no load to its neighbour, whose garbage collection then frees its old rows.
   const bool abandoned = right.unused && right.load.requests < idle;
-  if (left.range.end.empty() || left.range.end != right.range.start || !(small || abandoned) ||
-      !IsKnown(right.load) || IsKept(picture, right.range.start) || !ledger->IsSettled(shard)) {
+  if (!(small || abandoned) || !IsKnown(right.load) || IsKept(picture, right.keys.span().start) ||
+      !ledger->IsSettled(shard) || !MayMergeRanges(picture, left, right)) {
     return std::nullopt;
   }
   std::string reason = abandoned ? absl::StrCat("no table uses shard ", right.group.value())
@@ -124,10 +169,10 @@ std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
                                                 std::lround(requests), " requests a second");
   const Roles roles = RolesOf(left.configuration);
   ledger->SetBusy(shard);
-  ledger->SetBusy(shard + 1);
+  ledger->SetBusy(next);
   if (roles != RolesOf(right.configuration)) {
     return StepTowards(
-        ledger, shard + 1, roles,
+        ledger, next, roles,
         absl::StrCat("it will be merged with shard ", left.group.value(), ": ", reason));
   }
   return Order{.kind = Order::Kind::kMerge,
@@ -135,6 +180,77 @@ std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
                .other = right.group,
                .other_generation = right.generation,
                .reason = std::move(reason)};
+}
+
+}  // namespace
+
+bool Cuts(const KeyRange& range, const Key& key) {
+  return !key.empty() && key > range.start && range.Contains(key);
+}
+
+bool MayJoin(const Picture& picture, const Picture::Shard& shard) {
+  return picture.range_sets && shard.group != storage::GroupId(1) && !shard.by_hand &&
+         !HasOwnRules(picture, shard);
+}
+
+Order PartBeforeMove(const Ledger& ledger, size_t shard, const std::string& reason) {
+  const Picture::Shard& whole = ledger.shard(shard);
+  return {.kind = Order::Kind::kSplit,
+          .group = whole.group,
+          .at = FindMiddleRange(whole),
+          .reason = absl::StrCat("its ", Megabytes(whole.load.bytes), " move in parts: ", reason)};
+}
+
+std::optional<Order> KeepCopySmall(const Ledger& ledger, size_t shard, std::optional<Order> order) {
+  if (!order || order->kind != Order::Kind::kAddLearner || !ledger.IsLarge(shard)) return order;
+  return PartBeforeMove(ledger, shard, order->reason);
+}
+
+std::optional<Order> SplitShard(Ledger* ledger, size_t shard) {
+  std::optional<Order> order;
+  if (Key edge = FindEdgeOf(ledger->picture(), ledger->shard(shard)); !edge.empty()) {
+    order = {.kind = Order::Kind::kSplit,
+             .group = ledger->shard(shard).group,
+             .at = std::move(edge),
+             .reason = "a table with settings of its own gets shards of its own"};
+  } else {
+    order = KeepSizes(*ledger, shard);
+  }
+  if (order) ledger->SetBusy(shard);
+  return order;
+}
+
+std::optional<Order> SplitAtPlacement(Ledger* ledger, size_t shard) {
+  const Picture& picture = ledger->picture();
+  const Picture::Shard& whole = ledger->shard(shard);
+  if (FindEdgeOf(picture, whole).empty() || !TouchesPlacement(picture, whole.keys.span()))
+    return std::nullopt;
+  return SplitShard(ledger, shard);
+}
+
+std::string WhyNotSplit(const Picture& picture, const Rules& rules, const ShardLoad& load) {
+  if (LargestRangeBytes(load) > rules.bytes_max && load.middle.empty()) {
+    return load.why_whole.empty() ? "all of its bytes are in one row" : load.why_whole;
+  }
+  if (!IsTooBusy(picture, load) || !load.half.empty()) return "";
+  return load.why_whole.empty() ? "too few of its requests have been seen yet" : load.why_whole;
+}
+
+std::optional<Order> MergeWithNext(Ledger* ledger, size_t shard) {
+  if (!ledger->picture().merges || ledger->busy(shard)) return std::nullopt;
+  const std::vector<Picture::Shard>& shards = ledger->picture().shards;
+  const auto start_of = [](const Picture::Shard& one) -> const Key& {
+    return one.keys.span().start;
+  };
+  for (const KeyRange& range : shards[shard].keys) {
+    const auto right = std::ranges::lower_bound(shards, range.end, {}, start_of);
+    if (range.end.empty() || right == shards.end() || start_of(*right) != range.end) continue;
+    const auto next = static_cast<size_t>(right - shards.begin());
+    if (ledger->busy(next)) continue;
+    if (std::optional<Order> order = MergeIfIdle(ledger, shard, next); ledger->busy(shard))
+      return order;
+  }
+  return std::nullopt;
 }
 
 }  // namespace shardmaster

@@ -31,7 +31,7 @@ std::vector<const KeyVersion*> Kept(const ReplicaContents& contents, Timestamp h
 
 }  // namespace
 
-absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeyRange& range) {
+absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeySet& keys) {
   ReplicaContents contents;
   ASSIGN_OR_RETURN(const std::optional<std::string> applied, view->Applied());
   if (!applied.has_value()) return absl::UnavailableError("nothing was applied");
@@ -42,7 +42,9 @@ absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage:
   const auto keep = [&contents](absl::string_view key, storage::Version version) {
     contents.versions.push_back({storage::Key(key), std::move(version)});
   };
-  RETURN_IF_ERROR(storage::VisitVersions(view, range, keep));
+  for (const storage::KeyRange& range : keys) {
+    RETURN_IF_ERROR(storage::VisitVersions(view, range, keep));
+  }
   return contents;
 }
 

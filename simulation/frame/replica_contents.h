@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "storage/key_set.h"
 #include "storage/store/view.h"
 
 namespace simulation {
@@ -26,7 +27,7 @@ struct ReplicaContents {
 };
 
 // May block on the disk. Fails with UNAVAILABLE if the replica has applied nothing.
-absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeyRange& range);
+absl::StatusOr<ReplicaContents> ReadContents(storage::View* view, const storage::KeySet& keys);
 
 // Describes a difference between two replicas at the same applied slot, or returns "". Ignores
 // the versions that garbage collection may have removed from either replica.

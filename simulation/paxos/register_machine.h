@@ -33,7 +33,7 @@ class RegisterMachine final : public paxos::StateMachine {
   static absl::StatusOr<GroupContents> Read(storage::View* view,
                                             const std::vector<std::string>& keys);
 
-  storage::KeyRange range() const override { return RowsOf(group_); }
+  storage::KeySet keys() const override { return RowsOf(group_); }
   runtime::Timestamp horizon() const override { return newest_ - retained_; }
   runtime::Task<absl::Status> Restored(storage::Store* store, storage::Slot applied,
                                        runtime::Timestamp timestamp) override;

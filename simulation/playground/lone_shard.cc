@@ -15,7 +15,7 @@ namespace simulation::playground {
 
 // The state takes no checkpoint, so it keeps all outcomes in memory and needs no store.
 LoneShard::LoneShard(txn::GroupId group, int value)
-    : state_(group, {.range = {}, .generation = 1}, std::numeric_limits<size_t>::max()),
+    : state_(group, {.keys = {}, .generation = 1}, std::numeric_limits<size_t>::max()),
       versions_{{0, value}} {}
 
 const LoneShard::Entry& LoneShard::Append(txn::ShardCommand command, int64_t at_least,

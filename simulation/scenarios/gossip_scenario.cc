@@ -67,7 +67,7 @@ class GossipRun {
       truth_->Merge(cluster::NodeRecord{.node = NodeId(node)});
     }
     truth_->Merge(ShardRecord{.group = GroupId(1),
-                              .descriptor = {.range = {}, .generation = 1},
+                              .descriptor = {.keys = {}, .generation = 1},
                               .configuration = DrawMembers()});
     const auto program = [founding = *truth_, truth = truth_](runtime::World& world) {
       return std::make_unique<GossipNode>(&world, founding, *truth);
@@ -161,13 +161,13 @@ class GossipRun {
   }
   // Returns the child. The numbers are far apart, so that they fall into many blocks.
   ShardRecord Split(ShardRecord parent) {
-    storage::KeyRange& range = parent.descriptor.range;
+    const storage::KeyRange range = parent.descriptor.keys.span();
     const uint64_t number = truth_->shards().rbegin()->first.value() + 30;
     const storage::Key key = absl::StrFormat("%s%06d", range.start, 999'999 - number);
     ShardRecord child = parent;
     child.group = GroupId(number);
-    child.descriptor = {.range = {key, range.end}, .generation = 1};
-    range.end = key;
+    child.descriptor = {.keys = {key, range.end}, .generation = 1};
+    parent.descriptor.keys = {range.start, key};
     ++parent.descriptor.generation;
     Publish(child);
     Publish(parent);

@@ -45,7 +45,7 @@ class PlainRows final : public paxos::StateMachine {
  public:
   explicit PlainRows(GroupId group) : group_(group) {}
 
-  storage::KeyRange range() const override {
+  storage::KeySet keys() const override {
     return {absl::StrCat(group_.value()), absl::StrCat(group_.value() + 1)};
   }
   runtime::Timestamp horizon() const override { return applied_; }

@@ -26,7 +26,7 @@ struct LedShard {
   TransactionNode* leader;
   std::shared_ptr<paxos::Group> group;
 
-  const storage::KeyRange& range() const { return txn::MachineOf(group).descriptor().range; }
+  const storage::KeyRange& range() const { return txn::MachineOf(group).descriptor().keys.span(); }
   bool in_use() const {
     txn::Shard* const shard = leader->shards().FindShard(group->id());
     const txn::LockTable* const locks = shard ? shard->participant().lock_table() : nullptr;

@@ -82,6 +82,7 @@ struct CommandCaption {
   std::string operator()(const txn::Offer&) const { return "offer keys"; }
   std::string operator()(const txn::Merge&) const { return "merge"; }
   std::string operator()(const txn::Stage& one) const { return StrCat("stage part ", one.number); }
+  std::string operator()(const txn::Divide&) const { return "change the ranges"; }
   std::string operator()(const txn::Unstage&) const { return "unstage a part"; }
   std::string operator()(const auto&) const { return "upkeep"; }
 };

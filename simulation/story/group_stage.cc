@@ -22,7 +22,7 @@ class TextMachine final : public paxos::StateMachine {
  public:
   explicit TextMachine(AppliedTexts* applied) : applied_(*applied) {}
 
-  storage::KeyRange range() const override { return {"a", "b"}; }
+  storage::KeySet keys() const override { return {"a", "b"}; }
   runtime::Task<absl::Status> Restored(storage::Store*, paxos::Slot, runtime::Timestamp) override {
     co_return absl::OkStatus();
   }

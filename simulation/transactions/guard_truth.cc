@@ -41,27 +41,25 @@ void GuardTruth::Update(const LeaderSight& leader) {
   }
 }
 
-void GuardTruth::Reshaped(const LeaderSight& leader, const storage::KeyRange& before) {
+void GuardTruth::Reshaped(const LeaderSight& leader, const storage::KeySet& before) {
   const Term term = TermOf(leader);
-  const storage::KeyRange range = leader.range();
+  const storage::KeySet keys = leader.keys();
   const Timestamp now = universe_.true_time();
   std::erase_if(latest_, [&](const auto& one) { return one.first != term && one.second < now; });
   // A split that fails gives the keys back.
   std::erase_if(given_, [&](const Given& given) {
-    if (given.term == term && txn::Overlap(given.range, range)) return true;
+    if (given.term == term && given.keys.Overlaps(keys)) return true;
     return given.until < now && (given.is_promise || given.until == Timestamp::Min());
   });
   for (const auto& [other, until] : latest_) {
     if (other.first == term.first && other != term) CheckAbove(leader, until, other.first);
   }
   for (const Given& given : given_) CheckGiven(leader, given);
-  if (range.end.empty() || range.empty()) return;
-  const storage::KeyRange lost = txn::Intersection(before, {range.end, ""});
+  if (keys.empty() || keys.span().end.empty()) return;
+  const storage::KeySet lost = before.Within({keys.span().end, ""});
   for (const auto& [id, open] : leader.participant->transactions()) {
     const Timestamp until = std::max(open.guard, open.promised);
-    const auto is_lost = [&](const txn::HeldLock& one) {
-      return txn::Overlap(one.lock.range, lost);
-    };
+    const auto is_lost = [&](const txn::HeldLock& one) { return lost.Overlaps(one.lock.range); };
     const std::vector<txn::HeldLock>& held = leader.table().HeldBy(id);
     if (until == Timestamp::Min() || std::ranges::none_of(held, is_lost)) continue;
     if (until > now) universe_.experiments().Probe("simulation.guarded_keys_given_away");
@@ -76,7 +74,7 @@ void GuardTruth::Forget(storage::GroupId group, paxos::Ballot ballot) {
 }
 
 void GuardTruth::CheckGiven(const LeaderSight& heir, const Given& given) {
-  if (heir.group->id() == given.term.first || !txn::Overlap(heir.range(), given.range)) return;
+  if (heir.group->id() == given.term.first || !heir.keys().Overlaps(given.keys)) return;
   CheckAbove(heir, given.until, given.term.first);
 }
 

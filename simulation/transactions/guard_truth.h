@@ -24,7 +24,7 @@ class GuardTruth {
   // The guards of `leader` may have changed.
   void Update(const LeaderSight& leader);
   // `leader` has begun to serve, or its keys have changed. It had the keys `before`.
-  void Reshaped(const LeaderSight& leader, const storage::KeyRange& before);
+  void Reshaped(const LeaderSight& leader, const storage::KeySet& before);
   // A leader goes on serving out of sight, so its guards may end earlier than last seen.
   void Forget(storage::GroupId group, paxos::Ballot ballot);
 
@@ -34,7 +34,7 @@ class GuardTruth {
   struct Given {
     Term term;
     txn::TransactionId id;
-    storage::KeyRange range;
+    storage::KeySet keys;
     runtime::Timestamp until;
     bool is_promise;  // An open transaction extends its promise only on the keys that stay.
   };

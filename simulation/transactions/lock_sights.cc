@@ -41,10 +41,10 @@ NodeHosts LookAtNode(const simulated::NodeWorld& node) {
   return sight;
 }
 
-storage::KeyRange LeaderSight::range() const {
-  const storage::KeyRange& all = machine().descriptor().range;
-  const std::optional<storage::KeyRange>& closed = participant->closed();
-  return closed ? txn::Intersection(all, {"", closed->start}) : all;
+storage::KeySet LeaderSight::keys() const {
+  const storage::KeySet& all = machine().descriptor().keys;
+  const std::optional<storage::KeySet>& closed = participant->closed();
+  return closed ? all.Without(*closed) : all;
 }
 
 bool LeaderSight::MayServe(runtime::Timestamp now) const {

@@ -36,7 +36,7 @@ struct LeaderSight {
     return static_cast<const txn::ShardMachine&>(group->state_machine());
   }
   // The keys that it locks: those of its shard, without any that a split has closed.
-  storage::KeyRange range() const;
+  storage::KeySet keys() const;
   // Whether its lease holds at the true time `now`, and it has not offered its keys for a merge.
   bool MayServe(runtime::Timestamp now) const;
   std::string Name() const;

@@ -47,6 +47,15 @@ uint64_t FingerprintOf(const LeaderSight& leader) {
   return fingerprint;
 }
 
+std::vector<Lock> LocksWithin(const std::vector<Lock>& locks, const txn::KeySet& keys) {
+  std::vector<Lock> within;
+  for (const Lock& lock : locks) {
+    for (const KeyRange& range : keys.Within(lock.range))
+      within.push_back({range, lock.mode, lock.columns});
+  }
+  return within;
+}
+
 // Returns a transaction other than `id` whose lock in `table` conflicts with `lock`, or null.
 const TransactionId* FindRival(const txn::LockTable& table, const TransactionId& id,
                                const Lock& lock) {
@@ -87,8 +96,8 @@ class LockWatcher::Core {
     LeaderSight sight;
     uint64_t fingerprint = 0;
     bool hands_over = false;
-    bool contested = false;       // Another replica has stood in its election.
-    KeyRange range = {"-", "-"};  // No keys.
+    bool contested = false;  // Another replica has stood in its election.
+    txn::KeySet keys = txn::KeySet::None();
     std::map<TransactionId, Holder> holders = {};
   };
   struct Node {
@@ -221,8 +230,8 @@ void LockWatcher::Core::WatchLedgers(const NodeHosts& sight, Node* node) {
 
 void LockWatcher::Core::Examine(Leader* leader) {
   const LeaderSight& sight = leader->sight;
-  const KeyRange before = std::exchange(leader->range, sight.range());
-  const bool reshaped = before != leader->range;
+  const txn::KeySet before = std::exchange(leader->keys, sight.keys());
+  const bool reshaped = before != leader->keys;
   const auto& all = sight.participant->transactions();
   std::erase_if(leader->holders, [&](const auto& holder) {
     if (all.contains(holder.first)) return false;
@@ -247,8 +256,9 @@ void LockWatcher::Core::ExamineHolder(const LeaderSight& leader, const Transacti
   const bool shrunk = held.size() < before;
   if (open.asked_to_commit) Excuse(id);
   if (const txn::LockConflict* const wound = leader.table().WoundOf(id)) {
-    const Lock all_keys{leader.range(), txn::LockMode::kDelete};
-    const bool by_merge = leader.table().Holds(wound->other.transaction, all_keys);
+    const bool by_merge = std::ranges::all_of(leader.keys(), [&](const KeyRange& range) {
+      return leader.table().Holds(wound->other.transaction, {range, txn::LockMode::kDelete});
+    });
     if (!by_merge) Excuse(id);
   }
   for (const txn::RequestId request : leader.table().RequestsOf(id)) {
@@ -275,7 +285,7 @@ void LockWatcher::Core::ExamineNewRange(const LeaderSight& leader) {
   if (faults_ == Faults::kLyingClocks) return;
   contested_.erase(leader.group->id());
   for (const LeaderSight& other : AllLeaders(universe_)) {
-    if (other.group == leader.group || !txn::Overlap(other.range(), leader.range())) continue;
+    if (other.group == leader.group || !other.keys().Overlaps(leader.keys())) continue;
     contested_.insert({leader.group->id(), other.group->id()});
   }
   if (faults_ != Faults::kNone) return;
@@ -303,12 +313,13 @@ void LockWatcher::Core::CheckConflicts(const LeaderSight& leader, const Transact
   if (!contested_.contains(leader.group->id()) || !leader.MayServe(now)) return;
   bool contested = false;
   for (const LeaderSight& other : AllLeaders(universe_)) {
-    const KeyRange both = txn::Intersection(leader.range(), other.range());
+    const txn::KeySet both = leader.keys().Within(other.keys());
     if (other.group == leader.group || both.empty()) continue;
     contested = true;
     if (!other.MayServe(now)) continue;
     for (const txn::HeldLock& held : locks) {
-      check(other, {txn::Intersection(held.lock.range, both), held.lock.mode, held.lock.columns});
+      for (const KeyRange& range : both.Within(held.lock.range))
+        check(other, {range, held.lock.mode, held.lock.columns});
     }
   }
   if (!contested) contested_.erase(leader.group->id());
@@ -345,11 +356,11 @@ void LockWatcher::Core::CheckLedger(const LeaderSight& leader, const txn::ReadWr
   if (*known->ballot != open.ballot || known->generation < open.moved_in || open.suspended) {
     return;
   }
-  const KeyRange range = leader.range();
+  const txn::KeySet keys = leader.keys();
   for (const Lock& lock : transaction->reads().LocksIn(leader.group->id())) {
     // The guard of a committing transaction covers the keys that a split takes away.
     // A leader that replays its log after a disk fault has the range of its checkpoint meanwhile.
-    const bool owns = open.committing || !leader.group->current() || range.Contains(lock.range);
+    const bool owns = open.committing || !leader.group->current() || keys.Contains(lock.range);
     if (owns && leader.table().Holds(id, lock)) continue;
     return universe_.Fail(
         absl::StrCat("TX-EPOCH: ", leader.Name(), " would confirm ", DescribeLock(id, lock),
@@ -362,12 +373,10 @@ void LockWatcher::Core::CheckNoneLost(const LeaderSight& leader,
   if (faults_ != Faults::kNone || transaction == nullptr || excused_.contains(transaction->id())) {
     return;
   }
-  const KeyRange range = leader.range();
+  const txn::KeySet keys = leader.keys();
   for (const auto& [group, known] : transaction->ledger().groups()) {
     if (!known.ballot) continue;
-    for (Lock& lock : transaction->reads().LocksIn(group)) {
-      lock.range = txn::Intersection(lock.range, range);
-      if (lock.range.empty()) continue;
+    for (const Lock& lock : LocksWithin(transaction->reads().LocksIn(group), keys)) {
       if (leader.table().Holds(transaction->id(), lock)) {
         universe_.experiments().Probe(group == leader.group->id()
                                           ? "simulation.lock_stayed_in_shard"

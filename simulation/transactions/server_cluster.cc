@@ -224,7 +224,7 @@ bool ServerCluster::AtFullStrength() const {
   return std::ranges::all_of(node->node()->directory().known().shards(), [&](const auto& one) {
     const paxos::Configuration& configuration = one.second.configuration;
     const std::vector<paxos::Member>& members = configuration.members();
-    return one.second.descriptor.range.empty() ||
+    return one.second.descriptor.keys.empty() ||
            (configuration.voters() == kReplicas && std::ranges::all_of(members, stays) &&
             MajorityHasAdopted(&universe_, one.first, configuration));
   });

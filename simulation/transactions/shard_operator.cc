@@ -28,16 +28,19 @@ const T& Drawn(Random* random, const std::vector<T>& all) {
   return all[static_cast<size_t>(random->Uniform(0, static_cast<int64_t>(all.size()) - 1))];
 }
 
-// Returns the keys of up to 200 current rows of the shard.
+// Returns the keys of up to 200 current rows of each range of the shard.
 std::vector<storage::Key> KeysOf(paxos::Host* host, const paxos::Group& group,
-                                 const storage::KeyRange& range) {
+                                 const storage::KeySet& ranges) {
   std::vector<storage::Key> keys;
   if (host->store() == nullptr) return keys;
   absl::StatusOr<storage::View> view = host->store()->NewView(group.id());
   if (!view.ok()) return keys;
-  const auto rows = view->Scan({.range = range, .at = runtime::Timestamp::Max(), .rows_max = 200});
-  if (!rows.ok()) return keys;
-  for (const storage::Row& row : rows->rows) keys.push_back(row.key);
+  for (const storage::KeyRange& range : ranges) {
+    const auto rows =
+        view->Scan({.range = range, .at = runtime::Timestamp::Max(), .rows_max = 200});
+    if (!rows.ok()) return keys;
+    for (const storage::Row& row : rows->rows) keys.push_back(row.key);
+  }
   return keys;
 }
 
@@ -66,7 +69,9 @@ std::vector<Group> ShardOperator::Led() const {
 
 Task<void> ShardOperator::Stir(Group group) {
   using enum Change;
-  const int64_t drawn = universe_.random().Uniform(0, 12);
+  const int64_t drawn = universe_.random().Uniform(0, 17);
+  if (drawn > 15) co_return (co_await Divide(group)).IgnoreError();
+  if (drawn > 12) co_return (co_await Merge(group, /*elsewhere=*/true)).IgnoreError();
   if (drawn == 12) co_return (co_await SplitAgain()).IgnoreError();
   co_await Make(drawn < 4 ? kSplit : drawn < 7 ? kMerge : drawn < 9 ? kMove : kHandOver, group);
 }
@@ -80,7 +85,7 @@ Task<void> ShardOperator::Make(Change change, Group group) {
     case Change::kSplit:
       co_return (co_await Split(group)).IgnoreError();
     case Change::kMerge:
-      co_return (co_await Merge(group)).IgnoreError();
+      co_return (co_await Merge(group, /*elsewhere=*/false)).IgnoreError();
     case Change::kMove:
       co_return (co_await runtime::WithTimeout(kChangeMax, Move(group))).IgnoreError();
     case Change::kHandOver:
@@ -98,7 +103,7 @@ Task<absl::Status> ShardOperator::Split(Group group) {
     co_return absl::OkStatus();
   }
   const txn::ShardDescriptor shard = machine->descriptor();
-  const std::vector<storage::Key> keys = KeysOf(node_.host(), *group, shard.range);
+  const std::vector<storage::Key> keys = KeysOf(node_.host(), *group, shard.keys);
   if (keys.empty()) co_return absl::OkStatus();
   truth_.last_group = GroupId(truth_.last_group.value() + 1);
   const txn::SplitOrder order{.generation = shard.generation,
@@ -123,24 +128,42 @@ Task<absl::Status> ShardOperator::SplitAgain() {
   co_return co_await node_.shards().Split(last_split_->first, last_split_->second);
 }
 
-Task<absl::Status> ShardOperator::Merge(Group left) {
+Task<absl::Status> ShardOperator::Divide(Group group) {
+  const txn::ShardMachine* const machine = node_.FindMachine(group->id());
+  if (machine == nullptr) co_return absl::OkStatus();
+  const txn::ShardDescriptor shard = machine->descriptor();
+  std::vector<storage::Key> keys = KeysOf(node_.host(), *group, shard.keys);
+  if (keys.empty()) co_return absl::OkStatus();
+  if (shard.keys.size() > 1 && universe_.random().Chance(0.3)) keys = {shard.keys[1].start};
+  txn::Divide order{.generation = shard.generation, .at = Drawn(&universe_.random(), keys)};
+  order.undo = shard.keys.UnitedAt(order.at).has_value();
+  CO_RETURN_IF_ERROR(co_await node_.shards().Divide(group->id(), std::move(order)));
+  universe_.experiments().Probe("simulation.range_divided");
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ShardOperator::Merge(Group left, bool elsewhere) {
   const txn::ShardMachine* const machine = node_.FindMachine(left->id());
   if (machine == nullptr) co_return absl::OkStatus();
   const txn::ShardDescriptor shard = machine->descriptor();
+  std::vector<std::pair<GroupId, txn::ShardDescriptor>> partners;
   for (const Group& right : node_.host()->groups()) {
     const txn::ShardMachine* const other = node_.FindMachine(right->id());
-    if (right == left || other == nullptr) continue;
-    const txn::ShardDescriptor neighbour = other->descriptor();
-    if (shard.range.empty() || neighbour.range.empty()) continue;
-    if (neighbour.range.start != shard.range.end) continue;
-    const txn::MergeOrder order{.generation = shard.generation,
-                                .right = right->id(),
-                                .right_generation = neighbour.generation};
-    CO_RETURN_IF_ERROR(co_await node_.shards().Merge(left->id(), order));
-    universe_.experiments().Probe("simulation.shards_merged");
-    KeysMoved(neighbour.range.start);
-    break;
+    if (right == left || other == nullptr || other->descriptor().keys.empty()) continue;
+    const storage::Key& start = other->descriptor().keys.span().start;
+    const bool follows =
+        !start.empty() && std::ranges::count(shard.keys, start, &storage::KeyRange::end) > 0;
+    if (elsewhere != follows) partners.emplace_back(right->id(), other->descriptor());
   }
+  if (shard.keys.empty() || partners.empty()) co_return absl::OkStatus();
+  const auto& [right, given] = elsewhere ? Drawn(&universe_.random(), partners) : partners.front();
+  const txn::MergeOrder order{
+      .generation = shard.generation, .right = right, .right_generation = given.generation};
+  CO_RETURN_IF_ERROR(co_await node_.shards().Merge(left->id(), order));
+  universe_.experiments().Probe("simulation.shards_merged");
+  if (shard.keys.With(given.keys).size() > 1)
+    universe_.experiments().Probe("simulation.ranges_joined");
+  KeysMoved(given.keys.span().start);
   co_return absl::OkStatus();
 }
 

@@ -1,4 +1,5 @@
-// ShardOperator: randomly splits, merges, moves and hands over the shards that its node leads.
+// ShardOperator: randomly splits, divides, merges, moves and hands over the shards that its node
+// leads.
 // After the chaos phase it only replaces missing replicas: those of a node that lost its log, or
 // was down for too long when the shard was created.
 #ifndef SIMULATION_TRANSACTIONS_SHARD_OPERATOR_H_
@@ -41,7 +42,7 @@ class ShardOperator {
   runtime::Task<void> Run();
 
   enum class Change : uint8_t { kSplit, kMerge, kMove, kHandOver };
-  // Starts a change of a shard that this node leads. kMerge takes in the right neighbour.
+  // Starts a change of a shard that this node leads. kMerge takes in a neighbour.
   void Begin(Change change, std::shared_ptr<paxos::Group> group);
   std::vector<std::shared_ptr<paxos::Group>> Led() const;
 
@@ -51,8 +52,12 @@ class ShardOperator {
   runtime::Task<void> Stir(std::shared_ptr<paxos::Group> group);
   runtime::Task<void> Repair(std::shared_ptr<paxos::Group> group);
   runtime::Task<absl::Status> Split(std::shared_ptr<paxos::Group> group);
-  // Merges `left` with its right neighbour, if their replicas are on the same nodes.
-  runtime::Task<absl::Status> Merge(std::shared_ptr<paxos::Group> left);
+  // Adds or removes a boundary between two of the shard's ranges.
+  runtime::Task<absl::Status> Divide(std::shared_ptr<paxos::Group> group);
+  // Merges `left` with a shard that begins where a range of it ends, or else with one that does
+  // not.
+  // Their replicas must be on the same nodes.
+  runtime::Task<absl::Status> Merge(std::shared_ptr<paxos::Group> left, bool elsewhere);
   runtime::Task<absl::Status> Move(std::shared_ptr<paxos::Group> group);
   // Adds a replica on `node`, if that has none, and makes it a voter unless it is read-only.
   // If `replaced` is set, the two become a pair.

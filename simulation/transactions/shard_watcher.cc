@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/leader/shard.h"
+#include "txn/shard/errors.h"
 
 namespace simulation {
 
@@ -22,7 +23,7 @@ ShardWatcher::Sight ShardWatcher::Look(TransactionNode* node, paxos::Group* grou
   // A leader that is still replaying its log may have a stale range, but writes nothing yet.
   if (!group->replica().leading_ballot() || !group->current()) return sight;
   // A shard that is merged away, or prepared for that, writes no keys.
-  if (machine.descriptor().range.empty() || machine.prepared().offers_keys()) return sight;
+  if (machine.descriptor().keys.empty() || machine.prepared().offers_keys()) return sight;
   txn::Shard* const shard = node->shards().FindShard(group->id());
   sight.writes = shard != nullptr && shard->participant().ballot();
   sight.splits = sight.writes && shard->participant().closed();
@@ -74,17 +75,17 @@ void ShardWatcher::CheckRanges(TransactionNode* node, std::vector<Writer>* write
   for (const std::shared_ptr<paxos::Group>& group : node->host()->groups()) {
     const txn::ShardDescriptor& shard = txn::MachineOf(group).descriptor();
     if (shard.generation == 0) continue;
-    const auto [known, first] = ranges_.try_emplace({group->id(), shard.generation}, shard.range);
-    if (!first && known->second != shard.range) {
+    const auto [known, first] = ranges_.try_emplace({group->id(), shard.generation}, shard.keys);
+    if (!first && known->second != shard.keys) {
       universe_.Fail(absl::StrCat("SH-COVER: group ", group->id().value(), " has ",
-                                  txn::PrintKeys(shard.range), " and ",
-                                  txn::PrintKeys(known->second), " in one generation"));
+                                  txn::PrintRanges(shard.keys), " and ",
+                                  txn::PrintRanges(known->second), " in one generation"));
     }
     if (!Look(node, group.get()).writes) continue;
     txn::Shard* const here = node->shards().FindShard(group->id());
-    KeyRange range = shard.range;
-    if (const auto& closed = here->participant().closed()) range.end = closed->start;
-    writers->push_back({range, group->id(), group.get()});
+    const storage::KeySet closed = here->participant().closed().value_or(storage::KeySet::None());
+    for (const KeyRange& range : shard.keys.Without(closed))
+      writers->push_back({range, group->id(), group.get()});
   }
 }
 

@@ -55,8 +55,8 @@ class ShardWatcher {
   void WatchReplicas(TransactionNode* node, const Groups& groups);
 
   simulated::Universe& universe_;
-  // The range of each (group, generation).
-  std::map<std::pair<storage::GroupId, uint64_t>, storage::KeyRange> ranges_;
+  // The keys of each (group, generation).
+  std::map<std::pair<storage::GroupId, uint64_t>, storage::KeySet> ranges_;
   std::map<runtime::NodeId, Here> here_;
   std::set<Replica> gone_;
   std::map<runtime::NodeId, std::vector<Sight>> sights_;

@@ -193,15 +193,15 @@ std::vector<txn::ShardLocation> TransactionCluster::Shards() const {
   for (const TransactionNode* const program : Programs()) all.Merge(program->known());
   std::vector<txn::ShardLocation> shards;
   for (const auto& [group, shard] : all.shards()) {
-    if (shard.descriptor.range.empty()) continue;  // The shard was merged into its neighbour.
-    txn::ShardLocation& location = shards.emplace_back();
-    location = {
-        .group = group, .range = shard.descriptor.range, .generation = shard.descriptor.generation};
+    txn::ShardLocation location{
+        .group = group, .range = {}, .generation = shard.descriptor.generation};
     std::vector<paxos::Member> members = shard.configuration.members();
     std::ranges::sort(members, {}, [](const paxos::Member& member) {
       return std::pair(!member.has_rows(), member.replica);
     });
     for (const paxos::Member& member : members) location.nodes.push_back(member.node);
+    for (const storage::KeyRange& range : shard.descriptor.keys)
+      shards.emplace_back(location).range = range;
   }
   std::ranges::sort(shards, {}, [](const txn::ShardLocation& one) { return one.range.start; });
   return shards;
@@ -407,6 +407,9 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
     const std::shared_ptr<paxos::Group> group = node->host()->FindGroup(shard.group);
     // Until the checkpoint catches up, the store has rows newer than its recorded slot.
     if (group == nullptr || group->checkpoint() < group->applied()) continue;
+    // All ranges of a shard are read at once.
+    if (contents->contains({shard.group, id})) continue;
+    const storage::KeySet keys = group->applied_state().keys;
     absl::StatusOr<storage::View> view = node->host()->store()->NewView(shard.group);
     if (!view.ok()) co_return;
     const txn::ReplicaRead read{.group = shard.group, .at = txn::ReplicaRead::At::kAtLeast};
@@ -414,9 +417,9 @@ Task<void> TransactionCluster::ReadReplicas(TransactionNode* node, NodeId id,
       universe_.Fail(absl::StrCat("PX-WITNESS: the witness on node ", id.value(), " serves reads"));
     }
     auto shared = std::make_shared<storage::View>(*std::move(view));
-    absl::StatusOr<ReplicaContents> found = co_await runtime::RunBlocking(
-        &universe_.node(id).blocking(),
-        [shared, range = shard.range] { return ReadContents(shared.get(), range); });
+    absl::StatusOr<ReplicaContents> found =
+        co_await runtime::RunBlocking(&universe_.node(id).blocking(),
+                                      [shared, keys] { return ReadContents(shared.get(), keys); });
     read_error_.Update(found.status());
     if (found.ok()) (*contents)[{shard.group, id}] = *std::move(found);
   }

@@ -123,7 +123,7 @@ paxos::StateMachineFactory TransactionNode::Factory() {
     // A shard created by a split gets its state from its parent, so it has no founding range.
     if (group.value() > truth->shards.size()) return txn::ShardDescriptor();
     const txn::ShardLocation& shard = truth->shards.at(group.value() - 1);
-    return txn::ShardDescriptor{.range = shard.range, .generation = shard.generation};
+    return txn::ShardDescriptor{.keys = shard.range, .generation = shard.generation};
   });
 }
 

@@ -73,6 +73,11 @@ absl::Status CheckRows(const Damage& damage, const KeyRange& rows) {
   return OnlyCopyDamaged(found.front().file, QuoteRows(RowsIn(found.front().stored)));
 }
 
+absl::Status CheckAllRows(const Damage& damage, const KeySet& rows) {
+  for (const KeyRange& range : rows) RETURN_IF_ERROR(CheckRows(damage, range));
+  return absl::OkStatus();
+}
+
 absl::Status OnlyCopyDamaged(absl::string_view file, absl::string_view what) {
   return absl::DataLossError(absl::StrCat(kOnlyCopyPhrase, " in ", file, ": cannot read ", what));
 }

@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace storage {
 
@@ -36,6 +36,7 @@ Damage DamageOutside(const Damage& damage, const KeyRange& stored);
 KeyRange RowsIn(const KeyRange& stored);
 // OK, or DATA_LOSS that names the file and the damaged keys among `rows`.
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows);
+absl::Status CheckAllRows(const Damage& damage, const KeySet& rows);
 // Returns a DATA_LOSS error saying that `what` is unreadable because of `file`. IsOnlyCopyDamaged()
 // recognizes it.
 absl::Status OnlyCopyDamaged(absl::string_view file, absl::string_view what);

@@ -30,7 +30,7 @@ absl::string_view KeyOf(const leveldb::Iterator& it) { return {it.key().data(), 
 absl::Status ReplaceSpan(View* view, const SnapshotChunk& chunk, std::string* empty_until,
                          ApplyBatch* batch) {
   ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
-  const std::vector<KeyRange> ranges = SnapshotRanges(chunk.group, chunk.range);
+  const std::vector<KeyRange> ranges = StoredStateAndRows(chunk.group, chunk.keys);
   auto entry = chunk.entries.begin();
   for (const KeyRange& range : ranges) {
     const std::string begin = std::max(range.start, chunk.begin.stored_key);
@@ -70,7 +70,7 @@ absl::StatusOr<SnapshotChunk> DecodeExpected(absl::string_view bytes, const Expe
   absl::StatusOr<SnapshotChunk> chunk = DecodeSnapshotChunk(bytes);
   if (!chunk.ok()) return absl::InvalidArgumentError(chunk.status().message());
   if (chunk->snapshot != expected.mark.snapshot || chunk->group != expected.group ||
-      chunk->range != expected.mark.range ||
+      chunk->keys != expected.mark.keys ||
       EncodeSnapshotPosition(chunk->begin) != expected.mark.resume_token) {
     return absl::InvalidArgumentError("this is not the chunk of the snapshot that was asked for");
   }
@@ -85,7 +85,7 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
   Prepared prepared{
       ApplyBatch(expected.epoch), EncodeSnapshotPosition(chunk.end), expected.empty_until, {}};
   RETURN_IF_ERROR(ReplaceSpan(&view, chunk, &prepared.empty_until, &prepared.batch));
-  GroupRecord record{.install = InstallMark{chunk.snapshot, chunk.range, prepared.resume_token}};
+  GroupRecord record{.install = InstallMark{chunk.snapshot, chunk.keys, prepared.resume_token}};
   if (chunk.last.has_value()) {
     record.horizon = chunk.last->horizon;
     prepared.batch.SetApplied(chunk.group, chunk.last->applied);
@@ -99,11 +99,11 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
 
 // ---- Reading.
 
-absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeyRange range, uint64_t id,
+absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeySet keys, uint64_t id,
                                                       SnapshotOptions options) {
   // PX-LAST-COPY: the receiver would serve the damaged rows as sound.
-  RETURN_IF_ERROR(CheckRows(view.database().recorded_damage(), range));
-  SnapshotReader reader(std::move(view), std::move(range), id, options);
+  RETURN_IF_ERROR(CheckAllRows(view.database().recorded_damage(), keys));
+  SnapshotReader reader(std::move(view), std::move(keys), id, options);
   ASSIGN_OR_RETURN(std::optional<std::string> applied, reader.view_.Applied());
   if (!applied.has_value()) {
     return absl::FailedPreconditionError(absl::StrCat("group ", reader.view_.group().value(),
@@ -113,8 +113,8 @@ absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeyRange range,
   return reader;
 }
 
-SnapshotReader::SnapshotReader(View view, KeyRange range, uint64_t id, SnapshotOptions options)
-    : view_(std::move(view)), range_(std::move(range)), id_(id), options_(options) {}
+SnapshotReader::SnapshotReader(View view, KeySet keys, uint64_t id, SnapshotOptions options)
+    : view_(std::move(view)), keys_(std::move(keys)), id_(id), options_(options) {}
 
 void SnapshotReader::LeaveOutRows(std::string applied) {
   has_rows_ = false;
@@ -125,11 +125,11 @@ absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_t
   SnapshotChunk chunk;
   chunk.snapshot = id_;
   chunk.group = view_.group();
-  chunk.range = range_;
+  chunk.keys = keys_;
   absl::StatusOr<SnapshotPosition> begin = DecodeSnapshotPosition(resume_token);
   if (!begin.ok()) return absl::InvalidArgumentError(begin.status().message());
   chunk.begin = *std::move(begin);
-  std::vector<KeyRange> ranges = SnapshotRanges(chunk.group, range_);
+  std::vector<KeyRange> ranges = StoredStateAndRows(chunk.group, keys_);
   // The chunk extends to the end of the snapshot, unless it fills up earlier.
   chunk.end.stored_key = ranges.back().end;
   if (!has_rows_) ranges = {StoredState(chunk.group)};
@@ -178,18 +178,18 @@ absl::StatusOr<std::string> SnapshotReader::CollectEntries(const std::vector<Key
 
 // ---- Installing.
 
-SnapshotInstaller::SnapshotInstaller(Store* store, StoreEpoch epoch, GroupId group, KeyRange range,
+SnapshotInstaller::SnapshotInstaller(Store* store, StoreEpoch epoch, GroupId group, KeySet keys,
                                      uint64_t id, std::string resume_token)
     : store_(store),
       epoch_(epoch),
       group_(group),
-      range_(std::move(range)),
+      keys_(std::move(keys)),
       id_(id),
       resume_token_(std::move(resume_token)) {}
 
 Task<absl::StatusOr<std::unique_ptr<SnapshotInstaller>>> SnapshotInstaller::Begin(Store* store,
                                                                                   GroupId group,
-                                                                                  KeyRange range,
+                                                                                  KeySet keys,
                                                                                   uint64_t id) {
   const StoreEpoch epoch = store->epoch();
   CO_ASSIGN_OR_RETURN(std::shared_ptr<Database> database, store->database());
@@ -200,21 +200,21 @@ Task<absl::StatusOr<std::unique_ptr<SnapshotInstaller>>> SnapshotInstaller::Begi
   CO_RETURN_IF_ERROR(record.status());
   std::string resume_token;
   if (record->install.has_value()) {
-    if (!range.Contains(record->install->range)) {
+    if (!keys.ContainsAll(record->install->keys)) {
       co_return absl::FailedPreconditionError(
           absl::StrCat("group ", group.value(),
                        " has an install or a removal of another range that has not ended"));
     }
-    const bool same = record->install->snapshot == id && record->install->range == range;
+    const bool same = record->install->snapshot == id && record->install->keys == keys;
     if (same) resume_token = record->install->resume_token;
   }
   ApplyBatch mark(epoch);
   mark.PutStored(GroupKey(group), EncodeGroupRecord({runtime::Timestamp::Min(),
-                                                     InstallMark{id, range, resume_token}}));
+                                                     InstallMark{id, keys, resume_token}}));
   mark.changes().Delete(AppliedKey(group));
   CO_RETURN_IF_ERROR(co_await store->WriteAs(std::move(mark), Store::Durability::kSynced));
   co_return std::unique_ptr<SnapshotInstaller>(
-      new SnapshotInstaller(store, epoch, group, std::move(range), id, std::move(resume_token)));
+      new SnapshotInstaller(store, epoch, group, std::move(keys), id, std::move(resume_token)));
 }
 
 Task<absl::Status> SnapshotInstaller::Open(Store* store, GroupId group) {
@@ -236,7 +236,7 @@ Task<absl::Status> SnapshotInstaller::Open(Store* store, GroupId group) {
 Task<absl::Status> SnapshotInstaller::Add(std::string chunk) {
   CO_ASSIGN_OR_RETURN(std::shared_ptr<Database> database, store_->database());
   // Decode the chunk and build the batch off the loop, since both are slow.
-  Expected expected{epoch_, group_, {id_, range_, resume_token_}, empty_until_};
+  Expected expected{epoch_, group_, {id_, keys_, resume_token_}, empty_until_};
   absl::StatusOr<Prepared> prepared = co_await runtime::RunBlocking(
       &store_->world().blocking(),
       [database = std::move(database), chunk = std::move(chunk), expected = std::move(expected)] {

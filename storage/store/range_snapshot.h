@@ -1,16 +1,16 @@
 // Range snapshots: how a replica that is too far behind gets a consistent copy of its group
 // (PX-SNAPSHOT).
 //
-//   SnapshotReader reader = *SnapshotReader::Create(*store->NewView(group), range, id, {});
+//   SnapshotReader reader = *SnapshotReader::Create(*store->NewView(group), keys, id, {});
 //   std::string chunk = *reader.ReadChunk(token);                        // there
-//   installer = co_await SnapshotInstaller::Begin(store, group, range, id);   // here
+//   installer = co_await SnapshotInstaller::Begin(store, group, keys, id);   // here
 //   while (!installer->done()) {
 //     std::string chunk = ... the peer's ReadChunk(installer->resume_token()) ...;
 //     CO_RETURN_IF_ERROR(co_await installer->Add(chunk));
 //   }
 //   co_await SnapshotInstaller::Open(store, group)
 //
-// A snapshot holds all retained row versions of the range, and the group's own state, horizon and
+// A snapshot holds all retained row versions of the keys, and the group's own state, horizon and
 // applied state, all from one View. It is sent in chunks, each identified by a resume token
 // (initially ""). Any chunk can be read again, even over another connection. A chunk has its own
 // checksum and a running checksum of all earlier chunks; each row has a checksum too.
@@ -29,7 +29,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/store/store.h"
 #include "storage/store/view.h"
 
@@ -48,15 +48,15 @@ class SnapshotReader {
  public:
   // FAILED_PRECONDITION if the group has applied nothing. The id is drawn at random by the caller,
   // once for each snapshot.
-  static absl::StatusOr<SnapshotReader> Create(View view, KeyRange range, uint64_t id,
+  static absl::StatusOr<SnapshotReader> Create(View view, KeySet keys, uint64_t id,
                                                SnapshotOptions options);
 
   // Makes this a snapshot of the group's own state alone, with `applied` as its applied state. It
-  // empties the range at its receiver. Call it before the first ReadChunk().
+  // deletes the rows at its receiver. Call it before the first ReadChunk().
   void LeaveOutRows(std::string applied);
 
   uint64_t id() const { return id_; }
-  const KeyRange& range() const { return range_; }
+  const KeySet& keys() const { return keys_; }
   // The applied state at which the snapshot was taken.
   const std::string& applied() const { return applied_; }
 
@@ -70,13 +70,13 @@ class SnapshotReader {
   runtime::MonotonicTime last_used() const { return last_used_; }
 
  private:
-  SnapshotReader(View view, KeyRange range, uint64_t id, SnapshotOptions options);
+  SnapshotReader(View view, KeySet keys, uint64_t id, SnapshotOptions options);
   // Fills `chunk` with the view's entries from its start until it is full, and sets its end.
   absl::StatusOr<std::string> CollectEntries(const std::vector<KeyRange>& ranges,
                                              SnapshotChunk* chunk);
 
   View view_;
-  KeyRange range_;
+  KeySet keys_;
   uint64_t id_;
   SnapshotOptions options_;
   std::string applied_;
@@ -85,7 +85,7 @@ class SnapshotReader {
   runtime::MonotonicTime last_used_;
 };
 
-// Installs a snapshot in place, replacing the range's old contents. A durable mark keeps the group
+// Installs a snapshot in place, replacing the old rows of its keys. A durable mark keeps the group
 // unreadable meanwhile. The last chunk sets the applied state and syncs, and Open() removes the
 // mark. Between those two steps, even across a crash, the caller can do work that must precede the
 // first read.
@@ -94,11 +94,11 @@ class SnapshotReader {
 // over. Used on the store's loop, one installer per group at a time.
 class SnapshotInstaller {
  public:
-  // Returns when the mark is durable. Fails with FAILED_PRECONDITION if `range` does not cover an
+  // Returns when the mark is durable. Fails with FAILED_PRECONDITION if `keys` does not cover an
   // unfinished install; call Store::RemoveGroup() first in that case.
   static runtime::Task<absl::StatusOr<std::unique_ptr<SnapshotInstaller>>> Begin(Store* store,
                                                                                  GroupId group,
-                                                                                 KeyRange range,
+                                                                                 KeySet keys,
                                                                                  uint64_t id);
   // Makes a completely installed group readable.
   static runtime::Task<absl::Status> Open(Store* store, GroupId group);
@@ -116,13 +116,13 @@ class SnapshotInstaller {
   runtime::Task<absl::Status> Add(std::string chunk);
 
  private:
-  SnapshotInstaller(Store* store, StoreEpoch epoch, GroupId group, KeyRange range, uint64_t id,
+  SnapshotInstaller(Store* store, StoreEpoch epoch, GroupId group, KeySet keys, uint64_t id,
                     std::string resume_token);
 
   Store* const store_;
   const StoreEpoch epoch_;
   const GroupId group_;
-  const KeyRange range_;
+  const KeySet keys_;
   const uint64_t id_;
   std::string resume_token_;
   // No old data remains below this stored key. Only the installer writes to the range.

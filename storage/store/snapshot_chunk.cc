@@ -9,6 +9,7 @@ namespace storage {
 namespace {
 
 constexpr uint8_t kChunkFormat = 1;
+constexpr uint8_t kChunkFormatOfSets = 2;  // For a group with several ranges.
 constexpr size_t kSealBytes = 4;
 
 absl::Status Refused(absl::string_view why) {
@@ -18,7 +19,7 @@ absl::Status Refused(absl::string_view why) {
 // Checks that the entries are ordered, intact, and within the chunk's and the snapshot's bounds.
 absl::Status CheckEntries(const SnapshotChunk& chunk) {
   const KeyRange state = StoredState(chunk.group);
-  const KeyRange data = StoredData(chunk.range);
+  const KeySet all = KeySet::Of(StoredStateAndRows(chunk.group, chunk.keys));
   absl::string_view before;
   for (const SnapshotEntry& entry : chunk.entries) {
     if (entry.stored_key <= before || entry.stored_key < chunk.begin.stored_key ||
@@ -26,15 +27,14 @@ absl::Status CheckEntries(const SnapshotChunk& chunk) {
       return Refused("has an entry out of its place");
     }
     before = entry.stored_key;
-    if (data.Contains(entry.stored_key)) {
-      ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(entry.stored_key));
-      RETURN_IF_ERROR(KeyOfDataPrefix(parts.prefix).status());
-      RETURN_IF_ERROR(UnsealVersion(entry.stored_key, entry.sealed).status());
-    } else if (state.Contains(entry.stored_key)) {
+    if (!all.Contains(entry.stored_key)) return Refused("has an entry that is not of its group");
+    if (state.Contains(entry.stored_key)) {
       RETURN_IF_ERROR(Unseal(entry.stored_key, entry.sealed).status());
-    } else {
-      return Refused("has an entry that is not of its group");
+      continue;
     }
+    ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(entry.stored_key));
+    RETURN_IF_ERROR(KeyOfDataPrefix(parts.prefix).status());
+    RETURN_IF_ERROR(UnsealVersion(entry.stored_key, entry.sealed).status());
   }
   return absl::OkStatus();
 }
@@ -45,7 +45,7 @@ absl::Status CheckChunk(const SnapshotChunk& chunk) {
       chunk.end.checksum != ExtendSnapshotChecksum(chunk.begin.checksum, chunk.entries)) {
     return Refused("does not lead from its beginning to its end");
   }
-  const std::string all = SnapshotRanges(chunk.group, chunk.range).back().end;
+  const std::string all = StoredStateAndRows(chunk.group, chunk.keys).back().end;
   if (chunk.last.has_value() && chunk.end.stored_key != all) {
     return Refused("is the last and does not reach the end");
   }
@@ -56,12 +56,6 @@ absl::Status CheckChunk(const SnapshotChunk& chunk) {
 }
 
 }  // namespace
-
-std::vector<KeyRange> SnapshotRanges(GroupId group, const KeyRange& range) {
-  std::vector<KeyRange> ranges = {StoredState(group)};
-  if (!range.empty()) ranges.push_back(StoredData(range));
-  return ranges;
-}
 
 std::string EncodeSnapshotPosition(const SnapshotPosition& position) {
   std::string token;
@@ -96,11 +90,13 @@ uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
   std::string bytes;
-  bytes.push_back(kChunkFormat);
+  const bool several = chunk.keys.size() > 1;
+  bytes.push_back(static_cast<char>(several ? kChunkFormatOfSets : kChunkFormat));
   AppendFixed64(chunk.snapshot, &bytes);
   AppendFixed64(chunk.group.value(), &bytes);
-  AppendBytes(chunk.range.start, &bytes);
-  AppendBytes(chunk.range.end, &bytes);
+  AppendBytes(chunk.keys.span().start, &bytes);
+  AppendBytes(chunk.keys.span().end, &bytes);
+  if (several) AppendBytes(chunk.keys.EncodeInner(), &bytes);
   AppendBytes(EncodeSnapshotPosition(chunk.begin), &bytes);
   AppendBytes(EncodeSnapshotPosition(chunk.end), &bytes);
   bytes.push_back(chunk.last.has_value() ? 1 : 0);
@@ -123,13 +119,16 @@ absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes) {
     return Refused("does not match its checksum");
   }
   Decoder decoder(body);
-  if (decoder.TakeByte() != kChunkFormat)
+  const uint8_t format = decoder.TakeByte();
+  if (format != kChunkFormat && format != kChunkFormatOfSets)
     return Refused("has a format that this program does not know");
   SnapshotChunk chunk;
   chunk.snapshot = decoder.TakeFixed64();
   chunk.group = GroupId(decoder.TakeFixed64());
-  chunk.range.start = std::string(decoder.TakeBytes());
-  chunk.range.end = std::string(decoder.TakeBytes());
+  KeyRange span{Key(decoder.TakeBytes()), Key(decoder.TakeBytes())};
+  const absl::string_view inner = format == kChunkFormat ? "" : decoder.TakeBytes();
+  if (inner.empty() != (format == kChunkFormat)) return Refused("lacks its ranges");
+  ASSIGN_OR_RETURN(chunk.keys, KeySet::Decode(std::move(span), inner));
   ASSIGN_OR_RETURN(chunk.begin, DecodeSnapshotPosition(decoder.TakeBytes()));
   ASSIGN_OR_RETURN(chunk.end, DecodeSnapshotPosition(decoder.TakeBytes()));
   const uint8_t is_last = decoder.TakeByte();

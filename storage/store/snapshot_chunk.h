@@ -16,7 +16,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace storage {
 
@@ -54,16 +54,13 @@ struct SnapshotChunk {
 
   uint64_t snapshot = 0;
   GroupId group;
-  KeyRange range;
+  KeySet keys;
   SnapshotPosition begin;
   SnapshotPosition end;
   // In order, at or after begin.stored_key and before end.stored_key.
   std::vector<SnapshotEntry> entries;
   std::optional<End> last;  // Set only in the snapshot's last chunk.
 };
-
-// The ranges of stored keys that a snapshot holds, in order.
-std::vector<KeyRange> SnapshotRanges(GroupId group, const KeyRange& range);
 
 // The running checksum after a chunk with these entries.
 uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries);

@@ -439,17 +439,15 @@ Task<absl::StatusOr<WorkStep>> Store::CollectGarbage(GroupId group, KeyRange ran
   co_return co_await FinishStep(std::move(done), /*must_write=*/raised);
 }
 
-Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeyRange range,
-                                                  std::string resume) {
+Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeySet keys, std::string resume) {
   if (resume.empty()) {
     ApplyBatch mark(epoch_);
     mark.PutStored(GroupKey(group),
-                   EncodeGroupRecord({runtime::Timestamp::Min(), InstallMark{0, range, ""}}));
+                   EncodeGroupRecord({runtime::Timestamp::Min(), InstallMark{0, keys, ""}}));
     mark.changes().Delete(AppliedKey(group));
     CO_RETURN_IF_ERROR(co_await WriteAs(std::move(mark), Durability::kSynced));
   }
-  co_return co_await DeleteStored(group, {StoredState(group), StoredData(range)},
-                                  std::move(resume));
+  co_return co_await DeleteStored(group, StoredStateAndRows(group, keys), std::move(resume));
 }
 
 Task<absl::StatusOr<WorkStep>> Store::DeleteStored(GroupId group, std::vector<KeyRange> stored,

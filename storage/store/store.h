@@ -42,7 +42,7 @@
 #include "runtime/task_scope.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/view.h"
@@ -148,7 +148,7 @@ class Store {
                                                          std::string resume);
   // Runs one step of removing a group's rows, state and records. From the first step on, even after
   // a crash, the group counts as not installed. Repeat until WorkStep::resume is nullopt.
-  runtime::Task<absl::StatusOr<WorkStep>> RemoveGroup(GroupId group, KeyRange range,
+  runtime::Task<absl::StatusOr<WorkStep>> RemoveGroup(GroupId group, KeySet keys,
                                                       std::string resume);
 
   // Returns LevelDB's estimate, which omits recent writes and includes deleted data until it is

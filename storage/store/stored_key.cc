@@ -1,5 +1,7 @@
 #include "storage/store/stored_key.h"
 
+#include <utility>
+
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
@@ -163,6 +165,12 @@ KeyRange StoredData(const KeyRange& range) {
   return stored;
 }
 
+std::vector<KeyRange> StoredStateAndRows(GroupId group, const KeySet& keys) {
+  std::vector<KeyRange> stored = {StoredState(group)};
+  for (const KeyRange& range : keys) stored.push_back(StoredData(range));
+  return stored;
+}
+
 absl::StatusOr<DataKeyParts> SplitDataKey(absl::string_view stored_key) {
   if (!IsDataKey(stored_key)) return BadKey();
   return DataKeyParts{stored_key.substr(0, stored_key.size() - kStoredTimestampBytes),
@@ -232,9 +240,10 @@ std::string EncodeGroupRecord(const GroupRecord& record) {
   bytes.push_back(record.install.has_value() ? 1 : 0);
   if (record.install.has_value()) {
     AppendFixed64(record.install->snapshot, &bytes);
-    AppendBytes(record.install->range.start, &bytes);
-    AppendBytes(record.install->range.end, &bytes);
+    AppendBytes(record.install->keys.span().start, &bytes);
+    AppendBytes(record.install->keys.span().end, &bytes);
     AppendBytes(record.install->resume_token, &bytes);
+    if (record.install->keys.size() > 1) AppendBytes(record.install->keys.EncodeInner(), &bytes);
   }
   return bytes;
 }
@@ -246,9 +255,13 @@ absl::StatusOr<GroupRecord> DecodeGroupRecord(absl::string_view bytes) {
   if (decoder.TakeByte() != 0) {
     InstallMark& install = record.install.emplace();
     install.snapshot = decoder.TakeFixed64();
-    install.range.start = std::string(decoder.TakeBytes());
-    install.range.end = std::string(decoder.TakeBytes());
+    KeyRange span{Key(decoder.TakeBytes()), Key(decoder.TakeBytes())};
     install.resume_token = std::string(decoder.TakeBytes());
+    const bool several = !decoder.at_end();
+    const absl::string_view inner = several ? decoder.TakeBytes() : "";
+    if (several && inner.empty())
+      return absl::DataLossError("the record of a group lacks its ranges");
+    ASSIGN_OR_RETURN(install.keys, KeySet::Decode(std::move(span), inner));
   }
   RETURN_IF_ERROR(decoder.Finish("the record of a group"));
   return record;

@@ -18,13 +18,14 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
-#include "storage/key_range.h"
+#include "storage/key_set.h"
 
 namespace storage {
 
@@ -62,6 +63,8 @@ KeyRange StoredGroups();
 KeyRange StoredState(GroupId group);
 KeyRange StoredState(GroupId group, const KeyRange& range);
 KeyRange StoredData(const KeyRange& range);
+// A group's state and then its rows, in order.
+std::vector<KeyRange> StoredStateAndRows(GroupId group, const KeySet& keys);
 
 // A parsed data key. `prefix` points into the stored key and excludes the timestamp.
 struct DataKeyParts {
@@ -99,7 +102,7 @@ absl::StatusOr<StoredVersion> UnsealVersion(absl::string_view stored_key, absl::
 // Marks an unfinished snapshot install or group removal.
 struct InstallMark {
   uint64_t snapshot = 0;  // The snapshot's id; 0 for a removal.
-  KeyRange range;
+  KeySet keys;
   std::string resume_token;
 };
 

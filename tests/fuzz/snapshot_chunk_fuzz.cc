@@ -16,13 +16,12 @@ void Decode(absl::string_view bytes) {
   const auto chunk = storage::DecodeSnapshotChunk(bytes);
   if (!chunk.ok()) return;
   CHECK(storage::EncodeSnapshotChunk(*chunk) == bytes);
+  const auto all = storage::KeySet::Of(storage::StoredStateAndRows(chunk->group, chunk->keys));
   absl::string_view before;
   for (const storage::SnapshotEntry& entry : chunk->entries) {
     CHECK(before < entry.stored_key) << "the entries are in order";
     before = entry.stored_key;
-    CHECK(storage::StoredState(chunk->group).Contains(entry.stored_key) ||
-          storage::StoredData(chunk->range).Contains(entry.stored_key))
-        << "no entry is of another group";
+    CHECK(all.Contains(entry.stored_key)) << "no entry is of another group";
     CHECK(storage::Unseal(entry.stored_key, entry.sealed).ok());
   }
 }

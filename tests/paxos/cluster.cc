@@ -47,7 +47,7 @@ std::string RegisterMachine::StoreKey(const std::string& key) const {
   return absl::StrFormat("%08d/", group_.value()) + key;
 }
 
-storage::KeyRange RegisterMachine::range() const {
+storage::KeySet RegisterMachine::keys() const {
   return {absl::StrFormat("%08d/", group_.value()), absl::StrFormat("%08d0", group_.value())};
 }
 
@@ -120,8 +120,10 @@ std::map<std::string, std::string> PaxosNode::Registers(storage::GroupId id) {
   if (store == nullptr) return registers;
   absl::StatusOr<storage::View> view = store->NewView(id);
   if (!view.ok()) return registers;
-  storage::ScanRequest request{
-      .range = machine.range(), .at = Timestamp::Max(), .rows_max = 100'000, .bytes_max = 64 << 20};
+  storage::ScanRequest request{.range = machine.keys().span(),
+                               .at = Timestamp::Max(),
+                               .rows_max = 100'000,
+                               .bytes_max = 64 << 20};
   const absl::StatusOr<storage::ScanResult> result = view->Scan(request);
   if (!result.ok()) return registers;
   for (const storage::Row& row : result->rows) {

@@ -28,7 +28,7 @@ class RegisterMachine final : public StateMachine {
   // Returns a register's key in the store. "" gives the start of the group's range.
   std::string StoreKey(const std::string& key) const;
 
-  storage::KeyRange range() const override;
+  storage::KeySet keys() const override;
   runtime::Task<absl::Status> Restored(storage::Store* store, Slot applied,
                                        Timestamp timestamp) override;
   bool Due(const Command& command) const override { return !command.bytes->ends_with("=late"); }

@@ -46,9 +46,9 @@ TEST(ChunkedMapTest, ActsLikeAMapAndLeavesItsCopiesAlone) {
   }
 }
 
-ShardRecord ShardAt(uint64_t group, uint64_t generation, storage::KeyRange range) {
+ShardRecord ShardAt(uint64_t group, uint64_t generation, storage::KeySet keys) {
   return {.group = GroupId(group),
-          .descriptor = {.range = std::move(range), .generation = generation}};
+          .descriptor = {.keys = std::move(keys), .generation = generation}};
 }
 
 TEST(ShardTableTest, RoutesAcrossGapsAndMerges) {
@@ -62,6 +62,21 @@ TEST(ShardTableTest, RoutesAcrossGapsAndMerges) {
   EXPECT_TRUE(table.Merge(ShardAt(2, 2, {"m", "m"})));
   EXPECT_FALSE(table.Merge(ShardAt(2, 1, {"m", ""})));
   EXPECT_EQ(table.Find("x")->group, GroupId(1));
+}
+
+TEST(ShardTableTest, RoutesEachRangeOfAShard) {
+  ShardTable table;
+  table.Merge(ShardAt(1, 2, storage::KeySet::Of({{"", "f"}, {"m", "t"}})));
+  table.Merge(ShardAt(2, 1, {"f", "m"}));
+  EXPECT_EQ(table.Find("g")->group, GroupId(2));
+  EXPECT_EQ(table.Find("p")->group, GroupId(1));
+  EXPECT_EQ(table.Find("p")->range, (storage::KeyRange{"m", ""}));
+  EXPECT_EQ(table.FindGroup(GroupId(1))->range, (storage::KeyRange{"", "t"}));
+  EXPECT_TRUE(table.HasGapBehind(GroupId(1)));
+  table.Merge(ShardAt(1, 3, {"", "f"}));
+  EXPECT_EQ(table.Find("p")->group, GroupId(2));
+  EXPECT_FALSE(table.HasGapBehind(GroupId(1)));
+  EXPECT_TRUE(table.HasGapBehind(GroupId(2)));
 }
 
 TEST(DirectoryJournalTest, SendsChangesOrElseTheBlocksThatDiffer) {

@@ -35,7 +35,7 @@ Task<absl::StatusOr<txn::Values>> Read(txn::Gateway* gateway, std::vector<txn::K
 std::vector<txn::Key> Keys(RealNode* node) {
   std::vector<txn::Key> keys;
   for (const auto& [group, shard] : node->node()->directory().known().shards()) {
-    keys.push_back(shard.descriptor.range.start + "\x01");
+    keys.push_back(shard.descriptor.keys.span().start + "\x01");
   }
   return keys;
 }

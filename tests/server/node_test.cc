@@ -211,7 +211,7 @@ TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
   request.set_kind(wire::ChangeRequest::SPLIT);
   request.set_group(parent.value());
   request.set_generation(before.generation);
-  request.set_key(storage::KeyAfter(before.range.start));
+  request.set_key(storage::KeyAfter(before.keys.span().start));
   request.set_other(child.value());
   const absl::Status split = Give(&universe, request);
   ASSERT_TRUE(split.ok()) << split;
@@ -219,8 +219,8 @@ TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
   EXPECT_THAT(std::string(again.message()), testing::HasSubstr("has changed since the order"));
   for (uint32_t node = 1; node <= 3; ++node) {
     EXPECT_TRUE(universe.RunUntil([&] { return known(node).contains(child); }, kLimit));
-    EXPECT_EQ(known(node).at(child).descriptor.range,
-              (storage::KeyRange{request.key(), before.range.end}));
+    EXPECT_EQ(known(node).at(child).descriptor.keys,
+              (storage::KeyRange{request.key(), before.keys.span().end}));
     ExpectServes(&universe, NodeId(node));
   }
 }

@@ -5,6 +5,7 @@ add_isochron_test(
     decide_test.cc
     failure_detector_test.cc
     followed_picture.cc
+    joins_test.cc
     known_loads_test.cc
     leads_test.cc
     loaded_cluster.cc

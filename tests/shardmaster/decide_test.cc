@@ -262,7 +262,7 @@ TEST(DecideTest, AnOversizedShardIsSplitUntilItsPartsFit) {
   shard.load = {.bytes = 300 * kMegabyte, .middle = "m"};
   FollowAll(&picture);
   ASSERT_THAT(picture.shards, SizeIs(2));
-  EXPECT_EQ(picture.shards[1].range.start, "m");
+  EXPECT_EQ(picture.shards[1].keys.span().start, "m");
 }
 
 TEST(DecideTest, AHotShardIsSplitAtItsMedianRequestKeyIfAllItsNodesAreBusy) {
@@ -287,7 +287,7 @@ TEST(DecideTest, BusyShardsThatCanBeMovedAreNotSplit) {
   Picture picture = FoundedBy({NodeId(1), NodeId(2), NodeId(3)}, 30);
   picture.nodes = {On(1, "a"), On(2, "b"), On(3, "c")};
   for (Picture::Shard& shard : picture.shards) {
-    shard.load = {.requests = 7000, .half = shard.range.start + "5"};
+    shard.load = {.requests = 7000, .half = shard.keys.span().start + "5"};
     shard.load.eighths.assign(7, shard.load.half);
   }
   MakeBusy(&picture.nodes[0]);
@@ -304,7 +304,7 @@ TEST(DecideTest, IdleNeighboursMergeButManualSplitsStay) {
   picture.cuts = {KeyOf(2)};
   FollowAll(&picture);
   ASSERT_THAT(picture.shards, SizeIs(2));
-  EXPECT_EQ(picture.shards[1].range.start, KeyOf(2));
+  EXPECT_EQ(picture.shards[1].keys.span().start, KeyOf(2));
 }
 
 // --- Table placement ---
@@ -317,7 +317,7 @@ TEST(DecideTest, ATableWithPlacementSettingsGetsDedicatedShards) {
   FollowAll(&picture);
   ASSERT_THAT(picture.shards, SizeIs(3));
   const Picture::Shard& table = picture.shards[1];
-  EXPECT_EQ(table.range, (storage::KeyRange{"t", "u"}));
+  EXPECT_EQ(table.keys, (storage::KeyRange{"t", "u"}));
   EXPECT_THAT(ZonesOf(picture, table), testing::ElementsAre("b", "c"));
   EXPECT_EQ(table.leader, NodeId(6));
 }

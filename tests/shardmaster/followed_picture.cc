@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <numeric>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
@@ -23,39 +25,73 @@ std::vector<Picture::Shard>::iterator Find(Picture* picture, GroupId group) {
   return std::ranges::find(picture->shards, group, &Picture::Shard::group);
 }
 
+// Gives the shard these keys. A range has the bytes of the `old` ones that it contains, and half of
+// those of which it has a part.
+void SetKeys(storage::KeySet keys, const std::vector<Picture::Shard>& old, Picture::Shard* shard) {
+  ShardLoad& load = shard->load;
+  load.range_bytes.clear();
+  for (const storage::KeyRange& range : keys) {
+    uint64_t& bytes = load.range_bytes.emplace_back();
+    for (const Picture::Shard& one : old) {
+      for (size_t i = 0; i < one.keys.size(); ++i) {
+        if (!storage::KeySet(range).Overlaps(one.keys[i])) continue;
+        const uint64_t all = one.keys.size() == 1 ? one.load.bytes : one.load.range_bytes[i];
+        bytes += range.Contains(one.keys[i]) ? all : all / 2;
+      }
+    }
+  }
+  load.bytes = std::accumulate(load.range_bytes.begin(), load.range_bytes.end(), uint64_t{0});
+  if (keys.size() == 1) load.range_bytes.clear();
+  shard->keys = std::move(keys);
+  ++shard->generation;
+}
+
+void SortShards(Picture* picture) {
+  std::ranges::sort(picture->shards, {},
+                    [](const Picture::Shard& one) { return one.keys.span().start; });
+}
+
 void Split(const Order& order, Picture* picture) {
   const auto whole = Find(picture, order.group);
-  ASSERT_GT(order.at, whole->range.start) << order;
-  ASSERT_TRUE(whole->range.Contains(order.at)) << order;
-  whole->load.bytes /= 2;
+  ASSERT_GT(order.at, whole->keys.span().start) << order;
+  ASSERT_TRUE(whole->keys.span().Contains(order.at)) << order;
   whole->load.requests /= 2;
   whole->load.writes /= 2;
   whole->load.middle = whole->load.half = {};
   whole->load.eighths.clear();
-  ++whole->generation;
-  Picture::Shard upper = *whole;
-  upper.range.start = order.at;
-  whole->range.end = order.at;
+  const Picture::Shard old = *whole;
+  Picture::Shard upper = old;
+  SetKeys(old.keys.Within({order.at, ""}), {old}, &upper);
+  SetKeys(old.keys.Without({order.at, ""}), {old}, &*whole);
   for (const Picture::Shard& shard : picture->shards) {
     upper.group = std::max(upper.group, GroupId(shard.group.value() + 1));
   }
-  picture->shards.insert(whole + 1, upper);
+  picture->shards.push_back(upper);
+  SortShards(picture);
+}
+
+void Divide(const Order& order, Picture* picture) {
+  const auto shard = Find(picture, order.group);
+  const bool undo = order.kind == Order::Kind::kUnite;
+  const auto keys = undo ? shard->keys.UnitedAt(order.at) : shard->keys.DividedAt(order.at);
+  if (!keys) FAIL() << order;
+  shard->load.middle = {};
+  SetKeys(*keys, {*shard}, &*shard);
 }
 
 void Merge(const Order& order, Picture* picture) {
   const auto left = Find(picture, order.group);
-  const auto right = left + 1;
-  ASSERT_EQ(right->group, order.other) << order;
+  const auto right = Find(picture, order.other);
+  ASSERT_TRUE(picture->range_sets || right == left + 1) << order;
   for (const Member& member : left->configuration.members()) {
     ASSERT_NE(right->configuration.FindNode(member.node), nullptr) << order;
     ASSERT_EQ(right->configuration.FindNode(member.node)->role, member.role) << order;
   }
-  left->range.end = right->range.end;
-  left->load.bytes += right->load.bytes;
+  SetKeys(left->keys.With(right->keys), {*left, *right}, &*left);
   left->load.requests += right->load.requests;
   left->load.writes += right->load.writes;
-  ++left->generation;
   picture->shards.erase(right);
+  SortShards(picture);
 }
 
 }  // namespace
@@ -70,7 +106,7 @@ Picture FoundedBy(std::vector<NodeId> nodes, uint64_t shards) {
   Picture picture;
   for (uint64_t i = 0; i < shards; ++i) {
     picture.shards.push_back({.group = GroupId(i + 1),
-                              .range = {KeyOf(i), i + 1 == shards ? "" : KeyOf(i + 1)},
+                              .keys = {KeyOf(i), i + 1 == shards ? "" : KeyOf(i + 1)},
                               .configuration = Configuration::Initial(nodes),
                               .leader = nodes.front()});
     picture.cuts.push_back(KeyOf(i));
@@ -81,6 +117,8 @@ Picture FoundedBy(std::vector<NodeId> nodes, uint64_t shards) {
 void Follow(const Order& order, Picture* picture) {
   if (order.kind == Order::Kind::kSplit) return Split(order, picture);
   if (order.kind == Order::Kind::kMerge) return Merge(order, picture);
+  if (order.kind == Order::Kind::kDivide || order.kind == Order::Kind::kUnite)
+    return Divide(order, picture);
   const auto shard = Find(picture, order.group);
   Configuration& members = shard->configuration;
   if (order.kind == Order::Kind::kChangeLoop) {

@@ -65,8 +65,9 @@ TEST_F(KnownLoadsTest, ABusyShardWithANewLeaderCausesNoRebalancing) {
 TEST_F(KnownLoadsTest, APartOfAShardHasAPartOfItsLoad) {
   Picture::Shard upper = picture_.shards[1];
   upper.group = GroupId(9);
-  upper.range.start += "5";
-  picture_.shards[1].range.end = upper.range.start;
+  const storage::KeySet above(upper.keys.span().start + "5", "");
+  picture_.shards[1].keys = upper.keys.Without(above);
+  upper.keys = upper.keys.Within(above);
   picture_.shards[1].load = upper.load = Young();
   picture_.shards.insert(picture_.shards.begin() + 2, upper);
   known_.Complete(&picture_);
@@ -79,7 +80,7 @@ TEST_F(KnownLoadsTest, APartOfAShardHasAPartOfItsLoad) {
 TEST_F(KnownLoadsTest, AShardThatTookOverItsNeighbourHasTheLoadOfBoth) {
   picture_.shards[2].load.writes = 70;
   known_.Complete(&picture_);
-  picture_.shards[1].range.end = picture_.shards[2].range.end;
+  picture_.shards[1].keys = picture_.shards[1].keys.With(picture_.shards[2].keys);
   picture_.shards[1].load = Young();
   picture_.shards.pop_back();
   known_.Complete(&picture_);

@@ -110,7 +110,7 @@ TEST(LeadsTest, ANodeThatOnlySeemsRelievedWaitsLongerEachTime) {
 
 TEST(LeadsTest, WhatAnOperatorHasSetComesFirst) {
   LoadedCluster cluster(3, 3);
-  cluster.picture.places = {{cluster.picture.shards[0].range, {.leader_zone = "zone 3"}}};
+  cluster.picture.places = {{cluster.picture.shards[0].keys.span(), {.leader_zone = "zone 3"}}};
   cluster.picture.shards[1].held = true;
   cluster.flows = {{1, 0, 3, 100}};
   cluster.Run(60);

@@ -18,9 +18,8 @@ namespace {
 constexpr uint64_t kTableRows = 1 << 18;
 constexpr int kSettleSeconds = 10;
 
-// The first row of the shard, and the one after its last.
-std::pair<uint64_t, uint64_t> RowsOf(const Picture::Shard& shard, uint64_t tables) {
-  const storage::KeyRange& range = shard.range;
+// The first row of the range, and the one after its last.
+std::pair<uint64_t, uint64_t> RowsOf(const storage::KeyRange& range, uint64_t tables) {
   return {range.start.empty() ? 0 : std::stoull(range.start),
           range.end.empty() ? tables * kTableRows : std::stoull(range.end)};
 }
@@ -37,7 +36,7 @@ LoadedCluster::LoadedCluster(uint32_t nodes, uint64_t tables, uint64_t seed)
   }
   for (uint64_t i = 0; i < tables; ++i) {
     picture.cuts[i] = KeyOf(i * kTableRows);
-    picture.shards[i].range = {picture.cuts[i], i + 1 == tables ? "" : KeyOf((i + 1) * kTableRows)};
+    picture.shards[i].keys = {picture.cuts[i], i + 1 == tables ? "" : KeyOf((i + 1) * kTableRows)};
     picture.shards[i].leader = NodeId(static_cast<uint32_t>(i % 3 + 1));
   }
 }
@@ -46,9 +45,14 @@ void LoadedCluster::Serve(const Flow& flow, std::vector<double>* cpu) {
   std::vector<std::pair<Picture::Shard*, double>> used;
   double speed = 1;
   for (Picture::Shard& shard : picture.shards) {
-    const auto [begin, end] = RowsOf(shard, tables_);
-    if (begin < flow.first * kTableRows || begin >= flow.end * kTableRows) continue;
-    used.emplace_back(&shard, static_cast<double>(end - begin) / kTableRows);
+    uint64_t rows = 0;
+    for (const storage::KeyRange& range :
+         shard.keys.Within({KeyOf(flow.first * kTableRows), KeyOf(flow.end * kTableRows)})) {
+      const auto [begin, end] = RowsOf(range, tables_);
+      rows += end - begin;
+    }
+    if (rows == 0) continue;
+    used.emplace_back(&shard, static_cast<double>(rows) / kTableRows);
     if (shard.leader != NodeId(flow.node)) speed = remote_speed;
   }
   txn::ShardUses uses;
@@ -57,7 +61,8 @@ void LoadedCluster::Serve(const Flow& flow, std::vector<double>* cpu) {
     shard->load.requests += rate;
     (*cpu)[shard->leader.value() - 1] += rate / kCapacity;
     (*cpu)[flow.node - 1] += rate / kCapacity / 5;
-    const double count = rate / NodeMeter::kTicksPerSecond * (0.5 + random_.Fraction());
+    const double transactions = rate / std::max(share, 1.0);
+    const double count = transactions / NodeMeter::kTicksPerSecond * (0.5 + random_.Fraction());
     const auto whole = static_cast<uint32_t>(count + random_.Fraction());
     if (whole == 0) continue;
     uses.transactions[shard->group] = whole;
@@ -87,7 +92,11 @@ std::vector<Order> LoadedCluster::Run(int seconds) {
     for (Picture::Shard& shard : picture.shards) {
       const int changed_at = changed_at_.try_emplace(shard.group, now_).first->second;
       shard.load.settled = now_ - changed_at >= kSettleSeconds;
-      const auto [begin, end] = RowsOf(shard, tables_);
+      const std::vector<uint64_t>& sizes = shard.load.range_bytes;
+      const auto [low, high] =
+          RowsOf(shard.keys[std::ranges::max_element(sizes) - sizes.begin()], tables_);
+      shard.load.middle = KeyOf((low + high) / 2);
+      const auto [begin, end] = RowsOf(shard.keys.span(), tables_);
       shard.load.eighths.clear();
       for (uint64_t part = 1; part < 8; ++part) {
         shard.load.eighths.push_back(KeyOf(begin + (end - begin) * part / 8));

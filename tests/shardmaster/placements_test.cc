@@ -45,7 +45,7 @@ Picture InRegions(const std::vector<std::string>& regions, int nodes, uint64_t s
 // Gives the placement to all shards but the first.
 void PlaceAll(const sql::NamedPlacement& placement, Picture* picture) {
   picture->places = {{{KeyOf(1), "z"}, {.replicas = placement.Votes(), .placement = placement}}};
-  picture->shards.back().range.end = "z";
+  picture->shards.back().keys = picture->shards.back().keys.Within({"", "z"});
 }
 
 sql::NamedPlacement Derived(sql::PlacementRequest request) {

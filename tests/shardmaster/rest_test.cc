@@ -135,6 +135,31 @@ TEST(RestWalkTest, ASteadyLoadBringsTheMasterToRest) {
   });
 }
 
+TEST(RestWalkTest, ShardsAreNotJoinedAndPartedInTurns) {
+  tests::WalkSeeds(10, [](uint64_t seed) -> std::string {
+    Random random(seed);
+    const int64_t nodes = random.Uniform(3, 6);
+    const int64_t tables = random.Uniform(3, 8);
+    LoadedCluster cluster(static_cast<uint32_t>(nodes), static_cast<uint64_t>(tables), seed);
+    cluster.picture.range_sets = true;
+    const auto loops = static_cast<int>(random.Uniform(1, 3));
+    for (Picture::Node& node : cluster.picture.nodes) node.loops = loops;
+    for (Picture::Shard& shard : cluster.picture.shards) {
+      shard.load.bytes = static_cast<uint64_t>(random.Uniform(0, 600)) * kMebibyte;
+    }
+    for (int load = 0; load < 2; ++load) {
+      cluster.flows = DrawFlows(&random, nodes, tables);
+      cluster.Run(360);
+      const std::vector<Order> late = cluster.Run(120);
+      if (late.empty()) continue;
+      return absl::StrCat("SH-JOIN: the master does not come to rest: ", late.size(),
+                          " late orders; the last: ", ToText(late.back()), ", because ",
+                          late.back().reason);
+    }
+    return "";
+  });
+}
+
 TEST(LeadersWalkTest, IdleLeadersAreBalancedWithinAFifth) {
   tests::WalkSeeds(kSeeds, [](uint64_t seed) -> std::string {
     Random random(seed);

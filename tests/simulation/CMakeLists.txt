@@ -11,6 +11,7 @@ add_isochron_test(
     cut_off_test.cc
     forwarding_test.cc
     group_truth_test.cc
+    joins_test.cc
     leaders_test.cc
     local_reads_test.cc
     placements_test.cc

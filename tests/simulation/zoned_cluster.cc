@@ -154,11 +154,11 @@ simulated::UniverseOptions OptionsWithRegions(runtime::Duration round_trip,
 
 }  // namespace
 
-ZonedCluster::ZonedCluster(runtime::Duration round_trip)
+ZonedCluster::ZonedCluster(runtime::Duration round_trip, const shardmaster::Rules& rules)
     : round_trip_(round_trip),
       universe_(/*seed=*/1,
                 {.buggify = false, .link = {.delay_min = round_trip / 2, .delay_mean = 1us}}) {
-  Open(kZonedNodes);
+  Open(kZonedNodes, rules);
 }
 
 ZonedCluster::ZonedCluster(runtime::Duration round_trip, const std::vector<std::string>& regions)
@@ -166,9 +166,10 @@ ZonedCluster::ZonedCluster(runtime::Duration round_trip, const std::vector<std::
   Open(static_cast<int>(regions.size()));
 }
 
-void ZonedCluster::Open(int nodes) {
+void ZonedCluster::Open(int nodes, const shardmaster::Rules& rules) {
   founding_.plan = cluster::PlanFounding(&universe_.random(), nodes, 1, kZonedNodes);
   server::NodeOptions options;
+  options.master.rules = rules;
   options.front.clients.secret = std::string(32, 's');
   options.front.database.compute_time = [] { return runtime::Duration(0); };
   options.front.backup.open_store = [store = std::make_shared<MemoryStore>()](const auto&) {

@@ -91,7 +91,7 @@ TEST(StoredKeyTest, ARecordOfAGroupIsReadBack) {
   ASSERT_TRUE(read.ok());
   EXPECT_EQ(read->horizon, Timestamp(-3));
   EXPECT_EQ(read->install->snapshot, 9u);
-  EXPECT_EQ(read->install->range, (KeyRange{"a", ""}));
+  EXPECT_EQ(read->install->keys, (KeyRange{"a", ""}));
   EXPECT_EQ(read->install->resume_token, "token");
   EXPECT_FALSE(DecodeGroupRecord("garbage").ok());
 }

@@ -198,6 +198,41 @@ TEST(RangeSnapshotTest, OnlyTheRangeIsCopiedAndReplaced) {
   EXPECT_EQ(*to.NewView(GroupId(8)).State("other"), "kept");
 }
 
+TEST(RangeSnapshotTest, ReplacesAndRemovesSeveralRangesButNothingBetweenThem) {
+  StoreRig from(6);
+  StoreRig to(7);
+  for (StoreRig* rig : {&from, &to}) {
+    ASSERT_TRUE(rig->Open().ok());
+    ApplyBatch batch = rig->NewBatch();
+    for (const char* key : {"a", "b", "c", "d", "e"})
+      batch.Put(key, Timestamp(1), rig == &from ? "new" : "old");
+    if (rig == &to) batch.Put("ee", Timestamp(1), "stale");
+    batch.SetApplied(kSnapshotGroup, "1");
+    ASSERT_TRUE(rig->Write(std::move(batch)).ok());
+  }
+  const auto rows_at_receiver = [&to] {
+    View view = to.NewView(GroupId(8));
+    const auto rows = ScanAll(&view, {.range = {}, .at = Timestamp(1)});
+    std::string values;
+    for (const Row& row : *rows) absl::StrAppend(&values, row.key, "=", row.value, " ");
+    return values;
+  };
+  const KeySet keys = KeySet::Of({{"a", "b"}, {"b", "c"}, {"e", ""}});
+  auto reader = SnapshotReader::Create(from.NewView(), keys, 1, {.chunk_bytes_max = 1});
+  // Each chunk has one row, and an installer of its own that resumes from the stored mark.
+  for (bool done = false; !done;) {
+    auto installer = to.Run(SnapshotInstaller::Begin(&to.store(), kSnapshotGroup, keys, 1));
+    ASSERT_TRUE(to.Run((*installer)->Add(*reader->ReadChunk((*installer)->resume_token()))).ok());
+    done = (*installer)->done();
+  }
+  EXPECT_EQ(rows_at_receiver(), "a=new b=new c=old d=old e=new ");
+  const auto remove = [&](std::string resume) {
+    return to.store().RemoveGroup(kSnapshotGroup, keys, std::move(resume));
+  };
+  ASSERT_TRUE(to.RunSteps(remove).ok());
+  EXPECT_EQ(rows_at_receiver(), "c=old d=old ");
+}
+
 // After a crash at any moment, the group is either complete or marked as not installed. In the
 // second case the install resumes, or restarts with another snapshot.
 TEST(RangeSnapshotTest, AnInstallIsAtomicAcrossCrashes) {

@@ -260,7 +260,7 @@ TEST(StoreTest, AGroupThatIsRemovedIsGoneAndCountsAsNotInstalledMeanwhile) {
   rig.Crash();
   ASSERT_TRUE(rig.Open().ok());
   EXPECT_TRUE(absl::IsFailedPrecondition(rig.store().NewView(kGroup).status()));
-  EXPECT_EQ(rig.Run(rig.store().Groups())->front().install->range, (KeyRange{"m", "n"}));
+  EXPECT_EQ(rig.Run(rig.store().Groups())->front().install->keys, (KeyRange{"m", "n"}));
   ASSERT_TRUE(rig.RunSteps([&](std::string resume) {
                    return rig.store().RemoveGroup(kGroup, {"m", "n"}, std::move(resume));
                  })

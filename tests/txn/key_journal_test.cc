@@ -74,7 +74,7 @@ class Journal : public testing::Test {
                        .slot = {},
                        .timestamp = now_,
                        .floor = now_,
-                       .range = range,
+                       .keys = range,
                        .state = rig_.NewBatch()};
     journal_->HandOn(&rig_.store(), &child);
     EXPECT_TRUE(rig_.Write(std::move(child.state)).ok());

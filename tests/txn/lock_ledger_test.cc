@@ -20,17 +20,30 @@ using ::testing::ElementsAre;
 constexpr GroupId kLedgerGroup{1};
 
 TEST(LockLedger, JoinsLocksThatOutgrowTheLimit) {
+  const StaticShardMap map({{.group = kLedgerGroup, .range = {}}});
   LockLedger ledger;
   ReadSet reads;
   const Lock held{PointRange("a"), LockMode::kShared};
   const Lock wanted{PointRange("c"), LockMode::kShared};
   reads.AddLocked(kLedgerGroup, {held}, runtime::Timestamp(1));
   const size_t both = LockBytes(held.range) + LockBytes(wanted.range);
-  EXPECT_THAT(ledger.Escalate(reads, kLedgerGroup, {wanted}, both), ElementsAre(wanted));
+  EXPECT_THAT(ledger.Escalate(reads, map, kLedgerGroup, {wanted}, both), ElementsAre(wanted));
   EXPECT_FALSE(ledger.At(kLedgerGroup).escalated);
   const Lock joined{{held.range.start, wanted.range.end}, LockMode::kShared};
-  EXPECT_THAT(ledger.Escalate(reads, kLedgerGroup, {wanted}, both - 1), ElementsAre(joined));
+  EXPECT_THAT(ledger.Escalate(reads, map, kLedgerGroup, {wanted}, both - 1), ElementsAre(joined));
   EXPECT_TRUE(ledger.At(kLedgerGroup).escalated);
+}
+
+TEST(LockLedger, JoinsNoLocksAcrossTheKeysOfAnotherShard) {
+  const StaticShardMap map({{.group = kLedgerGroup, .range = {"", "h"}},
+                            {.group = GroupId(2), .range = {"h", "p"}},
+                            {.group = kLedgerGroup, .range = {"p", ""}}});
+  std::vector<Lock> wanted;
+  for (const char* const key : {"t", "a", "c", "p"})
+    wanted.push_back({PointRange(key), LockMode::kShared});
+  EXPECT_THAT(LockLedger().Escalate(ReadSet(), map, kLedgerGroup, wanted, 1),
+              ElementsAre(Lock{{"a", storage::KeyAfter("c")}, LockMode::kShared},
+                          Lock{{"p", storage::KeyAfter("t")}, LockMode::kShared}));
 }
 
 // --- Choosing the nearest replica ---

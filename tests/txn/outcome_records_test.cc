@@ -48,7 +48,7 @@ class OutcomePages : public testing::Test {
     EXPECT_TRUE(paged_.Contents() == single_.Contents());
   }
 
-  const ShardDescriptor shard_{.range = {}, .generation = 1};
+  const ShardDescriptor shard_{.keys = {}, .generation = 1};
   ShardReplica paged_{1, shard_, 0};
   ShardReplica single_{2, shard_, 0};
   int64_t now_ = 10 * kApart;

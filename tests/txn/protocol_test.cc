@@ -500,7 +500,7 @@ TEST_F(Protocol, KeysOfAnotherShardAreRefusedWithTheShard) {
   const std::optional<Refusal> refusal = RefusalOf(refused);
   ASSERT_TRUE(refusal) << refused;
   EXPECT_EQ(refusal->kind, Refusal::Kind::kWrongRange);
-  EXPECT_EQ(refusal->shard.range.end, "h");
+  EXPECT_EQ(refusal->shard.keys.span().end, "h");
 }
 
 TEST_F(Protocol, AWaitForALockEndsWithItsReason) {

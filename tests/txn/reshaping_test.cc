@@ -15,7 +15,7 @@ paxos::Configuration On(std::vector<uint32_t> nodes) {
 }
 
 TEST(ReshapingTest, InvalidSplitsAreRefusedWithAReason) {
-  const ShardDescriptor shard{.range = {"c", "m"}, .generation = 4};
+  const ShardDescriptor shard{.keys = {"c", "m"}, .generation = 4};
   struct Case {
     SplitOrder order;
     absl::StatusCode code;
@@ -38,9 +38,9 @@ TEST(ReshapingTest, InvalidSplitsAreRefusedWithAReason) {
 }
 
 TEST(ReshapingTest, InvalidMergesAreRefusedWithAReason) {
-  const ShardDescriptor left{.range = {"c", "m"}, .generation = 4};
-  const ShardDescriptor right{.range = {"m", "t"}, .generation = 2};
-  const ShardDescriptor far{.range = {"t", ""}, .generation = 2};
+  const ShardDescriptor left{.keys = {"c", "m"}, .generation = 4};
+  const ShardDescriptor right{.keys = {"m", "t"}, .generation = 2};
+  const ShardDescriptor far{.keys = {"t", ""}, .generation = 2};
   const paxos::Configuration three = On({1, 2, 3});
   const paxos::Configuration turned = On({3, 1, 2});
   const paxos::Configuration others = On({1, 2, 4});
@@ -72,10 +72,14 @@ TEST(ReshapingTest, InvalidMergesAreRefusedWithAReason) {
   };
   for (const Case& one : cases) {
     const absl::Status checked =
-        CheckMerge({GroupId(7), left, three}, {GroupId(9), one.right, one.members}, one.order);
+        CheckMerge({GroupId(7), left, three}, {GroupId(9), one.right, one.members}, one.order,
+                   /*range_sets=*/false);
     EXPECT_EQ(checked.code(), one.code) << checked;
     EXPECT_THAT(std::string(checked.message()), HasSubstr(one.says));
   }
+  EXPECT_TRUE(CheckMerge({GroupId(7), left, three}, {GroupId(9), far, three}, {4, GroupId(9), 2},
+                         /*range_sets=*/true)
+                  .ok());
 }
 
 }  // namespace

@@ -196,11 +196,12 @@ std::string ShardCluster::Contents(int node, storage::GroupId id) {
   for (const storage::StateEntry& entry : *state) {
     text << absl::CEscape(entry.key) << " = " << absl::CEscape(entry.value) << "\n";
   }
-  const KeyRange range = machine(node, id).descriptor().range;
-  const auto rows = view->Scan({.range = range, .at = Timestamp::Max(), .rows_max = 100'000});
-  CHECK(rows.ok()) << rows.status();
-  for (const storage::Row& row : rows->rows) {
-    text << row.key << " at " << row.timestamp << ": " << row.value << "\n";
+  for (const KeyRange& range : machine(node, id).descriptor().keys) {
+    const auto rows = view->Scan({.range = range, .at = Timestamp::Max(), .rows_max = 100'000});
+    CHECK(rows.ok()) << rows.status();
+    for (const storage::Row& row : rows->rows) {
+      text << row.key << " at " << row.timestamp << ": " << row.value << "\n";
+    }
   }
   return text.str();
 }

@@ -47,7 +47,7 @@ struct ShardClusterOptions {
   runtime::Duration epsilon = std::chrono::milliseconds(1);
   paxos::HostOptions host = {};
   ShardOptions shard = {};
-  ShardDescriptor founding = {.range = {"a", "z"}, .generation = 1};
+  ShardDescriptor founding = {.keys = {"a", "z"}, .generation = 1};
 };
 
 // Versions are kept for a second.

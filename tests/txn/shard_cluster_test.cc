@@ -264,7 +264,7 @@ TEST(ShardClusterTest, ANewMemberGetsTheWholeStateFromASnapshot) {
       [&] { return cluster.group(4) != nullptr && cluster.group(4)->installed(); }));
   ASSERT_TRUE(cluster.AwaitApplied({1, 2, 3, 4}));
   EXPECT_EQ(cluster.program(4)->witness().descriptor,
-            (ShardDescriptor{.range = {"a", "z"}, .generation = 1}));
+            (ShardDescriptor{.keys = {"a", "z"}, .generation = 1}));
   EXPECT_NE(cluster.machine(4).prepared().Find(prepare.id), nullptr);
   cluster.Do(Resolve{prepare.id, Outcome::Committed(prepared)}, prepared);
   EXPECT_EQ(*cluster.Read(4, "d", prepared), "1");

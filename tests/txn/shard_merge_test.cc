@@ -47,7 +47,7 @@ struct Merging {
     return {.id = id,
             .generation = 2,
             .right = kRight,
-            .right_range = {"m", "z"},
+            .right_keys = {"m", "z"},
             .right_generation = 2,
             .offered_at = offered_at,
             .offered_in = offered_in};
@@ -89,8 +89,8 @@ void ExpectOne(ShardCluster& cluster) {
   ExpectSameOf(cluster, kShardGroup);
   ExpectSameOf(cluster, kRight);
   for (const int node : kBothOn) {
-    EXPECT_EQ(cluster.machine(node).descriptor().range, (KeyRange{"a", "z"}));
-    EXPECT_TRUE(cluster.machine(node, kRight).descriptor().range.empty());
+    EXPECT_EQ(cluster.machine(node).descriptor().keys, (KeyRange{"a", "z"}));
+    EXPECT_TRUE(cluster.machine(node, kRight).descriptor().keys.empty());
     EXPECT_EQ(*cluster.Read(node, "t", WriteTo(cluster, "u", "1")), "2") << "node " << node;
   }
   EXPECT_TRUE(cluster.universe().violation().ok()) << cluster.universe().violation();
@@ -151,7 +151,7 @@ TEST(ShardMergeTest, AnOfferThatIsNotTakenLeavesTheKeysWhereTheyWere) {
   TellRight(cluster, merging, Outcome::Aborted("a replica is behind"));
   WriteTo(cluster, "t", "3", kRight);
   ExpectSameOf(cluster, kRight);
-  EXPECT_EQ(cluster.machine(1, kRight).descriptor().range, (KeyRange{"m", "z"}));
+  EXPECT_EQ(cluster.machine(1, kRight).descriptor().keys, (KeyRange{"m", "z"}));
 }
 
 // SH-FENCE: an offer or merge for a stale generation is refused.
@@ -269,6 +269,61 @@ TEST(ShardMergeTest, ALostStoreIsRebuilt) {
     cluster.world(victim).Restart();
     ExpectOne(cluster);
   }
+}
+
+// --- Shards that do not touch (SH-RANGES) ---
+
+constexpr GroupId kMiddle{3};
+
+// Leaves the left shard with ["a", "f") and ["m", "z"), while one node is down. Returns that node.
+int JoinAcrossAGap(ShardCluster& cluster) {
+  MakeNeighbours(cluster);
+  WriteTo(cluster, "h", "1");
+  EXPECT_EQ(cluster.Do(Split{.generation = 2, .at = "f", .child = kMiddle}).kind, Kind::kDone);
+  WriteTo(cluster, "h", "2", kMiddle);
+  const Merging merging = OfferKeys(cluster);
+  EXPECT_TRUE(cluster.AwaitApplied(kBothOn, kRight));
+  const int away = cluster.AwaitLeader() % 3 + 1;
+  cluster.world(away).Crash();
+  Merge merge = merging.command();
+  merge.generation = 3;
+  const CommandResult result = cluster.Do(merge, merging.offered_at);
+  EXPECT_EQ(result.kind, Kind::kCommitted) << result;
+  TellRight(cluster, merging, Outcome::Committed(result.timestamp));
+  return away;
+}
+
+TEST(ShardMergeTest, AShardWritesInAllItsRangesAndNotBetweenThem) {
+  ShardCluster cluster(1);
+  JoinAcrossAGap(cluster);
+  const auto commit = [&cluster](std::vector<Write> writes) {
+    return cluster.Do(Commit{.id = NewMergeId(cluster), .writes = std::move(writes)}).kind;
+  };
+  EXPECT_EQ(commit({{"c", "3"}, {"t", "3"}}), Kind::kCommitted);
+  EXPECT_EQ(commit({{"c", "4"}, {"h", "4"}, {"t", "4"}}), Kind::kWrongRange);
+
+  EXPECT_EQ(cluster.Do(Divide{.generation = 4, .at = "h"}).kind, Kind::kWrongRange);
+  EXPECT_EQ(cluster.Do(Divide{.generation = 3, .at = "p"}).kind, Kind::kWrongRange);
+  EXPECT_EQ(cluster.Do(Divide{.generation = 4, .at = "p"}).kind, Kind::kDone);
+  const GroupId child(4);
+  EXPECT_EQ(cluster.Do(Split{.generation = 5, .at = "d", .child = child}).kind, Kind::kDone);
+  EXPECT_EQ(cluster.machine(cluster.AwaitLeader(child), child).descriptor().keys,
+            KeySet::Of({{"d", "f"}, {"m", "p"}, {"p", "z"}}));
+}
+
+TEST(ShardMergeTest, ASnapshotHasAllRangesAndSparesTheShardBetweenThem) {
+  ShardClusterOptions options;
+  options.host.log_retained_bytes = 0;
+  options.host.log_given_bytes_max = 0;
+  options.host.cut_period = 50ms;
+  ShardCluster cluster(1, options);
+  const int away = JoinAcrossAGap(cluster);
+  for (int i = 0; i < 50; ++i) WriteTo(cluster, i % 2 == 0 ? "b" : "v", absl::StrCat(i));
+  cluster.RunFor(5s);
+  cluster.world(away).Restart();
+  for (const GroupId group : {kShardGroup, kRight, kMiddle}) ExpectSameOf(cluster, group);
+  EXPECT_THAT(cluster.Contents(away, kMiddle), testing::HasSubstr("h at "));
+  EXPECT_EQ(*cluster.Read(away, "v", WriteTo(cluster, "u", "1")), "49");
 }
 
 // --- The end of the right shard ---

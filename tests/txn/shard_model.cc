@@ -39,7 +39,7 @@ std::optional<CommandResult> ShardModel::Known(const TransactionId& id) const {
 
 bool ShardModel::Outside(const std::vector<Write>& writes) const {
   return std::ranges::any_of(
-      writes, [&](const Write& write) { return !descriptor_.range.Contains(write.key); });
+      writes, [&](const Write& write) { return !descriptor_.keys.Contains(write.key); });
 }
 
 CommandResult ShardModel::Refuse() const {
@@ -125,9 +125,10 @@ CommandResult ShardModel::Do(const Trim& trim, Timestamp) {
 
 // The model drops the keys that move to the new shard.
 CommandResult ShardModel::Do(const Split& split, Timestamp) {
-  const bool inside = descriptor_.range.Contains(split.at) && split.at != descriptor_.range.start;
+  const bool inside =
+      descriptor_.keys.Contains(split.at) && split.at != descriptor_.keys.span().start;
   if (split.generation != descriptor_.generation || !inside) return Refuse();
-  descriptor_ = {{descriptor_.range.start, split.at}, descriptor_.generation + 1};
+  descriptor_ = {{descriptor_.keys.span().start, split.at}, descriptor_.generation + 1};
   rows.erase(rows.lower_bound(split.at), rows.end());
   for (auto& [id, one] : prepared) {
     std::erase_if(one.writes, [&split](const Write& write) { return write.key >= split.at; });

@@ -45,6 +45,7 @@ class ShardModel {
   // Merges need two shards and are not modelled. See shard_merge_test.cc.
   CommandResult Do(const Offer&, Timestamp) { return Refuse(); }
   CommandResult Do(const Merge&, Timestamp) { return Refuse(); }
+  CommandResult Do(const Divide&, Timestamp) { return Refuse(); }
   CommandResult Do(const Close&, Timestamp) { return {}; }
   // Nor is staging. See staging_test.cc.
   CommandResult Do(const Stage&, Timestamp) { return Refuse(); }

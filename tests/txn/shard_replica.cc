@@ -38,7 +38,7 @@ std::vector<CommandResult> ShardReplica::ApplyNext(size_t count, Checkpoint chec
                                  {.slot = storage::Slot(applied_),
                                   .configuration = paxos::Configuration::Initial({NodeId(1)}),
                                   .configuration_slot = {},
-                                  .range = state_->rows()}));
+                                  .keys = state_->rows()}));
   }
   batch_bytes_ = batch.bytes();
   const absl::Status written = rig_.Write(std::move(batch));

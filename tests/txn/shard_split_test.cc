@@ -125,7 +125,7 @@ TEST(ShardSplitTest, AppliesOnlyInTheRequestedGeneration) {
   EXPECT_EQ(cluster.Do(Split{.generation = 2, .at = "m", .child = kChild}).kind, Kind::kWrongRange);
   EXPECT_EQ(cluster.Do(SplitAt("m")).kind, Kind::kDone);
   EXPECT_EQ(cluster.Do(SplitAt("f")).kind, Kind::kWrongRange);
-  EXPECT_EQ(cluster.machine(cluster.AwaitLeader()).descriptor().range, (KeyRange{"a", "m"}));
+  EXPECT_EQ(cluster.machine(cluster.AwaitLeader()).descriptor().keys, (KeyRange{"a", "m"}));
 }
 
 // PX-MONOTONE, TX-READ-GUARD: the new shard honours the old leader's timestamp promises.

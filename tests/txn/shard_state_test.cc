@@ -17,7 +17,7 @@ namespace {
 using testing::HasSubstr;
 using Kind = CommandResult::Kind;
 
-const ShardDescriptor kShard{.range = {"b", "x"}, .generation = 3};
+const ShardDescriptor kShard{.keys = {"b", "x"}, .generation = 3};
 const TransactionId kId = IdOf(1000, 1);
 const TransactionId kOther = IdOf(1000, 2);
 

@@ -31,7 +31,7 @@ std::string RuleOf(const CommandResult& a, const CommandResult& b) {
 
 ShardWalk::ShardWalk(uint64_t seed)
     : random_(seed),
-      descriptor_{.range = {"b", "l"}, .generation = 4},
+      descriptor_{.keys = {"b", "l"}, .generation = 4},
       model_(descriptor_),
       // The first replica caches few outcomes or none; the second caches all.
       first_{ShardReplica(seed * 2, descriptor_, static_cast<size_t>(random_.Uniform(0, 6))), {}},

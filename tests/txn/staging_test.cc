@@ -135,7 +135,7 @@ class StagingTest : public testing::Test {
     return std::ranges::any_of(*entries, [](const auto& one) { return one.key != kPartsFenceKey; });
   }
 
-  ShardReplica shard_{1, {.range = {"b", "x"}, .generation = 1}};
+  ShardReplica shard_{1, {.keys = {"b", "x"}, .generation = 1}};
   const TransactionId id_ = IdOf(1);
   int64_t now_ = 100;
 };

@@ -68,7 +68,7 @@ TransactionNode::~TransactionNode() { world_.network().SetClockStamper(nullptr);
 ShardDescriptor TransactionNode::Founding(GroupId group) const {
   const std::optional<ShardLocation> location = map_.FindGroup(group);
   if (!location) return {};
-  return {.range = location->range, .generation = location->generation};
+  return {.keys = location->range, .generation = location->generation};
 }
 
 Task<void> TransactionNode::Main() {

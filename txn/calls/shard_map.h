@@ -1,7 +1,7 @@
 // ShardMap: maps keys to groups, and groups to the nodes of their replicas.
 //
 // Place:       below the gateway, which routes requests by it. Its answers are hints: each shard
-//              refuses keys outside its own range (WRONG_RANGE), so a stale map only costs time.
+//              refuses keys outside its own ranges (WRONG_RANGE), so a stale map only costs time.
 // Concurrency: one loop.
 #ifndef TXN_CALLS_SHARD_MAP_H_
 #define TXN_CALLS_SHARD_MAP_H_
@@ -20,8 +20,9 @@ namespace txn {
 
 struct ShardLocation {
   storage::GroupId group;
+  // One range of the shard, which may have others. From FindGroup(), it spans them all.
   storage::KeyRange range;
-  uint64_t generation = 0;  // The version of the shard's range.
+  uint64_t generation = 0;  // The version of the shard's ranges.
   // The nodes that have its rows: no witnesses, and read-only replicas last.
   std::vector<runtime::NodeId> nodes = {};
 
@@ -43,7 +44,7 @@ class ShardMap {
   virtual runtime::Task<absl::Status> Refresh(storage::GroupId group, uint64_t generation) = 0;
 };
 
-// Splits the ranges at the shard boundaries that the map knows.
+// Splits the ranges at the boundaries that the map knows, also at those within a shard.
 std::vector<storage::KeyRange> CutAtShards(const ShardMap& map,
                                            std::vector<storage::KeyRange> ranges);
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "txn/gateway/range_cover.h"
@@ -15,7 +16,7 @@ const LockLedger::Group* LockLedger::Find(GroupId group) const {
   return found == groups_.end() ? nullptr : &found->second;
 }
 
-std::vector<Lock> LockLedger::Escalate(const ReadSet& reads, GroupId group,
+std::vector<Lock> LockLedger::Escalate(const ReadSet& reads, const ShardMap& map, GroupId group,
                                        std::vector<Lock> missing, size_t bytes_max) {
   Group& known = groups_[group];
   size_t added = 0;
@@ -33,8 +34,12 @@ std::vector<Lock> LockLedger::Escalate(const ReadSet& reads, GroupId group,
 
   const size_t cover_bytes = (overflows ? bytes_max : added) / kEscalationFactor;
   std::map<LockMode, RangeCover> covers;
+  std::optional<ShardLocation> shard;
   for (Lock& lock : missing) {
-    covers.try_emplace(lock.mode, cover_bytes).first->second.Add(std::move(lock.range));
+    RangeCover& cover = covers.try_emplace(lock.mode, cover_bytes).first->second;
+    if (!shard || !shard->range.Contains(lock.range.start)) shard = map.Find(lock.range.start);
+    if (shard) cover.AddWall(shard->range.start);
+    cover.Add(std::move(lock.range));
   }
   std::vector<Lock> wider;
   for (auto& [mode, cover] : covers) {

@@ -15,6 +15,7 @@
 #include "paxos/kernel/ballot.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "txn/calls/shard_map.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/read_set.h"
 
@@ -48,7 +49,7 @@ class LockLedger {
 
   // Returns the locks to request for `missing`. If the group's locks would exceed `bytes_max`,
   // these are fewer and wider, and also cover the locks already held (TX-ESCALATE).
-  std::vector<Lock> Escalate(const ReadSet& reads, storage::GroupId group,
+  std::vector<Lock> Escalate(const ReadSet& reads, const ShardMap& map, storage::GroupId group,
                              std::vector<Lock> missing, size_t bytes_max);
 
  private:

@@ -21,18 +21,18 @@ constexpr size_t kShardsAskedMax = 32;
 // The followers of an idle shard hear of its safe time once a second.
 constexpr Duration kIdleFollowerLag = std::chrono::milliseconds(1250);
 
-// Returns the shards of `ranges`, each with the span of its keys that they touch. It stops when it
-// has more than kShardsAskedMax.
-std::map<storage::GroupId, ShardLocation> ShardsOfRanges(const ShardMap& map,
-                                                         std::vector<KeyRange> ranges) {
+// Returns the shards' ranges that `ranges` touch, each narrowed to the span that is touched. It
+// stops when it has more than kShardsAskedMax.
+std::map<Key, ShardLocation> ShardsOfRanges(const ShardMap& map, std::vector<KeyRange> ranges) {
   std::ranges::sort(ranges, {}, &KeyRange::start);
-  std::map<storage::GroupId, ShardLocation> shards;
+  std::map<Key, ShardLocation> shards;
   for (KeyRange& range : ranges) {
     while (std::optional<ShardLocation> shard = map.Find(range.start)) {
       const bool is_last = shard->range.Contains(range);
+      const Key start = shard->range.start;
       shard->range = Intersection(shard->range, range);
       range.start = shard->range.end;
-      shards.try_emplace(shard->group, *shard).first->second.range.end = shard->range.end;
+      shards.try_emplace(start, *shard).first->second.range.end = shard->range.end;
       if (shards.size() > kShardsAskedMax) return shards;
       if (is_last) break;
     }
@@ -55,10 +55,10 @@ Task<absl::StatusOr<Timestamp>> FindNewestNearby(GatewayCore* core, std::vector<
   Timestamp newest = std::max(oldest, core->Passed());
   neighbours.insert(neighbours.begin(), core->world().node());
   std::vector<Task<std::optional<Timestamp>>> asking;
-  for (const auto& [group, shard] : shards) {
+  for (const auto& [start, shard] : shards) {
     const auto near = std::ranges::find_first_of(neighbours, shard.nodes);
     if (near != neighbours.end())
-      asking.push_back(core->replicas().SafeTimeAt(*near, group, shard.range, newest));
+      asking.push_back(core->replicas().SafeTimeAt(*near, shard.group, shard.range, newest));
   }
   for (const std::optional<Timestamp>& safe : co_await runtime::WhenAll(std::move(asking))) {
     if (safe && *safe >= oldest) newest = std::min(newest, *safe);

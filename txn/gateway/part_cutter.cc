@@ -74,7 +74,7 @@ absl::Status PartCutter::CutWave(const ShardMap& map) {
       Key key(record.key);
       shard = map.Find(key);
       if (!shard) return NoShard(PointRange(key));
-      parts.push_back({shard->group, ++last_number_, std::move(key)});
+      parts.push_back({shard->group, ++last_number_, std::move(key), shard->range.start});
     }
     AppendPartRecord(record, &parts.back().bytes);
   }
@@ -89,6 +89,8 @@ void PartCutter::Acknowledged(uint64_t number) {
   StagedInGroup& staged =
       staged_.try_emplace(part.group, StagedInGroup{0, empty, empty}).first->second;
   ++staged.parts;
+  staged.written.AddWall(part.range_start);
+  staged.deleted.AddWall(part.range_start);
   const std::vector<PartRecord> records = *DecodePart(part.bytes);
   for (const PartRecord& record : records) {
     if (record.kind == PartRecord::Kind::kDeletion) staged.deleted.AddKey(record.key);

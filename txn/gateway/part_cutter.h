@@ -34,6 +34,7 @@ class PartCutter {
     storage::GroupId group;
     uint64_t number = 0;
     Key first_key;
+    Key range_start;  // The start of the shard's range that has all its keys.
     std::string bytes = {};
   };
 

@@ -15,7 +15,8 @@ ptrdiff_t CommonPrefix(absl::string_view a, absl::string_view b) {
 
 void RangeCover::AddKey(absl::string_view key) {
   Key* const end = ranges_.empty() ? nullptr : &ranges_.back().end;
-  if (end == nullptr || end->empty() || key < *end || CommonPrefix(*end, key) < joined_prefix_) {
+  if (end == nullptr || end->empty() || key < *end || CommonPrefix(*end, key) < joined_prefix_ ||
+      HasWallIn(*end, key)) {
     return Add(PointRange(Key(key)));
   }
   bytes_ -= end->size();
@@ -34,7 +35,7 @@ const std::vector<KeyRange>& RangeCover::Ranges() {
     std::ranges::sort(ranges_, {}, &KeyRange::start);
   }
   JoinOverlapping();
-  while (bytes_ > bytes_max_ && ranges_.size() > 1) JoinClosest();
+  for (bool joined = true; joined && bytes_ > bytes_max_;) joined = JoinClosest();
   return ranges_;
 }
 
@@ -53,12 +54,19 @@ void RangeCover::JoinOverlapping() {
   for (const KeyRange& range : ranges_) bytes_ += LockBytes(range);
 }
 
-void RangeCover::JoinClosest() {
+bool RangeCover::HasWallIn(const Key& end, absl::string_view next_start) const {
+  const auto wall = walls_.lower_bound(end);
+  return wall != walls_.end() && *wall <= next_start;
+}
+
+bool RangeCover::JoinClosest() {
   std::vector<std::pair<ptrdiff_t, size_t>> gaps;  // The common prefix, and the range before it.
   gaps.reserve(ranges_.size());
   for (size_t i = 0; i + 1 < ranges_.size(); ++i) {
+    if (HasWallIn(ranges_[i].end, ranges_[i + 1].start)) continue;
     gaps.emplace_back(CommonPrefix(ranges_[i].end, ranges_[i + 1].start), i);
   }
+  if (gaps.empty()) return false;
   const auto middle = gaps.begin() + std::ssize(gaps) / 2;
   std::ranges::nth_element(gaps, middle);
   joined_prefix_ = std::min(joined_prefix_, middle->first);
@@ -66,6 +74,7 @@ void RangeCover::JoinClosest() {
     ranges_[gap->second].end = ranges_[gap->second + 1].start;
   }
   JoinOverlapping();
+  return true;
 }
 
 }  // namespace txn

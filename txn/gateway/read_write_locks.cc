@@ -100,7 +100,8 @@ absl::Status ReadWrite::Sign(LockedRead* read) {
   std::vector<Lock>& locks = read->locks;
   locks = reads_.Missing(group, std::move(locks));
   if (read->on_conflict == proto::AccessRequest::WOUND) {
-    locks = ledger_.Escalate(reads_, group, std::move(locks), core_.options().lock_bytes_max);
+    locks = ledger_.Escalate(reads_, core_.map(), group, std::move(locks),
+                             core_.options().lock_bytes_max);
   }
   // If locked keys have moved, others may have written them, and this read could contradict an
   // earlier one.

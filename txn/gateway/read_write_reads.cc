@@ -44,7 +44,8 @@ proto::AccessRequest::OnConflict OnConflictFor(AtConflict at_conflict) {
 
 using Stretches = std::vector<PageMaker::Stretch>;
 
-// Returns what each page reads next. A page sits out if an earlier one asks the same group.
+// Returns what each page reads next. A round asks no group twice, or the second reply could hide
+// that the locks of the first were lost. So a page sits out if an earlier one asks the same group.
 absl::StatusOr<std::vector<Stretches>> NextRound(const std::vector<PageMaker>& pages,
                                                  const ShardMap& map) {
   std::vector<Stretches> round(pages.size());
@@ -55,6 +56,13 @@ absl::StatusOr<std::vector<Stretches>> NextRound(const std::vector<PageMaker>& p
   for (size_t i = 0; i < pages.size(); ++i) {
     if (pages[i].done()) continue;
     ASSIGN_OR_RETURN(Stretches next, pages[i].NextStretches(map));
+    // A page that comes back to a group, in another of its ranges, stops there.
+    for (auto one = next.begin(); one != next.end(); ++one) {
+      if (std::ranges::find(next.begin(), one, one->group, &PageMaker::Stretch::group) == one)
+        continue;
+      next.erase(one, next.end());
+      break;
+    }
     if (std::ranges::any_of(next, is_asked)) continue;
     for (size_t j = 0; i + 1 < pages.size() && j < next.size(); ++j) asked.insert(next[j].group);
     round[i] = std::move(next);

@@ -22,7 +22,7 @@ constexpr Duration kLeaseKept = std::chrono::milliseconds(50);
 }  // namespace
 
 void LocalReads::Promise(const GroupPtr& group) const {
-  const storage::KeyRange& shard = MachineOf(group).descriptor().range;
+  const storage::KeyRange& shard = MachineOf(group).descriptor().keys.span();
   const auto range = std::ranges::upper_bound(ranges_, shard.start, {}, &storage::KeyRange::end);
   if (range == ranges_.end() || shard.empty() || !range->Contains(shard)) return;
   if (group->replica().configuration().members().size() == 1 || !group->leading()) return;

@@ -1,4 +1,5 @@
-// The protocol by which the leaders of two adjacent shards merge them (SH-MERGE).
+// The protocol by which the leaders of two shards merge them (SH-MERGE). The left shard takes the
+// keys of the right one, wherever they lie.
 //
 //   left                                  right
 //   Offer ->                              locks all its keys, logs the offer,
@@ -64,13 +65,24 @@ bool AllHave(const paxos::Replica& leader, storage::Slot slot) {
       });
 }
 
+// Whether the shard is in use, and a transaction that has long been open holds locks in it.
+bool IsHeldUp(const GroupPtr& group, const Participant& participant, Timestamp now) {
+  constexpr double kUsedRequestsMin = 10;
+  const LockTable* const locks = participant.lock_table();
+  if (locks == nullptr || MachineOf(group).load().requests() < kUsedRequestsMin) return false;
+  return std::ranges::any_of(participant.transactions(), [&](const auto& one) {
+    return one.first.begun + kLocksMax < now && !locks->HeldBy(one.first).empty();
+  });
+}
+
 }  // namespace
 
 // --- Left ---
 
 Task<absl::Status> Shard::Merge(GroupPtr group, MergeOrder order) {
   const auto state = std::make_shared<Order>();
-  // The merge continues if the caller is cancelled: the neighbour stays locked until it is decided.
+  // The merge continues if the caller is cancelled: the right shard stays locked until it is
+  // decided.
   scope_.Spawn(RunMerge(std::move(group), std::move(order), state));
   CO_RETURN_IF_ERROR(co_await state->done.Wait());
   co_return state->result;
@@ -98,7 +110,7 @@ Task<absl::Status> Shard::OfferAndMerge(GroupPtr group, MergeOrder order) {
   const absl::Status merged =
       offer.ok() ? co_await LogMerge(group, order, id, *offer) : offer.status();
   if (merged.ok()) co_return merged;
-  // Logging the abort notifies the neighbour at once. Otherwise it would ask after a timeout.
+  // Logging the abort notifies the right shard at once. Otherwise it would ask after a timeout.
   Abort abort{.id = id, .why = std::string(merged.message()), .participants = {order.right}};
   if ((co_await group->Propose(EncodeCommand(abort), Timestamp::Min())).ok()) co_return merged;
   // This replica may have handed over, and its successor knows nothing of the offer.
@@ -122,10 +134,11 @@ Task<absl::Status> Shard::LogMerge(GroupPtr group, MergeOrder order, Transaction
     co_return absl::UnavailableError(
         "a replica of one of the shards is behind, unreachable or has moved");
   }
+  CO_ASSIGN_OR_RETURN(KeySet keys, wire::Decode(offer.keys()));
   const txn::Merge merge{.id = id,
                          .generation = order.generation,
                          .right = order.right,
-                         .right_range = wire::Decode(offer.range()),
+                         .right_keys = std::move(keys),
                          .right_generation = order.right_generation,
                          .offered_at = Timestamp(offer.timestamp()),
                          .offered_in = storage::Slot(offer.slot())};
@@ -171,6 +184,9 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
   if (MachineOf(group).HasStagedFrom("")) {
     co_return Refuse(Refusal::Kind::kAborted, "a large transaction is committing in the shard");
   }
+  if (IsHeldUp(group, participant_, context_.truetime.Now().earliest)) {
+    co_return Refuse(Refusal::Kind::kAborted, "a long transaction holds locks in the shard");
+  }
   CO_RETURN_IF_ERROR(participant_.Enter(group, attempt));
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const paxos::Ballot ballot = *participant_.ballot();
@@ -189,7 +205,7 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
     co_return offered.status();
   }
   proto::OfferReply reply;
-  wire::Encode(shard.range, reply.mutable_range());
+  wire::Encode(shard.keys, reply.mutable_keys());
   reply.set_timestamp(offered->timestamp.nanoseconds());
   reply.set_slot(offered->slot.value());
   context_.world.experiments().Probe("txn.wait.offer_copies");
@@ -206,16 +222,17 @@ Task<absl::StatusOr<proto::OfferReply>> Shard::LogOffer(GroupPtr group,
 
 Task<absl::StatusOr<paxos::Proposed>> Shard::LockAndPropose(GroupPtr group, paxos::Ballot ballot,
                                                             txn::Offer offer) {
-  // An exclusive lock on the whole range ensures that no other transaction is prepared or holds a
+  // An exclusive lock on every range ensures that no other transaction is prepared or holds a
   // lock here. Every reader has finished, or its guard has expired. The request wounds no
   // holder, and its timeout ends any deadlock.
   const ShardDescriptor shard = MachineOf(group).descriptor();
   const absl::Status fenced = CheckGeneration(group->id(), shard, offer.generation);
   if (!fenced.ok()) co_return Refuse(Refusal::Kind::kAborted, fenced.message());
+  std::vector<Lock> locks;
+  for (const KeyRange& range : shard.keys) locks.push_back({range, LockMode::kDelete});
   CO_RETURN_IF_ERROR(
       (co_await participant_.TakeLocks(group, ballot, {.id = offer.id, .age = offer.age},
-                                       {{shard.range, LockMode::kDelete}}, kLocksMax, nullptr,
-                                       OnConflict::kWait))
+                                       std::move(locks), kLocksMax, nullptr, OnConflict::kWait))
           .status());
   CO_RETURN_IF_ERROR(
       co_await participant_.AwaitProposed(group, offer.id, Sees::kApplied, kLocksMax));

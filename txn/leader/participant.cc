@@ -251,8 +251,8 @@ absl::Status Participant::CheckInShard(const GroupPtr& group,
                                        const std::vector<Lock>& locks) const {
   const ShardDescriptor& shard = MachineOf(group).descriptor();
   for (const Lock& lock : locks) {
-    if (!shard.range.Contains(lock.range)) return NotInShard(group_, lock.range, shard);
-    if (closed_ && Overlap(*closed_, lock.range)) {
+    if (!shard.keys.Contains(lock.range)) return NotInShard(group_, lock.range, shard);
+    if (closed_ && closed_->Overlaps(lock.range)) {
       return Refuse(Refusal::Kind::kNotNow, "its keys are being given to another shard");
     }
   }

@@ -77,12 +77,12 @@ class Participant {
   std::string Bequeath() const;
   // Opens the transactions of a bequest. Call it right after Begin().
   void Inherit(const std::string& bytes, const ShardDescriptor& descriptor);
-  // Refuses locks in `range` until Reopen() or End(), and suspends the open transactions that hold
-  // some. Returns their locks as the bequest for `child`, or UNAVAILABLE if another range is
+  // Refuses locks on `keys` until Reopen() or End(), and suspends the open transactions that hold
+  // some. Returns their locks as the bequest for `child`, or UNAVAILABLE if other keys are
   // closed.
-  absl::StatusOr<std::string> Close(const GroupPtr& group, KeyRange range, storage::GroupId child);
+  absl::StatusOr<std::string> Close(const GroupPtr& group, KeySet keys, storage::GroupId child);
   void Reopen();
-  const std::optional<KeyRange>& closed() const { return closed_; }
+  const std::optional<KeySet>& closed() const { return closed_; }
   // Returns the latest read guard or promise of the transactions with locks in `range`. No other
   // transaction may write those keys at or below it (TX-READ-GUARD, TX-PROMISE).
   runtime::Timestamp GuardedIn(const KeyRange& range) const;
@@ -322,7 +322,7 @@ class Participant {
   runtime::Timestamp read_through_ = runtime::Timestamp::Min();
   MonotonicTime promises_from_ = MonotonicTime::Min();  // See StopPromising().
   OutcomeLog outcomes_;
-  std::optional<KeyRange> closed_;
+  std::optional<KeySet> closed_;
   // Counts changes to the lockable keys, to detect one that happens during a lock wait.
   uint64_t key_changes_ = 0;
 };

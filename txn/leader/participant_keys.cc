@@ -20,13 +20,13 @@ namespace {
 // A bequest must fit in one message or log entry. The transactions beyond it lose their locks.
 constexpr size_t kBequestBytesMax = 3 << 20;
 
-// Describes a transaction with its locks in `range`.
+// Describes a transaction with its locks on `keys`.
 proto::Bequest::Holder HolderOf(const TransactionId& id, const Age& age, const LockTable& table,
-                                const KeyRange& range) {
+                                const KeySet& keys) {
   std::vector<Lock> locks;
   for (const HeldLock& held : table.HeldBy(id)) {
-    KeyRange both = Intersection(held.lock.range, range);
-    if (!both.empty()) locks.push_back({std::move(both), held.lock.mode, held.lock.columns});
+    for (const KeyRange& both : keys.Within(held.lock.range))
+      locks.push_back({both, held.lock.mode, held.lock.columns});
   }
   proto::Bequest::Holder holder;
   wire::Encode(id, holder.mutable_id());
@@ -96,15 +96,14 @@ void Participant::Inherit(const std::string& bytes, const ShardDescriptor& descr
   RangeChanged(descriptor);
 }
 
-absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeyRange range,
-                                               GroupId child) {
+absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeySet keys, GroupId child) {
   RETURN_IF_ERROR(CheckLeads(group));
   std::string bequest;
   if (!closes_keys_) return bequest;
   if (closed_) return Refuse(Refusal::Kind::kNotNow, "other keys are being given away");
   for (auto& [id, open] : open_) {
     if (open.committing) continue;
-    proto::Bequest::Holder holder = HolderOf(id, open.age, locks_.table(), range);
+    proto::Bequest::Holder holder = HolderOf(id, open.age, locks_.table(), keys);
     if (holder.locks().empty()) continue;
     open.suspended = true;
     if (open.asked_to_commit) continue;
@@ -112,7 +111,7 @@ absl::StatusOr<std::string> Participant::Close(const GroupPtr& group, KeyRange r
     holder.set_silent_for((runtime::Now() - open.heard_at).count());
     AppendIfRoom(std::move(holder), &bequest);
   }
-  closed_ = std::move(range);
+  closed_ = std::move(keys);
   ++key_changes_;
   return bequest;
 }
@@ -150,7 +149,7 @@ void Participant::SettleGuard(const GroupPtr& group, const TransactionId& id,
 void Participant::RangeChanged(const ShardDescriptor& descriptor) {
   ++key_changes_;
   if (!locks_.ballot()) return;
-  const auto stays = [&](const HeldLock& one) { return descriptor.range.Contains(one.lock.range); };
+  const auto stays = [&](const HeldLock& one) { return descriptor.keys.Contains(one.lock.range); };
   for (auto& [id, open] : open_) {
     if (open.committing || std::ranges::all_of(locks_.table().HeldBy(id), stays)) continue;
     open.moved_in = std::max(open.moved_in, descriptor.generation);

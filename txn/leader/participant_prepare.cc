@@ -170,7 +170,7 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
   }
   const ShardDescriptor& shard = MachineOf(group).descriptor();
   for (const Write& write : prepare.writes) {
-    if (!shard.range.Contains(write.key)) {
+    if (!shard.keys.Contains(write.key)) {
       co_return NotInShard(group_, PointRange(write.key), shard);
     }
   }
@@ -291,7 +291,7 @@ Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ball
     case CommandResult::Kind::kPrepared:
       co_return result.timestamp;
     case CommandResult::Kind::kWrongRange:
-      co_return NotInShard(group_, result.descriptor.range, result.descriptor);
+      co_return NotInShard(group_, result.descriptor.keys.span(), result.descriptor);
     case CommandResult::Kind::kTooOld:
       co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
     default:

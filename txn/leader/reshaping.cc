@@ -3,7 +3,8 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "txn/kernel/lock_conflict.h"
+#include "runtime/status_macros.h"
+#include "txn/shard/errors.h"
 
 namespace txn {
 
@@ -33,21 +34,31 @@ absl::Status CheckSplit(GroupId group, const ShardDescriptor& shard, const Split
   if (const absl::Status fenced = CheckGeneration(group, shard, order.generation); !fenced.ok()) {
     return fenced;
   }
-  if (order.at == shard.range.start) {
+  if (order.at == shard.keys.span().start) {
     return absl::InvalidArgumentError(absl::StrCat(
         "shard ", group.value(), " begins at this key already: there is nothing to split off"));
   }
-  if (!shard.range.Contains(order.at)) {
+  if (!shard.keys.span().Contains(order.at)) {
     return absl::InvalidArgumentError(absl::StrCat("shard ", group.value(),
                                                    " cannot be split at a key that it does not "
                                                    "have: it has ",
-                                                   PrintKeys(shard.range)));
+                                                   PrintRanges(shard.keys)));
   }
   return absl::OkStatus();
 }
 
+absl::Status CheckDivide(GroupId group, const ShardDescriptor& shard, const Divide& order) {
+  RETURN_IF_ERROR(CheckGeneration(group, shard, order.generation));
+  if (order.undo ? shard.keys.UnitedAt(order.at) : shard.keys.DividedAt(order.at))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat("shard ", group.value(),
+                                                 order.undo
+                                                     ? " has no two ranges that touch at this key"
+                                                     : " has no range with this key inside it"));
+}
+
 absl::Status CheckMerge(const MergePartner& left, const MergePartner& right,
-                        const MergeOrder& order) {
+                        const MergeOrder& order, bool range_sets) {
   if (left.group == right.group) {
     return absl::InvalidArgumentError("a shard cannot be merged with itself");
   }
@@ -59,8 +70,11 @@ absl::Status CheckMerge(const MergePartner& left, const MergePartner& right,
       !fenced.ok()) {
     return fenced;
   }
-  if (left.shard.range.empty() || right.shard.range.empty() || left.shard.range.end.empty() ||
-      left.shard.range.end != right.shard.range.start) {
+  if (left.shard.keys.empty() || right.shard.keys.empty()) {
+    return absl::InvalidArgumentError("a shard without keys cannot be merged");
+  }
+  const Key& end = left.shard.keys.span().end;
+  if (!range_sets && (end.empty() || end != right.shard.keys.span().start)) {
     return absl::InvalidArgumentError(absl::StrCat("shard ", right.group.value(),
                                                    " does not begin where shard ",
                                                    left.group.value(), " ends"));

@@ -1,4 +1,4 @@
-// Split and merge orders, and their validation (SH-SPLIT, SH-MERGE).
+// The orders that change a shard's ranges, and their validation (SH-SPLIT, SH-MERGE, SH-RANGES).
 //
 // Fencing:     an order names a shard generation and is refused once that has passed (SH-FENCE). A
 //              late or duplicate order therefore has no effect.
@@ -25,7 +25,7 @@ struct SplitOrder {
   friend bool operator==(const SplitOrder&, const SplitOrder&) = default;
 };
 
-// The shard takes over the keys of its right neighbour, which then closes.
+// The shard takes over all keys of the shard `right`, which then closes.
 struct MergeOrder {
   uint64_t generation = 0;
   GroupId right;
@@ -38,6 +38,7 @@ struct MergeOrder {
 absl::Status CheckGeneration(GroupId group, const ShardDescriptor& shard, uint64_t generation);
 
 absl::Status CheckSplit(GroupId group, const ShardDescriptor& shard, const SplitOrder& order);
+absl::Status CheckDivide(GroupId group, const ShardDescriptor& shard, const Divide& order);
 
 // The state of one of the two shards in a merge.
 struct MergePartner {
@@ -45,8 +46,9 @@ struct MergePartner {
   const ShardDescriptor& shard;
   const paxos::Configuration& members;
 };
+// Without `range_sets`, the right shard must begin where the left one ends.
 absl::Status CheckMerge(const MergePartner& left, const MergePartner& right,
-                        const MergeOrder& order);
+                        const MergeOrder& order, bool range_sets);
 
 }  // namespace txn
 

@@ -71,7 +71,7 @@ runtime::Task<absl::Status> Shard::Split(GroupPtr group, SplitOrder order) {
 runtime::Task<void> Shard::RunSplit(GroupPtr group, SplitOrder order,
                                     std::shared_ptr<Order> state) {
   const std::optional<paxos::Ballot> ballot = participant_.ballot();
-  const KeyRange given{order.at, MachineOf(group).descriptor().range.end};
+  const KeySet given = MachineOf(group).descriptor().keys.Within({order.at, ""});
   absl::StatusOr<std::string> locks =
       ballot ? participant_.Close(group, given, order.child) : paxos::NotLeader(group->id(), {});
   state->result = locks.status();
@@ -88,7 +88,7 @@ runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot
   const txn::Split split{.generation = order.generation,
                          .at = order.at,
                          .child = order.child,
-                         .floor = participant_.GuardedIn({order.at, before.range.end}),
+                         .floor = participant_.GuardedIn({order.at, before.keys.span().end}),
                          .locks = std::move(locks)};
   context_.world.experiments().Probe("txn.wait.split_entry");
   CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
@@ -99,7 +99,17 @@ runtime::Task<absl::Status> Shard::LogSplit(GroupPtr group, paxos::Ballot ballot
   CO_RETURN_IF_ERROR(CheckSplit(group->id(), result.descriptor, order));
   CO_RETURN_IF_ERROR(CheckNotStaged(group, order.at));
   co_return absl::FailedPreconditionError(
-      absl::StrCat("shard ", group->id().value(), " is being merged with its left neighbour"));
+      absl::StrCat("shard ", group->id().value(), " is being merged into another"));
+}
+
+runtime::Task<absl::Status> Shard::Divide(GroupPtr group, txn::Divide order) {
+  CO_RETURN_IF_ERROR(CheckDivide(group->id(), MachineOf(group).descriptor(), order));
+  CO_ASSIGN_OR_RETURN(const paxos::Proposed proposed,
+                      co_await group->Propose(EncodeCommand(order), runtime::Timestamp::Min()));
+  CO_ASSIGN_OR_RETURN(const CommandResult result, ResultOf(group, proposed.slot));
+  if (result.kind == CommandResult::Kind::kDone) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("shard ", group->id().value(), " has changed since the order was made"));
 }
 
 void Shard::RangeChanged(const ShardDescriptor& descriptor) {

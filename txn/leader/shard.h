@@ -43,7 +43,9 @@ class Shard final : public ShardListener {
 
   // Leader only: moves part of the keys to a new shard. Returns when the split is applied.
   runtime::Task<absl::Status> Split(GroupPtr group, SplitOrder order);
-  // Leader only: Merge() takes over the right neighbour's keys, and Offer() is the neighbour's side
+  // Leader only: adds or removes a boundary between two of the shard's ranges (SH-RANGES).
+  static runtime::Task<absl::Status> Divide(GroupPtr group, txn::Divide order);
+  // Leader only: Merge() takes over the right shard's keys, and Offer() is that shard's side
   // of the protocol (SH-MERGE). See merge_protocol.cc.
   runtime::Task<absl::Status> Merge(GroupPtr group, MergeOrder order);
   runtime::Task<absl::StatusOr<isochron::txn::OfferReply>> Offer(

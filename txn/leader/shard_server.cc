@@ -46,8 +46,8 @@ UnderWay FindUnderWay(Participant* participant, const KeyRange& range) {
     participant->outcomes().Hurry();
     return UnderWay::kCommit;
   }
-  const std::optional<KeyRange>& closed = participant->closed();
-  return closed && Overlap(*closed, range) ? UnderWay::kChangeOfOwner : UnderWay::kNothing;
+  const std::optional<KeySet>& closed = participant->closed();
+  return closed && closed->Overlaps(range) ? UnderWay::kChangeOfOwner : UnderWay::kNothing;
 }
 
 }  // namespace
@@ -81,6 +81,7 @@ class ShardServer::Core {
   Task<void> AwaitIdle();
   Task<void> Close();
   Task<absl::Status> Split(GroupId group, SplitOrder order);
+  Task<absl::Status> Divide(GroupId group, txn::Divide order);
   Task<absl::Status> Merge(GroupId group, MergeOrder order);
   Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
   Task<absl::Status> Release(GroupId group, TransactionId id, runtime::Timestamp committed);
@@ -215,8 +216,18 @@ Task<absl::Status> ShardServer::Core::Merge(GroupId group, MergeOrder order) {
                                 {.group = order.right,
                                  .shard = MachineOf(right.group).descriptor(),
                                  .members = right.group->replica().configuration()},
-                                order));
+                                order,
+                                context_.world.level().Allows(runtime::feature::kRangeSets)));
   co_return co_await left.shard->Merge(left.group, order);
+}
+
+Task<absl::Status> ShardServer::Core::Divide(GroupId group, txn::Divide order) {
+  if (!context_.world.level().Allows(runtime::feature::kRangeSets)) {
+    co_return absl::FailedPreconditionError("the cluster's level allows a shard only one range");
+  }
+  CO_ASSIGN_OR_RETURN(const Here here, Find(group.value()));
+  CO_RETURN_IF_ERROR(CheckLeads(here.group));
+  co_return co_await Shard::Divide(here.group, std::move(order));
 }
 
 Task<absl::StatusOr<LockedRows>> ShardServer::Core::Access(LockedRead read) {
@@ -527,6 +538,10 @@ Task<absl::Status> ShardServer::Split(GroupId group, SplitOrder order) {
 
 Task<absl::Status> ShardServer::Merge(GroupId group, MergeOrder order) {
   return core_->Merge(group, order);
+}
+
+Task<absl::Status> ShardServer::Divide(GroupId group, txn::Divide order) {
+  return core_->Divide(group, std::move(order));
 }
 
 void ShardServer::AddSibling(int host, ShardServer* sibling) {

@@ -81,6 +81,7 @@ class ShardServer {
   // reshaping.h and paxos/errors.h.
   runtime::Task<absl::Status> Split(storage::GroupId group, SplitOrder order);
   runtime::Task<absl::Status> Merge(storage::GroupId group, MergeOrder order);
+  runtime::Task<absl::Status> Divide(storage::GroupId group, txn::Divide order);
 
   // The server of host 0 knows the node's others, which must live as long as its gateways. All get
   // equal shares of the node's row cache.

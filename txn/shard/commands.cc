@@ -33,6 +33,7 @@ enum class Tag : char {
   kOutcomeBatch = 15,
   kStage = 16,
   kUnstage = 17,
+  kDivide = 18,
 };
 constexpr size_t kHeadBytes = 2;
 constexpr size_t kTimeBytes = 8;
@@ -232,7 +233,7 @@ std::string Encode(const Merge& merge) {
   wire::Encode(merge.id, out.mutable_id());
   out.set_generation(merge.generation);
   out.set_right(merge.right.value());
-  wire::Encode(merge.right_range, out.mutable_right_range());
+  wire::Encode(merge.right_keys, out.mutable_right_keys());
   out.set_right_generation(merge.right_generation);
   out.set_offered_at(merge.offered_at.nanoseconds());
   out.set_offered_in(merge.offered_in.value());
@@ -243,13 +244,26 @@ absl::StatusOr<ShardCommand> Decode(proto::Merge* in) {
   if (in->right() == 0 || in->generation() == 0 || in->right_generation() == 0) {
     return Bad("a merge without numbers");
   }
+  ASSIGN_OR_RETURN(KeySet keys, wire::Decode(in->right_keys()));
   return Merge{.id = wire::Decode(in->id()),
                .generation = in->generation(),
                .right = GroupId(in->right()),
-               .right_range = wire::Decode(in->right_range()),
+               .right_keys = std::move(keys),
                .right_generation = in->right_generation(),
                .offered_at = Timestamp(in->offered_at()),
                .offered_in = storage::Slot(in->offered_in())};
+}
+
+std::string Encode(const Divide& divide) {
+  proto::Divide out;
+  out.set_generation(divide.generation);
+  out.set_at(divide.at);
+  out.set_undo(divide.undo);
+  return Finish(Tag::kDivide, out);
+}
+
+absl::StatusOr<ShardCommand> Decode(proto::Divide* in) {
+  return Divide{in->generation(), std::move(*in->mutable_at()), in->undo()};
 }
 
 std::string Encode(const Close&) { return Finish(Tag::kClose, proto::Close()); }
@@ -354,6 +368,8 @@ absl::StatusOr<ShardCommand> DecodeCommand(absl::string_view bytes) {
       return ParseAndDecode<proto::Offer>(message);
     case Tag::kMerge:
       return ParseAndDecode<proto::Merge>(message);
+    case Tag::kDivide:
+      return ParseAndDecode<proto::Divide>(message);
     case Tag::kClose:
       return ParseAndDecode<proto::Close>(message);
     case Tag::kStage:

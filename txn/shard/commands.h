@@ -22,10 +22,13 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "storage/key_set.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/prepared_table.h"
 
 namespace txn {
+
+using storage::KeySet;
 
 // Lists of writes ascend by key, each key once; lists of locks ascend and do not overlap; lists of
 // groups ascend, each group once.
@@ -116,9 +119,9 @@ struct Trim {
   friend bool operator==(const Trim&, const Trim&) = default;
 };
 
-// SH-SPLIT: moves the keys from `at` on to the new shard `child`. Both shards get the next
-// generation. A transaction prepared on moved keys becomes prepared in both, and this shard
-// forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
+// SH-SPLIT: moves the keys from `at` on, in all their ranges, to the new shard `child`. Both shards
+// get the next generation. A transaction prepared on moved keys becomes prepared in both, and this
+// shard forwards its outcome to `child`. Has no effect if the generation differs (SH-FENCE).
 struct Split {
   uint64_t generation = 0;
   Key at;
@@ -130,7 +133,7 @@ struct Split {
   friend bool operator==(const Split&, const Split&) = default;
 };
 
-// SH-MERGE, phase 1: the shard offers all its keys to its left neighbour `to`, which decides. No
+// SH-MERGE, phase 1: the shard offers all its keys to the left shard `to`, which decides. No
 // writes are accepted until the Resolve, and a commit leaves this shard without keys. Has no effect
 // if the generation differs (SH-FENCE) or keys are already being transferred.
 struct Offer {
@@ -142,20 +145,31 @@ struct Offer {
   friend bool operator==(const Offer&, const Offer&) = default;
 };
 
-// SH-MERGE, the decision: the shard takes the keys that its right neighbour offered. The neighbour
+// SH-MERGE, the decision: the shard takes the keys that the right shard offered. That one
 // receives the commit like any participant. Has no effect if either shard differs from the
-// command's description (SH-FENCE).
+// command's description (SH-FENCE). The taker is called left and the giver right, wherever their
+// keys lie.
 struct Merge {
   TransactionId id;
   uint64_t generation = 0;
   GroupId right;
-  KeyRange right_range;
+  KeySet right_keys;
   uint64_t right_generation = 0;
   Timestamp offered_at = Timestamp::Min();
-  // The slot of the Offer in the neighbour's log. Its rows do not change after that slot.
+  // The slot of the Offer in the right shard's log. Its rows do not change after that slot.
   storage::Slot offered_in = {};
 
   friend bool operator==(const Merge&, const Merge&) = default;
+};
+
+// SH-RANGES: makes two ranges of the one that contains `at`. With `undo`, it makes one of the two
+// that touch there. No key changes its shard. Has no effect if the generation differs (SH-FENCE).
+struct Divide {
+  uint64_t generation = 0;
+  Key at;
+  bool undo = false;
+
+  friend bool operator==(const Divide&, const Divide&) = default;
 };
 
 // Ends the replicas of a merged shard. Has no effect while the shard still has keys or outcomes.
@@ -182,11 +196,11 @@ struct Unstage {
 };
 
 using ShardCommand = std::variant<Commit, Prepare, Decide, Abort, Resolve, OutcomeBatch, Forget,
-                                  Trim, Split, Offer, Merge, Close, Stage, Unstage>;
+                                  Trim, Split, Offer, Merge, Close, Stage, Unstage, Divide>;
 
-// A shard's key range. Every change increases the generation; 0 is not a valid generation.
+// A shard's key ranges. Every change increases the generation; 0 is not a valid generation.
 struct ShardDescriptor {
-  KeyRange range;
+  KeySet keys;
   uint64_t generation = 0;
 
   friend bool operator==(const ShardDescriptor&, const ShardDescriptor&) = default;

@@ -22,11 +22,16 @@ absl::Status NotSafeYet(storage::GroupId group, Timestamp at, Timestamp safe) {
        .safe_time = safe});
 }
 
+std::string PrintRanges(const KeySet& keys) {
+  if (keys.size() < 2) return PrintKeys(keys.span());
+  return absl::StrCat(keys.size(), " ranges among ", PrintKeys(keys.span()));
+}
+
 absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                         const ShardDescriptor& descriptor) {
   return ToStatus({.kind = Refusal::Kind::kWrongRange,
                    .why = absl::StrCat(PrintKeys(range), " does not belong to group ",
-                                       group.value(), ", which has ", PrintKeys(descriptor.range),
+                                       group.value(), ", which has ", PrintRanges(descriptor.keys),
                                        " in generation ", descriptor.generation),
                    .shard = descriptor});
 }

@@ -2,6 +2,8 @@
 #ifndef TXN_SHARD_ERRORS_H_
 #define TXN_SHARD_ERRORS_H_
 
+#include <string>
+
 #include "absl/status/status.h"
 #include "txn/shard/commands.h"
 
@@ -11,6 +13,8 @@ namespace txn {
 absl::Status NoState(storage::GroupId group);
 // UNAVAILABLE: retry here once the safe time has reached `at`. The message gives the lag.
 absl::Status NotSafeYet(storage::GroupId group, Timestamp at, Timestamp safe);
+// Describes the keys of a shard, like PrintKeys().
+std::string PrintRanges(const KeySet& keys);
 // FAILED_PRECONDITION: retry at the group that now has these keys.
 absl::Status NotInShard(storage::GroupId group, const KeyRange& range,
                         const ShardDescriptor& descriptor);

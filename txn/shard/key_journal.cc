@@ -37,23 +37,29 @@ size_t JournalBytesOf(const JournalEntry& entry) {
   return kJournalEntryBytes + entry.keys.size() + entry.ranges.size();
 }
 
+std::string ListOfRanges(const KeySet& keys) {
+  std::string list;
+  for (const KeyRange& range : keys) list += ListOfRange(range);
+  return list;
+}
+
 // Returns the entry with only what it lists within `keys`.
-JournalEntry PartOfEntry(const JournalEntry& entry, const KeyRange& keys) {
+JournalEntry PartOfEntry(const JournalEntry& entry, const KeySet& keys) {
   storage::KeyList points;
   storage::KeyList ranges;
   absl::Status read = storage::ForEachKey(entry.keys, [&](absl::string_view key) {
     if (keys.Contains(key)) points.Add(key);
   });
   read.Update(ForEachRange(entry.ranges, [&](const KeyRange& range) {
-    const KeyRange both = Intersection(range, keys);
-    if (both.empty()) return;
-    ranges.Add(both.start);
-    ranges.Add(both.end);
+    for (const KeyRange& both : keys.Within(range)) {
+      ranges.Add(both.start);
+      ranges.Add(both.end);
+    }
   }));
   return {.previous = entry.previous,
           .bound = entry.bound,
           .keys = points.bytes(),
-          .ranges = read.ok() ? ranges.bytes() : ListOfRange(keys)};
+          .ranges = read.ok() ? ranges.bytes() : ListOfRanges(keys)};
 }
 
 bool ListsNothing(const JournalEntry& entry) { return entry.keys.empty() && entry.ranges.empty(); }
@@ -143,8 +149,8 @@ void KeyJournal::Add(const storage::ApplyBatch& batch) {
   Append({.previous = bound_, .bound = batch.newest(), .keys = batch.versioned_keys()});
 }
 
-void KeyJournal::AddMerged(storage::GroupId other, const KeyRange& keys, Timestamp newest) {
-  Append({.previous = bound_, .bound = newest, .ranges = ListOfRange(keys), .merged = other});
+void KeyJournal::AddMerged(storage::GroupId other, const KeySet& keys, Timestamp newest) {
+  Append({.previous = bound_, .bound = newest, .ranges = ListOfRanges(keys), .merged = other});
 }
 
 void KeyJournal::Append(JournalEntry entry) {
@@ -187,8 +193,10 @@ void KeyJournal::Seal() {
 
 absl::Status KeyJournal::TakeOverMerged(storage::Store* store) {
   const std::shared_ptr<const JournalEntry> merge = entries_.back();
-  KeyRange gained;
-  RETURN_IF_ERROR(ForEachRange(merge->ranges, [&gained](const KeyRange& one) { gained = one; }));
+  std::vector<KeyRange> listed;
+  RETURN_IF_ERROR(
+      ForEachRange(merge->ranges, [&listed](const KeyRange& one) { listed.push_back(one); }));
+  const KeySet gained = KeySet::Of(std::move(listed));
   KeyJournal other(*merge->merged);
   RETURN_IF_ERROR(other.Restore(store, merge->bound));
   JournalReader theirs = other.ReaderAfter(Timestamp::Min());
@@ -315,7 +323,7 @@ void KeyJournal::HandOn(storage::Store* store, paxos::Birth* child) const {
   }
   Stored theirs{.bound = all.start()};
   for (const auto& entry : all.entries()) {
-    JournalEntry part = PartOfEntry(*entry, child->range);
+    JournalEntry part = PartOfEntry(*entry, child->keys);
     part.previous = theirs.bound;
     if (!ListsNothing(part)) theirs.Put(child->group, part, &child->state);
   }

@@ -42,7 +42,7 @@ class KeyJournal {
   void Add(const storage::ApplyBatch& batch);
   // A merge has brought `keys` from the shard `other`, with versions up to `newest`. The next call
   // must be Checkpoint(), while the store has a checkpoint of `other` that covers all its writes.
-  void AddMerged(storage::GroupId other, const storage::KeyRange& keys, runtime::Timestamp newest);
+  void AddMerged(storage::GroupId other, const storage::KeySet& keys, runtime::Timestamp newest);
   // Gives the child of a split the entries for its keys.
   void HandOn(storage::Store* store, paxos::Birth* child) const;
   // Stores the new entries, and joins or deletes the old ones.

@@ -110,7 +110,7 @@ void Encode(const Refusal& refusal, isochron::txn::Refusal* out) {
   out->set_still_waits(refusal.still_waits);
   out->set_deadlock(refusal.deadlock);
   if (refusal.shard.generation != 0) {
-    wire::Encode(refusal.shard.range, out->mutable_range());
+    wire::Encode(refusal.shard.keys, out->mutable_keys());
     out->set_generation(refusal.shard.generation);
   }
   if (refusal.safe_time != runtime::Timestamp::Min()) {
@@ -122,7 +122,8 @@ Refusal Decode(const isochron::txn::Refusal& in) {
   Refusal refusal{
       .kind = KindOf(in.kind()), .why = in.why(), .leader = runtime::NodeId(in.leader())};
   if (in.generation() != 0) {
-    refusal.shard = {.range = wire::Decode(in.range()), .generation = in.generation()};
+    refusal.shard = {.keys = wire::Decode(in.keys()).value_or(KeySet::None()),
+                     .generation = in.generation()};
   }
   refusal.locks_lost = in.locks_lost();
   refusal.installing = in.installing();

@@ -28,7 +28,7 @@ struct Refusal {
     kNotLeader,   // Ask `leader`, or any other member if it is 0.
     kNotNow,      // Retry at the same node soon.
     kOverloaded,  // A limit was reached. Back off before any retry.
-    kWrongRange,  // The caller's map is stale. `shard` has the current range.
+    kWrongRange,  // The caller's map is stale. `shard` has the current keys.
     kAborted,     // The transaction lost its locks here, or can never commit (TX-WHY).
     kNotSafeYet,  // This replica cannot answer yet: it is safe up to `safe_time`.
     kTooOld,      // The requested versions or outcome are no longer kept.

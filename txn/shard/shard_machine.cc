@@ -17,9 +17,6 @@ using runtime::Task;
 
 namespace {
 
-// Returns an empty range, for a replica that does not know its keys yet.
-KeyRange NoKeys() { return {Key(1, '\0'), Key(1, '\0')}; }
-
 // The Trim mark advances in steps of at least 1 / kTrimSteps of the outcome retention.
 constexpr int kTrimSteps = 16;
 
@@ -111,24 +108,24 @@ absl::StatusOr<ShardRead> ShardMachine::NewLockedRead(std::vector<KeyRange> rang
 absl::Status ShardMachine::CheckInShard(const std::vector<KeyRange>& ranges) const {
   if (store_ == nullptr || !has_rows_) return NoState(group_);
   for (const KeyRange& range : ranges) {
-    if (!descriptor_.range.Contains(range)) return NotInShard(group_, range, descriptor_);
+    if (!descriptor_.keys.Contains(range)) return NotInShard(group_, range, descriptor_);
   }
   return absl::OkStatus();
 }
 
 // --- paxos::StateMachine ---
 
-storage::KeyRange ShardMachine::range() const {
-  return state_.descriptor().generation == 0 ? NoKeys() : state_.rows();
+KeySet ShardMachine::keys() const {
+  return state_.descriptor().generation == 0 ? KeySet::None() : state_.rows();
 }
 
 bool ShardMachine::HasRowsOfOthers() const {
-  return descriptor_.range.empty() && !state_.rows().empty();
+  return descriptor_.keys.empty() && !state_.rows().empty();
 }
 
-// SH-MERGE: replicas must stay on the nodes where the neighbour expects the offered rows.
+// SH-MERGE: replicas must stay on the nodes where the left shard expects the offered rows.
 bool ShardMachine::MembersMayChange() const {
-  return !prepared_.offers_keys() && !descriptor_.range.empty();
+  return !prepared_.offers_keys() && !descriptor_.keys.empty();
 }
 
 Timestamp ShardMachine::horizon() const {
@@ -201,8 +198,8 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
     }
     if (const auto takeover = state_.TakeTakeover()) {
       takeovers_.push_back(*takeover);
-      // A merge is applied alone, so the published range still ends where the new keys begin.
-      const KeyRange gained{descriptor_.range.end, state_.descriptor().range.end};
+      // A merge is applied alone, so the published descriptor still lacks the new keys.
+      const KeySet gained = state_.descriptor().keys.Without(descriptor_.keys);
       journal_.AddMerged(takeover->group, gained, one.timestamp);
     }
   }
@@ -278,7 +275,7 @@ void ShardMachine::ShowRows(const Ended& change) {
 
 void ShardMachine::ShowDescriptor() {
   closed_ = state_.closed();
-  has_rows_ = state_.rows().Contains(state_.descriptor().range);
+  has_rows_ = state_.rows().ContainsAll(state_.descriptor().keys);
   if (descriptor_ == state_.descriptor()) return;
   descriptor_ = state_.descriptor();
   load_.Restart();

@@ -122,7 +122,7 @@ class ShardMachine final : public paxos::StateMachine {
   std::optional<Trim> TrimDue() const;
   // Whether the leader should propose a Close for this merged shard.
   bool CloseDue() const {
-    return store_ != nullptr && !closed_ && descriptor_.range.empty() && state_.MayClose();
+    return store_ != nullptr && !closed_ && descriptor_.keys.empty() && state_.MayClose();
   }
 
   // --- Reads ---
@@ -167,7 +167,7 @@ class ShardMachine final : public paxos::StateMachine {
 
   // --- paxos::StateMachine ---
 
-  storage::KeyRange range() const override;
+  KeySet keys() const override;
   Timestamp horizon() const override;
   runtime::Task<absl::Status> Restored(storage::Store* store, storage::Slot applied,
                                        Timestamp timestamp) override;

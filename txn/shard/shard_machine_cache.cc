@@ -30,7 +30,7 @@ bool ShardMachine::MayReadCache(Timestamp at) {
 }
 
 bool ShardMachine::GetCached(const Key& key, Timestamp at, std::optional<storage::Cell>* row) {
-  if (!MayReadCache(at) || !descriptor_.range.Contains(key) || !cache_.Get(key, at, row)) {
+  if (!MayReadCache(at) || !descriptor_.keys.Contains(key) || !cache_.Get(key, at, row)) {
     return false;
   }
   if (options_.checks_cache) {
@@ -42,7 +42,7 @@ bool ShardMachine::GetCached(const Key& key, Timestamp at, std::optional<storage
 }
 
 std::optional<storage::ScanResult> ShardMachine::ScanCached(const storage::ScanRequest& request) {
-  if (!MayReadCache(request.at) || !descriptor_.range.Contains(request.range)) return std::nullopt;
+  if (!MayReadCache(request.at) || !descriptor_.keys.Contains(request.range)) return std::nullopt;
   std::optional<storage::ScanResult> result = cache_.Scan(request);
   if (result && options_.checks_cache) {
     const KeyRange part = ScannedPart(request, result->rest);

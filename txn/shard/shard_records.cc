@@ -54,7 +54,7 @@ absl::StatusOr<TransactionId> IdOfKey(absl::string_view key) {
 
 std::string EncodeShardMeta(const ShardMeta& meta) {
   proto::ShardRecord out;
-  wire::Encode(meta.descriptor.range, out.mutable_range());
+  wire::Encode(meta.descriptor.keys, out.mutable_keys());
   out.set_generation(meta.descriptor.generation);
   out.set_forgotten_before(meta.marks.forgotten_before.nanoseconds());
   wire::Encode(meta.marks.swept_before, out.mutable_swept_before());
@@ -67,7 +67,8 @@ std::string EncodeShardMeta(const ShardMeta& meta) {
 absl::StatusOr<ShardMeta> DecodeShardMeta(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const proto::ShardRecord in, wire::Parse<proto::ShardRecord>(bytes));
   ShardMeta meta;
-  meta.descriptor = {wire::Decode(in.range()), in.generation()};
+  ASSIGN_OR_RETURN(meta.descriptor.keys, wire::Decode(in.keys()));
+  meta.descriptor.generation = in.generation();
   if (meta.descriptor.generation == 0) return wire::Bad("a shard without a generation");
   meta.marks = {.forgotten_before = Timestamp(in.forgotten_before()),
                 .swept_before = wire::Decode(in.swept_before()),

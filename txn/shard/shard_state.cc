@@ -69,7 +69,7 @@ ShardState::ShardState(storage::GroupId group, ShardDescriptor founding, size_t 
     : group_(group),
       founding_(std::move(founding)),
       descriptor_(founding_),
-      rows_(founding_.range),
+      rows_(founding_.keys),
       outcomes_(recent_outcomes_max) {}
 
 absl::Status ShardState::Restore(storage::Store* store) {
@@ -87,10 +87,10 @@ absl::Status ShardState::Restore(storage::Store* store) {
   stored_meta_.reset();
   ASSIGN_OR_RETURN(const std::optional<std::string> bytes, read.State(kShardMetaKey));
   ASSIGN_OR_RETURN(const std::optional<std::string> applied, read.Applied());
-  rows_ = founding_.range;
+  rows_ = founding_.keys;
   if (applied) {
     ASSIGN_OR_RETURN(paxos::AppliedState state, paxos::DecodeAppliedState(*applied));
-    rows_ = std::move(state.range);
+    rows_ = std::move(state.keys);
   }
   ShardMeta meta{.descriptor = founding_, .marks = {}};
   if (bytes) {
@@ -210,7 +210,7 @@ absl::StatusOr<CommandResult> ShardState::Apply(Commit* commit, Timestamp t) {
 absl::StatusOr<CommandResult> ShardState::Apply(Prepare* prepare, Timestamp t) {
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(prepare->id));
   if (known) return *known;
-  const auto holds = [this](const KeyRange& lock) { return descriptor_.range.Contains(lock); };
+  const auto holds = [this](const KeyRange& lock) { return descriptor_.keys.Contains(lock); };
   if (!InRange(prepare->writes) || !std::ranges::all_of(prepare->locks, holds)) {
     return WrongRange();
   }
@@ -338,8 +338,8 @@ absl::StatusOr<std::optional<Outcome>> ShardState::Find(const TransactionId& id)
 }
 
 bool ShardState::InRange(const std::vector<Write>& writes) const {
-  return writes.empty() || (descriptor_.range.Contains(writes.front().key) &&
-                            descriptor_.range.Contains(writes.back().key) && !offers_keys_);
+  const auto is_own = [this](const Write& write) { return descriptor_.keys.Contains(write.key); };
+  return writes.empty() || (!offers_keys_ && std::ranges::all_of(writes, is_own));
 }
 
 CommandResult ShardState::WrongRange() const {

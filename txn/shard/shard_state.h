@@ -18,7 +18,7 @@
 // Invariants:  (1) An outcome never changes (TX-ONCE), and a forgotten transaction gets no new one.
 //              (2) Only a Decide or Resolve ends a prepared transaction (TX-2PC). (3) Rows are
 //              written once, at the commit timestamp. (4) No commit is above `valid_through`
-//              (TX-READ-GUARD) or outside the shard's range. (5) The state after a slot depends
+//              (TX-READ-GUARD) or outside the shard's keys. (5) The state after a slot depends
 //              only on the commands up to it: changes since the checkpoint override the store.
 // Fatal:       the process stops if a commit arrives for a transaction that this group never
 //              prepared, has aborted, or committed at another timestamp. Data is already lost then.
@@ -89,7 +89,7 @@ using ShardChange = std::variant<BecamePrepared, Parted, Ended, Installed>;
 class ShardState {
  public:
   // `founding` is the group's initial descriptor, used until the store has one. A replica that
-  // joins later passes generation 0, and takes the range from the store's applied state.
+  // joins later passes generation 0, and takes the keys from the store's applied state.
   ShardState(storage::GroupId group, ShardDescriptor founding, size_t recent_outcomes_max);
   ShardState(const ShardState&) = delete;
   ShardState& operator=(const ShardState&) = delete;
@@ -120,9 +120,9 @@ class ShardState {
   // --- Queries, which include the batch in progress ---
 
   const ShardDescriptor& descriptor() const { return descriptor_; }
-  // The range of rows that this replica stores. A merged shard keeps its rows until the neighbour's
+  // The keys whose rows this replica stores. A merged shard keeps its rows until the left shard's
   // replica on this node takes them (SH-MERGE).
-  const KeyRange& rows() const { return rows_; }
+  const KeySet& rows() const { return rows_; }
   // A merged shard may close once it has no keys and all its outcomes are forgotten (SH-MERGE).
   bool MayClose() const;
   bool closed() const { return closed_; }
@@ -147,6 +147,7 @@ class ShardState {
   absl::StatusOr<CommandResult> Apply(Forget* forget, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Trim* trim, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Split* split, Timestamp t);
+  absl::StatusOr<CommandResult> Apply(Divide* divide, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Offer* offer, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Merge* merge, Timestamp t);
   absl::StatusOr<CommandResult> Apply(Close* close, Timestamp t);
@@ -158,7 +159,7 @@ class ShardState {
   absl::StatusOr<std::optional<CommandResult>> Known(const TransactionId& id);
   absl::StatusOr<bool> HaveCommitted(const std::vector<TransactionId>& ids);
   bool InRange(const std::vector<Write>& writes) const;
-  // Empties the shard's range when its merge offer commits.
+  // Leaves the shard without keys when its merge offer commits.
   void GiveKeysAway();
   // Whether locks that were granted in that generation still hold.
   bool IsOf(uint64_t generation) const {
@@ -184,7 +185,7 @@ class ShardState {
   storage::StoreEpoch epoch_;  // The store's epoch at the last Restore().
 
   ShardDescriptor descriptor_;
-  KeyRange rows_;
+  KeySet rows_;
   bool closed_ = false;
   std::map<TransactionId, PreparedTable::Entry> prepared_;
   // Whether a merge offer is prepared, which blocks all writes (SH-MERGE).

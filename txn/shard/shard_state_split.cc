@@ -1,5 +1,7 @@
-// The Split command, which moves part of a shard's keys to a new shard (SH-SPLIT).
+// The Split command, which moves part of a shard's keys to a new shard (SH-SPLIT), and the Divide
+// command, which changes the boundaries within a shard (SH-RANGES).
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "txn/shard/shard_records.h"
@@ -8,14 +10,13 @@
 namespace txn {
 namespace {
 
-// Returns a copy of `prepared` with its writes and locks restricted to `range`.
-PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeyRange& range) {
+// Returns a copy of `prepared` with its writes and locks restricted to `keys`.
+PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeySet& keys) {
   PreparedTransaction part = prepared;
-  std::erase_if(part.writes, [&range](const Write& write) { return !range.Contains(write.key); });
+  std::erase_if(part.writes, [&keys](const Write& write) { return !keys.Contains(write.key); });
   part.locks.clear();
   for (const KeyRange& lock : prepared.locks) {
-    const KeyRange both = Intersection(lock, range);
-    if (!both.empty()) part.locks.push_back(both);
+    for (const KeyRange& both : keys.Within(lock)) part.locks.push_back(both);
   }
   return part;
 }
@@ -24,15 +25,15 @@ PreparedTransaction PartIn(const PreparedTransaction& prepared, const KeyRange& 
 
 absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
   // SH-FENCE: a stale or invalid split has no effect.
-  const KeyRange before = descriptor_.range;
-  if (split->generation != descriptor_.generation || split->at == before.start ||
-      !before.Contains(split->at) || offers_keys_) {
+  const ShardDescriptor given{descriptor_.keys.Within({split->at, ""}), descriptor_.generation + 1};
+  KeySet kept = descriptor_.keys.Without({split->at, ""});
+  if (split->generation != descriptor_.generation || given.keys.empty() || kept.empty() ||
+      offers_keys_) {
     return WrongRange();
   }
   if (HasStagedFrom(split->at)) return WrongRange();
-  descriptor_ = {{before.start, split->at}, descriptor_.generation + 1};
-  rows_ = descriptor_.range;
-  const ShardDescriptor given{{split->at, before.end}, descriptor_.generation};
+  descriptor_ = {std::move(kept), given.generation};
+  rows_ = descriptor_.keys;
   storage::ApplyBatch state(batch_->epoch());
   // The child inherits no outcomes: a repeated request names its group, so it still comes to this
   // shard (TX-ONCE).
@@ -41,13 +42,13 @@ absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
       EncodeShardMeta({.descriptor = given, .marks = {}, .repaired_through = repaired_through_}));
   if (!split->locks.empty()) state.PutState(split->child, kSplitLocksKey, split->locks);
   for (auto& [id, prepared] : prepared_) {
-    PreparedTransaction theirs = PartIn(*prepared, given.range);
+    PreparedTransaction theirs = PartIn(*prepared, given.keys);
     if (theirs.writes.empty() && theirs.locks.empty()) continue;
     // TX-2PC: the coordinator knows only this shard, which forwards the outcome to the child.
     theirs.coordinator = group_;
     theirs.participants.clear();
     state.PutState(split->child, PreparedKey(id), EncodePrepared(theirs));
-    PreparedTransaction rest = PartIn(*prepared, descriptor_.range);
+    PreparedTransaction rest = PartIn(*prepared, descriptor_.keys);
     rest.participants.insert(std::ranges::upper_bound(rest.participants, split->child),
                              split->child);
     prepared = std::make_shared<const PreparedTransaction>(std::move(rest));
@@ -57,8 +58,19 @@ absl::StatusOr<CommandResult> ShardState::Apply(Split* split, Timestamp t) {
                         .slot = {},
                         .timestamp = t,
                         .floor = std::max(t, split->floor),
-                        .range = given.range,
+                        .keys = given.keys,
                         .state = std::move(state)};
+  return CommandResult{.descriptor = descriptor_};
+}
+
+absl::StatusOr<CommandResult> ShardState::Apply(Divide* divide, Timestamp) {
+  const KeySet& before = descriptor_.keys;
+  std::optional<KeySet> keys =
+      divide->undo ? before.UnitedAt(divide->at) : before.DividedAt(divide->at);
+  // SH-FENCE. An offer has named the ranges as they are.
+  if (divide->generation != descriptor_.generation || !keys || offers_keys_) return WrongRange();
+  descriptor_ = {*std::move(keys), descriptor_.generation + 1};
+  rows_ = descriptor_.keys;
   return CommandResult{.descriptor = descriptor_};
 }
 

@@ -14,8 +14,8 @@ absl::StatusOr<CommandResult> ShardState::Apply(Stage* stage, Timestamp) {
   if (known) return *known;
   ASSIGN_OR_RETURN(const std::vector<PartRecord> records, DecodePart(stage->part));
   const auto [first, last] = std::ranges::minmax(records, {}, &PartRecord::key);
-  const KeyRange& range = descriptor_.range;
-  if (offers_keys_ || !range.Contains(first.key) || !range.Contains(last.key)) return WrongRange();
+  const KeyRange span{Key(first.key), storage::KeyAfter(last.key)};
+  if (offers_keys_ || !descriptor_.keys.Contains(span)) return WrongRange();
   Key last_key(last.key);
   ASSIGN_OR_RETURN(storage::View* const read, view());
   RETURN_IF_ERROR(

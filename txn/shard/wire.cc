@@ -64,6 +64,16 @@ void Encode(const KeyRange& range, proto::KeyRange* out) {
 
 KeyRange Decode(const proto::KeyRange& in) { return {in.start(), in.end()}; }
 
+void Encode(const KeySet& keys, proto::KeySet* out) {
+  out->set_start(keys.span().start);
+  out->set_end(keys.span().end);
+  out->set_inner(keys.EncodeInner());
+}
+
+absl::StatusOr<KeySet> Decode(const proto::KeySet& in) {
+  return KeySet::Decode({in.start(), in.end()}, in.inner());
+}
+
 void Encode(const Outcome& outcome, proto::Outcome* out) {
   if (outcome.committed) {
     out->set_committed(outcome.committed->nanoseconds());

@@ -49,6 +49,8 @@ void Encode(const Age& age, proto::Age* out);
 Age Decode(const proto::Age& in);
 void Encode(const KeyRange& range, proto::KeyRange* out);
 KeyRange Decode(const proto::KeyRange& in);
+void Encode(const KeySet& keys, proto::KeySet* out);
+absl::StatusOr<KeySet> Decode(const proto::KeySet& in);
 void Encode(const Outcome& outcome, proto::Outcome* out);
 Outcome Decode(const proto::Outcome& in);
 void Encode(const std::vector<GroupId>& groups, Groups* out);

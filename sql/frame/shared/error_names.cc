@@ -49,6 +49,27 @@ bool IsFromSql(const absl::Status& error) {
   return found;
 }
 
+// Names the tables of the first few ranges of a shard. `shard` spans them all.
+std::string NameTablesOf(const txn::ShardLocation& shard, const Catalog& catalog,
+                         const txn::ShardMap& map) {
+  constexpr size_t kRangesMax = 3;
+  std::vector<storage::KeyRange> own;
+  for (storage::KeyRange& range : txn::CutAtShards(map, {shard.range})) {
+    const std::optional<txn::ShardLocation> owner = map.Find(range.start);
+    if (!owner || owner->group != shard.group) continue;
+    if (!own.empty() && own.back().end == range.start) {
+      own.back().end = std::move(range.end);
+    } else {
+      own.push_back(std::move(range));
+    }
+  }
+  if (own.size() < 2) return NameTablesIn(catalog, shard.range);
+  std::string names = NameTablesIn(catalog, own.front());
+  for (size_t i = 1; i < std::min(own.size(), kRangesMax); ++i)
+    absl::StrAppend(&names, ", ", NameTablesIn(catalog, own[i]));
+  return own.size() > kRangesMax ? names + ", and more" : names;
+}
+
 // Adds the tables of each shard after its first mention. Raw keys are in double quotes.
 std::string NameShardsIn(absl::string_view sentence, const Catalog& catalog,
                          const txn::ShardMap& map) {
@@ -63,7 +84,7 @@ std::string NameShardsIn(absl::string_view sentence, const Catalog& catalog,
         !absl::SimpleAtoi(words[i].substr(0, digits), &number) || !named.insert(number).second)
       continue;
     if (const std::optional<txn::ShardLocation> shard = map.FindGroup(storage::GroupId(number)))
-      words[i].insert(digits, absl::StrCat(" (", NameTablesIn(catalog, shard->range), ")"));
+      words[i].insert(digits, absl::StrCat(" (", NameTablesOf(*shard, catalog, map), ")"));
   }
   return absl::StrJoin(words, " ");
 }
