@@ -3,7 +3,7 @@ add_floor(
   SOURCES cancel_scope.cc check.cc event.cc executor.cc format.cc
           host_table.cc log.cc metrics.cc random.cc
           task_scope.cc unsynced_logs.cc relay/envelope.cc relay/relay_network.cc relay/routes.cc
-          interrupt.cc release.cc cluster_level.cc geography.cc heap_limit.cc
+          interrupt.cc release.cc cluster_level.cc geography.cc heap_limit.cc recycled.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable
            Boost::headers leveldb::leveldb prometheus-cpp::core)
 

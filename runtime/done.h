@@ -1,0 +1,28 @@
+// Done(): the task of a function that may wait, for a call that did not have to.
+//
+//   Task<absl::Status> Flush() { return buffer_.empty() ? Done() : Send(); }
+//
+// Such a function works when it is called, not when its task is awaited. Await the task at once.
+#ifndef RUNTIME_DONE_H_
+#define RUNTIME_DONE_H_
+
+#include <utility>
+
+#include "absl/status/status.h"
+#include "runtime/task.h"
+
+namespace runtime {
+
+namespace internal {
+inline Task<absl::Status> FailWith(absl::Status error) { co_return error; }
+}  // namespace internal
+
+inline Task<absl::Status> Done() { co_return absl::OkStatus(); }
+
+inline Task<absl::Status> Done(absl::Status status) {
+  return status.ok() ? Done() : internal::FailWith(std::move(status));
+}
+
+}  // namespace runtime
+
+#endif  // RUNTIME_DONE_H_
