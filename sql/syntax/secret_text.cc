@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -44,6 +45,21 @@ size_t BytesBeforeConnectionString(absl::string_view text) {
   return text.size();
 }
 
+// Each statement is searched for secrets. This test is much faster, because the compiler makes it
+// compare many bytes at once. It looks for a rare pair of letters from each word that announces a
+// secret: pasSWord, bacKUp, suBScription and start_stanDBy.
+bool MayAnnounceSecret(absl::string_view text) {
+  uint8_t pairs = 0;
+  for (size_t i = 1; i < text.size(); ++i) {
+    const auto is_pair = [a = text.data()[i - 1] | 0x20, b = text.data()[i] | 0x20](char x,
+                                                                                    char y) {
+      return static_cast<uint8_t>(static_cast<uint8_t>((a ^ x) | (b ^ y)) == 0);
+    };
+    pairs |= is_pair('s', 'w') | is_pair('k', 'u') | is_pair('b', 's') | is_pair('d', 'b');
+  }
+  return pairs != 0;
+}
+
 }  // namespace
 
 bool IsSecretSetting(absl::string_view name) {
@@ -57,6 +73,7 @@ std::string ValueUnlessSecret(absl::string_view name, absl::string_view value) {
 
 size_t BytesBeforeSecret(absl::string_view text) {
   constexpr absl::string_view kPassword = "password";
+  if (!MayAnnounceSecret(text)) return text.size();
   text = text.substr(0, BytesBeforeConnectionString(text));
   bool names_backup = false;
   for (size_t i = 0; i < text.size(); ++i) {

@@ -70,7 +70,14 @@ absl::Status CheckText(absl::string_view text) {
 }
 
 size_t CharactersOf(absl::string_view text) {
-  return text.size() - std::count_if(text.begin(), text.end(), Continues);
+  constexpr uint64_t kLowBits = 0x0101010101010101;
+  size_t characters = text.size();
+  for (uint64_t word = 0; text.size() >= sizeof(word); text.remove_prefix(sizeof(word))) {
+    std::memcpy(&word, text.data(), sizeof(word));
+    // A byte continues a character if it starts with the bits 10. The product adds up the bytes.
+    characters -= ((word >> 7) & ~(word >> 6) & kLowBits) * kLowBits >> 56;
+  }
+  return characters - std::count_if(text.begin(), text.end(), Continues);
 }
 
 size_t OffsetOf(absl::string_view text, size_t index) {

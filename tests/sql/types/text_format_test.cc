@@ -249,6 +249,7 @@ TEST(Utf8Test, RefusesInvalidSequences) {
 
 TEST(Utf8Test, CountsCharacters) {
   EXPECT_EQ(CharactersOf("aä€😀"), 4u);
+  EXPECT_EQ(CharactersOf("😀😀😀aä€😀 and some ASCII €€€"), 26u);
   EXPECT_EQ(OffsetOf("aä€😀", 2), 3u);
   EXPECT_EQ(OffsetOf("aä€😀", 4), 10u);
   EXPECT_EQ(OffsetOf("aä€😀", 5), 10u);
