@@ -37,8 +37,8 @@ class JsonResults final : public sql::ResultSink {
   explicit JsonResults(const sql::Session* session) : session_(*session) {}
   json Take() { return std::move(results_); }
 
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
-    columns_ = std::move(columns);
+  Task<absl::Status> Columns(sql::ResultColumns columns) override {
+    columns_ = *columns;
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<sql::Row> rows) override {

@@ -64,7 +64,7 @@ class StreamSink final : public sql::ResultSink {
     co_return sql::changes::StatusUpdate(line_.subscriber->position());
   }
 
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn>) override { return Ignore(); }
+  Task<absl::Status> Columns(sql::ResultColumns) override { return Ignore(); }
   Task<absl::Status> Rows(std::vector<sql::Row>) override { return Ignore(); }
   Task<absl::Status> Complete(std::string) override { return Ignore(); }
   Task<absl::Status> BeginCopyIn(CopyFormat) override { return Ignore(); }

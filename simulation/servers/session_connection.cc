@@ -44,8 +44,8 @@ class ResultKeeper final : public sql::ResultSink {
 
   std::vector<SqlResult> Take() { return std::move(results_); }
 
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
-    columns_ = std::move(columns);
+  Task<absl::Status> Columns(sql::ResultColumns columns) override {
+    columns_ = *columns;
     for (const sql::OutputColumn& column : columns_)
       result_.columns.push_back({column.name, SameKind(column.type, sql::kBooleanType)});
     co_return absl::OkStatus();

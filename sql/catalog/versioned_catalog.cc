@@ -105,6 +105,9 @@ class VersionedCatalog::Core {
   std::shared_ptr<const Catalog> LastKnown();
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
+  std::optional<CatalogLease> NewestAtOnce() {
+    return lease_->state().announced ? std::nullopt : Leased();
+  }
   Task<absl::StatusOr<CatalogLease>> ReadNewest();
   Task<absl::StatusOr<std::optional<LegacyRows>>> NewestLegacyRows(std::optional<std::string> role);
   ChangeAnnouncer& announcer() { return announcer_; }
@@ -393,6 +396,7 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::AtOrKept(Timestamp timestam
 }
 std::shared_ptr<const Catalog> VersionedCatalog::LastKnown() { return core_->LastKnown(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
+std::optional<CatalogLease> VersionedCatalog::NewestAtOnce() { return core_->NewestAtOnce(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_->ReadNewest(); }
 std::optional<CommitLease> VersionedCatalog::LeaseCommit(const LoopLease::ObjectIds& objects) {
   return core_->LeaseCommit(objects);

@@ -85,6 +85,8 @@ class VersionedCatalog {
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   // Returns a catalog with all changes that were acknowledged before the call.
   runtime::Task<absl::StatusOr<CatalogLease>> Newest();
+  // Returns the same if that needs no wait.
+  std::optional<CatalogLease> NewestAtOnce();
   // Like Newest(), but `through` is a timestamp for a strong snapshot, and no change can revoke it.
   runtime::Task<absl::StatusOr<CatalogLease>> ReadNewest();
   runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>> At(runtime::Timestamp timestamp);

@@ -43,7 +43,7 @@ Task<absl::Status> SendOneRow(std::vector<std::string> names, Row row, ResultSin
     const bool is_number = row[columns.size()].kind() == Datum::Kind::kInteger;
     columns.push_back({std::move(name), is_number ? Type{TypeId::kInteger} : kTextType});
   }
-  CO_RETURN_IF_ERROR(co_await sink->Columns(std::move(columns)));
+  CO_RETURN_IF_ERROR(co_await sink->Columns(ShareColumns(std::move(columns))));
   co_return co_await sink->Rows({std::move(row)});
 }
 

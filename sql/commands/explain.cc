@@ -191,7 +191,7 @@ Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
   std::vector<Row> rows;
   rows.reserve(result.lines.size());
   for (std::string& line : result.lines) rows.push_back({Datum(std::move(line))});
-  CO_RETURN_IF_ERROR(co_await sink->Columns(ExplainColumns(explain)));
+  CO_RETURN_IF_ERROR(co_await sink->Columns(ShareColumns(ExplainColumns(explain))));
   CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
   co_return co_await sink->Complete("EXPLAIN");
 }

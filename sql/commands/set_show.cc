@@ -118,7 +118,7 @@ Task<absl::Status> RunShow(Frame* frame, ResultSink* sink) {
   } else {
     rows.push_back({Datum(*frame->Setting(name))});
   }
-  CO_RETURN_IF_ERROR(co_await sink->Columns(std::move(columns)));
+  CO_RETURN_IF_ERROR(co_await sink->Columns(ShareColumns(std::move(columns))));
   CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(rows)));
   co_return co_await sink->Complete("SHOW");
 }

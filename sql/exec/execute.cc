@@ -35,6 +35,7 @@ class MeasuredCursor final : public Cursor {
     if (batch.ok()) CountFigure(context_, &StepFigures::rows, batch->size());
     co_return batch;
   }
+  bool ended() const override { return begun_ && step_->ended(); }
   void Expect(size_t rows) override { step_->Expect(rows); }
   void ExpectMatches(const JoinFilter& filter) override { step_->ExpectMatches(filter); }
   void ExpectTop(const TopRows& top) override { step_->ExpectTop(top); }
@@ -86,6 +87,9 @@ class StatementCursor final : public Cursor {
       if (!Matches(row)) co_return InternalError("a result row does not match its columns");
     }
     co_return batch;
+  }
+  bool ended() const override {
+    return statement_.changes_rows ? results_ && next_ == results_->size() : input_->ended();
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
   bool Alternate() override { return !statement_.changes_rows && input_->Alternate(); }

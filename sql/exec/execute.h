@@ -21,6 +21,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/exec/row_access.h"
 #include "sql/exec/spill/batch_meter.h"
@@ -42,10 +43,12 @@ struct TransitionTables;  // Defined in trigger_call.h.
 struct JoinFilter;        // Defined in scan_hints.h.
 struct TopRows;
 
-class Cursor {
+class Cursor : public runtime::Recycled {
  public:
   virtual ~Cursor() = default;
   virtual runtime::Task<absl::StatusOr<Batch>> Next() = 0;
+  // If this is true, Next() would only return the empty batch, and the caller may leave it out.
+  virtual bool ended() const { return false; }
   // Hints how many rows the caller will need, to limit read-ahead. Call it before the first Next().
   // The caller may still fetch more rows.
   virtual void Expect(size_t /*rows*/) {}

@@ -129,11 +129,12 @@ class HashedScanCursor final : public Cursor {
 }  // namespace
 
 Task<absl::Status> StoreAll(Cursor* input, RowStore* rows) {
-  for (;;) {
+  while (!input->ended()) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input->Next());
-    if (batch.empty()) co_return absl::OkStatus();
+    if (batch.empty()) break;
     for (Row& row : batch) CO_RETURN_IF_ERROR(rows->Add(std::move(row)));
   }
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<Batch>> MaterializedQuery::Read(size_t first) {

@@ -3,6 +3,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/container/inlined_vector.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
@@ -40,6 +41,7 @@ class ProjectCursor final : public Cursor {
                 ExecutionContext* context);
 
   Task<absl::StatusOr<Batch>> Next() override;
+  bool ended() const override { return ended_ || (next_ == rest_.size() && input_->ended()); }
   void Expect(size_t rows) override {
     // Subqueries and calls that wait should not run for rows that the caller does not need.
     if (waits_) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
@@ -71,9 +73,9 @@ class ProjectCursor final : public Cursor {
   const bool appends_;
   const CursorPtr input_;
   const ExecutionContext& context_;
-  std::vector<Column> columns_;
-  std::vector<size_t> computed_;  // The positions of the other expressions.
-  bool keeps_all_ = true;         // The output is a prefix of the input row, or all of it.
+  absl::InlinedVector<Column, 6> columns_;
+  absl::InlinedVector<size_t, 4> computed_;  // The positions of the other expressions.
+  bool keeps_all_ = true;  // The output is a prefix of the input row, or all of it.
   bool waits_ = false;
   bool has_effects_ = false;
   bool gathers_ = false;  // The input returns single rows, which this step joins into batches.

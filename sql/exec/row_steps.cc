@@ -61,6 +61,7 @@ class ValuesCursor final : public Cursor {
     }
     co_return batch;
   }
+  bool ended() const override { return next_ == plan_.rows.size(); }
   bool Alternate() override {
     // A stable call may read a setting that the trigger of an earlier row changes.
     const auto is_ordered = [this](const ExpressionPtr& value) {
@@ -113,6 +114,7 @@ class FilterCursor final : public Cursor {
     }
     co_return kept;
   }
+  bool ended() const override { return next_ == rows_.size() && input_->ended(); }
   void Expect(size_t rows) override {
     if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
     ahead_.Expect(rows);
@@ -168,6 +170,9 @@ class LimitCursor final : public Cursor {
     left_ = 0;
     last_keys_.clear();
     co_return Batch();
+  }
+  bool ended() const override {
+    return begun_ && ((left_ == 0 && last_keys_.empty()) || input_->ended());
   }
   void Expect(size_t rows) override { expected_ = rows; }
   bool Alternate() override { return input_->Alternate(); }

@@ -31,6 +31,7 @@ class SortCursor final : public Cursor {
     }
     co_return Guarded([&] { return sorter_.TakeBatch(plan_.input->output.size()); });
   }
+  bool ended() const override { return sorted_ && sorter_.remaining() == 0; }
 
  private:
   Task<absl::Status> ReadAll();
@@ -54,7 +55,7 @@ Task<absl::Status> SortCursor::ReadAll() {
   if (limit && *limit <= kBatchRows && std::ranges::all_of(plan_.keys, is_column)) {
     input_->ExpectTop({.order = order_.columns(), .count = *limit});
   }
-  for (;;) {
+  while (!input_->ended()) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
     if (batch.empty()) break;
     CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::move(batch)); }));

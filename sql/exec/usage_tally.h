@@ -8,8 +8,11 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <utility>
+
+#include "runtime/recycled.h"
 
 namespace sql {
 
@@ -50,7 +53,9 @@ struct UsageTally {
   // Whether scan programs may report how many entries they have read. That needs level 2.
   bool asks_shards = false;
   // By the OIDs of a table and its index, or 0 for the table itself.
-  std::map<std::pair<uint32_t, uint32_t>, Usage> relations = {};
+  using Oids = std::pair<uint32_t, uint32_t>;
+  std::map<Oids, Usage, std::less<>, runtime::RecyclingAllocator<std::pair<const Oids, Usage>>>
+      relations = {};
 };
 
 // These add to the tally of `rows`, if it has one. `index` is null for the table itself.

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/strings/cord.h"
+#include "runtime/executor.h"
 #include "runtime/status_macros.h"
 #include "sql/types/value_coding.h"
 
@@ -70,7 +71,7 @@ absl::Status Decode(const proto::ForwardedSession& in, SessionState* guest) {
   guest->record.process_id = in.process_id();
   guest->record.query = in.query();
   guest->format.now = in.transaction_start();
-  guest->request = {.statement_start = in.statement_start()};
+  guest->request = {.statement_start = in.statement_start(), .began = runtime::Now()};
   guest->last_commit.reset();
   if (in.has_last_commit()) guest->last_commit = runtime::Timestamp(in.last_commit());
   guest->last_transaction.reset();

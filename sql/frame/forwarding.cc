@@ -229,7 +229,7 @@ Task<absl::Status> TakeResults(const forward::Reply* reply, Frame* frame, Result
   for (const auto& notice : reply->notices()) frame->notices().push_back(forward::Decode(notice));
   if (reply->has_columns()) {
     CO_ASSIGN_OR_RETURN(std::vector<OutputColumn> columns, forward::Decode(reply->columns()));
-    CO_RETURN_IF_ERROR(co_await sink->Columns(std::move(columns)));
+    CO_RETURN_IF_ERROR(co_await sink->Columns(ShareColumns(std::move(columns))));
   }
   std::vector<Row> rows;
   for (const std::string& row : reply->rows()) {

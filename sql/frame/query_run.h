@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/open_partitions.h"
@@ -40,7 +41,7 @@ absl::Status CheckRightsOf(const PlannedStatement& plan, const Frame& frame);
 // current user may not read one of their tables. The commit may come under another role.
 void HideValuesOfPendingChecks(const Frame& frame);
 
-class QueryRun {
+class QueryRun : public runtime::Recycled {
  public:
   // Plans `query` in a frame of its own, in the transaction that `caller` must have. With a
   // planner, `query` only supplies the parameters, and may be null.
@@ -66,6 +67,9 @@ class QueryRun {
   void KeepTo(BatchRange batch) { context_.batch = std::move(batch); }
   // Returns an empty batch at the end.
   runtime::Task<absl::StatusOr<Batch>> Next();
+  // See Cursor::ended().
+  bool ended() const { return cursor_->ended(); }
+  ResultColumns columns() const { return {plan_, &plan_->plan->output}; }
 
   const PlannedStatement& plan() const { return *plan_; }
   const OpenPartitions& partitions() const { return partitions_; }

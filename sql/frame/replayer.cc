@@ -40,14 +40,15 @@ bool IsAccident(const absl::Status& error, runtime::Experiments* experiments) {
   return std::ranges::any_of(kPrefixes, [&](const char* each) { return state.starts_with(each); });
 }
 
-Digest OutcomeOf(const absl::Status& status, const TracedResults& results, Digest effects) {
+Digest OutcomeOf(const absl::Status& status, TracedResults* results, const Digest& effects) {
+  Digest outcome;
   if (status.ok()) {
-    effects.Add(results.digest());
+    outcome = results->TakeDigest();
   } else {
-    effects.Add(ReportOf(status));
+    outcome.Add(ReportOf(status));
   }
-  effects.Shrink();
-  return effects;
+  outcome.Add(effects);
+  return outcome;
 }
 
 std::string QuoteStatement(absl::string_view text) {
@@ -271,8 +272,10 @@ Task<absl::Status> Replayer::StepOfBlock::Repeat(LoggedStep* step, KeptValues* v
   TracedResults results(nullptr, BlockLog::kResultBytesMax);
   StepInputs::Summary summary;
   const absl::Status status = co_await RunOnce(step, &results, &results, &summary);
-  const bool same = results.is_whole() &&
-                    OutcomeOf(status, results, summary.effects) == step->outcome &&
+  Digest outcome = OutcomeOf(status, &results, summary.effects);
+  outcome.Shrink();
+  step->outcome.Shrink();
+  const bool same = results.is_whole() && outcome == step->outcome &&
                     (!status.ok() || session().settings.AreAsAt(step->settings_after) ||
                      experiments().Without("TX-REPLAY/settings"));
   absl::Status stopped = co_await runtime::Yield();
@@ -337,7 +340,7 @@ void Replayer::StepOfBlock::Log(const absl::Status& status) {
     step_.settings_after = state.settings.Save();
     step_.shows_values = !status.ok() || traced().has_values() || summary_.effects != Digest() ||
                          !state.settings.AreAsAt(step_.settings);
-    step_.outcome = OutcomeOf(status, traced(), std::move(summary_.effects));
+    step_.outcome = OutcomeOf(status, &traced(), summary_.effects);
     log.Add(std::move(step_), traced().bytes());
   }
 }

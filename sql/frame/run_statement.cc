@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/cursor_row.h"
@@ -57,14 +58,14 @@ Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
     if (first) {
       CO_RETURN_IF_ERROR(transaction.reader().CheckSnapshot());
-      if (run->has_columns()) {
-        CO_RETURN_IF_ERROR(co_await sink->Columns(run->plan().plan->output));
-      }
+      if (run->has_columns()) CO_RETURN_IF_ERROR(co_await sink->Columns(run->columns()));
     }
     if (batch.empty()) break;
     if (rows_max > 0) batch.resize(std::min<size_t>(batch.size(), rows_max - given));
     given += batch.size();
     CO_RETURN_IF_ERROR(co_await sink->Rows(std::move(batch)));
+    // Next() reports a cancellation that has come while a slow client took the rows.
+    if (run->ended() && !runtime::Interrupted()) break;
   }
   co_return co_await sink->Complete(run->Tag(given));
 }

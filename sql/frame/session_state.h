@@ -96,6 +96,7 @@ struct SessionState {
   // The client's current request. Inner statements add to it, and only the Session resets it.
   struct Request {
     int64_t statement_start = 0;      // As a timestamptz.
+    runtime::MonotonicTime began;     // The same moment, on the loop's clock.
     runtime::Duration lock_waited{};  // See SqlTransactionOptions.
     bool lasting = false;             // It has done something that no error undoes, or may have.
     bool wants_timeline = false;      // EXPLAIN ANALYZE needs the timeline of the next commit.

@@ -148,12 +148,9 @@ absl::string_view TextOf(const Type& type, absl::string_view text) {
 
 std::string FilledUp(const Type& type, absl::string_view text) {
   text = TextOf(type, text);  // A valid encoding has no trailing blanks.
-  std::string filled(text);
-  if (type.id == TypeId::kBpchar && LengthMax(type) >= 0) {
-    const auto length = static_cast<size_t>(LengthMax(type));
-    const size_t characters = CharactersOf(text);
-    if (characters < length) filled.append(length - characters, ' ');
-  }
+  const auto length = static_cast<size_t>(std::max(LengthMax(type), 0));
+  std::string filled(text.size() + length - std::min(length, CharactersOf(text)), ' ');
+  text.copy(filled.data(), text.size());
   return filled;
 }
 

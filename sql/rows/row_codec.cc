@@ -22,6 +22,8 @@ using storage::Key;
 using storage::KeyRange;
 
 constexpr size_t kNone = std::numeric_limits<size_t>::max();
+// What an integer that is not null takes in a key.
+constexpr size_t kIntegerKeyBytes = 1 + sizeof(int64_t);
 
 }  // namespace
 
@@ -29,26 +31,25 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
     : table_(table),
       index_(index),
       prefix_(IndexPrefix(table.id, index.id)),
-      place_in_key_(table.columns.size(), kNone),
-      held_(table.columns.size(), false) {
+      places_(table.columns.size(), Place{.held = table.primary().id == index.id}) {
   const auto add = [this](const IndexColumn& column) {
-    if (place_in_key_[column.column] != kNone) return;
+    Place& place = places_[column.column];
+    if (place.in_key != Place::kNotInKey) return;
     // An extent does not give the value back, nor tell rows apart as a primary key must.
-    if (!column.by_extent) place_in_key_[column.column] = key_.size();
-    held_[column.column] = true;
+    if (!column.by_extent) place.in_key = static_cast<uint16_t>(key_.size());
+    place.held = true;
     key_.push_back({column.column, column.order, column.by_extent});
   };
   std::for_each(index.columns.begin(), index.columns.end(), add);
   unique_columns_ = key_.size();
   const Index& rows = table.primary();
   if (rows.id == index.id) {
-    held_.assign(held_.size(), true);
     if (table.interleave_in) Interleave(catalog, 1);
     return;
   }
   std::for_each(rows.columns.begin(), rows.columns.end(), add);
   if (!index.unique) unique_columns_ = key_.size();
-  for (const size_t column : index.include) held_[column] = true;
+  for (const size_t column : index.include) places_[column].held = true;
   if (index.interleave_depth > 0) Interleave(catalog, index.interleave_depth);
   rows_ = std::make_shared<const IndexCodec>(catalog, table, rows);
 }
@@ -74,7 +75,7 @@ void IndexCodec::Interleave(const Catalog& catalog, uint32_t depth) {
 
 Key IndexCodec::MakeKey(size_t count, Values values) const {
   Key begin;
-  begin.reserve(prefix_.size() + 12 * count);
+  begin.reserve(prefix_.size() + (kIntegerKeyBytes * count));
   begin = prefix_;
   storage::KeyBuilder key(std::move(begin));
   auto mark = marks_.begin();
@@ -106,10 +107,19 @@ Key IndexCodec::KeyOf(const Row& row) const {
   return MakeKey(ColumnsInKey(key_.size(), value), value);
 }
 
+Key IndexCodec::UniqueKeyOf(absl::Span<const Datum> values) const {
+  return MakeKey(unique_columns_, [this, values](size_t i) -> const Datum& {
+    // An index may name a column twice, and its key has it once.
+    size_t last = values.size() - 1;
+    while (index_.columns[last].column != key_[i].column) --last;
+    return values[last];
+  });
+}
+
 KeyRange IndexCodec::All() const { return storage::PrefixRange(prefix_); }
 
-KeyRange IndexCodec::WithPrefix(const Row& prefix) const {
-  const auto value = [&prefix](size_t i) -> const Datum& { return prefix[i]; };
+KeyRange IndexCodec::WithPrefix(absl::Span<const Datum> prefix) const {
+  const auto value = [prefix](size_t i) -> const Datum& { return prefix[i]; };
   const size_t columns = ColumnsInKey(prefix.size(), value);
   Key key = MakeKey(std::min(prefix.size(), columns), value);
   if (prefix.size() < columns) return storage::PrefixRange(key);
@@ -117,7 +127,7 @@ KeyRange IndexCodec::WithPrefix(const Row& prefix) const {
   return {std::move(key), std::move(end)};
 }
 
-KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
+KeyRange IndexCodec::Between(absl::Span<const Datum> prefix, const std::optional<Bound>& low,
                              const std::optional<Bound>& high) const {
   if (prefix.size() >= key_.size()) {
     BrokenInvariant("a key range has more columns than its index");
@@ -125,7 +135,7 @@ KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
   }
   const KeyColumn& next = key_[prefix.size()];
   KeyRange range = storage::NotNullRange(
-      MakeKey(prefix.size(), [&prefix](size_t i) -> const Datum& { return prefix[i]; }));
+      MakeKey(prefix.size(), [prefix](size_t i) -> const Datum& { return prefix[i]; }));
   const Key before = range.start.substr(0, range.start.size() - 1);
   // Returns the range of all entries with this value.
   const auto entries = [&](const Datum& value) {
@@ -139,10 +149,10 @@ KeyRange IndexCodec::Between(const Row& prefix, const std::optional<Bound>& low,
   return range;
 }
 
-std::vector<KeyRange> IndexCodec::Overlapping(const Row& prefix,
+std::vector<KeyRange> IndexCodec::Overlapping(absl::Span<const Datum> prefix,
                                               const std::optional<KeyExtent>& extent) const {
   return OverlappingKeys(
-      MakeKey(prefix.size(), [&prefix](size_t i) -> const Datum& { return prefix[i]; }), extent);
+      MakeKey(prefix.size(), [prefix](size_t i) -> const Datum& { return prefix[i]; }), extent);
 }
 
 // --- Rows ---
@@ -157,26 +167,28 @@ StoredRow IndexCodec::Encode(const Row& row) const {
   ColumnWriter writer;
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     const Column& column = table_.columns[i];
-    if (!held_[i] || (rows_ == nullptr && column.is_index_expression())) continue;
-    const bool in_key = place_in_key_[i] < columns_in_key && KeyHasAll(column.type, row[i]);
+    if (!places_[i].held || (rows_ == nullptr && column.is_index_expression())) continue;
+    const bool in_key = places_[i].in_key < columns_in_key && KeyHasAll(column.type, row[i]);
     const bool is_missing = row[i].is_null() && column.missing.is_null();
     if (!in_key && !is_missing) writer.Append(column.id, column.type, row[i]);
   }
   return {MakeKey(columns_in_key, value), writer.Take()};
 }
 
-bool IndexCodec::Covers(const std::vector<size_t>& wanted) const {
-  return std::all_of(wanted.begin(), wanted.end(), [this](size_t column) { return held_[column]; });
+bool IndexCodec::Covers(absl::Span<const size_t> wanted) const {
+  return std::all_of(wanted.begin(), wanted.end(),
+                     [this](size_t column) { return places_[column].held; });
 }
 
 absl::StatusOr<std::optional<Row>> IndexCodec::Decode(absl::string_view key,
                                                       absl::string_view value,
-                                                      const std::vector<size_t>& wanted) const {
+                                                      absl::Span<const size_t> wanted) const {
   Row row(wanted.size());
   absl::InlinedVector<size_t, 32> slots(table_.columns.size(), kNone);
   for (size_t i = 0; i < wanted.size(); ++i) {
     slots[wanted[i]] = i;
-    if (held_[wanted[i]]) row[i] = table_.columns[wanted[i]].missing;
+    const Datum& missing = table_.columns[wanted[i]].missing;
+    if (places_[wanted[i]].held && !missing.is_null()) row[i] = missing;
   }
   ASSIGN_OR_RETURN(const bool own, DecodeKey(key, slots, &row));
   if (!own) return std::optional<Row>();
@@ -243,7 +255,7 @@ absl::Status IndexCodec::DecodeValue(absl::string_view value, absl::Span<const s
 
 absl::StatusOr<Key> IndexCodec::RowKey(absl::string_view key, absl::string_view value) const {
   CHECK(rows_ != nullptr) << "the primary index leads nowhere else";
-  std::vector<size_t> wanted;
+  absl::InlinedVector<size_t, 4> wanted;
   for (const KeyColumn& column : rows_->key_) wanted.push_back(column.column);
   ASSIGN_OR_RETURN(const std::optional<Row> row, Decode(key, value, wanted));
   CHECK(row) << "the key belongs to another index";
@@ -253,26 +265,35 @@ absl::StatusOr<Key> IndexCodec::RowKey(absl::string_view key, absl::string_view 
 // --- RowDecoder ---
 
 RowDecoder::RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wanted)
-    : codec_(*codec), slots_(codec->table_.columns.size(), kNone), defaults_(wanted.size()) {
+    : codec_(*codec), width_(wanted.size()), slots_(codec->table_.columns.size(), kNone) {
   const std::vector<Column>& columns = codec_.table_.columns;
   for (size_t i = 0; i < wanted.size(); ++i) {
     slots_[wanted[i]] = i;
     columns_used_ = std::max(columns_used_, wanted[i] + 1);
-    if (codec_.held_[wanted[i]]) defaults_[i] = columns[wanted[i]].missing;
+    if (codec_.places_[wanted[i]].held && !columns[wanted[i]].missing.is_null())
+      with_defaults_.push_back(wanted[i]);
   }
+  needs_keys_ = std::ranges::any_of(codec_.key_, [this](const IndexCodec::KeyColumn& key) {
+    return slots_[key.column] != kNone;
+  });
   // Integers have a fixed size, and the keys of interleaved rows are longer than their parent's.
-  const auto is_unwanted_integer = [&](const IndexCodec::KeyColumn& key) {
-    return slots_[key.column] == kNone &&
-           RepresentationOf(columns[key.column].type) == Datum::Kind::kInteger;
+  const auto is_integer = [&columns](const IndexCodec::KeyColumn& key) {
+    return RepresentationOf(columns[key.column].type) == Datum::Kind::kInteger;
   };
-  if (codec_.marks_.empty() && std::ranges::all_of(codec_.key_, is_unwanted_integer)) {
-    plain_key_bytes_ = codec_.KeyOf(Row(columns.size(), Datum(int64_t{0}))).size();
-  }
+  if (!needs_keys_ && codec_.marks_.empty() && std::ranges::all_of(codec_.key_, is_integer))
+    plain_key_bytes_ = codec_.prefix_.size() + (kIntegerKeyBytes * codec_.unique_columns_);
+}
+
+void RowDecoder::Reset(Row* row) const {
+  row->clear();
+  row->resize(width_);
+  for (const size_t column : with_defaults_)
+    (*row)[slots_[column]] = codec_.table_.columns[column].missing;
 }
 
 absl::StatusOr<bool> RowDecoder::Decode(absl::string_view key, absl::string_view value,
                                         Row* row) const {
-  *row = defaults_;
+  Reset(row);
   if (key.size() != plain_key_bytes_) {
     ASSIGN_OR_RETURN(const bool own, codec_.DecodeKey(key, slots_, row));
     if (!own) return false;
@@ -281,6 +302,11 @@ absl::StatusOr<bool> RowDecoder::Decode(absl::string_view key, absl::string_view
     RETURN_IF_ERROR(codec_.DecodeValue(value, {slots_.data(), columns_used_}, row));
   }
   return true;
+}
+
+absl::Status RowDecoder::DecodeValue(absl::string_view value, Row* row) const {
+  Reset(row);
+  return codec_.DecodeValue(value, {slots_.data(), columns_used_}, row);
 }
 
 }  // namespace sql

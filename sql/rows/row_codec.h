@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -54,18 +55,20 @@ class IndexCodec {
   // are ignored.
   StoredRow Encode(const Row& row) const;
   storage::Key KeyOf(const Row& row) const;
+  // For a primary or unique index. `values` are those of Index::columns, and none may be null.
+  storage::Key UniqueKeyOf(absl::Span<const Datum> values) const;
 
   // Returns the columns in `wanted` (distinct positions in Table::columns), in that order. Columns
   // that the index lacks are null. Returns nullopt if the key belongs to another index that shares
   // the range through interleaving. Fails with DATA_LOSS for malformed bytes.
   absl::StatusOr<std::optional<Row>> Decode(absl::string_view key, absl::string_view value,
-                                            const std::vector<size_t>& wanted) const;
+                                            absl::Span<const size_t> wanted) const;
   // Whether the key is one of the index, and not of another that shares the range.
   bool Has(absl::string_view key) const;
   // Sets this column of a whole row to its value in `key`, which must belong to the index.
   absl::Status ReadKeyColumn(absl::string_view key, size_t column, Row* row) const;
   // Whether the index's entries contain all columns in `wanted`.
-  bool Covers(const std::vector<size_t>& wanted) const;
+  bool Covers(absl::Span<const size_t> wanted) const;
   // Returns the key of the table row that a secondary index entry points to. Has() must hold.
   absl::StatusOr<storage::Key> RowKey(absl::string_view key, absl::string_view value) const;
 
@@ -73,7 +76,7 @@ class IndexCodec {
   storage::KeyRange All() const;
   // Returns the range of entries whose leading columns equal `prefix`. Null matches null. If at
   // most one entry can match, the range contains only its key.
-  storage::KeyRange WithPrefix(const Row& prefix) const;
+  storage::KeyRange WithPrefix(absl::Span<const Datum> prefix) const;
   // Between() narrows WithPrefix() to entries whose next column is between `low` and `high`. A
   // missing bound leaves that side open. Bounds are in index order, so the caller swaps them for a
   // descending column. Nulls are excluded, and a null bound gives an empty range.
@@ -81,10 +84,10 @@ class IndexCodec {
     Datum value;
     bool inclusive = true;
   };
-  storage::KeyRange Between(const Row& prefix, const std::optional<Bound>& low,
+  storage::KeyRange Between(absl::Span<const Datum> prefix, const std::optional<Bound>& low,
                             const std::optional<Bound>& high) const;
   // Narrows WithPrefix() by the next column, which is sorted by extent. See OverlappingKeys().
-  std::vector<storage::KeyRange> Overlapping(const Row& prefix,
+  std::vector<storage::KeyRange> Overlapping(absl::Span<const Datum> prefix,
                                              const std::optional<KeyExtent>& extent) const;
 
  private:
@@ -94,6 +97,12 @@ class IndexCodec {
     size_t column = 0;
     SortOrder order;
     bool by_extent = false;
+  };
+  // Where the index keeps a column of the table.
+  struct Place {
+    static constexpr uint16_t kNotInKey = UINT16_MAX;
+    uint16_t in_key = kNotInKey;  // A position in `key_`.
+    bool held = false;            // The key or the value contains the column.
   };
   // The point in a key where the prefix of an interleaved table or index is inserted.
   struct Mark {
@@ -117,13 +126,11 @@ class IndexCodec {
   const Table& table_;
   const Index& index_;
   storage::Key prefix_;
-  std::vector<KeyColumn> key_;
+  absl::InlinedVector<KeyColumn, 4> key_;
   // The number of columns in the key of a unique index, when none of them is null.
   size_t unique_columns_ = 0;
   std::vector<Mark> marks_;
-  // For each table column: its position in key_ or kNone, and whether this index contains it.
-  std::vector<size_t> place_in_key_;
-  std::vector<bool> held_;
+  absl::InlinedVector<Place, 24> places_;  // One for each table column.
   // For a secondary index, the codec of the primary index that it points to.
   std::shared_ptr<const IndexCodec> rows_;
 };
@@ -137,13 +144,23 @@ class RowDecoder {
 
   // Overwrites `row`. Returns false if the key belongs to another table.
   absl::StatusOr<bool> Decode(absl::string_view key, absl::string_view value, Row* row) const;
+  // Whether the keys hold a wanted column. If not, DecodeValue() does the work of Decode() for an
+  // entry that is known to belong to the index.
+  bool needs_keys() const { return needs_keys_; }
+  absl::Status DecodeValue(absl::string_view value, Row* row) const;
 
  private:
+  // Gives the row the values of the columns that an entry does not mention.
+  void Reset(Row* row) const;
+
   const IndexCodec& codec_;
+  const size_t width_;
   // For each table column, its position in the row, if it is wanted.
-  std::vector<size_t> slots_;
+  absl::InlinedVector<size_t, 24> slots_;
   size_t columns_used_ = 0;  // Table columns from this position on are not wanted.
-  Row defaults_;             // The values of columns that an entry does not mention.
+  // The wanted columns for which Column::missing is not null.
+  std::vector<size_t> with_defaults_;
+  bool needs_keys_ = false;
   // A key of this size belongs to the index and need not be decoded. 0 if there is no such size.
   size_t plain_key_bytes_ = 0;
 };

@@ -25,7 +25,7 @@ class CountedStatement final : public ResultSink {
   // Records the statement, and returns `status`.
   absl::Status End(absl::Status status);
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override {
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override {
     return sink_.Columns(std::move(columns));
   }
   runtime::Task<absl::Status> Rows(std::vector<Row> rows) override {

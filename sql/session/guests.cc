@@ -104,8 +104,8 @@ class Guests::Visit final : public SinkWithoutCopy {
 
   Task<forward::Reply> Run();
 
-  Task<absl::Status> Columns(std::vector<OutputColumn> columns) override {
-    forward::Encode(columns, reply_.mutable_columns());
+  Task<absl::Status> Columns(ResultColumns columns) override {
+    forward::Encode(*columns, reply_.mutable_columns());
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<Row> rows) override;

@@ -67,7 +67,7 @@ RequestRunner::RequestRunner(SessionState* session, SessionCommands* commands)
     : session_(*session), commands_(commands), base_(session) {
   session_.format.names = &names_;
   session_.record.cancel = session_.record.terminate = [this] { Cancel(); };
-  ShowState("idle");
+  ShowState("idle", session_.database.Now());
 }
 
 void RequestRunner::TakeDefaults(const Catalog* catalog) {
@@ -285,13 +285,14 @@ void RequestRunner::Fail() {
 
 // --- The session's record ---
 
-void RequestRunner::ShowState(absl::string_view state) {
-  session_.record.state = std::string(state);
-  session_.record.since = session_.database.Now();
+void RequestRunner::ShowState(absl::string_view state, runtime::Timestamp since) {
+  session_.record.state.assign(state.data(), state.size());
+  session_.record.since = since;
 }
 
 void RequestRunner::BeginStatement(absl::string_view text) {
-  ShowState("active");
+  ShowState("active", session_.database.Now());
+  session_.request.began = runtime::Now();
   if (SchemaLease* const lease = session_.database.schema_lease()) lease->NoteUse();
   text = text.substr(0, kShownBytes);
   const size_t harmless = syntax::BytesBeforeSecret(text);
@@ -314,9 +315,13 @@ void RequestRunner::EndStatement() {
   const SessionRecord& record = session_.record;
   const bool was_active = record.state == "active";
   const runtime::Timestamp started = record.since;
+  // The loop's clock is several times cheaper to read than the time of day.
+  const runtime::Timestamp now =
+      was_active ? started + (runtime::Now() - session_.request.began) : session_.database.Now();
   ShowState(!session_.block.open()    ? "idle"
             : session_.block.failed() ? "idle in transaction (aborted)"
-                                      : "idle in transaction");
+                                      : "idle in transaction",
+            now);
   const DatabaseOptions& options = session_.database.options();
   const runtime::Duration duration = record.since - started;
   if (was_active && duration >= options.slow_after && options.on_slow_statement &&

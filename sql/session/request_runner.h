@@ -58,7 +58,7 @@ class RequestRunner {
   runtime::Task<absl::Status> RunAsOneStep(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> CommitImplicitBlock();
   runtime::Task<absl::Status> CatchUpOnDefaults(const ParsedText* statements);
-  void ShowState(absl::string_view state);
+  void ShowState(absl::string_view state, runtime::Timestamp since);
 
   SessionState& session_;
   SessionCommands* const commands_;

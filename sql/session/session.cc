@@ -11,6 +11,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/transact.h"
 #include "sql/session/counted_statement.h"
@@ -116,22 +117,25 @@ Task<absl::Status> Session::Revalidate(std::string name) {
   co_return co_await requests.Bounded(RevalidatePrepared(requests.frame(), std::move(statement)));
 }
 
-absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(const std::string& name) const {
+absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(absl::string_view name) const {
   ASSIGN_OR_RETURN(const PreparedPtr statement, parts_->commands.statements().Find(name));
   return statement->bound.described;
 }
 
-Task<absl::Status> Session::Bind(std::string portal, std::string statement, Row parameters) {
+absl::Status Session::Bind(absl::string_view portal, absl::string_view statement, Row parameters) {
   Portals& portals = parts_->commands.portals();
-  CO_ASSIGN_OR_RETURN(PreparedPtr prepared, parts_->commands.statements().Find(statement));
-  CO_RETURN_IF_ERROR(portals.CheckNameFree(*parts_->requests.frame(), portal));
+  const Frame& frame = *parts_->requests.frame();
+  ASSIGN_OR_RETURN(PreparedPtr prepared, parts_->commands.statements().Find(statement));
+  RETURN_IF_ERROR(portals.CheckNameFree(frame, portal));
   ++prepared->uses;
-  portals.Add(std::move(portal),
-              Portal(*parts_->requests.frame(), std::move(prepared), std::move(parameters)));
-  co_return absl::OkStatus();
+  // The clock is not read for the unnamed portal, which takes the start of its Execute().
+  const int64_t now = portal.empty() ? parts_->state.request.statement_start
+                                     : ToTimestamptz(parts_->state.database.Now());
+  portals.Add(std::string(portal), Portal(frame, std::move(prepared), std::move(parameters), now));
+  return absl::OkStatus();
 }
 
-absl::StatusOr<StatementDescriptionPtr> Session::DescribePortal(const std::string& portal) const {
+absl::StatusOr<StatementDescriptionPtr> Session::DescribePortal(absl::string_view portal) const {
   ASSIGN_OR_RETURN(const Portal* const found, parts_->commands.portals().Find(portal));
   return found->description();
 }
@@ -146,6 +150,7 @@ Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_ma
     co_return false;
   }
   requests.BeginStatement(statement.text);
+  if (portal.empty()) found->DateIfNew(parts_->state.request.statement_start);
   if (parts_->state.on_standby) co_await requests.LookForPromotion();
   StatementLog log(&parts_->state, &parts_->commands, statement.text);
   log.SetParameters(found->description()->parameters, found->parameters());

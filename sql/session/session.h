@@ -23,6 +23,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/byte_stream.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
@@ -101,10 +102,10 @@ class Session {
   // Checks a statement against the current schema before it is described or bound. Fails with 0A000
   // if its result columns have changed since it was prepared. Execute() checks this again.
   runtime::Task<absl::Status> Revalidate(std::string name);
-  absl::StatusOr<StatementDescriptionPtr> DescribeStatement(const std::string& name) const;
+  absl::StatusOr<StatementDescriptionPtr> DescribeStatement(absl::string_view name) const;
   // `parameters` are of the types that DescribeStatement() gives.
-  runtime::Task<absl::Status> Bind(std::string portal, std::string statement, Row parameters);
-  absl::StatusOr<StatementDescriptionPtr> DescribePortal(const std::string& portal) const;
+  absl::Status Bind(absl::string_view portal, absl::string_view statement, Row parameters);
+  absl::StatusOr<StatementDescriptionPtr> DescribePortal(absl::string_view portal) const;
   // Sends at most `rows_max` rows, or all if it is 0. Returns true if the portal is suspended:
   // Complete() was not called, and the next call resumes. Set `last` if Sync() follows immediately.
   // A statement outside a block is then its own transaction, which can be retried internally and

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
+#include "runtime/executor.h"
 #include "runtime/log.h"
 #include "sql/audit/audit_record.h"
 #include "sql/expression/functions/identifier.h"

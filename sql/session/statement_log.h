@@ -11,7 +11,6 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/executor.h"
 #include "runtime/time.h"
 #include "sql/commands/commands.h"
 #include "sql/frame/session_state.h"
@@ -42,7 +41,7 @@ class StatementLog {
 
   const SessionState& session_;
   SessionCommands* const commands_;
-  const runtime::MonotonicTime began_ = runtime::Now();
+  const runtime::MonotonicTime began_ = session_.request.began;
   std::optional<std::string> text_;  // Unset if the settings wanted no line at the beginning.
   std::string parameters_;
   bool has_secret_ = false;

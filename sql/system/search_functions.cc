@@ -98,8 +98,8 @@ class SearchRowSink final : public SinkWithoutCopy {
                 std::function<absl::Status(const Row&)> visit)
       : types_(std::move(types)), mismatch_(mismatch), visit_(std::move(visit)) {}
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override {
-    fits_ = std::ranges::equal(columns, types_, [](const OutputColumn& column, TypeId type) {
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override {
+    fits_ = std::ranges::equal(*columns, types_, [](const OutputColumn& column, TypeId type) {
       return SameKind(column.type, {type});
     });
     co_return Checked();

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "runtime/done.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
@@ -45,40 +46,45 @@ Task<absl::StatusOr<StartupPacket>> ClientChannel::NextStartupPacket() {
       if (!read.ok()) End(read.status()).IgnoreError();
       co_return read;
     }
-    CO_ASSIGN_OR_RETURN(const bool more, co_await Receive());
+    const absl::StatusOr<std::string> bytes = co_await stream_.Read(kReadBytesMax);
+    CO_ASSIGN_OR_RETURN(const bool more, Receive(bytes, co_await runtime::CurrentCancelScope()));
     if (!more) co_return End(absl::UnavailableError("the client has closed the connection"));
   }
 }
 
+absl::StatusOr<std::optional<ClientMessage>> ClientChannel::NextBuffered() {
+  RETURN_IF_ERROR(status_);
+  absl::StatusOr<std::optional<ClientMessage>> message = in_.Next();
+  if (!message.ok()) End(message.status()).IgnoreError();
+  return message;
+}
+
 Task<absl::StatusOr<ClientMessage>> ClientChannel::Next() {
   while (true) {
-    CO_RETURN_IF_ERROR(status_);
-    const absl::StatusOr<std::optional<ClientMessage>> message = in_.Next();
-    if (!message.ok()) co_return End(message.status());
-    if (message->has_value()) co_return **message;
-    CO_ASSIGN_OR_RETURN(const bool more, co_await Receive());
+    CO_ASSIGN_OR_RETURN(const std::optional<ClientMessage> message, NextBuffered());
+    if (message.has_value()) co_return *message;
+    const absl::StatusOr<std::string> bytes = co_await stream_.Read(kReadBytesMax);
+    CO_ASSIGN_OR_RETURN(const bool more, Receive(bytes, co_await runtime::CurrentCancelScope()));
     if (!more) co_return ClientMessage{.type = ClientMessageType::kTerminate};
+    // A fast sender never makes this task wait.
+    if (bytes->size() == kReadBytesMax) (void)co_await runtime::Yield();
   }
 }
 
-Task<absl::StatusOr<bool>> ClientChannel::Receive() {
-  const absl::StatusOr<std::string> bytes = co_await stream_.Read(kReadBytesMax);
+absl::StatusOr<bool> ClientChannel::Receive(const absl::StatusOr<std::string>& bytes,
+                                            const runtime::CancelScope* reader) {
   if (!bytes.ok()) {
-    const runtime::CancelScope* const reader = co_await runtime::CurrentCancelScope();
-    if (reader != nullptr && reader->cancelled()) co_return bytes.status();
+    if (reader != nullptr && reader->cancelled()) return bytes.status();
     gone_ = true;
-    co_return End(bytes.status());
+    return End(bytes.status());
   }
   in_.Append(*bytes);
-  // A fast sender never makes this task wait.
-  if (bytes->size() == kReadBytesMax) (void)co_await runtime::Yield();
   gone_ = bytes->empty();
-  co_return !gone_;
+  return !gone_;
 }
 
 Task<absl::Status> ClientChannel::Flush() {
-  if (out_.size() == 0) co_return status_;
-  co_return co_await Send(out_.Take());
+  return out_.size() == 0 ? runtime::Done(status_) : Send(out_.Take());
 }
 
 Task<void> ClientChannel::Interject(ErrorReport notice) {

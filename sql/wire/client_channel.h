@@ -10,6 +10,8 @@
 #define SQL_WIRE_CLIENT_CHANNEL_H_
 
 #include <cstddef>
+#include <optional>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -35,6 +37,8 @@ class ClientChannel {
   // kTerminate. Cancelling the wait loses no data and leaves the channel usable.
   runtime::Task<absl::StatusOr<StartupPacket>> NextStartupPacket();
   runtime::Task<absl::StatusOr<ClientMessage>> Next();
+  // Like Next(), but returns nullopt if it would have to read.
+  absl::StatusOr<std::optional<ClientMessage>> NextBuffered();
 
   // Whether the next buffered message is Sync.
   bool SyncIsNext() const { return in_.NextIs(ClientMessageType::kSync); }
@@ -73,8 +77,9 @@ class ClientChannel {
  private:
   static constexpr size_t kMuch = 65536;
 
-  // Waits for more bytes. Returns false at the end of the stream.
-  runtime::Task<absl::StatusOr<bool>> Receive();
+  // Takes the result of a read under the scope `reader`. Returns false at the end of the stream.
+  absl::StatusOr<bool> Receive(const absl::StatusOr<std::string>& bytes,
+                               const runtime::CancelScope* reader);
   runtime::Task<absl::Status> Send(std::string bytes);
 
   runtime::ByteStream& stream_;

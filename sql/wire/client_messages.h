@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 
@@ -46,18 +47,21 @@ enum class Format : uint16_t { kText = 0, kBinary = 1 };
 
 // Format codes. An empty list means text for all values, a single code applies to all values, and a
 // longer list has one code per value.
-using Formats = std::vector<Format>;
+using Formats = absl::InlinedVector<Format, 8>;
 // The caller must have checked that `formats` covers `index`.
 inline Format FormatOf(const Formats& formats, size_t index) {
   if (formats.empty()) return Format::kText;
   return formats.size() == 1 ? formats[0] : formats[index];
 }
 
+// The values of parameters or arguments. nullopt is SQL NULL.
+using SentValues = absl::InlinedVector<std::optional<absl::string_view>, 8>;
+
 struct BindMessage {
   absl::string_view portal;
   absl::string_view statement;
   Formats parameter_formats = {};
-  std::vector<std::optional<absl::string_view>> parameters = {};  // nullopt is SQL NULL.
+  SentValues parameters = {};
   Formats result_formats = {};
 };
 absl::StatusOr<BindMessage> ReadBind(absl::string_view body);
@@ -65,7 +69,7 @@ absl::StatusOr<BindMessage> ReadBind(absl::string_view body);
 struct FunctionCallMessage {
   uint32_t function = 0;  // An OID of pg_proc.
   Formats argument_formats = {};
-  std::vector<std::optional<absl::string_view>> arguments = {};
+  SentValues arguments = {};
   Format result_format = Format::kText;
 };
 absl::StatusOr<FunctionCallMessage> ReadFunctionCall(absl::string_view body);

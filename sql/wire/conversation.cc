@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/deadline.h"
+#include "runtime/done.h"
 #include "runtime/interrupt.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -20,7 +21,8 @@ namespace {
 
 using runtime::Task;
 
-constexpr uint64_t kMessagesPerTurn = 8;
+// A prepared statement takes about four messages.
+constexpr uint64_t kMessagesPerTurn = 32;
 // A client may send its last requests and close without waiting. They have this long to finish.
 constexpr runtime::Duration kHangUpGrace = std::chrono::milliseconds(50);
 // A node that stops waits for short requests, so that a rolling restart fails none of them.
@@ -39,6 +41,11 @@ std::string TextOf(const ClientMessage& message) {
   if (message.type != ClientMessageType::kParse) return "";
   const absl::StatusOr<ParseMessage> parse = ReadParse(message.body);
   return parse.ok() ? std::string(parse->text) : "";
+}
+
+bool BelongsToBatch(ClientMessageType type) {
+  using enum ClientMessageType;
+  return type == kBind || type == kClose || type == kDescribe || type == kExecute || type == kParse;
 }
 
 absl::Status CheckFormats(const Formats& formats, size_t columns) {
@@ -87,12 +94,20 @@ Task<absl::Status> Conversation::ServeRequests() {
     waiting_ = true;
     if (stopping_ && AtRest()) co_return ShuttingDown();
     if (listening_.cancelled()) co_return listening_.reason();
-    const absl::StatusOr<ClientMessage> message = co_await Listen();
-    CO_RETURN_IF_ERROR(message.status());
+    std::optional<ClientMessage> message;
+    if (in_batch_) {
+      CO_ASSIGN_OR_RETURN(message, channel_.NextBuffered());
+    }
+    if (!message.has_value()) {
+      CO_ASSIGN_OR_RETURN(message, co_await Listen());
+    }
     waiting_ = false;
     if (message->type == ClientMessageType::kTerminate) co_return absl::OkStatus();
     if (!in_batch_) asked_ = runtime::Executor::Current().Now();
-    CO_RETURN_IF_ERROR(co_await Handle(*message));
+    if (absl::Status handled = co_await Handle(*message); !handled.ok()) {
+      if (!BelongsToBatch(message->type)) co_return handled;
+      CO_RETURN_IF_ERROR(co_await FailBatch(std::move(handled), *message));
+    }
     CO_RETURN_IF_ERROR(channel_.status());
     // A client that sends without reading is made to wait here, so its answers do not pile up.
     if (channel_.HasMuchToSay()) CO_RETURN_IF_ERROR(co_await channel_.Flush());
@@ -136,37 +151,33 @@ void Conversation::Stop() {
 void Conversation::Abort() { connection_.Cancel(ShuttingDown()); }
 
 Task<absl::Status> Conversation::Handle(ClientMessage message) {
-  if (message.type == ClientMessageType::kSync) co_return co_await Sync();
-  if (skipping_) co_return absl::OkStatus();
+  if (message.type == ClientMessageType::kSync) return Sync();
+  if (skipping_) return runtime::Done();
+  if (BelongsToBatch(message.type)) return HandleInBatch(message);
   switch (message.type) {
     case ClientMessageType::kQuery:
-      co_return co_await Query(message);
+      return Query(message);
     case ClientMessageType::kFunctionCall:
-      co_return co_await FunctionCall(message);
+      return FunctionCall(message);
     case ClientMessageType::kFlush:
-      co_return co_await channel_.Flush();
-    case ClientMessageType::kBind:
-    case ClientMessageType::kClose:
-    case ClientMessageType::kDescribe:
-    case ClientMessageType::kExecute:
-    case ClientMessageType::kParse:
-      break;
+      return channel_.Flush();
     // Ignore COPY messages that the client sent before it learned that the COPY had failed.
     case ClientMessageType::kCopyData:
     case ClientMessageType::kCopyDone:
     case ClientMessageType::kCopyFail:
-      co_return absl::OkStatus();
+      return runtime::Done();
     default:
-      co_return SqlError(sqlstate::kProtocolViolation,
-                         absl::StrCat("unexpected message type ", static_cast<int>(message.type)));
+      return runtime::Done(
+          SqlError(sqlstate::kProtocolViolation,
+                   absl::StrCat("unexpected message type ", static_cast<int>(message.type))));
   }
-  in_batch_ = true;
-  const absl::Status status = co_await HandleInBatch(message);
+}
+
+Task<absl::Status> Conversation::FailBatch(absl::Status error, ClientMessage message) {
   CO_RETURN_IF_ERROR(channel_.status());
-  if (status.ok()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(connection_.reason());
   skipping_ = true;
-  co_await Refuse(status, TextOf(message));
+  co_await Refuse(std::move(error), TextOf(message));
   // The client may wait for the error before it sends Sync.
   co_return co_await channel_.Flush();
 }
@@ -217,8 +228,11 @@ Task<absl::Status> Conversation::Ready() {
   channel_.out().ReadyForQuery(session_.state());
   in_batch_ = false;
   // Portals end with their transaction.
-  if (AtRest()) portals_.clear();
-  co_return co_await channel_.Flush();
+  if (AtRest()) {
+    unnamed_portal_.description = nullptr;
+    portals_.clear();
+  }
+  return channel_.Flush();
 }
 
 Task<void> Conversation::Refuse(absl::Status error, std::string text) {
@@ -230,18 +244,19 @@ Task<void> Conversation::Refuse(absl::Status error, std::string text) {
 }
 
 Task<absl::Status> Conversation::HandleInBatch(ClientMessage message) {
-  if (message.dropped_bytes > 0) co_return TooLarge(message);
+  in_batch_ = true;
+  if (message.dropped_bytes > 0) return runtime::Done(TooLarge(message));
   switch (message.type) {
     case ClientMessageType::kParse:
-      co_return co_await Parse(message);
+      return Parse(message);
     case ClientMessageType::kBind:
-      co_return co_await Bind(message);
+      return Bind(message);
     case ClientMessageType::kExecute:
-      co_return co_await Execute(message);
+      return Execute(message);
     case ClientMessageType::kDescribe:
-      co_return co_await Describe(message);
+      return Describe(message);
     default:
-      co_return Close(message);
+      return runtime::Done(Close(message));
   }
 }
 
@@ -268,17 +283,15 @@ Task<absl::Status> Conversation::Bind(ClientMessage message) {
   if (!bind.ok()) co_return channel_.End(bind.status());
   CO_RETURN_IF_ERROR(co_await session_.Revalidate(std::string(bind->statement)));
   CO_ASSIGN_OR_RETURN(Row parameters, ReadParameters(*bind));
-  const std::string portal(bind->portal);
-  CO_RETURN_IF_ERROR(
-      co_await session_.Bind(portal, std::string(bind->statement), std::move(parameters)));
-  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr description, session_.DescribePortal(portal));
-  RowFormatOf(portal, description).formats = std::move(bind->result_formats);
+  CO_RETURN_IF_ERROR(session_.Bind(bind->portal, bind->statement, std::move(parameters)));
+  CO_ASSIGN_OR_RETURN(RowFormat* const format, RowFormatOf(bind->portal));
+  format->formats = std::move(bind->result_formats);
   channel_.out().Notify(Notification::kBindComplete);
   co_return absl::OkStatus();
 }
 
 absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const {
-  const std::string name(bind.statement);
+  const absl::string_view name = bind.statement;
   ASSIGN_OR_RETURN(const StatementDescriptionPtr statement, session_.DescribeStatement(name));
   const size_t count = bind.parameters.size();
   if (count != statement->parameters.size()) {
@@ -311,49 +324,57 @@ absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const 
   return row;
 }
 
-RowFormat& Conversation::RowFormatOf(const std::string& portal,
-                                     const StatementDescriptionPtr& description) {
-  RowFormat& format = portals_[portal];
+absl::StatusOr<RowFormat*> Conversation::RowFormatOf(absl::string_view portal) {
+  ASSIGN_OR_RETURN(StatementDescriptionPtr description, session_.DescribePortal(portal));
+  RowFormat& format = portal.empty() ? unnamed_portal_ : portals_[std::string(portal)];
   // SQL may have closed the portal and declared a cursor of the same name with other columns.
-  if (format.description != description) format = RowFormat{.description = description};
-  return format;
+  if (format.description != description) {
+    format.description = std::move(description);
+    format.formats.clear();
+    format.types.clear();
+  }
+  return &format;
 }
 
 Task<absl::Status> Conversation::Execute(ClientMessage message) {
   const absl::StatusOr<ExecuteMessage> execute = ReadExecute(message.body);
   if (!execute.ok()) co_return channel_.End(execute.status());
-  const std::string portal(execute->portal);
-  // The RowFormat is in a std::map, so its address is stable. A cursor from DECLARE uses text
-  // format.
-  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr description, session_.DescribePortal(portal));
-  results_.ForPortal(&RowFormatOf(portal, description));
+  CO_ASSIGN_OR_RETURN(RowFormat* const format, RowFormatOf(execute->portal));
+  results_.ForPortal(format);
   CO_ASSIGN_OR_RETURN(const bool more,
-                      co_await session_.Execute(portal, execute->rows_max, &results_,
-                                                /*last=*/channel_.SyncIsNext()));
+                      co_await session_.Execute(std::string(execute->portal), execute->rows_max,
+                                                &results_, /*last=*/channel_.SyncIsNext()));
   if (more) channel_.out().Notify(Notification::kPortalSuspended);
   co_return absl::OkStatus();
 }
 
 Task<absl::Status> Conversation::Describe(ClientMessage message) {
   const absl::StatusOr<TargetMessage> target = ReadTarget(message.body);
-  if (!target.ok()) co_return channel_.End(target.status());
-  const std::string name(target->name);
-  if (!target->portal) CO_RETURN_IF_ERROR(co_await session_.Revalidate(name));
-  CO_ASSIGN_OR_RETURN(
-      const StatementDescriptionPtr statement,
-      target->portal ? session_.DescribePortal(name) : session_.DescribeStatement(name));
-  Formats formats;
-  if (!target->portal) {
-    channel_.out().ParameterDescription(statement->parameters);
-  } else {
-    formats = RowFormatOf(name, statement).formats;
-  }
-  if (statement->columns.has_value()) {
-    channel_.out().RowDescription(*statement->columns, formats);
+  if (!target.ok()) return runtime::Done(channel_.End(target.status()));
+  return target->portal ? runtime::Done(DescribePortal(target->name))
+                        : DescribeStatement(std::string(target->name));
+}
+
+Task<absl::Status> Conversation::DescribeStatement(std::string name) {
+  CO_RETURN_IF_ERROR(co_await session_.Revalidate(name));
+  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr statement, session_.DescribeStatement(name));
+  channel_.out().ParameterDescription(statement->parameters);
+  DescribeRows(*statement, /*formats=*/{});
+  co_return absl::OkStatus();
+}
+
+absl::Status Conversation::DescribePortal(absl::string_view name) {
+  ASSIGN_OR_RETURN(const RowFormat* const format, RowFormatOf(name));
+  DescribeRows(*format->description, format->formats);
+  return absl::OkStatus();
+}
+
+void Conversation::DescribeRows(const StatementDescription& description, const Formats& formats) {
+  if (description.columns.has_value()) {
+    channel_.out().RowDescription(*description.columns, formats);
   } else {
     channel_.out().Notify(Notification::kNoData);
   }
-  co_return absl::OkStatus();
 }
 
 absl::Status Conversation::Close(const ClientMessage& message) {
@@ -363,6 +384,7 @@ absl::Status Conversation::Close(const ClientMessage& message) {
   if (target->portal) {
     session_.ClosePortal(name);
     portals_.erase(name);
+    if (name.empty()) unnamed_portal_.description = nullptr;
   } else {
     session_.CloseStatement(name);
   }

@@ -12,6 +12,8 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/byte_stream.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/metrics.h"
@@ -58,8 +60,10 @@ class Conversation {
   // that arrive meanwhile.
   runtime::Task<absl::StatusOr<ClientMessage>> Listen();
   absl::Status TellNotifications();
-  // An error returned by these methods ends the conversation.
+  // Calls the method for the message's type.
   runtime::Task<absl::Status> Handle(ClientMessage message);
+  // An error returned by these methods ends the conversation.
+  runtime::Task<absl::Status> FailBatch(absl::Status error, ClientMessage message);
   runtime::Task<absl::Status> Query(ClientMessage message);
   runtime::Task<absl::Status> FunctionCall(ClientMessage message);
   runtime::Task<absl::Status> Sync();
@@ -77,7 +81,11 @@ class Conversation {
   runtime::Task<absl::Status> Bind(ClientMessage message);
   runtime::Task<absl::Status> Execute(ClientMessage message);
   runtime::Task<absl::Status> Describe(ClientMessage message);
-  RowFormat& RowFormatOf(const std::string& portal, const StatementDescriptionPtr& description);
+  runtime::Task<absl::Status> DescribeStatement(std::string name);
+  absl::Status DescribePortal(absl::string_view name);
+  void DescribeRows(const StatementDescription& description, const Formats& formats);
+  // The result stays in place until the portal is closed. A cursor from DECLARE uses text format.
+  absl::StatusOr<RowFormat*> RowFormatOf(absl::string_view portal);
   absl::Status Close(const ClientMessage& message);
   absl::StatusOr<Row> ReadParameters(const BindMessage& bind) const;
 
@@ -89,7 +97,8 @@ class Conversation {
   runtime::CancelScope* reading_ = nullptr;  // A part of that wait, which a notification ends.
   runtime::LatencyHistogram& request_times_;
 
-  std::map<std::string, RowFormat> portals_;
+  RowFormat unnamed_portal_;
+  std::map<std::string, RowFormat> portals_;  // The others.
   bool in_batch_ = false;
   bool skipping_ = false;  // After an error, messages are skipped until Sync.
   bool waiting_ = false;

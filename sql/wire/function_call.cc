@@ -62,7 +62,7 @@ Task<absl::Status> Conversation::CallAs(std::string name, ClientMessage message)
   CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr query, session_.DescribeStatement(name));
   const BindMessage bind{name, name, call->argument_formats, call->arguments};
   CO_ASSIGN_OR_RETURN(Row arguments, ReadParameters(bind));
-  CO_RETURN_IF_ERROR(co_await session_.Bind(name, name, std::move(arguments)));
+  CO_RETURN_IF_ERROR(session_.Bind(name, name, std::move(arguments)));
   FirstValue result;
   CO_RETURN_IF_ERROR((co_await session_.Execute(name, 0, &result, /*last=*/true)).status());
 

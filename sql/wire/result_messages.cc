@@ -1,7 +1,10 @@
 #include "sql/wire/result_messages.h"
 
+#include <utility>
+
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "runtime/done.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/memory_budget.h"
@@ -27,23 +30,34 @@ void ResultMessages::TellNotices() {
   }
 }
 
-Task<absl::Status> ResultMessages::Columns(std::vector<OutputColumn> columns) {
+Task<absl::Status> ResultMessages::Columns(ResultColumns columns) {
   format_->types.clear();
-  for (const OutputColumn& column : columns) format_->types.push_back(column.type);
-  if (describes_) channel_.out().RowDescription(columns, format_->formats);
-  co_return absl::OkStatus();
+  for (const OutputColumn& column : *columns) format_->types.push_back(column.type);
+  if (describes_) channel_.out().RowDescription(*columns, format_->formats);
+  return runtime::Done();
+}
+
+size_t ResultMessages::Encode(const std::vector<Row>& rows, size_t first) {
+  const FormatOptions& options = session_.format();
+  const runtime::SelfContained encoding;
+  size_t next = first;
+  for (; next < rows.size() && !channel_.HasMuchToSay(); ++next) {
+    if (BytesOf(rows[next]) > kLargeValue) encoding.LeaveLoop();
+    channel_.out().DataRow(format_->types, format_->formats, rows[next], options);
+  }
+  return next;
 }
 
 Task<absl::Status> ResultMessages::Rows(std::vector<Row> rows) {
-  for (const Row& row : rows) {
-    {
-      const runtime::SelfContained encoding;
-      if (BytesOf(row) > kLargeValue) encoding.LeaveLoop();
-      channel_.out().DataRow(format_->types, format_->formats, row, session_.format());
-    }
-    if (!channel_.HasMuchToSay()) continue;
+  const size_t next = Encode(rows, 0);
+  return channel_.HasMuchToSay() ? FlushAndSendRest(std::move(rows), next) : runtime::Done();
+}
+
+Task<absl::Status> ResultMessages::FlushAndSendRest(std::vector<Row> rows, size_t next) {
+  while (channel_.HasMuchToSay()) {
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
     CO_RETURN_IF_ERROR(co_await channel_.Flush());
+    next = Encode(rows, next);
   }
   co_return absl::OkStatus();
 }
@@ -55,7 +69,7 @@ Task<absl::Status> ResultMessages::Complete(std::string tag) {
   } else {
     channel_.out().CommandComplete(tag);
   }
-  co_return absl::OkStatus();
+  return runtime::Done();
 }
 
 Task<absl::Status> ResultMessages::BeginCopyIn(CopyFormat format) {

@@ -33,7 +33,7 @@ class ResultMessages final : public ResultSink {
 
   void TellNotices();
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override;
   runtime::Task<absl::Status> Rows(std::vector<Row> rows) override;
   runtime::Task<absl::Status> Complete(std::string tag) override;
 
@@ -45,6 +45,10 @@ class ResultMessages final : public ResultSink {
   runtime::Task<absl::Status> FlushCopyData() override { return channel_.Flush(); }
 
  private:
+  // Encodes the rows from `first` on, until a flush is due. Returns the next position.
+  size_t Encode(const std::vector<Row>& rows, size_t first);
+  runtime::Task<absl::Status> FlushAndSendRest(std::vector<Row> rows, size_t next);
+
   Session& session_;
   ClientChannel& channel_;
   RowFormat query_format_;

@@ -39,9 +39,9 @@ std::string ServerMessages::Take() { return std::exchange(bytes_, std::string())
 
 void ServerMessages::Begin(char type) {
   if (bytes_.capacity() < kFirstBytes) bytes_.reserve(kFirstBytes);
-  bytes_.push_back(type);
-  length_at_ = bytes_.size();
-  bytes_.append(4, '\0');
+  length_at_ = bytes_.size() + 1;
+  const char header[5] = {type};
+  bytes_.append(header, sizeof(header));
 }
 
 void ServerMessages::End() {

@@ -20,7 +20,7 @@ namespace {
 // Collects the first column of each result row as text.
 class Lines final : public sql::ResultSink {
  public:
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn>) override { return Done(); }
+  Task<absl::Status> Columns(sql::ResultColumns) override { return Done(); }
   Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
     for (const sql::Row& row : rows) lines.push_back(row[0].text());
     co_return absl::OkStatus();

@@ -38,8 +38,8 @@ class Transcript final : public sql::SinkWithoutCopy {
  public:
   explicit Transcript(sql::Session* session) : session_(*session) {}
 
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
-    columns_ = std::move(columns);
+  Task<absl::Status> Columns(sql::ResultColumns columns) override {
+    columns_ = *columns;
     for (const sql::OutputColumn& column : columns_)
       absl::StrAppend(&header_, column.name, " ", sql::TypeName(column.type), " ",
                       column.column_number, ",");
@@ -100,7 +100,7 @@ struct Played {
 Task<absl::Status> ParseBindExecute(sql::Session* session, std::string text, sql::Row parameters,
                                     Transcript* transcript) {
   CO_RETURN_IF_ERROR(co_await session->Prepare("", std::move(text), {}));
-  CO_RETURN_IF_ERROR(co_await session->Bind("", "", std::move(parameters)));
+  CO_RETURN_IF_ERROR(session->Bind("", "", std::move(parameters)));
   CO_RETURN_IF_ERROR((co_await session->Execute("", 0, transcript, /*last=*/true)).status());
   co_return co_await session->Sync();
 }

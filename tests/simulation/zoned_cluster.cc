@@ -34,8 +34,8 @@ class LastValue final : public sql::ResultSink {
  public:
   LastValue(const sql::Session* session, std::string* value) : session_(*session), value_(*value) {}
 
-  Task<absl::Status> Columns(std::vector<sql::OutputColumn> columns) override {
-    if (!columns.empty()) type_ = columns.front().type;
+  Task<absl::Status> Columns(sql::ResultColumns columns) override {
+    if (!columns->empty()) type_ = columns->front().type;
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<sql::Row> rows) override {
@@ -92,7 +92,7 @@ class MemoryStore final : public runtime::ObjectStore {
 Task<absl::Status> RunExtended(sql::Session* session, std::string text, LastValue* sink) {
   CO_RETURN_IF_ERROR(co_await session->Prepare("", std::move(text), {}));
   CO_RETURN_IF_ERROR(co_await session->Revalidate(""));
-  CO_RETURN_IF_ERROR(co_await session->Bind("", "", {}));
+  CO_RETURN_IF_ERROR(session->Bind("", "", {}));
   CO_RETURN_IF_ERROR((co_await session->Execute("", 0, sink, /*last=*/true)).status());
   co_return co_await session->Sync();
 }

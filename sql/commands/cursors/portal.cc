@@ -29,7 +29,7 @@ class Portal::Filler final : public SinkWithoutCopy {
  public:
   Filler(Portal* portal, const Frame& frame) : portal_(*portal), limits_(frame.memory_limits()) {}
 
-  Task<absl::Status> Columns(std::vector<OutputColumn>) override { co_return absl::OkStatus(); }
+  Task<absl::Status> Columns(ResultColumns) override { co_return absl::OkStatus(); }
   Task<absl::Status> Rows(std::vector<Row> rows) override {
     co_return portal_.read_.Add(std::move(rows), limits_);
   }
@@ -56,7 +56,7 @@ class Portal::Output {
       CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, &query_));
       types_ = PresentTypes(frame->catalog(), std::move(types_));
     }
-    co_return co_await sink_.Columns(columns);
+    co_return co_await sink_.Columns(ResultColumns(query_.described, &columns));
   }
 
   Task<absl::Status> Rows(Batch rows) {
@@ -75,10 +75,10 @@ class Portal::Output {
 };
 
 Portal::Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement,
-               Row parameters)
+               Row parameters, int64_t created_at)
     : statement_(std::move(statement)),
       bound_(statement_->bound),
-      created_at_(ToTimestamptz(frame.session().database.Now())),
+      created_at_(created_at),
       savepoint_(frame.block().last_savepoint()) {
   bound_.parameters = std::move(parameters);
 }
@@ -88,7 +88,8 @@ Task<absl::StatusOr<Portal>> Portal::Open(Frame* frame, BoundStatement query, Op
   std::string text = query.statement->text;
   CO_ASSIGN_OR_RETURN(PreparedPtr prepared,
                       co_await MakePrepared(frame, std::move(query), std::move(text)));
-  Portal cursor(*frame, std::move(prepared), std::move(parameters));
+  Portal cursor(*frame, std::move(prepared), std::move(parameters),
+                ToTimestamptz(frame->session().database.Now()));
   cursor.is_cursor_ = true;
   if (!cursor.has_rows())
     co_return SqlError("42P11", "cannot open a statement without rows as cursor");
@@ -159,9 +160,12 @@ Task<absl::Status> Portal::Execute(Frame* frame, uint64_t rows_max, bool last, b
   }
   if (!in_parts) {
     state_ = std::holds_alternative<syntax::Select>(node) ? State::kAtEnd : State::kClosed;
+    // The statement may destroy the portal, which needs neither of these lists again.
     Row parameters = std::move(bound_.parameters);
+    std::vector<Type> types = std::move(bound_.types);
     BoundStatement whole = bound_;
     whole.parameters = std::move(parameters);
+    whole.types = std::move(types);
     co_return co_await RunStatement(frame, &whole, sink);
   }
   const syntax::Fetch forward{.cursor = {},

@@ -27,7 +27,8 @@ namespace sql {
 class Portal {
  public:
   // Makes a portal of the protocol.
-  Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement, Row parameters);
+  Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement, Row parameters,
+         int64_t created_at);
   struct Options {
     bool hold = false;
     bool scroll = false;
@@ -43,6 +44,10 @@ class Portal {
   const Row& parameters() const { return bound_.parameters; }
   const StatementDescriptionPtr& description() const { return bound_.described; }
   int64_t created_at() const { return created_at_; }  // As a timestamptz.
+  // Changes created_at(), unless the portal has run.
+  void DateIfNew(int64_t now) {
+    if (state_ == State::kNew) created_at_ = now;
+  }
   bool hold() const { return hold_; }
   bool scroll() const { return scroll_; }
   // Fails with 55000 if the portal cannot run again.

@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/commands/cursors/portal.h"
 #include "sql/frame/frame.h"
@@ -42,7 +43,7 @@ class Portals {
   // With `as_partition`, it also counts if one has opened the table as a partition.
   bool IsReading(const Frame& frame, TableId table, bool as_partition) const;
 
-  void Add(std::string name, Portal portal) {
+  void Add(std::string name, Portal&& portal) {
     portals_.insert_or_assign(std::move(name), std::move(portal));
   }
   void Close(const std::string& name) { portals_.erase(name); }
@@ -71,7 +72,8 @@ class Portals {
   void CloseSince(uint64_t savepoint);
 
  private:
-  using ByName = std::map<std::string, Portal, std::less<>>;
+  using ByName = std::map<std::string, Portal, std::less<>,
+                          runtime::RecyclingAllocator<std::pair<const std::string, Portal>>>;
   struct OfAttempt;
 
   // Returns null if the frame's transaction or block has never had a cursor of its own.

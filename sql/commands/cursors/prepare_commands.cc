@@ -24,8 +24,8 @@ namespace {
 
 // Receives the result of the query that computes the arguments of EXECUTE.
 struct ArgumentRow final : SinkWithoutCopy {
-  Task<absl::Status> Columns(std::vector<OutputColumn> given) override {
-    columns = std::move(given);
+  Task<absl::Status> Columns(ResultColumns given) override {
+    columns = *given;
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<Row> rows) override {

@@ -6,6 +6,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/run_statement.h"
@@ -95,7 +96,8 @@ bool IsStillValid(const Frame& frame, const PreparedStatement& statement) {
 }
 
 absl::StatusOr<PreparedPtr> PreparedStatements::Find(absl::string_view name) const {
-  if (const auto found = statements_.find(name); found != statements_.end()) return found->second;
+  const size_t hash = absl::Hash<absl::string_view>()(name);
+  if (const auto* const found = recent_.Find(&statements_, name, hash)) return found->second;
   if (name.empty()) {
     return SqlError(sqlstate::kInvalidStatementName, "unnamed prepared statement does not exist");
   }

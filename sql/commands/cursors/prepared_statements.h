@@ -21,6 +21,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/recent_entries.h"
 
 namespace sql {
 
@@ -66,11 +67,17 @@ class PreparedStatements {
   // Counts a statement against the node's memory while it exists, once the counted ones of the
   // session take 16 MiB. It is for those that a routine prepares, which may do so in a loop.
   absl::Status Count(const Frame& frame, PreparedStatement* statement);
-  void Close(const std::string& name) { statements_.erase(name); }
-  void CloseAll() { statements_.clear(); }
+  void Close(const std::string& name) {
+    if (statements_.erase(name) > 0) recent_.Forget();
+  }
+  void CloseAll() {
+    statements_.clear();
+    recent_.Forget();
+  }
 
  private:
   ByName statements_;
+  mutable RecentEntries<const ByName, 64> recent_;
   std::shared_ptr<MemoryBudget> memory_;  // Made by the first Count().
 };
 

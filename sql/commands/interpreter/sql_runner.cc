@@ -111,9 +111,9 @@ class SqlRunner::Collector final : public SinkWithoutCopy {
   explicit Collector(size_t rows_kept, Results* results = nullptr)
       : rows_kept_(rows_kept), results_(results) {}
 
-  Task<absl::Status> Columns(std::vector<OutputColumn> given) override {
+  Task<absl::Status> Columns(ResultColumns given) override {
     has_columns = true;
-    columns = std::move(given);
+    columns = *given;
     co_return results_ != nullptr ? results_->CheckColumns(columns) : absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<Row> batch) override {

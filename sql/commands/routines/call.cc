@@ -54,7 +54,7 @@ Task<absl::Status> InvokeProcedure(Frame* frame, const BoundProcedureCall* call,
   if (!call->columns.empty()) {
     if (result.is_null())
       co_return SqlError(sqlstate::kInternalError, "procedure returned null record");
-    CO_RETURN_IF_ERROR(co_await sink->Columns(call->columns));
+    CO_RETURN_IF_ERROR(co_await sink->Columns(ShareColumns(call->columns)));
     CO_RETURN_IF_ERROR(co_await sink->Rows(std::vector<Row>(1, result.record().fields)));
   }
   co_return co_await sink->Complete("CALL");

@@ -71,9 +71,9 @@ class SqlRoutineResult final : public SinkWithoutCopy {
     return rows.elements.empty() ? Datum() : std::move(rows.elements[0]);
   }
 
-  Task<absl::Status> Columns(std::vector<OutputColumn> columns) override {
+  Task<absl::Status> Columns(ResultColumns columns) override {
     catalog_ = frame_.visible_catalog();
-    CO_ASSIGN_OR_RETURN(value_, BindResultOfColumns(*catalog_, function_, columns));
+    CO_ASSIGN_OR_RETURN(value_, BindResultOfColumns(*catalog_, function_, *columns));
     co_return absl::OkStatus();
   }
   Task<absl::Status> Rows(std::vector<Row> rows) override {

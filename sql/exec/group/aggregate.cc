@@ -86,6 +86,9 @@ class HashAggregateCursor final : public Cursor {
       CO_RETURN_IF_ERROR(Guarded([&] { return ReadPartition(); }));
     co_return Guarded([&] { return groups_->TakeBatch(); });
   }
+  bool ended() const override {
+    return groups_ != nullptr && groups_->size() == 0 && pending_.empty();
+  }
 
  private:
   struct Pending {
@@ -99,7 +102,7 @@ class HashAggregateCursor final : public Cursor {
       auto next = sums_ != nullptr ? sums_->Next() : input_->Next();
       CO_ASSIGN_OR_RETURN(Batch batch, co_await std::move(next));
       for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return Add(&row, 0); }));
-      ended = batch.empty();
+      ended = batch.empty() || (input_ != nullptr && input_->ended());
     }
     co_return Guarded([&] { return EndPass(0); });
   }

@@ -57,11 +57,13 @@ class DistinctCursor final : public Cursor {
  private:
   absl::Status KeepFirsts(Batch* batch) {
     Row key;
-    for (Row& row : std::exchange(*batch, {})) {
+    size_t kept = 0;
+    for (Row& row : *batch) {
       RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &row, &key));
       ASSIGN_OR_RETURN(const bool first, rows_.Add(&key, row));
-      if (first) batch->push_back(std::move(row));
+      if (first) row.swap((*batch)[kept++]);
     }
+    batch->resize(kept);
     return absl::OkStatus();
   }
 

@@ -66,6 +66,7 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context, const 
       codec_(*context->catalog, *plan->table, *plan->index),
       spans_(plan, &codec_),
       covers_(codec_.Covers(plan->columns) && !LocksBeyondEntries(*plan, *context)),
+      decoder_(&codec_, plan->columns),
       entry_fetch_(*plan->table, *plan->index),
       row_fetch_(*plan->table, plan->table->primary()) {
   if (plan_.partitions != nullptr) BrokenInvariant("a partitioned table is read as if it had rows");
@@ -87,15 +88,17 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
     keys.resize(count);
   }
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
-  CO_ASSIGN_OR_RETURN(txn::Values values,
-                      co_await ReadAhead::Get(&context_, source, keys,
+  std::vector<txn::Key> kept;
+  if (!omits_keys_ || decoder_.needs_keys()) kept = keys;
+  CO_ASSIGN_OR_RETURN(const txn::Values values,
+                      co_await ReadAhead::Get(&context_, source, std::move(keys),
                                               ColumnsLockedBy(plan_, *plan_.index, context_)));
   entry_fetch_.Learn(values);
   CountEntries(context_.rows, counted_, CountFound(values));
-  for (size_t i = 0; i < keys.size(); ++i) {
+  for (size_t i = 0; i < values.size(); ++i) {
     if (!values[i]) continue;
     CountFigure(context_, &StepFigures::read);
-    CO_RETURN_IF_ERROR(Add(std::move(keys[i]), *std::move(values[i]), &found, &row_keys));
+    CO_RETURN_IF_ERROR(Add(kept.empty() ? nullptr : &kept[i], *values[i], &found, &row_keys));
   }
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
   co_return found;
@@ -118,10 +121,10 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
     entries +=
         filter_at_shards_ == nullptr ? part.rows.size() : TakeTallies(&part.rows, context_.running);
     unread->Advance(&part);
-    found.keys.reserve(found.keys.size() + part.rows.size());
+    if (!omits_keys_) found.keys.reserve(found.keys.size() + part.rows.size());
     found.rows.reserve(found.rows.size() + part.rows.size());
     for (txn::ScannedRow& row : part.rows) {
-      CO_RETURN_IF_ERROR(Add(std::move(row.key), std::move(row.value), &found, &row_keys));
+      CO_RETURN_IF_ERROR(Add(&row.key, row.value, &found, &row_keys));
     }
   }
   CountEntries(context_.rows, counted_, entries);
@@ -136,25 +139,30 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {
   co_return found;
 }
 
-absl::Status IndexReader::Add(txn::Key key, std::string value, Found* found,
+absl::Status IndexReader::Add(txn::Key* key, absl::string_view value, Found* found,
                               std::vector<txn::Key>* row_keys) const {
   if (covers_ || filters_entries_) {
-    ASSIGN_OR_RETURN(std::optional<Row> row, codec_.Decode(key, value, plan_.columns));
-    if (!row) return absl::OkStatus();
+    Row row;
+    if (key == nullptr) {
+      RETURN_IF_ERROR(decoder_.DecodeValue(value, &row));
+    } else {
+      ASSIGN_OR_RETURN(const bool own, decoder_.Decode(*key, value, &row));
+      if (!own) return absl::OkStatus();
+    }
     if (filters_entries_) {
-      ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+      ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &row)));
       if (!holds) CountFigure(context_, &StepFigures::removed);
       if (!holds) return absl::OkStatus();
     }
-    if (covers_) found->rows.push_back(*std::move(row));
-  } else if (!codec_.Has(key)) {
+    if (covers_) found->rows.push_back(std::move(row));
+  } else if (!codec_.Has(*key)) {
     return absl::OkStatus();
   }
   if (!covers_) {
-    ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(key, value));
+    ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(*key, value));
     row_keys->push_back(std::move(row_key));
   }
-  found->keys.push_back(std::move(key));
+  if (!omits_keys_) found->keys.push_back(std::move(*key));
   return absl::OkStatus();
 }
 

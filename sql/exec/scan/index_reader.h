@@ -11,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/fetch_size.h"
@@ -42,6 +43,8 @@ class IndexReader {
     std::vector<txn::Key> keys;
     std::vector<Row> rows;
   };
+  // Says that the caller does not use Found::keys, which may then stay empty.
+  void OmitKeys() { omits_keys_ = covers_; }
   // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
 
@@ -57,8 +60,8 @@ class IndexReader {
 
  private:
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
-  // to `row_keys`.
-  absl::Status Add(txn::Key key, std::string value, Found* found,
+  // to `row_keys`. `key` is null if the entry is known to be one of the index, and none needs it.
+  absl::Status Add(txn::Key* key, absl::string_view value, Found* found,
                    std::vector<txn::Key>* row_keys) const;
   // Fetches rows by primary key to replace the partial rows in `found`.
   runtime::Task<absl::Status> Follow(std::vector<txn::Key> row_keys, Found* found);
@@ -69,6 +72,8 @@ class IndexReader {
   const IndexCodec codec_;
   const KeySpans spans_;
   const bool covers_;
+  const RowDecoder decoder_;
+  bool omits_keys_ = false;
   std::optional<IndexCodec> rows_codec_;  // Set only if the index is not covering.
   bool filters_entries_ = false;          // The index has all columns that the filter uses.
   FetchSize entry_fetch_;

@@ -20,42 +20,39 @@ bool KeySpans::IsPoint(const KeySpan& span) const {
          span.prefix.size() == index_.columns.size();
 }
 
-absl::StatusOr<std::vector<Row>> KeySpans::PrefixesOf(const KeySpan& span,
-                                                      const Evaluation& in) const {
-  std::vector<Row> prefixes(1);
-  prefixes[0].reserve(span.prefix.size());
+absl::Status KeySpans::EvaluatePrefixes(const KeySpan& span, const Evaluation& in,
+                                        Prefixes* prefixes) {
+  prefixes->emplace_back();
   size_t next_array = 0;
   for (size_t i = 0; i < span.prefix.size(); ++i) {
-    ASSIGN_OR_RETURN(Datum value, Evaluate(*span.prefix[i], in));
-    if (value.is_null() && std::ranges::count(span.nulls, i) == 0) return std::vector<Row>();
+    ASSIGN_OR_RETURN(const Datum value, Evaluate(*span.prefix[i], in));
+    if (value.is_null() && std::ranges::count(span.nulls, i) == 0) {
+      prefixes->clear();
+      break;
+    }
     if (next_array == span.arrays.size() || span.arrays[next_array] != i) {
-      for (Row& prefix : prefixes) prefix.push_back(value);
+      for (Prefix& prefix : *prefixes) prefix.push_back(value);
       continue;
     }
     ++next_array;
-    std::vector<Row> longer;
-    for (const Row& prefix : prefixes) {
+    Prefixes longer;
+    for (const Prefix& prefix : *prefixes) {
       for (const Datum& element : value.array().elements) {
         if (element.is_null()) continue;
         longer.push_back(prefix);
         longer.back().push_back(element);
       }
     }
-    prefixes = std::move(longer);
+    *prefixes = std::move(longer);
   }
-  return prefixes;
+  return absl::OkStatus();
 }
 
 absl::Status KeySpans::AddPoints(const Evaluation& in, std::vector<txn::Key>* keys) const {
-  Row row(table_.columns.size());
   for (const KeySpan& span : spans_) {
-    ASSIGN_OR_RETURN(std::vector<Row> prefixes, PrefixesOf(span, in));
-    for (Row& prefix : prefixes) {
-      for (size_t i = 0; i < prefix.size(); ++i) {
-        row[index_.columns[i].column] = std::move(prefix[i]);
-      }
-      keys->push_back(codec_.KeyOf(row));
-    }
+    Prefixes prefixes;
+    RETURN_IF_ERROR(EvaluatePrefixes(span, in, &prefixes));
+    for (const Prefix& prefix : prefixes) keys->push_back(codec_.UniqueKeyOf(prefix));
   }
   return absl::OkStatus();
 }
@@ -63,9 +60,10 @@ absl::Status KeySpans::AddPoints(const Evaluation& in, std::vector<txn::Key>* ke
 absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const {
   if (spans_.empty()) ranges->push_back(codec_.All());
   for (const KeySpan& span : spans_) {
-    ASSIGN_OR_RETURN(const std::vector<Row> prefixes, PrefixesOf(span, in));
+    Prefixes prefixes;
+    RETURN_IF_ERROR(EvaluatePrefixes(span, in, &prefixes));
     if (!span.low && !span.high && !span.not_null) {
-      for (const Row& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix));
+      for (const Prefix& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix));
       continue;
     }
     std::optional<IndexCodec::Bound> low;
@@ -83,7 +81,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
       continue;
     }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);
-    for (const Row& prefix : prefixes) {
+    for (const Prefix& prefix : prefixes) {
       txn::KeyRange range = codec_.Between(prefix, low, high);
       if (!range.empty()) ranges->push_back(std::move(range));
     }
@@ -91,10 +89,9 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
   return absl::OkStatus();
 }
 
-void KeySpans::AddOverlapping(const std::vector<Row>& prefixes,
-                              const std::optional<KeyExtent>& extent,
+void KeySpans::AddOverlapping(const Prefixes& prefixes, const std::optional<KeyExtent>& extent,
                               std::vector<txn::KeyRange>* ranges) const {
-  for (const Row& prefix : prefixes) {
+  for (const Prefix& prefix : prefixes) {
     if (extent) {
       std::ranges::move(codec_.Overlapping(prefix, extent), std::back_inserter(*ranges));
     } else {

@@ -8,6 +8,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "sql/catalog/table.h"
 #include "sql/expression/evaluate.h"
@@ -31,11 +32,15 @@ class KeySpans {
   absl::Status AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const;
 
  private:
+  using Prefix = absl::InlinedVector<Datum, 3>;
+  using Prefixes = absl::InlinedVector<Prefix, 1>;
+
   bool IsPoint(const KeySpan& span) const;
   // Evaluates the span's prefix, once for each combination of array elements. Skips prefixes that
-  // contain a null.
-  absl::StatusOr<std::vector<Row>> PrefixesOf(const KeySpan& span, const Evaluation& in) const;
-  void AddOverlapping(const std::vector<Row>& prefixes, const std::optional<KeyExtent>& extent,
+  // contain a null. `prefixes` must be empty.
+  static absl::Status EvaluatePrefixes(const KeySpan& span, const Evaluation& in,
+                                       Prefixes* prefixes);
+  void AddOverlapping(const Prefixes& prefixes, const std::optional<KeyExtent>& extent,
                       std::vector<txn::KeyRange>* ranges) const;
 
   const Table& table_;

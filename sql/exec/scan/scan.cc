@@ -26,18 +26,30 @@ namespace {
 class ScanCursor final : public Cursor {
  public:
   ScanCursor(const ScanPlan* plan, ExecutionContext* context)
-      : plan_(*plan), context_(*context), reader_(plan, context) {}
+      : plan_(*plan), context_(*context), reader_(plan, context) {
+    reader_.OmitKeys();
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
     if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
-    while (left_ > 0 && (reader_.has_more() || next_point_ < points_.size() || !ranges_.done())) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await Read());
+    while (!ended()) {
+      Batch batch;
+      if (reader_.has_more() || next_point_ == points_.size()) {
+        CO_ASSIGN_OR_RETURN(batch, co_await Read());
+      } else {
+        CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(TakePoints()));
+        batch = std::move(found.rows);
+      }
       if (batch.size() > left_) batch.resize(left_);
       left_ -= batch.size();
       if (!batch.empty()) co_return batch;
     }
     co_return Batch();
+  }
+  bool ended() const override {
+    const bool has_more = reader_.has_more() || next_point_ < points_.size() || !ranges_.done();
+    return begun_ && (left_ == 0 || !has_more);
   }
   void Expect(size_t rows) override {
     page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows);
@@ -58,7 +70,7 @@ class ScanCursor final : public Cursor {
     if (reader_.has_more()) return WithLaterRanges(RestOfRead());
     if (is_long_) return NextOfLongScan();
     range_ = ranges_.first();
-    return points_.empty() ? WithLaterRanges(NextPage()) : NextPoints();
+    return WithLaterRanges(NextPage());
   }
   // Lets the first pages of the later ranges travel with a read of the current one.
   Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
@@ -71,7 +83,7 @@ class ScanCursor final : public Cursor {
     CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
     co_return std::move(found.rows);
   }
-  Task<absl::StatusOr<Batch>> NextPoints();
+  std::vector<txn::Key> TakePoints();
   Task<absl::StatusOr<Batch>> NextPage();
   Task<absl::StatusOr<Batch>> NextOfLongScan();
   bool MayReadAhead() const;
@@ -156,14 +168,12 @@ Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context)
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<Batch>> ScanCursor::NextPoints() {
-  const size_t end = std::min(points_.size(), next_point_ + kBatchRows);
-  std::vector<txn::Key> keys(
-      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_point_)),
-      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(end)));
-  next_point_ = end;
-  CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(std::move(keys)));
-  co_return std::move(found.rows);
+std::vector<txn::Key> ScanCursor::TakePoints() {
+  if (points_.size() <= kBatchRows) return std::exchange(points_, {});
+  const auto first = std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_point_));
+  const size_t count = std::min(points_.size() - next_point_, kBatchRows);
+  next_point_ += count;
+  return {first, first + static_cast<ptrdiff_t>(count)};
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {

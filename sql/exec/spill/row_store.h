@@ -8,6 +8,7 @@
 #ifndef SQL_EXEC_SPILL_ROW_STORE_H_
 #define SQL_EXEC_SPILL_ROW_STORE_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -108,6 +109,7 @@ using RowStorePtr = std::unique_ptr<RowStore>;
 template <typename Take>
 absl::StatusOr<std::vector<Row>> CollectBatch(size_t available, const Take& take) {
   std::vector<Row> batch;
+  batch.reserve(std::min(available, kBatchRows));
   for (BatchMeter meter; batch.size() < available && !meter.IsFull(batch);) {
     ASSIGN_OR_RETURN(batch.emplace_back(), take());
   }

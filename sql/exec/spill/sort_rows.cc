@@ -8,6 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/types/blanks.h"
 
 namespace sql {
 
@@ -21,7 +22,12 @@ struct SortEntry {
 
 bool SortsAsBytes(const Type& type) {
   return !type.array && type.collation.compares_bytes() &&
-         (type.id == TypeId::kText || type.id == TypeId::kVarchar || type.id == TypeId::kBytea);
+         (type.id == TypeId::kText || type.id == TypeId::kVarchar || type.id == TypeId::kBytea ||
+          type.id == TypeId::kBpchar);
+}
+
+absl::string_view SortedBytes(const Type& type, const Datum& value) {
+  return type.id == TypeId::kBpchar ? WithoutBlanks(value.text()) : absl::string_view(value.text());
 }
 
 // Returns the number of leading bytes in which all strings of the column agree, up to a limit.
@@ -31,7 +37,7 @@ size_t SharedBytes(const SortColumn& column, const std::vector<Row>& rows) {
   std::optional<absl::string_view> shared;
   for (const Row& row : rows) {
     if (row[column.slot].is_null()) continue;
-    const absl::string_view text = row[column.slot].text();
+    const absl::string_view text = SortedBytes(column.type, row[column.slot]);
     if (!shared) shared = text.substr(0, kSharedBytesMax);
     shared->remove_suffix(
         static_cast<size_t>(shared->end() - std::ranges::mismatch(*shared, text).in1));
@@ -53,16 +59,11 @@ uint64_t Abbreviate(const SortColumn& column, const Datum& value, size_t shared_
     case TypeId::kTimestamptz:
       number = static_cast<uint64_t>(value.integer()) ^ (uint64_t{1} << 63);
       break;
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kBytea:
-      if (!column.type.collation.compares_bytes()) break;
-      for (size_t i = 0; i < std::min<size_t>(8, value.text().size() - shared_bytes); ++i) {
-        number |= uint64_t{static_cast<uint8_t>(value.text()[shared_bytes + i])} << (56 - (8 * i));
-      }
-      break;
     default:
-      break;
+      if (!SortsAsBytes(column.type)) break;
+      const absl::string_view bytes = SortedBytes(column.type, value).substr(shared_bytes, 8);
+      for (size_t i = 0; i < bytes.size(); ++i)
+        number |= uint64_t{static_cast<uint8_t>(bytes[i])} << (56 - (8 * i));
   }
   return column.order.descending ? ~number : number;
 }
@@ -78,7 +79,7 @@ absl::Status MergeSort(absl::Span<const SortColumn> columns, absl::Span<SortEntr
   const size_t half = entries.size() / 2;
   RETURN_IF_ERROR(MergeSort(columns, entries.first(half), spare));
   RETURN_IF_ERROR(MergeSort(columns, entries.subspan(half), spare));
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (entries.size() >= 8) RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (!less(entries[half], entries[half - 1])) return absl::OkStatus();
   std::copy_n(entries.begin(), half, spare);
   for (size_t left = 0, right = half, out = 0; left < half; ++out) {

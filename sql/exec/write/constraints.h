@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -45,7 +46,7 @@ class RowConstraints {
   const TableRules& rules_;
   const ExecutionContext& context_;
   const bool waits_;
-  std::vector<size_t> not_null_;
+  absl::InlinedVector<size_t, 16> not_null_;
 };
 
 // Returns the error 23505 for duplicate values of the columns of `index`.

@@ -53,6 +53,7 @@ class InsertCursor final : public Cursor {
       CO_RETURN_IF_ERROR(co_await BeginStatement());
     for (;;) {
       if (next_ == proposed_.size()) {
+        if (input_->ended()) break;
         CO_ASSIGN_OR_RETURN(proposed_, co_await input_->Next());
         next_ = 0;
         if (proposed_.empty()) break;

@@ -53,6 +53,9 @@ class ChangeCursor : public Cursor {
     }
     co_return returned_.TakeBatch(&next_returned_);
   }
+  bool ended() const override {
+    return begun_ && input_ == nullptr && next_returned_ == returned_.size();
+  }
   bool Alternate() override { return context_.row_by_row; }
 
  protected:

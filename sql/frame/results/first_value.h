@@ -31,7 +31,7 @@ class FirstValue final : public SinkWithoutCopy {
   // Returns nullopt if the statement has no result set, and null if the set is empty.
   const std::optional<Datum>& value() const { return value_; }
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn>) override {
+  runtime::Task<absl::Status> Columns(ResultColumns) override {
     value_.emplace();
     co_return absl::OkStatus();
   }

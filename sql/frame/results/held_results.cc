@@ -2,56 +2,53 @@
 
 #include <utility>
 
+#include "runtime/done.h"
 #include "runtime/status_macros.h"
 
 namespace sql {
 
 using runtime::Task;
 
-Task<absl::Status> HeldResults::Hold(Item item, size_t bytes) {
-  items_.push_back(std::move(item));
-  bytes_ += bytes;
-  const bool too_much = seen_ || bytes_ > bytes_max_;
-  if (!too_much || std::holds_alternative<Completed>(items_.back())) co_return absl::OkStatus();
-  co_return co_await Release();
+Task<absl::Status> HeldResults::ReleaseIfFull() {
+  return seen_ || bytes_ > bytes_max_ ? Release() : runtime::Done();
 }
 
-Task<absl::Status> HeldResults::Columns(std::vector<OutputColumn> columns) {
-  return Hold(std::move(columns), 0);
+Task<absl::Status> HeldResults::Columns(ResultColumns columns) {
+  items_.emplace_back(std::move(columns));
+  return ReleaseIfFull();
 }
 
 Task<absl::Status> HeldResults::Rows(std::vector<Row> rows) {
   if (seen_ || bytes_max_ == 0) {
-    CO_RETURN_IF_ERROR(co_await Release());
-    seen_ = true;
-    co_return co_await sink_->Rows(std::move(rows));
+    items_.emplace_back(std::move(rows));
+    return Release();
   }
-  size_t bytes = rows.size();
+  bytes_ += rows.size();
   for (const Row& row : rows) {
-    for (const Datum& value : row) bytes += value.bytes();
+    for (const Datum& value : row) bytes_ += value.bytes();
   }
-  co_return co_await Hold(std::move(rows), bytes);
+  items_.emplace_back(std::move(rows));
+  return ReleaseIfFull();
 }
 
 Task<absl::Status> HeldResults::Complete(std::string tag) {
-  return Hold(Completed{std::move(tag)}, 0);
+  items_.emplace_back(Completed{std::move(tag)});
+  return runtime::Done();
+}
+
+Task<absl::Status> HeldResults::Send(Item* item) {
+  seen_ = true;
+  if (auto* columns = std::get_if<ResultColumns>(item)) return sink_->Columns(std::move(*columns));
+  if (auto* rows = std::get_if<std::vector<Row>>(item)) return sink_->Rows(std::move(*rows));
+  return sink_->Complete(std::move(std::get<Completed>(*item).tag));
 }
 
 Task<absl::Status> HeldResults::Release() {
   if (confirm_ && !seen_) CO_RETURN_IF_ERROR(co_await confirm_());
-  std::vector<Item> items = std::exchange(items_, {});
-  bytes_ = 0;
-  for (Item& item : items) {
-    seen_ = true;
-    if (auto* columns = std::get_if<std::vector<OutputColumn>>(&item)) {
-      CO_RETURN_IF_ERROR(co_await sink_->Columns(std::move(*columns)));
-    } else if (auto* rows = std::get_if<std::vector<Row>>(&item)) {
-      CO_RETURN_IF_ERROR(co_await sink_->Rows(std::move(*rows)));
-    } else {
-      CO_RETURN_IF_ERROR(co_await sink_->Complete(std::move(std::get<Completed>(item).tag)));
-    }
-  }
-  co_return absl::OkStatus();
+  absl::Status status;
+  for (size_t i = 0; status.ok() && i < items_.size(); ++i) status = co_await Send(&items_[i]);
+  Forget();
+  co_return status;
 }
 
 void HeldResults::Forget() {

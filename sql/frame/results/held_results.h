@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
@@ -30,7 +31,7 @@ class HeldResults final : public ResultSink {
   // `sink` may be null if there will be no results.
   HeldResults(ResultSink* sink, size_t bytes_max) : sink_(sink), bytes_max_(bytes_max) {}
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override;
   runtime::Task<absl::Status> Rows(std::vector<Row> rows) override;
   runtime::Task<absl::Status> Complete(std::string tag) override;
   runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) override;
@@ -54,14 +55,16 @@ class HeldResults final : public ResultSink {
   struct Completed {
     std::string tag;
   };
-  using Item = std::variant<std::vector<OutputColumn>, std::vector<Row>, Completed>;
+  using Item = std::variant<ResultColumns, std::vector<Row>, Completed>;
 
-  runtime::Task<absl::Status> Hold(Item item, size_t bytes);
+  // Releases the results if they have become too many to hold.
+  runtime::Task<absl::Status> ReleaseIfFull();
+  runtime::Task<absl::Status> Send(Item* item);
 
   ResultSink* const sink_;
   const size_t bytes_max_;
   std::function<runtime::Task<absl::Status>()> confirm_;
-  std::vector<Item> items_;
+  absl::InlinedVector<Item, 3> items_;
   size_t bytes_ = 0;
   bool seen_ = false;
 };

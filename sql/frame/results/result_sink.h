@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -18,14 +19,21 @@
 
 namespace sql {
 
+// The columns of a result. Those of a query stay in its plan, which the pointer keeps alive.
+using ResultColumns = std::shared_ptr<const std::vector<OutputColumn>>;
+inline ResultColumns ShareColumns(std::vector<OutputColumn> columns) {
+  return std::make_shared<const std::vector<OutputColumn>>(std::move(columns));
+}
+
 // Receives the results of statements, in the order of the protocol's messages. A call may wait, so
-// a slow client delays its statement. Returning an error ends the statement.
+// a slow client delays its statement. Returning an error ends the statement. A sink may do its work
+// within the call, so await each task at once.
 class ResultSink {
  public:
   virtual ~ResultSink() = default;
 
   // Called before the first row of a statement that returns rows.
-  virtual runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) = 0;
+  virtual runtime::Task<absl::Status> Columns(ResultColumns columns) = 0;
   virtual runtime::Task<absl::Status> Rows(std::vector<Row> rows) = 0;
   // `tag` is a command tag such as "INSERT 0 1". It is empty if the text held no statement.
   virtual runtime::Task<absl::Status> Complete(std::string tag) = 0;

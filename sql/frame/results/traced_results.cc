@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/done.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
@@ -26,6 +27,18 @@ constexpr size_t kShrunkBytesMax = 256;
 void Digest::Add(char tag, absl::string_view bytes) {
   state_.push_back(tag);
   storage::AppendBytes(bytes, &state_);
+  HashBeyond(kUnhashedBytesMax);
+}
+
+void Digest::Add(const std::vector<OutputColumn>& columns) {
+  if (state_.capacity() < kShrunkBytesMax) state_.reserve(kShrunkBytesMax);  // Rows will follow.
+  state_.push_back('C');
+  storage::AppendVarint(columns.size(), &state_);
+  for (const OutputColumn& column : columns) {
+    storage::AppendBytes(column.name, &state_);
+    const auto modifier = static_cast<uint32_t>(column.type.modifier);
+    storage::AppendFixed64(uint64_t{OidOf(column.type)} << 32 | modifier, &state_);
+  }
   HashBeyond(kUnhashedBytesMax);
 }
 
@@ -77,7 +90,8 @@ bool TracedResults::CountItem() {
 }
 
 Task<absl::Status> TracedResults::Withhold() const {
-  co_return changed_ ? absl::FailedPreconditionError("the results have changed") : absl::OkStatus();
+  return changed_ ? runtime::Done(absl::FailedPreconditionError("the results have changed"))
+                  : runtime::Done();
 }
 
 void TracedResults::StartOver() {
@@ -89,14 +103,11 @@ void TracedResults::StartOver() {
   digest_ = {};
 }
 
-Task<absl::Status> TracedResults::Columns(std::vector<OutputColumn> columns) {
-  std::string description;
-  for (const OutputColumn& column : columns) {
-    storage::AppendBytes(column.name, &description);
-    storage::AppendFixed32(OidOf(column.type), &description);
-    storage::AppendFixed32(static_cast<uint32_t>(column.type.modifier), &description);
-  }
-  return Trace('c', description) ? sink_->Columns(std::move(columns)) : Withhold();
+Task<absl::Status> TracedResults::Columns(ResultColumns columns) {
+  ++bytes_;
+  for (const OutputColumn& column : *columns) bytes_ += 1 + column.name.size() + sizeof(uint64_t);
+  if (is_whole()) digest_.Add(*columns);
+  return CountItem() ? sink_->Columns(std::move(columns)) : Withhold();
 }
 
 Task<absl::Status> TracedResults::Rows(std::vector<Row> rows) {

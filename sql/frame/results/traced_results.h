@@ -9,6 +9,7 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -24,11 +25,13 @@ class Digest {
  public:
   // `tag` is a lower-case letter that tells kinds of values apart.
   void Add(char tag, absl::string_view bytes);
+  void Add(const std::vector<OutputColumn>& columns);
   void Add(const Row& row);
   void Add(const ErrorReport& report);
   void Add(const Digest& other) { Add('d', other.state_); }
   // Makes the digest small. Two digests are comparable if both have been shrunk, or neither.
   void Shrink();
+  size_t bytes() const { return state_.capacity(); }
 
   friend bool operator==(const Digest&, const Digest&) = default;
 
@@ -43,7 +46,7 @@ class TracedResults final : public ResultSink {
   // A null `sink` discards the results. Tracing stops after `bytes_max` bytes.
   TracedResults(ResultSink* sink, size_t bytes_max) : sink_(sink), bytes_max_(bytes_max) {}
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override;
   runtime::Task<absl::Status> Rows(std::vector<Row> rows) override;
   runtime::Task<absl::Status> Complete(std::string tag) override;
   runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) override;
@@ -56,9 +59,10 @@ class TracedResults final : public ResultSink {
   bool seen() const { return items_ > 0 || items_sent_ > 0; }
   // Whether the results so far are more than a command tag.
   bool has_values() const { return items_ > (completed_ ? 1 : 0); }
-  // Whether digest() covers all results.
+  // Whether the digest covers all results.
   bool is_whole() const { return bytes_ <= bytes_max_; }
-  const Digest& digest() const { return digest_; }
+  // Call it only after the last result.
+  Digest TakeDigest() { return std::move(digest_); }
   size_t bytes() const { return bytes_; }
   void StopTracing() { bytes_max_ = 0; }
 

@@ -28,11 +28,13 @@ void FingerprintCounts::AddCall(runtime::Duration time, uint64_t rows_of_call) {
 
 const std::shared_ptr<FingerprintCounts>& CountedKinds::Use(int64_t fingerprint, TableId database,
                                                             const std::string& user) {
-  auto found = kinds_.find(std::tie(fingerprint, database, user));
-  if (found == kinds_.end()) {
+  auto* found = recent_.Find(&kinds_, std::tie(fingerprint, database, user),
+                             static_cast<size_t>(fingerprint));
+  if (found == nullptr) {
     if (kinds_.size() == kKindsMax) Evict();
-    found = kinds_.emplace(Key(fingerprint, database, user), std::make_shared<FingerprintCounts>())
-                .first;
+    found =
+        &*kinds_.emplace(Key(fingerprint, database, user), std::make_shared<FingerprintCounts>())
+              .first;
     found->second->fingerprint = fingerprint;
   }
   ++found->second->usage;
@@ -41,6 +43,7 @@ const std::shared_ptr<FingerprintCounts>& CountedKinds::Use(int64_t fingerprint,
 
 void CountedKinds::Reset(const std::function<bool(const Key&)>& matches) {
   std::erase_if(kinds_, [&matches](const auto& entry) { return matches(entry.first); });
+  recent_.Forget();
 }
 
 void CountedKinds::Evict() {
@@ -53,6 +56,7 @@ void CountedKinds::Evict() {
   std::ranges::nth_element(all, all.begin() + kKindsMax / 10, {},
                            [](Kinds::iterator entry) { return entry->second->usage; });
   for (size_t i = 0; i < kKindsMax / 10; ++i) kinds_.erase(all[i]);
+  recent_.Forget();
   ++evictions_;
 }
 

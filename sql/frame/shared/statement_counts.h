@@ -26,6 +26,7 @@
 
 #include "runtime/metrics.h"
 #include "runtime/time.h"
+#include "sql/frame/shared/recent_entries.h"
 #include "sql/frame/shared/statement_cache.h"
 #include "txn/gateway/timeline.h"
 
@@ -87,6 +88,7 @@ class CountedKinds {
   void Evict();
 
   Kinds kinds_;
+  RecentEntries<Kinds, 256> recent_;
   uint64_t evictions_ = 0;
 };
 

@@ -27,17 +27,22 @@ void UsageReport::Add(const UsageReport& more) {
   }
 }
 
+Usage& UsageCounts::UsageOf(const UsageKey& key) {
+  auto* const found = recent_.Find(&all_.counts, key, key.database + (31 * key.table) + key.index);
+  return found != nullptr ? found->second : all_.counts[key];
+}
+
 void UsageCounts::Add(TableId database, const UsageTally& tally) {
   const auto in = static_cast<uint32_t>(database.value());
-  Usage& total = all_.counts[{.database = in}];
+  Usage& total = UsageOf({.database = in});
   for (const auto& [oids, usage] : tally.relations) {
-    all_.counts[{in, oids.first, oids.second}].Add(usage);
+    UsageOf({in, oids.first, oids.second}).Add(usage);
     total.Add(usage);
   }
 }
 
 void UsageCounts::Count(TableId database, Use use) {
-  ++all_.counts[{.database = static_cast<uint32_t>(database.value())}][use];
+  ++UsageOf({.database = static_cast<uint32_t>(database.value())})[use];
 }
 
 UsageReport UsageCounts::Answer(const UsageRequest& request) {
@@ -48,6 +53,7 @@ UsageReport UsageCounts::Answer(const UsageRequest& request) {
       return key.database == request.database &&
              (request.relation == 0 || request.relation == relation);
     });
+    recent_.Forget();
     all_.resets[request.database] = request.now;
     return {};
   }
@@ -69,6 +75,7 @@ void UsageCounts::Prune(const Catalog& catalog) {
     missing_.insert(one.first);
     return false;
   });
+  recent_.Forget();
   std::erase_if(all_.resets, [&catalog](const auto& one) {
     return !ExistsIn(catalog, {.database = one.first});
   });

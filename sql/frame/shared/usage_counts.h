@@ -16,6 +16,7 @@
 #include "runtime/time.h"
 #include "sql/catalog/catalog.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/frame/shared/recent_entries.h"
 
 namespace sql {
 
@@ -62,7 +63,10 @@ class UsageCounts {
  private:
   static constexpr size_t kCrowdedMin = 1024;
 
+  Usage& UsageOf(const UsageKey& key);
+
   UsageReport all_;
+  RecentEntries<std::map<UsageKey, Usage>, 127> recent_;
   std::set<UsageKey> missing_;
   size_t crowded_at_ = kCrowdedMin;
 };

@@ -12,13 +12,8 @@ namespace sql {
 
 // A statement that runs in a loop shares its syntax tree and its plan with the earlier runs.
 size_t BlockLog::BytesOfStatement(const BoundStatement& statement) const {
-  constexpr int64_t kLoopLengthMax = 16;
   constexpr size_t kTreeBytesPerTextByte = 16;  // An estimate.
-  const auto shares_tree = [&statement](const LoggedStep& logged) {
-    return logged.statement != nullptr && logged.statement->parsed == statement.parsed;
-  };
-  const auto recent = steps_.end() - std::min(kLoopLengthMax, std::ssize(steps_));
-  const size_t text = std::any_of(recent, steps_.end(), shares_tree)
+  const size_t text = std::ranges::count(recent_trees_, statement.parsed.get()) > 0
                           ? 0
                           : statement.parsed->statement().text.size();
   const WrittenText* const written = statement.written.get();
@@ -38,7 +33,7 @@ bool BlockLog::Reserve(size_t bytes) {
   return !obstacle_;
 }
 
-void BlockLog::Add(LoggedStep step, size_t result_bytes) {
+void BlockLog::Add(LoggedStep&& step, size_t result_bytes) {
   if (result_bytes > result_bytes_left()) {
     Drop(absl::StrCat("its results exceed ", kResultBytesMax >> 20, " MB"));
   }
@@ -49,8 +44,16 @@ void BlockLog::Add(LoggedStep step, size_t result_bytes) {
     return;
   }
   result_bytes_ += result_bytes;
-  if (statement != nullptr) step.statement = std::make_unique<const BoundStatement>(*statement);
-  step.step.statement = step.statement.get();
+  if (unhashed_bytes_ + step.outcome.bytes() > kUnhashedBytesMax) {
+    step.outcome.Shrink();
+  } else {
+    unhashed_bytes_ += step.outcome.bytes();
+  }
+  if (statement != nullptr) {
+    recent_trees_[steps_.size() % recent_trees_.size()] = statement->parsed.get();
+    step.statement = std::make_unique<const LoggedStatement>(*statement);
+    step.step.statement = &step.statement->copy;
+  }
   steps_.push_back(std::move(step));
 }
 

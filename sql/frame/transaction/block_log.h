@@ -2,11 +2,13 @@
 // can do the same (TX-REPLAY).
 //
 // Bounds:      kBytesMax of memory, and kResultBytesMax of results that are hashed. Beyond either,
-//              the log is dropped and the block cannot be repeated.
+//              the log is dropped and the block cannot be repeated. The first outcomes are hashed
+//              only if a replay compares them, and take up to kUnhashedBytesMax besides.
 // Owner:       a TransactionBlock, on the session's loop.
 #ifndef SQL_FRAME_TRANSACTION_BLOCK_LOG_H_
 #define SQL_FRAME_TRANSACTION_BLOCK_LOG_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,7 +18,9 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/frame/bound_statement.h"
@@ -58,11 +62,16 @@ struct BlockAction {
   std::function<void()> rewind = {};  // As in BlockStep.
 };
 
+struct LoggedStatement : runtime::Recycled {
+  explicit LoggedStatement(const BoundStatement& original) : copy(original) {}
+  const BoundStatement copy;
+};
+
 // Holds a step or an action.
 struct LoggedStep {
   BlockStep step = {};
   BlockAction action = {};
-  std::unique_ptr<const BoundStatement> statement = {};  // The target of `step.statement`.
+  std::unique_ptr<const LoggedStatement> statement = {};  // The target of `step.statement`.
 
   // The circumstances in which the step ran.
   Settings::Mark settings = {};
@@ -90,7 +99,7 @@ struct LoggedStep {
   CurrentValues current_values = {};                         // What it has left for currval().
 
   // For LearnedLocks.
-  std::vector<TableId> tables = {};
+  absl::InlinedVector<TableId, 3> tables = {};
   bool writes = false;  // The step writes or locks rows of `tables`. Otherwise it reads them.
   bool blamed = false;
   std::optional<StatementKind> locked_as = {};  // Set if the step read with update locks.
@@ -100,6 +109,7 @@ class BlockLog {
  public:
   static constexpr size_t kBytesMax = 16 << 20;
   static constexpr size_t kResultBytesMax = 16 << 20;
+  static constexpr size_t kUnhashedBytesMax = 128 << 10;
 
   // Returns why the block cannot be repeated, or nullopt if it can.
   const std::optional<std::string>& obstacle() const { return obstacle_; }
@@ -107,7 +117,7 @@ class BlockLog {
   std::vector<LoggedStep>& steps() { return steps_; }
 
   // These do nothing once there is an obstacle.
-  void Add(LoggedStep step, size_t result_bytes);
+  void Add(LoggedStep&& step, size_t result_bytes);
   void Add(BlockAction action);
   void Drop(std::string obstacle);
 
@@ -128,6 +138,9 @@ class BlockLog {
   std::vector<LoggedStep> steps_;
   size_t bytes_ = 0;
   size_t result_bytes_ = 0;
+  size_t unhashed_bytes_ = 0;
+  // The syntax trees of the last statements, in a ring.
+  std::array<const ParsedStatement*, 16> recent_trees_ = {};
   std::optional<std::string> obstacle_;
 };
 

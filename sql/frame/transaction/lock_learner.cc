@@ -55,7 +55,7 @@ void LockLearner::NoteTables(const PlannedStatement& plan, LoggedStep* step) {
   if (const Table* const target = TargetTableOf(*plan.plan)) {
     step->tables.assign(1, target->id);
   } else {
-    step->tables = plan.relations;
+    step->tables.assign(plan.relations.begin(), plan.relations.end());
   }
 }
 

@@ -1,11 +1,11 @@
 #include "sql/frame/transaction/step_inputs.h"
 
 #include <algorithm>
-#include <functional>
+#include <memory>
 #include <ranges>
-#include <string_view>
 #include <utility>
 
+#include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
 
 namespace sql {
@@ -17,10 +17,6 @@ constexpr size_t kRecordedValuesMax = 100'000;
 constexpr size_t kRecordedCallsMax = 10'000;
 // A repetition that locks more rows does not list them, and so keeps no values after them.
 constexpr size_t kListedRowsMax = 10'000;
-
-uint64_t HashOfBytes(absl::string_view bytes) {
-  return std::hash<std::string_view>()({bytes.data(), bytes.size()});
-}
 
 Digest DigestOfResult(const absl::StatusOr<Datum>& result) {
   Digest digest;
@@ -52,7 +48,9 @@ size_t StepInputs::Record::bytes() const {
 }
 
 void StepInputs::Begin(Record* record, Mode mode) {
-  run_ = {.record = record, .mode = mode};
+  ClearRun();
+  run_.record = record;
+  run_.mode = mode;
   has_read_ = false;
   if (repeating()) {
     if (record->statements != nullptr) record->statements->BeginRepetition();
@@ -78,7 +76,15 @@ StepInputs::Summary StepInputs::End() {
   if (run_.random != nullptr) effects.Add('r', absl::StrCat(run_.random->Next()));
   run_.record->reads = run_.reads;
   for (Call& call : std::views::reverse(run_.owed)) run_.record->calls.push_back(std::move(call));
-  return std::exchange(run_, {}).summary;
+  Summary summary = std::move(run_.summary);
+  ClearRun();
+  return summary;
+}
+
+// Assigning an empty Run would build and destroy a second one.
+void StepInputs::ClearRun() {
+  std::destroy_at(&run_);
+  std::construct_at(&run_);
 }
 
 runtime::Random& StepInputs::random() {
@@ -180,9 +186,8 @@ void StepInputs::NoteRow(absl::string_view key, absl::string_view value) {
   if (run_.record == nullptr) return;
   if (run_.reads.rows++ == 0) has_read_ = true;
   if (run_.mode == Mode::kUnlogged) return;
-  // The product ties each value to its key.
-  const uint64_t of_key = HashOfBytes(key);
-  run_.reads.hash += of_key + (of_key | 1) * HashOfBytes(value);
+  // Only attempts in the same process compare such hashes.
+  run_.reads.hash += absl::HashOf(key, value);
 }
 
 void StepInputs::NoteLockedRow(txn::Key key) {

@@ -193,6 +193,7 @@ class StepInputs {
     Summary summary = {};
   };
 
+  void ClearRun();
   bool keeps_values() const { return repeating() || !has_read_ || run_.record->keeps_old_values; }
   int64_t RecordedOr(int64_t fresh, std::vector<int64_t>* recorded, size_t* position);
   std::optional<absl::StatusOr<Datum>> RecallLasting(const Call& call);

@@ -48,7 +48,7 @@ class CopyFeed final : public SinkWithoutCopy {
     const bool counted = absl::SimpleAtoi(absl::StripPrefix(tag, "COPY "), &rows_);
     co_return counted ? absl::OkStatus() : absl::InternalError("a COPY has no count");
   }
-  Task<absl::Status> Columns(std::vector<OutputColumn>) override { co_return absl::OkStatus(); }
+  Task<absl::Status> Columns(ResultColumns) override { co_return absl::OkStatus(); }
   Task<absl::Status> Rows(std::vector<Row>) override { co_return absl::OkStatus(); }
 
  private:

@@ -72,6 +72,40 @@ TEST(RowCodec, EntriesLeadToTheirRows) {
   }
 }
 
+TEST(RowCodec, ADecoderAgreesWithItsCodec) {
+  runtime::Random random(3);
+  const Catalog none(1, {});
+  for (size_t i = 0; i < 900; ++i) {
+    const Table table = RandomTable(&random);
+    const IndexCodec codec(none, table, table.indexes[i % 3]);
+    const StoredRow entry = codec.Encode(RandomRow(table, &random));
+    const std::vector<size_t> wanted = {random.Next() % table.columns.size()};
+    const Type& type = table.columns[wanted[0]].type;
+    const std::string expected = Shown(type, MustDecode(codec, entry, wanted)[0]);
+    const RowDecoder decoder(&codec, wanted);
+    Row row = {Datum("left over"), Datum(true)};
+    ASSERT_TRUE(decoder.Decode(entry.key, entry.value, &row).value_or(false));
+    ASSERT_THAT(row, SizeIs(1));
+    EXPECT_EQ(Shown(type, row[0]), expected);
+    if (decoder.needs_keys()) continue;
+    ASSERT_TRUE(decoder.DecodeValue(entry.value, &row).ok());
+    EXPECT_EQ(Shown(type, row[0]), expected);
+  }
+}
+
+TEST(RowCodec, ThePrimaryKeysValuesGiveTheRowsKey) {
+  runtime::Random random(4);
+  const Catalog none(1, {});
+  for (int i = 0; i < 300; ++i) {
+    const Table table = RandomTable(&random);
+    const IndexCodec codec(none, table, table.primary());
+    const Row row = RandomRow(table, &random);
+    Row values;
+    for (const IndexColumn& key : table.primary().columns) values.push_back(row[key.column]);
+    EXPECT_EQ(codec.UniqueKeyOf(values), codec.KeyOf(row));
+  }
+}
+
 TEST(RowCodec, DecodesRequestedColumnsInAnyOrder) {
   const Table table{
       {.id = TableId(20'000), .name = "t"},

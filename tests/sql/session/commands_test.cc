@@ -39,7 +39,7 @@ class AlteredTypeTest : public testing::Test {
     const Type type = (*session().DescribeStatement("p"))->parameters.at(0);
     const absl::StatusOr<Datum> value = FromText(type, text, session().format());
     ASSERT_TRUE(value.ok()) << value.status();
-    ASSERT_TRUE(Await(session().Bind("", "p", {*value})).ok());
+    ASSERT_TRUE(session().Bind("", "p", {*value}).ok());
   }
   absl::Status Execute() { return Await(session().Execute("", 0, &client(), true)).status(); }
 

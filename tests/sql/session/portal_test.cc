@@ -37,7 +37,7 @@ class PortalTest : public testing::Test {
     return Await(session().Prepare(name, text, {}));
   }
   absl::Status Bind(const std::string& portal, const std::string& statement, Row parameters = {}) {
-    return Await(session().Bind(portal, statement, std::move(parameters)));
+    return session().Bind(portal, statement, std::move(parameters));
   }
   // Returns the portal's rows, followed by its command tag if it has completed.
   std::vector<std::string> Execute(const std::string& portal, uint64_t rows_max = 0,

@@ -97,7 +97,7 @@ class ReplayTest : public testing::Test {
   }
   void Bind(const std::string& portal, const std::string& text, Row parameters = {}) {
     EXPECT_EQ(Call(session().Prepare("", text, {})), absl::OkStatus());
-    EXPECT_EQ(Call(session().Bind(portal, "", std::move(parameters))), absl::OkStatus());
+    EXPECT_EQ(session().Bind(portal, "", std::move(parameters)), absl::OkStatus());
   }
   std::string Execute(const std::string& portal, uint64_t rows_max = 0) {
     Client& client = *cluster_.client("ada");

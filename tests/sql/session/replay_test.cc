@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/frame/shared/learned_locks.h"
+#include "sql/frame/transaction/block_log.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/replay_fixture.h"
 
@@ -53,6 +54,25 @@ TEST_F(ReplayTest, AChangeFarInALongResultIsFound) {
   Ada("SELECT i, (SELECT n FROM t WHERE id = i - 2999) FROM generate_series(1, 3000) i");
   BlowFor("UPDATE t SET n = 11 WHERE id = 1");
   ExpectFailure("the result of");
+}
+
+// The log keeps the first outcomes as they are, and hashes the later ones.
+TEST_F(ReplayTest, ResultsAreComparedWhetherOrNotTheLogHasHashedThem) {
+  const auto select_row = [this](int id) {
+    Ada(absl::StrCat("SELECT repeat('x', 10000), n FROM t WHERE id = ", id));
+  };
+  for (const int changed : {0, 1, 3}) {
+    Begin();
+    select_row(1);
+    for (size_t bytes = 0; bytes < BlockLog::kUnhashedBytesMax; bytes += 10000) select_row(2);
+    select_row(3);
+    if (changed == 0) {
+      CommitAfterReplay();
+      continue;
+    }
+    BlowFor(absl::StrCat("UPDATE t SET n = n + 1 WHERE id = ", changed));
+    ExpectFailure("the result of");
+  }
 }
 
 TEST_F(ReplayTest, ANewColumnChangesSelectStar) {

@@ -52,7 +52,7 @@ class SchemaRace {
     MaybeAlter(0.3);
     const int64_t value = ++counter_;
     const Datum parameter = subject_.type == "text" ? Datum(absl::StrCat(value)) : Datum(value);
-    EXPECT_EQ(Await(session.Bind("", "", {parameter})), absl::OkStatus());
+    EXPECT_EQ(session.Bind("", "", {parameter}), absl::OkStatus());
     MaybeAlter(0.3);
     outcome = Judge(Execute(), Expected());
     EXPECT_EQ(Await(session.Sync()), absl::OkStatus());

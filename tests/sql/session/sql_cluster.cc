@@ -43,8 +43,8 @@ std::vector<std::string> Client::TakeRows() {
   return rows;
 }
 
-Task<absl::Status> Client::Columns(std::vector<OutputColumn> columns) {
-  result_.columns = std::move(columns);
+Task<absl::Status> Client::Columns(ResultColumns columns) {
+  result_.columns = *columns;
   co_return absl::OkStatus();
 }
 

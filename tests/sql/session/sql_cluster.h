@@ -41,7 +41,7 @@ class Client final : public ResultSink {
 
   runtime::Task<bool> Run(std::string text, std::string copy_data = {});
 
-  runtime::Task<absl::Status> Columns(std::vector<OutputColumn> columns) override;
+  runtime::Task<absl::Status> Columns(ResultColumns columns) override;
   runtime::Task<absl::Status> Rows(std::vector<Row> rows) override;
   runtime::Task<absl::Status> Complete(std::string tag) override;
   runtime::Task<absl::Status> BeginCopyIn(CopyFormat format) override;

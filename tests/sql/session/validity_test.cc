@@ -20,7 +20,7 @@ runtime::Task<absl::Status> BindAndExecute(Client* client, std::string name, std
   Session& session = client->session();
   if (!text.empty()) CO_RETURN_IF_ERROR(co_await session.Prepare(name, std::move(text), {}));
   CO_RETURN_IF_ERROR(co_await session.Revalidate(name));
-  CO_RETURN_IF_ERROR(co_await session.Bind("", name, std::move(parameters)));
+  CO_RETURN_IF_ERROR(session.Bind("", name, std::move(parameters)));
   CO_RETURN_IF_ERROR((co_await session.Execute("", 0, client, /*last=*/true)).status());
   co_return co_await session.Sync();
 }

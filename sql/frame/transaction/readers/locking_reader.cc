@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "runtime/done.h"
 #include "sql/catalog/key_space.h"
 #include "sql/migration/build_keys.h"
 
@@ -50,11 +51,12 @@ CatalogTask LockingReader::NextCatalog() {
 }
 
 Task<absl::Status> LockingReader::RefreshCatalog() {
-  std::optional<CatalogLease> kept = core_.schema.catalogs().Kept();
-  const absl::Status refreshed =
-      kept ? core_.catalog.Advance(kept->catalog) : co_await core_.catalog.Refresh();
-  lease_ = std::move(kept).value_or(CatalogLease());
-  co_return refreshed;
+  VersionedCatalog& catalogs = core_.schema.catalogs();
+  lease_ = catalogs.Kept().value_or(CatalogLease());
+  if (lease_.catalog != nullptr) return runtime::Done(core_.catalog.Advance(lease_.catalog));
+  if (std::optional<CatalogLease> newest = catalogs.NewestAtOnce())
+    return runtime::Done(core_.catalog.Advance(std::move(newest->catalog)));
+  return core_.catalog.Refresh();
 }
 
 CatalogTask LockingReader::CatalogWithRoles() {
@@ -74,9 +76,9 @@ void LockingReader::UseDefinitionsOf(const PlannedStatement& plan) {
 }
 
 Task<absl::Status> LockingReader::Admit(const PlannedStatement* plan) {
-  CO_RETURN_IF_ERROR(CheckReach(*plan));
+  if (absl::Status reach = CheckReach(*plan); !reach.ok()) return runtime::Done(std::move(reach));
   UseDefinitionsOf(*plan);
-  co_return exported_ != nullptr ? exported_->Admit(*plan) : absl::OkStatus();
+  return exported_ != nullptr ? runtime::Done(exported_->Admit(*plan)) : runtime::Done();
 }
 
 // --- Reads ---

@@ -20,6 +20,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/catalog/versioned_catalog.h"
@@ -31,7 +32,7 @@ namespace sql {
 
 using CatalogTask = runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>>;
 
-class Reader : public RowAccess {
+class Reader : public RowAccess, public runtime::Recycled {
  public:
   // Whether a new attempt would lose something: locks, writes or the snapshot of all queries.
   virtual bool begun() const = 0;

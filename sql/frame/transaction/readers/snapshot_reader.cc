@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "runtime/done.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/loop_lease.h"
@@ -104,7 +105,7 @@ void SnapshotReader::AssumeCatalog(const std::shared_ptr<const Catalog>& catalog
 }
 
 Task<absl::Status> SnapshotReader::Admit(const PlannedStatement* plan) {
-  co_return CheckReach(*plan);
+  return runtime::Done(CheckReach(*plan));
 }
 
 // --- The timestamp ---
