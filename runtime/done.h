@@ -17,7 +17,7 @@ namespace internal {
 inline Task<absl::Status> FailWith(absl::Status error) { co_return error; }
 }  // namespace internal
 
-inline Task<absl::Status> Done() { co_return absl::OkStatus(); }
+inline Task<absl::Status> Done() { return Task<absl::Status>::Succeeded(); }
 
 inline Task<absl::Status> Done(absl::Status status) {
   return status.ok() ? Done() : internal::FailWith(std::move(status));

@@ -10,7 +10,7 @@
 //              a task that never suspends costs a function call. A task that suspends resumes its
 //              awaiter through the ready queue, so stack depth stays bounded.
 // Ownership:   the Task owns the frame. Destroying it, at any co_await, destroys the frame, its
-//              locals and their tasks, and unlinks its pending wait.
+//              locals and their tasks, and unlinks its pending wait. Frames are recycled memory.
 // Parameters:  pass by value, or by a pointer that is documented to outlive the task. Never use a
 //              reference, view or lambda capture, whose data is outside the frame
 //              (tests/house_rules checks this).
@@ -21,10 +21,13 @@
 
 #include <coroutine>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/check.h"
+#include "runtime/recycled.h"
 
 namespace runtime {
 
@@ -42,7 +45,7 @@ class TaskObserver {
   ~TaskObserver() = default;
 };
 
-struct TaskPromiseBase {
+struct TaskPromiseBase : Recycled {
   struct FinalAwaiter {
     bool await_ready() const noexcept { return false; }
     template <typename Promise>
@@ -92,6 +95,13 @@ class [[nodiscard]] Task {
 
   Task() = default;
   explicit Task(Handle coroutine) : coroutine_(coroutine) {}
+  // Returns a task that has no frame, and whose result is OK. Use it through Done() (done.h).
+  static Task Succeeded() {
+    static_assert(kMayLackFrame);
+    Task task;
+    task.coroutine_ = std::noop_coroutine();
+    return task;
+  }
   Task(Task&& other) noexcept : coroutine_(std::exchange(other.coroutine_, nullptr)) {}
   Task& operator=(Task&& other) noexcept {
     if (this != &other) {
@@ -107,20 +117,33 @@ class [[nodiscard]] Task {
   // Runs the task until it first suspends. Notifies `observer` when the task ends, which may be
   // within this call.
   void Start(CancelScope* cancel, internal::TaskObserver* observer) {
-    CHECK(coroutine_ && coroutine_.promise().observer == nullptr) << "a task is started once";
-    coroutine_.promise().cancel = cancel;
-    coroutine_.promise().observer = observer;
+    if (lacks_frame()) return observer->TaskEnded();
+    CHECK(coroutine_ && promise().observer == nullptr) << "a task is started once";
+    promise().cancel = cancel;
+    promise().observer = observer;
     internal::ResumeUnder(cancel, coroutine_);
   }
 
   // Moves the result out. Call it once, after the task has ended.
-  T TakeResult() { return coroutine_.promise().TakeResult(); }
+  T TakeResult() {
+    if constexpr (kMayLackFrame) {
+      if (lacks_frame()) return absl::OkStatus();
+    }
+    return promise().TakeResult();
+  }
 
   class Awaiter;
   Awaiter operator co_await() &&;
 
  private:
-  Handle coroutine_ = nullptr;
+  static constexpr bool kMayLackFrame = std::is_same_v<T, absl::Status>;
+
+  bool lacks_frame() const {
+    return kMayLackFrame && coroutine_.address() == std::noop_coroutine().address();
+  }
+  promise_type& promise() const { return Handle::from_address(coroutine_.address()).promise(); }
+
+  std::coroutine_handle<> coroutine_ = nullptr;
 };
 
 // Awaits a task, under the awaiting task's cancel scope or, for Under(), under a given one.
@@ -130,7 +153,7 @@ class Task<T>::Awaiter final : public Runnable, private internal::TaskObserver {
   explicit Awaiter(Task task, CancelScope* cancel = nullptr)
       : task_(std::move(task)), cancel_(cancel) {}
 
-  bool await_ready() const noexcept { return false; }
+  bool await_ready() const noexcept { return task_.lacks_frame(); }
 
   template <typename Promise>
   bool await_suspend(std::coroutine_handle<Promise> parent) {

@@ -6,6 +6,7 @@
 
 namespace {
 constinit thread_local uint64_t thread_allocated_bytes = 0;
+constinit thread_local uint64_t thread_allocations = 0;
 }  // namespace
 
 #if __has_feature(address_sanitizer) || __has_feature(thread_sanitizer)
@@ -13,10 +14,12 @@ constinit thread_local uint64_t thread_allocated_bytes = 0;
 // NOLINTNEXTLINE(bugprone-reserved-identifier)
 extern "C" void __sanitizer_malloc_hook(const volatile void* /*memory*/, size_t bytes) {
   thread_allocated_bytes += bytes;
+  ++thread_allocations;
 }
 #else
 void* operator new(size_t bytes) {
   thread_allocated_bytes += bytes;
+  ++thread_allocations;
   void* const memory = std::malloc(bytes == 0 ? 1 : bytes);
   if (memory == nullptr) std::abort();
   return memory;
@@ -26,6 +29,8 @@ void operator delete(void* memory, size_t /*bytes*/) noexcept { std::free(memory
 #endif
 
 namespace sql {
+
+uint64_t AllocationsOfThread() { return thread_allocations; }
 
 WorkMeter::WorkMeter() : bytes_before_(thread_allocated_bytes) {}
 

@@ -17,6 +17,9 @@ struct CountedWork {
   uint64_t allocated_bytes = 0;
 };
 
+// How often this thread has ever allocated.
+uint64_t AllocationsOfThread();
+
 class WorkMeter final : public runtime::Pacer {
  public:
   WorkMeter();

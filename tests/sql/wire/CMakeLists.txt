@@ -6,7 +6,9 @@ add_isochron_test(
   sql_wire_test
   SOURCES
     ../../txn/transaction_cluster.cc
+    ../exec/work_meter.cc
     access_rules_test.cc
+    allocations_test.cc
     client_messages_test.cc
     message_buffer_test.cc
     message_text.cc

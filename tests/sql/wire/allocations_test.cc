@@ -1,0 +1,135 @@
+// Counts the allocations of prepared statements, from a client's bytes to the server's reply.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/match.h"
+#include "runtime/check.h"
+#include "runtime/recycled.h"
+#include "sql/session/database.h"
+#include "sql/wire/server.h"
+#include "tests/runtime/memory_stream.h"
+#include "tests/sql/exec/work_meter.h"
+#include "tests/sql/wire/message_text.h"
+#include "tests/txn/transaction_cluster.h"
+
+namespace sql::wire {
+namespace {
+
+class Allocations : public testing::Test {
+ protected:
+  static constexpr int kGateway = 4;
+  // The least count of these runs has no background work in it, and no growth of a list.
+  static constexpr int kRuns = 12;
+
+  Allocations() {
+    reply_.reserve(4096);
+    CHECK(cluster_.Await(kGateway, Open()));
+    Ask("Startup user=isochron");
+  }
+  ~Allocations() override { CHECK(cluster_.Await(kGateway, Close())); }
+
+  void SetUp() override {
+    if (!runtime::kRecyclesMemory) GTEST_SKIP() << "a sanitizer's build recycles no memory";
+  }
+
+  // Sends messages in the notation of message_text.h, and returns the reply.
+  std::string Ask(const std::string& messages) {
+    CHECK(cluster_.Await(kGateway, Exchange(ClientBytes(messages))));
+    return DescribeServerBytes(reply_);
+  }
+  uint64_t AllocationsOf(const std::string& messages) {
+    uint64_t least = UINT64_MAX;
+    for (int i = 0; i < kRuns; ++i)
+      least = std::min(least, cluster_.Await(kGateway, Exchange(ClientBytes(messages))).value());
+    return least;
+  }
+  // What the layers below SQL allocate when a transaction reads its own write.
+  uint64_t AllocationsOfTransaction() { return cluster_.Await(kGateway, ReadOneKey()).value(); }
+  std::string reply() const { return DescribeServerBytes(reply_); }
+
+ private:
+  runtime::Task<bool> Open() {
+    txn::TransactionNode* const node = cluster_.program(kGateway);
+    database_ = std::make_unique<Database>(&cluster_.world(kGateway), &node->truetime(),
+                                           node->gateway(), /*cluster=*/nullptr, DatabaseOptions());
+    server_ = std::make_unique<ClientServer>(&cluster_.world(kGateway), database_.get(),
+                                             ClientServerOptions{.secret = std::string(32, 's')});
+    server_->Serve(&listener_);
+    client_ = listener_.Connect();
+    co_return true;
+  }
+  runtime::Task<bool> Close() {
+    client_.reset();
+    co_await server_->Close(runtime::Duration::zero());
+    server_.reset();
+    co_await database_->Close();
+    database_.reset();
+    co_return true;
+  }
+
+  // Returns the allocations up to ReadyForQuery. The client makes none: its reads are that short.
+  runtime::Task<uint64_t> Exchange(std::string request) {
+    const std::string ready("Z\0\0\0\5", 5);
+    const uint64_t before = AllocationsOfThread();
+    CHECK((co_await client_->Write(std::move(request))).ok());
+    for (reply_.clear(); reply_.size() <= ready.size() ||
+                         !absl::EndsWith({reply_.data(), reply_.size() - 1}, ready);) {
+      const absl::StatusOr<std::string> part = co_await client_->Read(std::string().capacity());
+      CHECK(part.ok() && !part->empty()) << DescribeServerBytes(reply_);
+      reply_ += *part;
+    }
+    co_return AllocationsOfThread() - before;
+  }
+
+  runtime::Task<uint64_t> ReadOneKey() {
+    const std::unique_ptr<txn::Transaction> transaction = cluster_.gateway(kGateway)->Begin();
+    CHECK((co_await transaction->Get({"key"}, txn::LockMode::kExclusive)).ok());
+    CHECK(transaction->Put("key", "value").ok());
+    uint64_t least = UINT64_MAX;
+    for (int i = 0; i < kRuns; ++i) {
+      txn::ReadQuery query{.keys = {"key"}, .lock = txn::LockMode::kShared};
+      const uint64_t before = AllocationsOfThread();
+      CHECK((co_await transaction->Read(std::move(query))).ok());
+      least = std::min(least, AllocationsOfThread() - before);
+    }
+    co_return least;
+  }
+
+  txn::TransactionCluster cluster_{/*seed=*/1};
+  std::unique_ptr<Database> database_;
+  runtime::MemoryListener listener_;
+  std::unique_ptr<ClientServer> server_;
+  std::unique_ptr<runtime::MemoryStream> client_;
+  std::string reply_;
+};
+
+// The bytes from the client and to it, the batch, and its row.
+TEST_F(Allocations, OfAConstant) {
+  Ask(R"(Parse one "select 1" | Sync)");
+  const uint64_t count = AllocationsOf(R"(Bind "" one | Describe portal "" | Execute "" | Sync)");
+  EXPECT_THAT(reply(), testing::HasSubstr("SELECT 1"));
+  EXPECT_LE(count, 4u);
+}
+
+// Besides those four: the parameters, their copies for the plan and for a replay, the list of keys,
+// and the outcome that a replay would compare.
+TEST_F(Allocations, OfAReadByKeyInABlock) {
+  Ask("Query create table t (id int primary key, n int); insert into t values (7, 0)");
+  Ask(R"(Parse read "select n from t where id = $1" | Sync)");
+  // The block has written the row, so the read sends no message.
+  Ask("Query begin; update t set n = 4242 where id = 7");
+  const uint64_t count =
+      AllocationsOf(R"(Bind "" read text 7 | Describe portal "" | Execute "" | Sync)");
+  EXPECT_THAT(reply(), testing::HasSubstr("4242"));
+  EXPECT_LE(count, 9 + AllocationsOfTransaction());
+}
+
+}  // namespace
+}  // namespace sql::wire
