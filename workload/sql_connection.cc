@@ -8,7 +8,7 @@
 
 namespace workload {
 
-runtime::Task<absl::StatusOr<SqlResult>> SqlConnection::RunPrepared(
+runtime::Task<absl::StatusOr<SqlResult>> SqlConnection::RunAsText(
     std::string statement, std::vector<std::string> parameters) {
   std::vector<std::pair<std::string, std::string>> literals;
   literals.reserve(parameters.size());

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -38,9 +39,14 @@ class SqlConnection {
   // statements may or may not have run.
   virtual runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) = 0;
   // Runs one statement, with `parameters` for $1, $2 and so on. A connection that can prepare
-  // statements does so at their first use. Others put the parameters into the text.
-  virtual runtime::Task<absl::StatusOr<SqlResult>> RunPrepared(std::string statement,
-                                                               std::vector<std::string> parameters);
+  // statements does so at their first use.
+  virtual runtime::Task<absl::StatusOr<SqlResult>> RunPrepared(
+      std::string statement, std::vector<std::string> parameters) {
+    return RunAsText(std::move(statement), std::move(parameters));
+  }
+  // The same, but the parameters go into the text as strings.
+  runtime::Task<absl::StatusOr<SqlResult>> RunAsText(std::string statement,
+                                                     std::vector<std::string> parameters);
 };
 
 // Opens connections, in round-robin order if there are several nodes.

@@ -16,6 +16,7 @@ WORKLOADS = {
     "insert": "the same",
     "tpcb": "16 clients: pgbench's default script and protocol",
     "tpcc": "4 clients: [`isochron tpcc`](../learn/experiments.md#an-order-entry-workload)",
+    "tpcc-texts": "the same, with statements that are not prepared",
 }
 LOADS = {
     "sysbench-load": "`sysbench prepare`",

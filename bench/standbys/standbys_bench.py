@@ -96,7 +96,7 @@ class Comparison:
             self._load(load)
             for name in names:
                 self._compare(name)
-            if "tpcc" in names:
+            if load == "tpcc" and names:
                 self._ours.client.tpcc("check")
                 print("Isochron's tables meet the consistency conditions of TPC-C.")
 

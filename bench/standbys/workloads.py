@@ -141,9 +141,13 @@ def sysbench(test: str) -> Runner:
     return run
 
 
-def tpcc(client: Client, clients: int, seconds: int) -> Sample:
-    said = json.loads(client.tpcc("run", f"--clients={clients}", f"--duration={seconds}s"))
-    return Sample(said["transactions"], said["transactions_per_second"], said["retries"])
+def tpcc(*flags: str) -> Runner:
+    def run(client: Client, clients: int, seconds: int) -> Sample:
+        arguments = (f"--clients={clients}", f"--duration={seconds}s", *flags)
+        said = json.loads(client.tpcc("run", *arguments))
+        return Sample(said["transactions"], said["transactions_per_second"], said["retries"])
+
+    return run
 
 
 @dataclass(frozen=True)
@@ -163,5 +167,6 @@ WORKLOADS = {
     "read-write": Workload("sysbench", sysbench("oltp_read_write"), 16),
     "insert": Workload("sysbench", sysbench("oltp_insert"), 16),
     "tpcb": Workload("pgbench", pgbench([]), 16),
-    "tpcc": Workload("tpcc", tpcc, 4),
+    "tpcc": Workload("tpcc", tpcc(), 4),
+    "tpcc-texts": Workload("tpcc", tpcc("--texts"), 4),
 }

@@ -57,6 +57,7 @@ class TpccCommand final : public Command {
                      " default")
         ->check(
             CLI::IsMember({"serializable", "repeatable-read", "read-committed"}).description(""));
+    command->add_flag("--texts", texts_, "Send each statement as a text, and prepare none");
     command->add_flag("--json", json_, "Print the result as JSON");
     connection_.Describe(command);
     return command;
@@ -85,6 +86,7 @@ class TpccCommand final : public Command {
   int clients_ = 4;
   std::string duration_ = "10s";
   std::string isolation_;
+  bool texts_ = false;
   bool json_ = false;
 
   nlohmann::json result_;
@@ -115,7 +117,8 @@ void TpccCommand::WarnOfSkippedSteps() const {
   if (!Wants("load"))
     WarnOfIdleFlags(*command_, {"--warehouses", "--items", "--customers"}, "without the step load");
   if (!Wants("run"))
-    WarnOfIdleFlags(*command_, {"--clients", "--duration", "--isolation"}, "without the step run");
+    WarnOfIdleFlags(*command_, {"--clients", "--duration", "--isolation", "--texts"},
+                    "without the step run");
 }
 
 int TpccCommand::Run() {
@@ -171,7 +174,7 @@ Task<absl::Status> TpccCommand::RunSteps(runtime::World* world, workload::SqlCon
 
 Task<absl::Status> TpccCommand::RunMix(workload::SqlConnector* connector, Duration length,
                                        uint64_t seed) {
-  tpcc::MixOptions options{.size = size_, .clients = clients_, .settings = ""};
+  tpcc::MixOptions options{.size = size_, .clients = clients_, .settings = "", .texts = texts_};
   if (!isolation_.empty()) {
     // PostgreSQL accepts any setting with a dot in its name.
     options.settings = absl::StrFormat(

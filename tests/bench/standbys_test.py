@@ -29,7 +29,7 @@ class Standbys(unittest.TestCase):
                 check=True,
             )
             lines = json.load(out)
-        self.assertEqual(len(lines), 10 * 4 + 3 * 2)
+        self.assertEqual(len(lines), 11 * 4 + 3 * 2)
         for line in lines:
             wanted = ["ratio", "cpu_ms"]
             if not line["work"].endswith("-load"):

@@ -74,6 +74,10 @@ class Tpcc(unittest.TestCase):
                 missing -= {kind for kind in kinds if kinds[kind]["count"] > 0}
         self.assertIn("All consistency conditions hold", self.command("check").stdout)
 
+    def test_texts_keep_the_conditions(self):
+        result = self.result("load", "run", "check", *SIZE, "--texts", "--duration=500ms")
+        self.assertGreater(result["transactions"], 0)
+
     def test_each_condition_finds_its_fault(self):
         self.assertEqual(self.result("load", "check", *SIZE)["violated"], [])
         self.assertEqual({n for *_, broken in FAULTS for n in broken}, set(range(1, 14)))

@@ -96,7 +96,7 @@ Task<absl::Status> Mix::Transact(SqlConnection* connection, int64_t warehouse) {
   const uint64_t seed = random_.Next();
   const runtime::MonotonicTime began = runtime::Now();
   while (runtime::Now() < end_) {
-    Terminal terminal(connection, options_.size, warehouse, seed);
+    Terminal terminal(connection, options_.size, warehouse, seed, options_.texts);
     const absl::StatusOr<bool> committed = co_await terminal.Run(static_cast<Kind>(kind));
     if (committed.ok()) {
       if (!*committed) ++figures_.rolled_back;

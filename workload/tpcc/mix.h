@@ -37,6 +37,7 @@ struct MixOptions {
   int clients = 1;
   // Each connection runs these statements first, unless they are empty.
   std::string settings;
+  bool texts = false;  // The clients prepare no statement.
 };
 
 struct MixFigures {

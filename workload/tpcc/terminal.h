@@ -1,4 +1,4 @@
-// Terminal: runs the five transactions of TPC-C, one prepared statement at a time.
+// Terminal: runs the five transactions of TPC-C, one statement at a time.
 //
 // Concurrency: one loop, one call at a time.
 #ifndef WORKLOAD_TPCC_TERMINAL_H_
@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -21,9 +22,15 @@ enum class Kind : uint8_t { kNewOrder, kPayment, kOrderStatus, kDelivery, kStock
 
 class Terminal {
  public:
-  // The seed decides all input, so a terminal with the same seed repeats a transaction.
-  Terminal(SqlConnection* connection, Size size, int64_t warehouse, uint64_t seed)
-      : connection_(*connection), size_(size), warehouse_(warehouse), draws_(seed, size) {}
+  // The seed decides all input, so a terminal with the same seed repeats a transaction. With
+  // `texts`, it prepares no statement.
+  Terminal(SqlConnection* connection, Size size, int64_t warehouse, uint64_t seed,
+           bool texts = false)
+      : connection_(*connection),
+        size_(size),
+        warehouse_(warehouse),
+        texts_(texts),
+        draws_(seed, size) {}
 
   // Runs one transaction. Returns false if it rolled back an order for an unknown item, as one in
   // a hundred does. DATA_LOSS means that a row was missing. After an error the block may be open.
@@ -51,7 +58,9 @@ class Terminal {
   // NOLINTBEGIN(performance-unnecessary-value-param): a task takes no references.
   template <typename... Parameters>
   runtime::Task<absl::StatusOr<SqlResult>> Ask(std::string statement, Parameters... parameters) {
-    return connection_.RunPrepared(std::move(statement), {absl::StrCat(parameters)...});
+    std::vector<std::string> values = {absl::StrCat(parameters)...};
+    return texts_ ? connection_.RunAsText(std::move(statement), std::move(values))
+                  : connection_.RunPrepared(std::move(statement), std::move(values));
   }
   // For a statement that must find a row. Returns its first value, or "" if it returns none.
   template <typename... Parameters>
@@ -65,6 +74,7 @@ class Terminal {
   SqlConnection& connection_;
   const Size size_;
   const int64_t warehouse_;
+  const bool texts_;
   Draws draws_;
 };
 
