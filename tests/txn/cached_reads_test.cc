@@ -164,6 +164,17 @@ TEST_F(CachedReads, LongScansAndLoadsPassItBy) {
     EXPECT_FALSE(calls.MachineAt(leader, 1).cache().Peek(key));
 }
 
+TEST_F(CachedReads, APageOfFewWideRowsPassesItBy) {
+  std::vector<Write> rows;
+  for (int i = 100; i < 140; ++i) rows.push_back(Put(absl::StrCat("c", i), std::string(8000, 'v')));
+  MustCommit(1, std::move(rows));
+  const std::vector<ScanQuery> scans = {{.range = {"c", "d"}}};
+  const RowProgramPtr program = std::make_shared<EchoProgram>();
+  EXPECT_EQ(Read({.scans = scans}).rows, 40u);
+  EXPECT_EQ(Read({.scans = scans, .at_once = true, .program = program}).rows, 40u);
+  EXPECT_FALSE(calls.MachineAt(leader, 1).cache().Peek("c120"));
+}
+
 TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {
   Read({.scans = {{.range = {"b100", "b150"}}}});
   // The first transaction leaves the memory of its locks to the second.

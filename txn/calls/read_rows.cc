@@ -26,6 +26,8 @@ constexpr size_t kFirstPageRowsMax = 1024;
 // A read of more keys or rows adds nothing to the cache, so that loads and long scans pass it by.
 constexpr size_t kFilledKeysMax = 128;
 constexpr size_t kFilledRowsMax = 256;
+// A page of wide rows is full with few of them. The cache would not serve it anyway.
+constexpr size_t kFilledBytesMax = RowCache::kScanBytesMax;
 
 // A program ends its page early after this time. An expensive one would otherwise outlast the
 // call's timeout, and keep its thread from other scans.
@@ -36,6 +38,12 @@ constexpr size_t kRowsPerLook = 64;
 storage::ScanRequest RequestFor(const ScanQuery& query, Timestamp at) {
   const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
   return {query.range, at, order, query.rows_max, query.bytes_max};
+}
+
+size_t BytesOfRows(const std::vector<storage::Row>& rows) {
+  size_t bytes = 0;
+  for (const storage::Row& row : rows) bytes += row.key.size() + row.value.size();
+  return bytes;
 }
 
 // Passes the rows of a scan to a visitor, as storage::VisitRows() does.
@@ -110,7 +118,7 @@ class RowReader {
     for (const KeyRange& gap : gaps_) fill->AddRange(gap, {});
     if (!wanted_.scan || cached_ || long_scan_) return;
     const std::vector<storage::Row>& rows = wanted_.program ? input_ : found_.scanned.rows;
-    if (rows.size() > kFilledRowsMax) return;
+    if (rows.size() > kFilledRowsMax || BytesOfRows(rows) > kFilledBytesMax) return;
     fill->AddRange(ScannedPart(RequestFor(*wanted_.scan, read_.at()), found_.scanned.rest), rows);
   }
 
@@ -147,9 +155,10 @@ class RowReader {
   absl::StatusOr<storage::ScanResult> VisitStored(const storage::ScanRequest& request,
                                                   storage::RowVisitor visit) {
     long_scan_ = !fills_since_;
+    size_t bytes = 0;
     const auto keep = [&](absl::string_view key, Timestamp timestamp, absl::string_view value) {
-      long_scan_ =
-          long_scan_ || input_.size() == kFilledRowsMax || value.size() > RowCache::kRowBytesMax;
+      bytes += key.size() + value.size();
+      long_scan_ = long_scan_ || input_.size() == kFilledRowsMax || bytes > kFilledBytesMax;
       if (!long_scan_) input_.push_back({Key(key), timestamp, std::string(value)});
       return visit(key, timestamp, value);
     };
@@ -178,8 +187,7 @@ class RowReader {
   // Returns nullopt if `rows` reach a limit of the query.
   static std::optional<ScanQuery> Remainder(ScanQuery query, const std::vector<storage::Row>& rows,
                                             const KeyRange& rest) {
-    size_t bytes = 0;
-    for (const storage::Row& row : rows) bytes += row.key.size() + row.value.size();
+    const size_t bytes = BytesOfRows(rows);
     if (rows.size() >= query.rows_max || bytes >= query.bytes_max) return std::nullopt;
     query.range = rest;
     query.rows_max -= rows.size();
