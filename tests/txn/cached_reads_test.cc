@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/simulated/memory_scratch.h"
 #include "storage/store/key_order.h"
+#include "storage/store/store.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/gateway/read_only.h"
 #include "txn/leader/locked_read.h"
@@ -173,6 +174,22 @@ TEST_F(CachedReads, APageOfFewWideRowsPassesItBy) {
   EXPECT_EQ(Read({.scans = scans}).rows, 40u);
   EXPECT_EQ(Read({.scans = scans, .at_once = true, .program = program}).rows, 40u);
   EXPECT_FALSE(calls.MachineAt(leader, 1).cache().Peek("c120"));
+}
+
+TEST_F(CachedReads, AScanOfOneReplicaShowsItsStore) {
+  const Timestamp at = MustCommit(1, {Put("c1", "v")});
+  const ScanQuery query{.range = {"c", "d"}};
+  Read({.scans = {query}});
+  storage::Store* const store = cluster.program(leader)->host()->store();
+  storage::ApplyBatch batch(store->epoch());
+  batch.Put("c2", at, "stray");
+  ASSERT_EQ(cluster.Await(leader, store->Write(std::move(batch))), absl::OkStatus());
+  ExpectCached({.scans = {query}}, 1);
+  for (const int node : {leader, cluster.FollowerOf(1)}) {
+    const runtime::NodeId replica = cluster.world(leader).node();
+    auto scan = cluster.gateway(node)->ScanReplica(replica, GroupId(1), at, query);
+    EXPECT_EQ(cluster.Await(node, std::move(scan)).value().value().rows.size(), 2u) << node;
+  }
 }
 
 TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {

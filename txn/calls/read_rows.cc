@@ -82,7 +82,7 @@ class RowReader {
       if (!machine->GetCached(wanted_.get[i], read_.at(), &found_.cells[i])) missed_.push_back(i);
     }
     if (!wanted_.scan) return;
-    cached_ = machine->ScanCached(RequestFor(*wanted_.scan, read_.at()));
+    if (!wanted_.skips_cache) cached_ = machine->ScanCached(RequestFor(*wanted_.scan, read_.at()));
     if (!cached_ || wanted_.program != nullptr) {
       scan_left_ = wanted_.scan;
     } else {
@@ -222,7 +222,8 @@ std::vector<KeyRange> RowsWanted::ranges() const {
 }
 
 bool ReadCached(ShardMachine* machine, const RowsWanted& wanted, Timestamp at, RowsFound* found) {
-  if (wanted.may_take_long() || wanted.get.size() > kFilledKeysMax) return false;
+  if (wanted.may_take_long() || wanted.skips_cache || wanted.get.size() > kFilledKeysMax)
+    return false;
   found->cells.resize(wanted.get.size());
   for (size_t i = 0; i < wanted.get.size(); ++i) {
     if (!machine->GetCached(wanted.get[i], at, &found->cells[i])) return false;
@@ -237,7 +238,7 @@ runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,
                                                   ShardMachine* machine, ShardRead read,
                                                   RowsWanted wanted) {
   std::optional<Timestamp> since = machine->FillsSince(read.at());
-  if (wanted.versions || wanted.get.size() > kFilledKeysMax) since.reset();
+  if (wanted.versions || wanted.skips_cache || wanted.get.size() > kFilledKeysMax) since.reset();
   std::optional<RowCache::Fill> fill;
   if (since) {
     since = std::max(*since, read.view().horizon());

@@ -25,6 +25,7 @@ struct RowsWanted {
   std::optional<ScanQuery> scan = {};
   RowProgramPtr program = {};  // Applied to the scanned rows. Null returns them unchanged.
   std::optional<storage::VersionQuery> versions = {};  // Excludes all of the above.
+  bool skips_cache = false;  // The scan neither uses the row cache nor adds to it.
 
   // Returns the ranges of all keys that the request reads.
   std::vector<KeyRange> ranges() const;

@@ -84,6 +84,7 @@ Task<absl::StatusOr<ScanPage>> Gateway::ScanReplica(NodeId node, storage::GroupI
   const Duration wait_max = options().attempt_max;
   ReplicaRead read{.group = group, .timestamp = at, .wait_max = wait_max};
   read.wanted.scan = std::move(query);
+  read.wanted.skips_cache = true;  // The cache would hide a change of the stored rows.
   CO_ASSIGN_OR_RETURN(ReplicaRows rows,
                       co_await core_->replicas().Ask(node, std::move(read), 2 * wait_max));
   ScanPage page{.rows = {}, .rest = std::move(rows.found.scanned.rest)};

@@ -78,6 +78,7 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
   wire::SetWanted(read.wanted, &request);
   if (read.wanted.program != nullptr) request.set_program(read.wanted.program->ToBytes());
   if (read.wanted.versions) wire::Encode(*read.wanted.versions, request.mutable_versions());
+  request.set_skips_cache(read.wanted.skips_cache);
   request.set_wait_max(read.wait_max.count());
   return request;
 }
