@@ -13,8 +13,8 @@ using enum Piece::Place;
 // The turns of a piece whose transactions often abort each other.
 constexpr int kManyTurns = 9;
 
-constexpr const char* kTableNames[] = {"accounts", "notes",  "gates",   "prices",
-                                       "items",    "clocks", "entries", "ledger"};
+constexpr const char* kTableNames[] = {"accounts", "notes",   "gates",  "prices", "items",
+                                       "clocks",   "entries", "ledger", "tills"};
 constexpr const char* kTablesWithDrawnValues[] = {"items", "clocks", "entries", "ledger"};
 
 // $0 stands for the storage parameters of the accounts, and $1 for their number.
@@ -34,6 +34,8 @@ constexpr char kTables[] = R"(
     token uuid DEFAULT gen_random_uuid());
   CREATE TABLE ledger (
     ticket bigint PRIMARY KEY DEFAULT nextval('tickets'), site int, follows int, n int);
+  CREATE TABLE tills (id int PRIMARY KEY, n int, rate int, site int);
+  INSERT INTO tills VALUES (1, 10, 1, 0), (2, 20, 2, 0);
   INSERT INTO accounts SELECT id, 50, 0 FROM generate_series(1, $1) id;
   INSERT INTO gates VALUES (1), (2);
   INSERT INTO prices VALUES (1, 100, 0);
@@ -122,6 +124,26 @@ std::vector<Piece> PiecesWithRows() {
        .text = "DECLARE {name} CURSOR FOR SELECT site, n FROM accounts WHERE id >= {a} "
                "ORDER BY id; FETCH {name}",
        .closing = "FETCH ALL {name}; CLOSE {name}"},
+  };
+}
+
+// These use only some columns of a row (TX-COLUMNS, TX-FOLLOW-BLOCK). Their closings sometimes go
+// on to the others.
+std::vector<Piece> PiecesWithColumns() {
+  return {
+      {.name = "columns",
+       .place = kInBlock,
+       .text = "SELECT rate FROM tills WHERE id = {g}; "
+               "UPDATE tills SET n = {k} - n, site = {site} WHERE id = {h}",
+       .closing = "SELECT n FROM tills WHERE id = {g} AND {k} < 3; "
+                  "UPDATE tills SET rate = {k} - rate, site = {site} WHERE id = {h} AND {k} > 6",
+       .turns = kManyTurns},
+      {.name = "following",
+       .place = kInBlock,
+       .text = "UPDATE tills SET n = {k} - n, site = {site} WHERE id = 1 RETURNING rate",
+       .closing = "SELECT n FROM tills WHERE id = 1 AND {k} < 3; "
+                  "UPDATE tills SET rate = n - rate, site = {site} WHERE id = 1 AND {k} > 6",
+       .turns = kManyTurns},
   };
 }
 
@@ -253,8 +275,8 @@ std::vector<Piece> SchemaChanges() {
 const std::vector<Piece>& Repertoire() {
   static const auto* const pieces = [] {
     auto* const all = new std::vector<Piece>;
-    for (const auto& some : {PiecesWithRows(), PiecesThatDraw(), PiecesWithRoutines(),
-                             PiecesWithLocks(), SchemaChanges()}) {
+    for (const auto& some : {PiecesWithRows(), PiecesWithColumns(), PiecesThatDraw(),
+                             PiecesWithRoutines(), PiecesWithLocks(), SchemaChanges()}) {
       all->insert(all->end(), some.begin(), some.end());
     }
     return all;

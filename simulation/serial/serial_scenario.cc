@@ -127,13 +127,13 @@ void RunSerialScenario(simulated::Universe* universe) {
 namespace simulation {
 
 Scenario SqlSerialScenario() {
-  Scenario scenario = {
-      "sql-serial",
-      "drawn transactions of every kind do the same when they run again alone",
-      serial::RunSerialScenario,
-      {"serial.ordered.tick", "serial.ordered.ticket", "sql.replay.explicit_lock_lost",
-       "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded"},
-      {"us", "us", "us-west"}};
+  Scenario scenario = {"sql-serial",
+                       "drawn transactions of every kind do the same when they run again alone",
+                       serial::RunSerialScenario,
+                       {"serial.ordered.tick", "serial.ordered.ticket",
+                        "sql.replay.explicit_lock_lost", "sql.replay.step_repeated",
+                        "sql.replay.result_changed", "sql.forwarded", "txn.block_follows"},
+                       {"us", "us", "us-west"}};
   for (const serial::Piece& piece : serial::Repertoire()) {
     scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
   }
