@@ -46,6 +46,20 @@ TEST(LockLedger, JoinsNoLocksAcrossTheKeysOfAnotherShard) {
                           Lock{{"p", storage::KeyAfter("t")}, LockMode::kShared}));
 }
 
+TEST(LockLedger, EscalatesLocksByColumnOnlyOnce) {
+  const StaticShardMap map({{.group = kLedgerGroup, .range = {"", ""}}});
+  LockLedger ledger;
+  ReadSet reads;
+  const auto on = [](const char* key) { return Lock{PointRange(key), LockMode::kExclusive, 2}; };
+  reads.AddLocked(kLedgerGroup, {on("a"), on("c"), on("e")}, runtime::Timestamp(1));
+  const size_t limit = 3 * LockBytes(on("a").range);
+  const Lock joined{{"a", on("g").range.end}, LockMode::kExclusive};
+  ASSERT_THAT(ledger.Escalate(reads, map, kLedgerGroup, {on("g")}, limit), ElementsAre(joined));
+  reads.AddLocked(kLedgerGroup, {joined}, runtime::Timestamp(1));
+  EXPECT_THAT(reads.LocksIn(kLedgerGroup), ElementsAre(joined));
+  EXPECT_THAT(ledger.Escalate(reads, map, kLedgerGroup, {on("x")}, limit), ElementsAre(on("x")));
+}
+
 // --- Choosing the nearest replica ---
 
 constexpr MonotonicTime kNow{1'000'000'000'000};

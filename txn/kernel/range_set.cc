@@ -26,6 +26,15 @@ void RangeSet::Add(const KeyRange& range) {
   ends_.emplace_hint(at, std::move(whole.start), std::move(whole.end));
 }
 
+void RangeSet::RemoveWithin(const KeyRange& range) {
+  auto at = ends_.lower_bound(range.start);
+  while (at != ends_.end() &&
+         (range.end.empty() || (!at->second.empty() && at->second <= range.end))) {
+    bytes_ -= LockBytes({at->first, at->second});
+    at = ends_.erase(at);
+  }
+}
+
 bool RangeSet::Contains(const KeyRange& range) const {
   const auto after = ends_.upper_bound(range.start);
   if (after == ends_.begin()) return false;

@@ -17,6 +17,8 @@ inline size_t LockBytes(const KeyRange& range) {
 class RangeSet {
  public:
   void Add(const KeyRange& range);
+  // Removes the ranges that lie wholly in `range`.
+  void RemoveWithin(const KeyRange& range);
   bool Contains(const KeyRange& range) const;
   bool Overlaps(const KeyRange& range) const;
   bool empty() const { return ends_.empty(); }

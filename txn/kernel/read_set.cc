@@ -14,7 +14,15 @@ void ReadSet::AddLocked(GroupId group, const std::vector<Lock>& locks, Timestamp
                         Timestamp guard) {
   if (locks.empty() && !locked_.contains(group)) return;
   Locked& locked = locked_[group];
-  for (const Lock& lock : locks) locked.ranges[lock.strength()].Add(lock.range);
+  for (const Lock& lock : locks) {
+    const auto own = locked.ranges.try_emplace(lock.strength()).first;
+    own->second.Add(lock.range);
+    if (lock.columns != kAllColumns) continue;
+    // TX-ESCALATE: the locks on fewer columns must go, or the set would stay over its limit.
+    for (auto fewer = locked.ranges.lower_bound({lock.mode, 0}); fewer != own; ++fewer) {
+      fewer->second.RemoveWithin(lock.range);
+    }
+  }
   locked.at = std::max(locked.at, at);
   locked.through = std::max({locked.through, at, guard});
 }
@@ -137,10 +145,13 @@ std::vector<Lock> ReadSet::Missing(GroupId group, std::vector<Lock> wants) const
   if (found == locked_.end()) return wants;
   const std::map<LockStrength, RangeSet>& ranges = found->second.ranges;
   std::erase_if(wants, [&ranges](const Lock& lock) {
-    return std::any_of(
-        ranges.lower_bound(lock.strength()), ranges.end(), [&lock](const auto& held) {
-          return Covers(held.first, lock.strength()) && held.second.Contains(lock.range);
-        });
+    ColumnMask lacking = lock.columns;
+    for (auto held = ranges.lower_bound({lock.mode, 0}); held != ranges.end(); ++held) {
+      if (!held->second.Contains(lock.range)) continue;
+      if (Covers(held->first, {lock.mode, lacking})) return true;
+      lacking &= ~held->first.columns;
+    }
+    return false;
   });
   return wants;
 }

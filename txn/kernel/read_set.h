@@ -102,7 +102,7 @@ class ReadSet {
 
   const std::map<storage::GroupId, Locked>& locked() const { return locked_; }
   std::vector<Lock> LocksIn(storage::GroupId group) const;
-  // Returns the locks of `wants` that no held lock covers.
+  // Returns the locks of `wants` that the held locks do not cover.
   std::vector<Lock> Missing(storage::GroupId group, std::vector<Lock> wants) const;
   // Returns another group that earlier granted a lock on any of these keys. The keys have then
   // moved between shards, so that lock must be reclaimed (TX-RECLAIM).

@@ -157,6 +157,16 @@ TEST(ReadSet, RequestsOnlyLocksNotYetHeld) {
   EXPECT_THAT(reads.Missing(kSecondRead, {SharedOn("b")}), ElementsAre(SharedOn("b")));
 }
 
+TEST(ReadSet, LocksOnDifferentColumnsAddUp) {
+  ReadSet reads;
+  const auto on = [](ColumnMask columns) {
+    return Lock{PointRange("a"), LockMode::kExclusive, columns};
+  };
+  reads.AddLocked(kFirstRead, {on(2), on(4)}, Timestamp(1));
+  EXPECT_THAT(reads.Missing(kFirstRead, {on(2), on(6), on(10), on(kAllColumns)}),
+              ElementsAre(on(10), on(kAllColumns)));
+}
+
 TEST(ReadSet, FindsTheEarlierOwnerOfMovedKeys) {
   ReadSet reads;
   reads.AddLocked(kFirstRead, {{{"a", "f"}, LockMode::kExclusive}}, Timestamp(1));
