@@ -412,6 +412,26 @@ TEST_F(ColumnsTest, AFailedCommitPutsAllColumnsOfTheLaterOnesInDoubt) {
   EXPECT_THAT(Await(DoubtsAroundAFailure()), testing::ElementsAre(6, kAllColumns));
 }
 
+// Returns the time that must pass before a block of node 1 may follow a commit at 5.
+Task<Timestamp> TimeToPass(uint32_t writers_node, bool forwarded) {
+  LeaderLocks locks(GroupId(1), {}, PrintKeys);
+  locks.Begin({}, {});
+  ProposedCommits proposed(&locks);
+  const TransactionId writer{Timestamp(1), runtime::NodeId(writers_node), 1};
+  const TransactionId block{Timestamp(2), runtime::NodeId(1), 2};
+  const auto writes = std::make_shared<std::vector<Write>>(1, Write{"a", "", 2});
+  proposed.Add({.id = writer, .timestamp = Timestamp(5), .writes = writes, .forwarded = forwarded});
+  proposed.Unlock(writer);
+  CHECK(locks.TryAcquire(block, Age::Of(block), {{PointRange("a"), LockMode::kExclusive}}));
+  co_return proposed.Under(block, {.shown = kRowPresence}).to_pass;
+}
+
+TEST_F(ColumnsTest, ABlockWaitsOutACommitThatHasReadAnotherClock) {
+  EXPECT_EQ(Await(TimeToPass(1, /*forwarded=*/false)), Timestamp::Min());
+  EXPECT_EQ(Await(TimeToPass(2, /*forwarded=*/false)), Timestamp(5));
+  EXPECT_EQ(Await(TimeToPass(1, /*forwarded=*/true)), Timestamp(5));
+}
+
 // --- An outcome that only a participant has logged ---
 
 class UnloggedOutcomeTest : public HotRowTest {

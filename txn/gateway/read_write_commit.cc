@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
@@ -369,6 +370,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::Co
   const Timestamp commit_by = std::min(commit_by_, reads_.HoldsThrough(Ground::kSafeTime));
   if (commit_by != Timestamp::Max()) request.set_commit_by(commit_by.nanoseconds());
   request.set_timed(timeline_.has_value());
+  request.set_forwarded(fixed_coordinator_ &&
+                        core_.world().level().Allows(runtime::feature::kFollowingBlocks));
   for (const Duty& duty : reads_.Duties(Ground::kProposedCommit, kForGood)) {
     wire::Encode(duty.writer, request.add_follows());
   }

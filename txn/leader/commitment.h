@@ -58,6 +58,7 @@ struct Commitment {
   std::vector<GroupId> readers = {};  // The read-only groups, which give read guards.
   Timestamp commit_by = Timestamp::Max();
   std::vector<TransactionId> follows = {};  // The proposed commits whose rows it has read.
+  bool forwarded = false;                   // See ProposedCommit.
 
   std::map<GroupId, Report> reports = {};
   std::optional<std::string> refused = {};  // Why the transaction cannot commit.

@@ -212,6 +212,7 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
   begun->readers = *std::move(readers);
   if (request.commit_by() != 0) begun->commit_by = Timestamp(request.commit_by());
   begun->follows = wire::Decode(request.follows());
+  begun->forwarded = request.forwarded();
   begun->timed = request.timed();
   // A separate task runs the commit, so it continues if the gateway disconnects.
   scope_.Spawn(RunCommit(group, begun));

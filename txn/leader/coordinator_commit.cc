@@ -166,12 +166,13 @@ Task<absl::StatusOr<Timestamp>> Coordinator::LogCommit(GroupPtr group, Commitmen
     const std::optional<Outcome> outcome = OutcomeAt(group, id).value_or(std::nullopt);
     return !outcome || !outcome->committed;
   };
-  const auto assigned = [this, &entry, &has_failed](paxos::Proposed slot) {
+  const auto assigned = [this, &commit, &entry, &has_failed](paxos::Proposed slot) {
     const auto& one = std::get<txn::Commit>(*entry);
     participant_.CommitProposed({.id = one.id,
                                  .timestamp = slot.timestamp,
                                  .writes = {entry, &one.writes},
-                                 .suspect = std::ranges::any_of(one.follows, has_failed)});
+                                 .suspect = std::ranges::any_of(one.follows, has_failed),
+                                 .forwarded = commit->forwarded});
   };
   const absl::StatusOr<paxos::Proposed> proposed = co_await group->Propose(
       EncodeCommand(*entry), at_least, paxos::Until::kApplied, participant_.Epoch(commit->ballot),

@@ -104,8 +104,8 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
         last = by;
         if (!by->certain) beneath.doubtful |= by->suspect ? kAllColumns : needed.columns;
         // A block goes on to read its clock, which must not be behind that of the writer's node.
-        const bool of_other_clock = following.shown != 0 && by->id.gateway != holder.gateway;
-        if (by->certain || of_other_clock)
+        const bool of_other_clock = by->forwarded || by->id.gateway != holder.gateway;
+        if (by->certain || (following.shown != 0 && of_other_clock))
           beneath.to_pass = std::max(beneath.to_pass, by->timestamp);
       }
       if (last == nullptr) return;

@@ -36,6 +36,7 @@ struct ProposedCommit {
   std::shared_ptr<const std::vector<Write>> writes;
   // It may have built on a commit that has failed, so any column of its rows may be wrong.
   bool suspect = false;
+  bool forwarded = false;  // It has read the clock of another node than its id names (TX-FORWARD).
 };
 
 // Which unlocked commits a request can take into account without waiting for the store.
