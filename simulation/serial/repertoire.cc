@@ -209,7 +209,7 @@ std::vector<Piece> PiecesWithRoutines() {
       {.name = "lasting_call",
        .place = kAlone,
        .text = "DO $$ BEGIN PERFORM in_bulk('{lasting}'); "
-               "PERFORM FROM accounts WHERE id = {g}; PERFORM pg_sleep(0.1); "
+               "PERFORM n FROM accounts WHERE id = {g}; PERFORM pg_sleep(0.1); "
                "UPDATE accounts SET n = (3 * n + {k}) % 100, site = {site} WHERE id = {g}; END $$",
        .lasting = "UPDATE prices SET n = n + {k}, site = {site}",
        .turns = kManyTurns},

@@ -157,7 +157,7 @@ void FarRows::ExpectNoLostUpdate() {
   const std::string before = cluster_.Ask(1, surplus);
   const int tickets = std::stoi(cluster_.Ask(1, "SELECT count(*) FROM tickets"));
   for (const int node : {2, 3, 5}) {
-    cluster_.KeepBusy(node, absl::StrCat("BEGIN; SELECT FROM people", RowInAmerica(3), ";",
+    cluster_.KeepBusy(node, absl::StrCat("BEGIN; SELECT cents FROM people", RowInAmerica(3), ";",
                                          AddCent(3), "; INSERT INTO tickets DEFAULT VALUES; END"));
   }
   cluster_.universe().RunFor(5s);

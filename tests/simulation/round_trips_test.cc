@@ -383,7 +383,9 @@ TEST_F(HotRowTrips, NothingThatFollowsFromAProposedRowIsShownBeforeItCommits) {
 
   // These send rows before they commit.
   EXPECT_EQ(zones_.TripsOf(RunBehindWriter(update + " RETURNING v, repeat('x', 2000000 + v)")), 2);
-  EXPECT_EQ(zones_.TripsOf(RunBehindWriter("BEGIN; " + update + "; COMMIT")), 2);
+  EXPECT_EQ(zones_.TripsOf(RunBehindWriter("BEGIN; " + update + " RETURNING v; COMMIT")), 2);
+  // This block shows nothing of the row (TX-FOLLOW-BLOCK).
+  EXPECT_EQ(zones_.TripsOf(RunBehindWriter("BEGIN; " + update + "; COMMIT")), 1);
 }
 
 // --- Sequences across zones ---

@@ -41,6 +41,8 @@ const QUESTIONS = {
   'impatient': 'What is left of a transaction after a lock timeout?',
   'read-guard': 'How does a commit rely on a read in another shard?',
   'close-behind': 'Must an update wait until the one before it is chosen?',
+  'unseen-balance': 'Can a block go on before the commit ahead of it is chosen?',
+  'other-columns': 'Does a read lock the whole row?',
   'bulk-load': 'Where do the writes of a large transaction wait?',
   'silent-holder': 'Who frees a lock whose holder is cut off?',
   'other-keys': 'Must a read wait for a commit of other keys?',
