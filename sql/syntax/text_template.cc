@@ -109,8 +109,9 @@ std::optional<TextTemplate> TemplateOf(std::string_view text) {
       made.places.reserve(8);
     }
     made.key.append(text, copied, start - copied);
-    if (next.text[0] == '-' && !IsWholeItem(before, text.substr(at))) made.key += '-';
     made.key += '\0';
+    // Before the zero byte, it would look like the minus of -.5, which is no part of the value.
+    if (next.text[0] == '-' && !IsWholeItem(before, text.substr(at))) made.key += '-';
     made.key += LetterOfType(*value);
     made.values.push_back(*std::move(value));
     made.places.push_back({start, next.text.size()});

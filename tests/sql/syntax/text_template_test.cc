@@ -29,7 +29,7 @@ bool SharesTree(const std::string& first, const std::string& second) {
 
 TEST(TextTemplate, HasTheTypeOfEachLiteralInItsKey) {
   EXPECT_EQ(ShownKey("UPDATE t1 SET n = n + -5, s = 'it''s' WHERE \"1\"=2147483648;"),
-            "UPDATE t1 SET n = n + -?i, s = ?s WHERE \"1\"=?b;");
+            "UPDATE t1 SET n = n + ?-i, s = ?s WHERE \"1\"=?b;");
   EXPECT_EQ(
       ShownKey("insert into t values (1.5, -2, 1e3, 99999999999999999999, date '2020-01-02')"),
       "insert into t values (?n, ?i, ?n, ?n, date ?s)");
@@ -57,6 +57,7 @@ TEST(TextTemplate, ServesTextsThatTheGrammarReadsAlike) {
   EXPECT_FALSE(SharesTree("SELECT a::float(5)", "SELECT a::float(50)"));
   EXPECT_FALSE(SharesTree("SELECT 1::text", "SELECT -1::text"));
   EXPECT_FALSE(SharesTree("SELECT -1::text", "SELECT -2::text"));
+  EXPECT_FALSE(SharesTree("SELECT -0.5", "SELECT -.5"));
   EXPECT_FALSE(SharesTree("SELECT -(1)", "SELECT -(2)"));
   EXPECT_FALSE(SharesTree("SELECT a !=-1", "SELECT a !=-2"));
   EXPECT_FALSE(SharesTree("SELECT 'a'\n'b'", "SELECT 'c'\n'b'"));
