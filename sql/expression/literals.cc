@@ -80,7 +80,14 @@ ExpressionPtr OpenLiterals::Pinned(const ExpressionPtr& expression) {
 bool OpenLiterals::AreSame(const Expression& a, const Expression& b) {
   if (Of(a) == nullptr) return AreSame(b, a);
   const size_t index = IndexOfLiteral(a);
-  if (const auto* const constant = std::get_if<Constant>(&b.node)) {
+  const auto* const constant = std::get_if<Constant>(&b.node);
+  // The planner may compare all pairs of literals. Pins need only one step for each literal.
+  constexpr size_t kStepsMax = 10'000;
+  if (steps_.size() >= kStepsMax) {
+    const Constant& other = constant != nullptr ? *constant : Pin(IndexOfLiteral(b));
+    return AreSameValues(a.type, Pin(index).value, other.value);
+  }
+  if (constant != nullptr) {
     const bool same = AreSameValues(a.type, values_[index], constant->value);
     steps_.emplace_back([index, same, type = a.type, value = constant->value](const Row* row) {
       return AreSameValues(type, (*row)[index], value) == same;

@@ -148,6 +148,16 @@ TEST_F(Templates, ArePlannedAnewForAValueThatThePlannerHasRead) {
   }
 }
 
+TEST_F(Templates, PinLiteralsWithTooManyPairsToCompare) {
+  const auto with_sums = [](int count) {
+    std::string form = "SELECT ";
+    for (int i = 0; i < count; ++i) absl::StrAppend(&form, "sum(n + ", 100 + i, "), ");
+    return form + "sum(n + $0) FROM t WHERE id = 1";
+  };
+  EXPECT_TRUE(SharesPlan(with_sums(10)));
+  EXPECT_FALSE(SharesPlan(with_sums(150)));
+}
+
 TEST_F(Templates, UseTheIndexesThatTheTextWouldUse) {
   Run(R"(CREATE INDEX high ON t (s) WHERE n > 950; CREATE INDEX shifted ON t ((id + 7));
          CREATE INDEX by_s ON t (s) WHERE d IS NULL)");
