@@ -72,6 +72,12 @@ absl::Status CheckParameterCount(const BoundStatement* query, size_t needed) {
   return SqlError(sqlstate::kUndefinedParameter, absl::StrCat("there is no parameter $", needed));
 }
 
+// The statistics keep no plan of a long text, whose constants may take too much memory.
+bool MayKeepPlanOf(const BoundStatement& query) {
+  constexpr size_t kPlannedTextMax = 8 << 10;
+  return std::max(query.parsed->statement().text.size(), query.Text().size()) <= kPlannedTextMax;
+}
+
 // DROP DATABASE ... WITH (FORCE) leaves the sessions of other nodes to find out here.
 absl::Status CheckDatabaseExists(const Frame& frame) {
   const SessionState& session = frame.session();
@@ -323,8 +329,10 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   if (!is_checked_) RETURN_IF_ERROR(PlanAndCheck(options));
   frame_.set_plan(plan_.get());
   StatementTally& tally = frame_.session().tally;
-  if (query != nullptr && tally.running != nullptr && query->parsed.get() == tally.running)
+  if (query != nullptr && tally.running != nullptr && query->parsed.get() == tally.running &&
+      MayKeepPlanOf(*query)) {
     tally.plan = plan_;
+  }
   if (!plan_->transition_tables.empty()) {
     transition_tables_ = frame_.trigger_->transition_tables;
     context_.transition_tables = transition_tables_.lock().get();

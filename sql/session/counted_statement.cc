@@ -10,8 +10,6 @@ namespace sql {
 namespace {
 
 constexpr runtime::Duration kTimelineEvery = std::chrono::seconds(1);
-// The plan of a longer text holds its constants, and so too much memory.
-constexpr size_t kPlannedTextMax = 8 << 10;
 
 }  // namespace
 
@@ -49,8 +47,7 @@ absl::Status CountedStatement::End(absl::Status status) {
     ++kind_->errors;
   }
   kind_->retries += tally_.aborts;
-  PlannedPtr plan = std::exchange(tally_.plan, nullptr);
-  if (plan != nullptr && parsed_->statement().text.size() <= kPlannedTextMax) {
+  if (PlannedPtr plan = std::exchange(tally_.plan, nullptr)) {
     kind_->plan = std::move(plan);
     kind_->planned = std::move(parsed_);
   }
