@@ -186,6 +186,9 @@ void Joiner::Join(Team team) {
   }
   std::erase_if(team, [this](size_t index) {
     const Picture::Shard& shard = ledger_.shard(index);
+    // A team may outlast its tables. A join would copy their dropped rows, and could span keys
+    // that have no shard yet. A standby would then create none for them.
+    if (shard.unused) return true;
     return !MayJoin(picture_, shard) || ledger_.busy(index) || shard.held || !shard.absent.empty();
   });
   if (team.empty()) return;

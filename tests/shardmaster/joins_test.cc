@@ -62,6 +62,16 @@ TEST(JoinsTest, TheShardsOfUsersStayApartAndTheOthersJoinAroundThem) {
   EXPECT_EQ(picture.shards[4].keys, around[1]);
 }
 
+TEST(JoinsTest, TheShardsOfDroppedTablesStayApart) {
+  LoadedCluster cluster = WithTeam(3);
+  Picture& picture = cluster.picture;
+  picture.shards[2].unused = picture.shards[4].unused = true;
+  const storage::KeySet used = picture.shards[1].keys.With(picture.shards[3].keys);
+  cluster.Run(30);
+  ASSERT_EQ(picture.shards.size(), 4u);
+  EXPECT_EQ(picture.shards[1].keys, used);
+}
+
 TEST(JoinsTest, TheFirstShardGivesUpItsTablesButJoinsNothing) {
   LoadedCluster cluster = WithTeam(3);
   cluster.picture.system_end = KeyOf(1);
