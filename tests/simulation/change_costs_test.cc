@@ -24,7 +24,7 @@ void AwaitTruth(ZonedCluster* cluster, const std::string& text) {
   EXPECT_EQ(cluster->Ask(1, text), "t") << text;
 }
 
-// Returns the work of all nodes during an increment.
+// Returns the work of all nodes during an increment. A row cache would hide some of it.
 uint64_t CostOfIncrement(ZonedCluster* cluster) {
   const uint64_t before = storage::KeyComparisons();
   MustSucceed(cluster, "SELECT isochron.backup('/b', incremental => true)");
@@ -32,7 +32,7 @@ uint64_t CostOfIncrement(ZonedCluster* cluster) {
 }
 
 TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
-  ZonedCluster cluster(1ms);
+  ZonedCluster cluster(1ms, {}, /*caches_rows=*/false);
   MustSucceed(&cluster, "CREATE TABLE t (id int PRIMARY KEY, n int)");
   MustSucceed(&cluster, "INSERT INTO t SELECT generate_series(1, 3000), 0");
   CostOfIncrement(&cluster);
@@ -67,7 +67,7 @@ TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
 }
 
 TEST(ChangeCosts, AnIncrementSkipsTheIdleTablesBehindABusyOne) {
-  ZonedCluster cluster(1ms);
+  ZonedCluster cluster(1ms, {}, /*caches_rows=*/false);
   // New tables take turns over the first shards, so it takes many to have several in each.
   for (int i = 0; i < 18; ++i) {
     MustSucceed(&cluster, absl::StrCat("CREATE TABLE t", i, " (id int PRIMARY KEY)"));

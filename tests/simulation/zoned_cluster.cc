@@ -154,11 +154,12 @@ simulated::UniverseOptions OptionsWithRegions(runtime::Duration round_trip,
 
 }  // namespace
 
-ZonedCluster::ZonedCluster(runtime::Duration round_trip, const shardmaster::Rules& rules)
+ZonedCluster::ZonedCluster(runtime::Duration round_trip, const shardmaster::Rules& rules,
+                           bool caches_rows)
     : round_trip_(round_trip),
       universe_(/*seed=*/1,
                 {.buggify = false, .link = {.delay_min = round_trip / 2, .delay_mean = 1us}}) {
-  Open(kZonedNodes, rules);
+  Open(kZonedNodes, rules, caches_rows);
 }
 
 ZonedCluster::ZonedCluster(runtime::Duration round_trip, const std::vector<std::string>& regions)
@@ -166,10 +167,11 @@ ZonedCluster::ZonedCluster(runtime::Duration round_trip, const std::vector<std::
   Open(static_cast<int>(regions.size()));
 }
 
-void ZonedCluster::Open(int nodes, const shardmaster::Rules& rules) {
+void ZonedCluster::Open(int nodes, const shardmaster::Rules& rules, bool caches_rows) {
   founding_.plan = cluster::PlanFounding(&universe_.random(), nodes, 1, kZonedNodes);
   server::NodeOptions options;
   options.master.rules = rules;
+  if (!caches_rows) options.shards.machine.row_cache_bytes = 0;
   options.front.clients.secret = std::string(32, 's');
   options.front.database.compute_time = [] { return runtime::Duration(0); };
   options.front.backup.open_store = [store = std::make_shared<MemoryStore>()](const auto&) {

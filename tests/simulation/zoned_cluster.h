@@ -30,7 +30,8 @@ class ZonedCluster {
     runtime::Duration took{};
   };
 
-  explicit ZonedCluster(runtime::Duration round_trip, const shardmaster::Rules& rules = {});
+  explicit ZonedCluster(runtime::Duration round_trip, const shardmaster::Rules& rules = {},
+                        bool caches_rows = true);
   // Has one node for each of `regions` instead, with `round_trip` only between regions.
   ZonedCluster(runtime::Duration round_trip, const std::vector<std::string>& regions);
 
@@ -62,7 +63,7 @@ class ZonedCluster {
     int node;
   };
 
-  void Open(int nodes, const shardmaster::Rules& rules = {});
+  void Open(int nodes, const shardmaster::Rules& rules = {}, bool caches_rows = true);
   server::Node& NodeOf(int node);
   std::shared_ptr<paxos::Group> ReplicaOf(int node, const storage::Key& key);
   bool Leads(int node, const storage::Key& key);

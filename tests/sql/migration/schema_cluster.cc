@@ -35,9 +35,9 @@ std::string Shown(const Client::Result& result) {
 
 Task<bool> Open(CatalogCluster* nodes, int node, TableShards* shards,
                 std::weak_ptr<Database>* database) {
-  auto made = std::make_shared<Database>(&nodes->cluster().world(node), nodes->truetime(node),
-                                         nodes->gateway(node), nullptr,
-                                         DatabaseOptions{.table_shards = shards});
+  auto made = std::make_shared<Database>(
+      &nodes->cluster().world(node), nodes->truetime(node), nodes->gateway(node), nullptr,
+      DatabaseOptions{.table_shards = shards, .spread_tables = true});
   *database = made;
   nodes->cluster().program(node)->scope().Spawn(
       txn::BeOwner(std::make_unique<std::shared_ptr<Database>>(made)));

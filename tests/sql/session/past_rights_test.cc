@@ -132,6 +132,8 @@ TEST_F(PastRights, ARoleThatIsNewerThanTheRulesHadNothingBeforeThem) {
   fresh.cluster().RunFor(std::chrono::seconds(3));
   EXPECT_TRUE(fresh.Run("admin", "CREATE ROLE new; GRANT SELECT ON t TO PUBLIC").status().ok());
   for (const auto& [user, allowed] : {std::pair("old", true), std::pair("new", false)}) {
+    // These sessions have no login, so they learn their role from their first query.
+    EXPECT_TRUE(fresh.Run(user, "TABLE t").status().ok());
     EXPECT_TRUE(fresh.Run(user, "SET isochron.read_staleness = '2s'").status().ok());
     EXPECT_EQ(fresh.Run(user, "TABLE t").status().ok(), allowed) << user;
   }
