@@ -59,10 +59,10 @@ void Split(const Order& order, Picture* picture) {
   whole->load.writes /= 2;
   whole->load.middle = whole->load.half = {};
   whole->load.eighths.clear();
-  const Picture::Shard old = *whole;
-  Picture::Shard upper = old;
-  SetKeys(old.keys.Within({order.at, ""}), {old}, &upper);
-  SetKeys(old.keys.Without({order.at, ""}), {old}, &*whole);
+  const std::vector<Picture::Shard> old = {*whole};
+  Picture::Shard upper = *whole;
+  SetKeys(old.front().keys.Within({order.at, ""}), old, &upper);
+  SetKeys(old.front().keys.Without({order.at, ""}), old, &*whole);
   for (const Picture::Shard& shard : picture->shards) {
     upper.group = std::max(upper.group, GroupId(shard.group.value() + 1));
   }

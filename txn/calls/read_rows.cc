@@ -230,8 +230,9 @@ bool ReadCached(ShardMachine* machine, const RowsWanted& wanted, Timestamp at, R
   }
   if (!wanted.scan) return true;
   std::optional<storage::ScanResult> scanned = machine->ScanCached(RequestFor(*wanted.scan, at));
-  if (scanned) found->scanned = *std::move(scanned);
-  return scanned.has_value();
+  if (!scanned) return false;
+  found->scanned = *std::move(scanned);
+  return true;
 }
 
 runtime::Task<absl::StatusOr<RowsFound>> ReadRows(runtime::Blocking* blocking,

@@ -233,6 +233,7 @@ RowCache::Place RowCache::AtOrBefore(absl::string_view key) {
   return after == tree_.begin() ? tree_.end() : std::prev(after);
 }
 
+// NOLINTBEGIN(performance-unnecessary-value-param): a Place is one pointer.
 Timestamp RowCache::GapBefore(Place next) {
   return next == tree_.begin() ? kNotCached : std::prev(next)->gap_since;
 }
@@ -284,6 +285,7 @@ RowCache::Place RowCache::Evict(Place place) {
   if (place != tree_.begin()) std::prev(place)->gap_since = kNotCached;
   return Remove(place);
 }
+// NOLINTEND(performance-unnecessary-value-param)
 
 // --- The pool ---
 

@@ -28,14 +28,14 @@ ShardMachine::ShardMachine(runtime::World* world, truetime::TrueTime* truetime,
     : world_(*world),
       truetime_(*truetime),
       group_(group),
-      options_(options),
+      options_(std::move(options)),
       commit_waits_(!world->experiments().Without("TX-COMMIT-WAIT")),
       prepared_hold_back_(!world->experiments().Without("TX-SAFE-TIME")),
       stops_on_damage_(!world->experiments().Without("TX-EPOCH")),
-      state_(group, founding, options.recent_outcomes_max),
+      state_(group, founding, options_.recent_outcomes_max),
       descriptor_(std::move(founding)),
       cache_(pool != nullptr ? std::move(pool)
-                             : std::make_shared<RowCachePool>(options.row_cache_bytes)) {}
+                             : std::make_shared<RowCachePool>(options_.row_cache_bytes)) {}
 
 // --- Command results and outcomes ---
 

@@ -234,7 +234,7 @@ TEST_F(HotRowsTest, ABlockWaitsOnlyToShowWhatAProposedCommitChanges) {
   SpreadReplicas();
   const std::string payment = kPayment;
   for (const std::string& quiet :
-       {payment, payment + " AND tax > 0 RETURNING name", payment + "; " + payment,
+       {payment, payment + " AND tax > 0 RETURNING name", absl::StrCat(payment, "; ", payment),
         payment + "; SELECT name FROM w WHERE id = 1; INSERT INTO paid VALUES (1)"}) {
     EXPECT_FALSE(WaitsForCommit(payment, quiet)) << quiet;
   }

@@ -156,7 +156,8 @@ class CacheWalk {
   void Write() {
     const Key key = SomeKey();
     std::optional<std::string>& value = versions_[key][Timestamp(++now_)];
-    const int64_t size = random_.Chance(0.02) ? RowCache::kRowBytesMax + 1 : random_.Uniform(0, 40);
+    const int64_t size =
+        random_.Chance(0.02) ? int64_t{RowCache::kRowBytesMax} + 1 : random_.Uniform(0, 40);
     if (random_.Chance(0.6)) value = std::string(size, static_cast<char>(now_));
     cache_.Write(key, Timestamp(now_), value,
                  random_.Chance(0.9) ? RowCache::Writes::kFew : RowCache::Writes::kBulk);
@@ -177,8 +178,8 @@ class CacheWalk {
                               .order = SomeOrder(),
                               .rows_max = static_cast<size_t>(random_.Uniform(1, 8))};
     ScanResult result = Stored(request);
-    fills_.push_back({std::make_unique<RowCache::Fill>(&cache_, Timestamp(now_)),
-                      ScannedPart(request, result.rest), std::move(result.rows)});
+    fills_.push_back({nullptr, ScannedPart(request, result.rest), std::move(result.rows)});
+    fills_.back().fill = std::make_unique<RowCache::Fill>(&cache_, Timestamp(now_));
   }
 
   void EndFill() {
