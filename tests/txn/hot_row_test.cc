@@ -363,6 +363,17 @@ TEST_F(ColumnsTest, ABlockFollowsUntilItShowsAColumnInDoubt) {
   EXPECT_GT(Await(block->Commit()).value(), Finish(written).value());
 }
 
+TEST_F(ColumnsTest, ABlockWaitsToShowAColumnThatOnlyTheFollowedCommitChanges) {
+  const auto written = StartUpdate(kTotal, "1");
+  Transaction* const block = Begin();
+  ASSERT_TRUE(*Start(block->Read(ForUpdate(kTotal | kTax, 0))));
+  ASSERT_TRUE(block->Update("a", "2", kTax).ok());
+  const auto shown = StartRead(block, kTotal);
+  EXPECT_FALSE(*shown || *written);
+  EXPECT_EQ(Finish(shown).value().values, Values{"2"});
+  EXPECT_TRUE(Finish(written).ok());
+}
+
 TEST_F(ColumnsTest, ABlockWaitsForEachCommitOfAChainThatChangesWhatItShows) {
   const auto first = StartUpdate(kTax, "1");
   Transaction* const second = Begin();
