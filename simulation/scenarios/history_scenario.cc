@@ -39,10 +39,15 @@ class HistoryReaders {
     connector_.BeSteady();
   }
 
+  // The nodes' own first commits can fill a drawn log window, and the shard then refuses others.
   Task<absl::Status> Create() {
-    co_return (co_await Run("CREATE TABLE churn (k int PRIMARY KEY, round int);"
-                            "INSERT INTO churn VALUES (-1, 0)"))
-        .status();
+    for (;;) {
+      const Answer created = co_await Run(
+          "CREATE TABLE churn (k int PRIMARY KEY, round int); INSERT INTO churn VALUES (-1, 0)");
+      if (created.ok() || !sql::ReportOf(created.status()).sqlstate.starts_with("53"))
+        co_return created.status();
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(20ms));
+    }
   }
 
   // Row -1 counts the rounds. RowsAfter() is the model of this transaction.
