@@ -46,7 +46,7 @@ absl::StatusOr<PlannedPtr> PlanOfWritten(const BoundStatement& query,
   BoundStatement own = BoundStatement::Of(written.own);
   own.of_cursor = query.of_cursor;
   ASSIGN_OR_RETURN(PlannedPtr plan, own.Plan(catalog, sizes, isolation, session));
-  // The tree needs a literal where it has a placeholder, as in ORDER BY (1).
+  // Only the text itself could be planned, as with ORDER BY (1), so later texts skip the template.
   if (tries_template) query.parsed->set_needs_constants();
   return plan;
 }

@@ -159,7 +159,7 @@ bool Loop::TryBorrow(absl::FunctionRef<void()> work) {
   MutexLock lock(&mutex_);
   owned_ = false;
   ArmTimer();
-  // A visit begins only if there are posts.
+  // The calling thread runs this loop again only for posted work. Other work needs its own thread.
   if (HasWork() && (inbox_.empty() || !caller->PlanVisit(this))) WakeThread();
   if (stopping_) released_.NotifyAll();
   return true;
