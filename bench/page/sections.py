@@ -1,12 +1,12 @@
 """The measured sections of docs/operate/performance.md: what each runs, needs and shows."""
 
-import os
 import shutil
 import sys
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Callable
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sql", "profile")]
 import tables  # noqa: E402
 from servers import PostgreSql  # noqa: E402
 from tables import Lines, find, times  # noqa: E402
@@ -22,6 +22,7 @@ class Peer:
 
 POSTGRESQL = Peer("root and Debian's package postgresql", PostgreSql.binaries)
 SYSBENCH = Peer("Debian's package sysbench", lambda: shutil.which("sysbench"))
+PERF = Peer("Debian's package linux-perf", lambda: shutil.which("perf"))
 ETCD = Peer("Debian's package etcd-server", lambda: shutil.which("etcd"))
 
 
@@ -66,9 +67,9 @@ SECTIONS = {
     ),
     "small-transactions": Section(
         "standbys",
-        f"--only {','.join(tables.WORKLOADS)} --levels serializable --seconds 3 --rounds 3"
-        " --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1",
-        tables.small_transactions, (POSTGRESQL, SYSBENCH),
+        f"--only {','.join(tables.WORKLOADS)} --levels serializable,all-nodes --seconds 3"
+        " --rounds 5 --warm-up 4 --rest 10 --scale 10 --rows 100000 --warehouses 1 --budget",
+        tables.small_transactions, (POSTGRESQL, SYSBENCH, PERF),
         {
             "single-row updates, against PostgreSQL with two synchronous standbys":
                 rate_of("write"),

@@ -3,6 +3,8 @@
 import math
 from typing import Any, Iterable, Sequence
 
+from layers import KERNEL, LAYERS, OTHER
+
 Lines = list[dict[str, Any]]
 
 UNITS = {"": "", "x": "x", "us": " µs", "1/s": " a second", "/s": " a second"}
@@ -18,6 +20,7 @@ WORKLOADS = {
     "tpcc": "4 clients: [`isochron tpcc`](../learn/experiments.md#an-order-entry-workload)",
     "tpcc-texts": "the same, with statements that are not prepared",
 }
+BUDGETS = ("hot-row", "read-only", "read-write", "insert", "tpcb", "tpcc")
 LOADS = {
     "sysbench-load": "`sysbench prepare`",
     "pgbench-load": "`pgbench -i`",
@@ -79,15 +82,27 @@ def small_transactions(lines: Lines) -> str:
         rates.append([
             f"`{name}`", work, number(ours["rate"]), times(ours["ratio"]),
             times(ours["first_cpu_ratio"]), times(ours["cpu_ms"] / theirs["cpu_ms"]),
-            f"{ours['messages']:.1f}",
+            f"{ours['messages']:.1f}", times(find(lines, work=name, server="all-nodes")["ratio"]),
         ])
     loads = []
     for name, work in LOADS.items():
         ours = find(lines, work=name, server="Isochron")
         loads.append([work, number(ours["seconds"]), times(ours["ratio"])])
+    headings = ["a second", "rate", "leader's CPU", "all CPU", "messages", "rate on all nodes"]
     return "\n\n".join([
-        table(["name", "work", "a second", "rate", "leader's CPU", "all CPU", "messages"], rates),
+        table(["name", "work", *headings], rates), budgets(lines),
         table(["load", "seconds", "against PostgreSQL's time"], loads),
+    ])
+
+
+def budgets(lines: Lines) -> str:
+    def row(label: str, server: str, layer: str) -> list[str]:
+        return [label, *(f"{find(lines, work=w, server=server)[layer]:,.0f}" for w in BUDGETS)]
+
+    return table(["the leader's µs for a transaction", *(f"`{work}`" for work in BUDGETS)], [
+        *(row(layer, "serializable", layer) for layer in LAYERS),
+        row("PostgreSQL's primary: outside the kernel", "PostgreSQL", OTHER),
+        row("PostgreSQL's primary: kernel", "PostgreSQL", KERNEL),
     ])
 
 

@@ -53,18 +53,29 @@ def samples_by_symbol(files: list[str]) -> Counter[str]:
     return samples
 
 
+def symbol_addresses(executable: str) -> dict[str, int]:
+    symbols = re.findall(r"^(\w+) [TtW] (\S+)$", output_of("llvm-nm-19", executable), re.MULTILINE)
+    return {symbol: int(address, 16) for address, symbol in symbols}
+
+
+def sources_at(executable: str, addresses: list[int]) -> list[list[str]]:
+    """An address in inlined code has several sources, and the innermost is first."""
+    places = output_of(
+        "llvm-symbolizer-19", "--functions=none", f"--obj={executable}",
+        given="".join(f"{address:#x}\n" for address in addresses),
+    )
+    return [
+        [line.partition(":")[0].removeprefix("./") for line in frames.splitlines()]
+        for frames in places.split("\n\n")[:len(addresses)]
+    ]
+
+
 def samples_by_source(executable: str, files: list[str]) -> Counter[str]:
     """Inlined code counts for the function that contains it. Libraries do not count."""
     samples = samples_by_symbol(files)
-    symbols = re.findall(r"^(\w+) [TtW] (\S+)$", output_of("llvm-nm-19", executable), re.MULTILINE)
-    addresses = {symbol: address for address, symbol in symbols if symbol in samples}
-    places = output_of(
-        "llvm-symbolizer-19", "--functions=none", f"--obj={executable}",
-        given="".join(f"0x{address}\n" for address in addresses.values()),
-    )
+    starts = {name: at for name, at in symbol_addresses(executable).items() if name in samples}
     sources: Counter[str] = Counter()
-    for symbol, frames in zip(addresses, places.split("\n\n")):
-        path = frames.splitlines()[-1].partition(":")[0].removeprefix("./")
+    for symbol, (*_, path) in zip(starts, sources_at(executable, list(starts.values()))):
         if not path.startswith(("/", ".", "build/", *CLIENTS)) and (ROOT / path).is_file():
             sources[path] += samples[symbol]
     return sources

@@ -7,7 +7,7 @@ READ COMMITTED. Isochron runs at that level and at its own default, SERIALIZABLE
 and all servers and clients share this machine, so only the ratios are meaningful. The CPU time of
 the leading node, against the primary's, says what separate machines would do. The clients use one
 node, except in the line "all-nodes", which is at SERIALIZABLE too. The benchmark needs root and
-Debian's packages postgresql and sysbench.
+Debian's packages postgresql and sysbench, and for --budget also linux-perf.
 """
 
 import argparse
@@ -21,8 +21,10 @@ import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
+from pathlib import Path
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "sql"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sql", "profile")]
+import layers  # noqa: E402
 from costs import measured  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
 from workloads import LOADS, WORKLOADS, Client, Sample, Sizes, Workload  # noqa: E402
@@ -125,7 +127,18 @@ class Comparison:
             one.name: {key: statistics.median(some[key] for some in samples) for key in samples[0]}
             for one, samples in zip(contenders, zip(*rounds))
         }
+        if self._flags.budget:
+            for one in contenders[:2]:
+                figures[one.name] |= self._budget(name, one, figures[one.name]["first_cpu_ms"])
         self._report(name, figures, "rate")
+
+    def _budget(self, name: str, one: Contender, leader_ms: float) -> Figures:
+        """Divides the leader's time by layer. Recording slows it, so that takes another sample."""
+        shares = layers.shares(
+            self._flags.isochron, one.server.first_processes(),
+            lambda: self._sample(name, one, self._flags.seconds),
+        )
+        return {layer: 1000 * leader_ms * share for layer, share in shares.items()}
 
     def _sample(self, name: str, one: Contender, seconds: int) -> Figures:
         workload = WORKLOADS[name]
@@ -147,6 +160,8 @@ class Comparison:
                 some["first_cpu_ratio"] = some["first_cpu_ms"] / theirs["first_cpu_ms"]
             cells = (format(some[key], form) if key in some else "" for key, _, form in COLUMNS)
             print(f"{name:15}{contender:15}", *(f"{cell:>10}" for cell in cells), flush=True)
+            if budget := [f"{key} {some[key]:.0f}" for key in layers.LAYERS if some.get(key)]:
+                print(f"{'':15}the leader's µs:", "; ".join(budget), flush=True)
             self.lines.append({"work": name, "server": contender, **some})
 
 
@@ -171,6 +186,7 @@ def parse_flags() -> argparse.Namespace:
     ]
     for flag, default, _, meaning in numbers:
         parser.add_argument(f"--{flag}", type=int, default=default, help=f"{meaning} ({default})")
+    parser.add_argument("--budget", action="store_true", help="divide the leader's time by layer")
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
     flags.isochron = os.path.abspath(flags.isochron)
@@ -185,6 +201,8 @@ def parse_flags() -> argparse.Namespace:
     loads = {TIMED_LOADS.get(name) or WORKLOADS[name].load for name in flags.only}
     if "sysbench" in loads and not shutil.which("sysbench"):
         parser.error("install Debian's package sysbench, or choose other workloads with --only")
+    if flags.budget and not shutil.which("perf"):
+        parser.error("--budget needs Debian's package linux-perf")
     return flags
 
 

@@ -15,6 +15,17 @@ from pathlib import Path
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
 BENCH = Path(__file__).parents[2] / "bench" / "standbys" / "standbys_bench.py"
 SMALL = "--seconds=1 --rounds=1 --warm-up=0 --rest=0 --clients=2 --scale=1 --rows=1000 --items=300"
+sys.path.insert(0, str(BENCH.parents[1] / "profile"))
+from layers import LAYERS  # noqa: E402
+
+
+def figures(*flags):
+    with tempfile.NamedTemporaryFile() as out:
+        subprocess.run(
+            [sys.executable, "-B", BENCH, ISOCHRON, *SMALL.split(), *flags, "--json", out.name],
+            check=True,
+        )
+        return json.load(out)
 
 
 @unittest.skipUnless(
@@ -23,12 +34,7 @@ SMALL = "--seconds=1 --rounds=1 --warm-up=0 --rest=0 --clients=2 --scale=1 --row
 )
 class Standbys(unittest.TestCase):
     def test_all_figures_are_reported(self):
-        with tempfile.NamedTemporaryFile() as out:
-            subprocess.run(
-                [sys.executable, "-B", BENCH, ISOCHRON, *SMALL.split(), "--json", out.name],
-                check=True,
-            )
-            lines = json.load(out)
+        lines = figures()
         self.assertEqual(len(lines), 11 * 4 + 3 * 2)
         for line in lines:
             wanted = ["ratio", "cpu_ms"]
@@ -36,6 +42,16 @@ class Standbys(unittest.TestCase):
                 wanted += ["rate", "switches", "first_cpu_ratio"]
                 wanted += ["messages"] * (line["server"] != "PostgreSQL")
             self.assertTrue(all(line[key] > 0 for key in wanted), line)
+
+    @unittest.skipUnless(shutil.which("perf"), "needs perf")
+    def test_a_budget_divides_the_time_of_the_leader(self):
+        theirs, ours = figures("--only=write", "--levels=serializable", "--budget")
+        for line in (theirs, ours):
+            total = sum(line[layer] for layer in LAYERS)
+            self.assertAlmostEqual(total, 1000 * line["first_cpu_ms"])
+        self.assertEqual(["kernel", "other"], [layer for layer in LAYERS if theirs[layer]])
+        for layer in ("executor", "session", "Paxos and its log", "store", "kernel"):
+            self.assertGreater(ours[layer], 0, layer)
 
 
 if __name__ == "__main__":
