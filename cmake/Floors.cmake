@@ -23,17 +23,19 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby
       sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
-      workload simulation/playground cli)
+      workload simulation/playground simulation cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
          sql/catalog sql/plan sql/migration sql/check sql/coordination sql/frame sql/changes
-         sql/system sql/session sql/wire sql/backup sql/expression sql/exec simulation)
+         sql/system sql/session sql/wire sql/backup sql/expression sql/exec)
   endif()
 endif()
 set(ISOCHRON_HOT_SOURCES
     import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
-    shard_table.cc gauge.cc)
+    shard_table.cc gauge.cc
+    # The simulator's nodes and watchers run at every event.
+    frame/ paxos/ servers/ steered/ transactions/)
 
 # gather_sources(<out> <target> <source> ...)
 #
