@@ -37,8 +37,12 @@ target_include_directories(
 # root. A debugger started there finds the sources.
 target_compile_options(
   isochron_compile
-  INTERFACE -fPIC -pthread -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
+  INTERFACE -pthread -fno-omit-frame-pointer -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=
             -ffile-prefix-map=../../= -ffile-compilation-dir=.)
+# An executable reaches its own variables and the functions of shared libraries without a detour.
+target_compile_options(
+  isochron_compile
+  INTERFACE $<IF:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>,-fPIC,-fPIE> -fno-plt)
 target_link_options(isochron_compile INTERFACE -fuse-ld=lld)
 # Results and simulations must be those of x86-64. By default, arm64 has an unsigned char, and
 # rounds a * b + c only once.

@@ -1,6 +1,7 @@
 # Profile-guided optimisation of the preset `tuned`, for packages and benchmarks. scripts/profile
 # records the profile from the benchmarks, and the compiler uses it to inline and group hot code.
-# Functions that have changed since the recording are compiled without profile data.
+# Functions that have changed since the recording are compiled without profile data. The linker
+# optimises once more (ThinLTO), so that hot code is also inlined across floors.
 
 set(ISOCHRON_PROFILE none CACHE STRING "Profile-guided optimisation: use, make or none")
 
@@ -16,7 +17,12 @@ elseif(ISOCHRON_PROFILE STREQUAL "use")
   configure_file(${profile} ${CMAKE_BINARY_DIR}/${hash}.profdata COPYONLY)
   set(options
       -fprofile-use=${hash}.profdata -Wno-profile-instr-out-of-date -Wno-profile-instr-unprofiled
-      -Wno-backend-plugin)
+      -Wno-backend-plugin -flto=thin)
+  # Code is generated during the link. With the cache, only what has changed is generated again.
+  target_link_options(
+    isochron_compile
+    INTERFACE -flto=thin -ffunction-sections -Wl,--thinlto-cache-dir=${CMAKE_BINARY_DIR}/thinlto
+              -Wl,--thinlto-cache-policy=cache_size_bytes=2g)
 elseif(NOT ISOCHRON_PROFILE STREQUAL "none")
   message(FATAL_ERROR "ISOCHRON_PROFILE is use, make or none, and not '${ISOCHRON_PROFILE}'")
 endif()
@@ -26,6 +32,7 @@ if(options)
   # On arm64, clang 19 writes broken unwind tables for split functions, so a throw can hang.
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     list(APPEND options -fsplit-machine-functions)
+    target_link_options(isochron_compile INTERFACE -fsplit-machine-functions)
   endif()
   # Identify static functions by file name without the directory, so the profile fits any clone.
   target_compile_options(
