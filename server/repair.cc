@@ -53,6 +53,7 @@ absl::StatusOr<std::vector<std::shared_ptr<const sql::Table>>> SalvageTables(Sal
 
 // Names every table and index that has keys in `rows`.
 std::string NameDamagedRows(const sql::Catalog& catalog, const storage::KeySet& rows) {
+  if (rows.empty()) return "no keys";  // A merge has taken them.
   std::string names;
   const auto add = [&](const storage::KeyRange& owned) {
     for (const storage::KeyRange& both : rows.Within(owned)) {

@@ -65,7 +65,9 @@ add_cluster_test(freed_disk alarms_test.py FullDisk)
 set_property(TEST cluster.freed_disk APPEND PROPERTY LABELS long)
 add_cluster_test(disks disks_test.py NodeAlone)
 add_cluster_test(failing_disks disks_test.py FailingDisk SmallDisks)
-set_property(TEST cluster.full_disk cluster.failing_disks APPEND PROPERTY LABELS long)
+add_cluster_test(joined_shard disks_test.py JoinedShard)
+set_property(TEST cluster.full_disk cluster.failing_disks cluster.joined_shard APPEND
+             PROPERTY LABELS long)
 if(NOT ISOCHRON_SANITIZE)
   # A sanitizer intercepts the same system calls.
   add_library(failing_disk MODULE failing_disk.cc)

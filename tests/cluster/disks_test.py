@@ -24,6 +24,8 @@ from node_process import LIMIT, Node, start_cluster, until
 ISOCHRON = sys.argv.pop(1)
 # The rows take 24 MB and a shard's log keeps 16 MB, so the log cannot restore the table.
 ROWS = 2400
+SHARDS_OF_JOINED = "SELECT unnest(shards) FROM isochron.tables WHERE name IN ('small', 'wide')"
+RANGES = "SELECT shard, tables FROM isochron.ranges WHERE tables <> ''"
 
 
 def readyz(node):
@@ -60,6 +62,10 @@ def create_tables(node):
     node.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
     node.sql("CREATE TABLE small (id int PRIMARY KEY)")
     node.sql("INSERT INTO small VALUES (1)")
+    return wide_rows()
+
+
+def wide_rows():
     draw = random.Random(1)
     return [f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS)]
 
@@ -193,6 +199,76 @@ class NodeAlone(unittest.TestCase):
         self.node.start()
         self.assertEqual(str(ROWS), psql(self.node, "SELECT count(pad) FROM wide"))
         until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
+
+
+class JoinedShard(unittest.TestCase):
+    """One shard has the tables `small` and `wide`. Another has `between_them`, in its gap."""
+
+    @classmethod
+    def setUpClass(cls):
+        node = cls.sound = Node(ISOCHRON, cls.enterClassContext(tempfile.TemporaryDirectory()), 1)
+        cls.addClassCleanup(node.end)
+        node.start("--shards", "4", "--spread-tables")
+        node.sql("CREATE TABLE small (id int PRIMARY KEY)")
+        node.sql("CREATE TABLE between_them (id int PRIMARY KEY)")
+        node.sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
+        node.sql("INSERT INTO small VALUES (1)")
+        node.sql("INSERT INTO between_them VALUES (2)")
+        node.sql("INSERT INTO wide VALUES (-1, '')")
+
+        def use_both():
+            node.sql("BEGIN; UPDATE small SET id = id; UPDATE wide SET pad = ''; COMMIT;" * 10)
+            return len(set(node.sql(SHARDS_OF_JOINED))) == 1
+
+        until("the join", use_both)
+        cls.ranges = node.sql(RANGES)
+        shards = [one.split("|")[0] for one in cls.ranges]
+        assert shards[0] == shards[2] != shards[1], cls.ranges
+        node.sql("DELETE FROM wide")
+        load(node, wide_rows())
+        node.stop()
+        assert repair(node) == (0, "Nothing has to be given up. Start the node.\n")
+
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = Node(ISOCHRON, self.folder, 1)
+        self.addCleanup(self.node.end)
+        shutil.copytree(self.sound.data, self.node.data)
+
+    def start_and_count(self, node):
+        """Writes to each table and checks the small ones. Counts the old rows in `wide`."""
+        node.start()
+        until("ready", lambda: readyz(node)[0] == 200)
+        node.sql("INSERT INTO small VALUES (3); INSERT INTO between_them VALUES (4);"
+                 "INSERT INTO wide VALUES (-1, '')")
+        self.assertEqual(["1", "2", "3", "4"],
+                         node.sql("TABLE small UNION ALL TABLE between_them ORDER BY id"))
+        return int(node.sql("SELECT count(pad) FROM wide WHERE id >= 0")[0])
+
+    def test_a_repair_rebuilds_the_state_with_all_ranges(self):
+        os.remove(store_files(self.node, "000001/TWIN-0*")[-1])
+        os.truncate(store_files(self.node, "000001/MANIFEST-0*")[-1], 0)
+        plan = repair(self.node)[1]
+        self.assertIn("(all of small, all of wide): its state is rebuilt", plan)
+        self.assertIn("(no keys): its state is rebuilt", plan)  # The shard that was taken.
+        self.assertEqual(0, repair(self.node, "--accept-data-loss")[0])
+        self.assertEqual(ROWS, self.start_and_count(self.node))
+        self.assertEqual(self.ranges, self.node.sql(RANGES))
+
+    def test_a_flipped_bit_in_the_last_range_is_named_and_costs_one_row(self):
+        flip_bit(store_files(self.node, "000001/*.ldb")[-1])
+        self.assertRegex(repair(self.node)[1], r"wide from \(\d+\).*: rows may be missing")
+        self.assertEqual(0, repair(self.node, "--accept-data-loss")[0])
+        self.assertEqual(ROWS - 1, self.start_and_count(self.node))
+        self.assertEqual(self.ranges, self.node.sql(RANGES))
+
+    def test_a_recovery_takes_all_ranges(self):
+        recovered = Node(ISOCHRON, self.folder, 2)
+        self.addCleanup(recovered.end)
+        command = ["recover", "--from", self.node.data, "--to", recovered.data]
+        subprocess.run([ISOCHRON, *command, "--accept-data-loss"], check=True, timeout=LIMIT,
+                       stdout=subprocess.DEVNULL)
+        self.assertEqual(ROWS, self.start_and_count(recovered))
 
 
 class FailingDisk(unittest.TestCase):
