@@ -1,15 +1,18 @@
-"""Tests on a real node that large loads and index builds are right, and that space comes back.
+"""Tests on a real node that large loads and index builds are right, and free space and memory.
 
 Usage: large_data_test.py ISOCHRON [TEST...]
 """
 
 import contextlib
+import os
 import random
+import re
 import sys
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 import psycopg2
 from node_process import Node, until
@@ -48,6 +51,25 @@ class LargeData(unittest.TestCase):
             with contextlib.suppress(FileNotFoundError):
                 total += table.stat().st_size
         return total / 1e6
+
+    def anonymous_megabytes(self):
+        status = Path(f"/proc/{self.node.process.pid}/status").read_text("ascii")
+        return int(re.search(r"RssAnon:\s*(\d+)", status)[1]) / 1024
+
+    def test_a_node_returns_the_memory_of_a_load(self):
+        cache, write_buffer = 8, 4
+        # With huge pages, the figure would depend on the kernel's settings.
+        self.enterContext(mock.patch.dict(os.environ, MALLOC_CONF="thp:never"))
+        self.start("--cache", str(cache), "--write-buffer", str(write_buffer))
+        self.cursor.execute("CREATE TABLE t (id int PRIMARY KEY, v bytea)")
+        empty_node = self.anonymous_megabytes()
+        value = random.Random(1).randbytes(2000)
+        self.cursor.execute("INSERT INTO t SELECT i, %s FROM generate_series(1, 50000) i", [value])
+        self.assertEqual((100_000_000,), self.row("SELECT sum(length(v)) FROM t"))
+        # The parts are those of docs/operate/operations.md.
+        recent_entries, open_tables_and_replicas = 8, 8
+        allowed = empty_node + cache + 4 * write_buffer + recent_entries + open_tables_and_replicas
+        until("the freed memory is returned", lambda: self.anonymous_megabytes() < allowed)
 
     def test_a_load_in_key_order_finds_every_kind_of_duplicate(self):
         self.start()
