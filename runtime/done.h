@@ -3,6 +3,10 @@
 //   Task<absl::Status> Flush() { return buffer_.empty() ? Done() : Send(); }
 //
 // Such a function works when it is called, not when its task is awaited. Await the task at once.
+// A plain function can go on after such a call, and start a coroutine only if it has to wait:
+//
+//   Task<absl::Status> flushed = Flush();
+//   return flushed.has_succeeded() ? Done(Close()) : CloseAfter(std::move(flushed));
 #ifndef RUNTIME_DONE_H_
 #define RUNTIME_DONE_H_
 

@@ -45,12 +45,26 @@ class TaskObserver {
   ~TaskObserver() = default;
 };
 
+// Resumes a coroutine through the ready queue, when the task that it awaits has ended.
+class Continuation final : public Runnable, public TaskObserver {
+ public:
+  Continuation(std::coroutine_handle<> coroutine, CancelScope* scope)
+      : coroutine_(coroutine), scope_(scope) {}
+
+  void TaskEnded() override { Executor::Current().Ready(*this); }
+  void Run() override { ResumeUnder(scope_, coroutine_); }
+
+ private:
+  const std::coroutine_handle<> coroutine_;
+  CancelScope* const scope_;
+};
+
 struct TaskPromiseBase : Recycled {
   struct FinalAwaiter {
     bool await_ready() const noexcept { return false; }
     template <typename Promise>
     void await_suspend(std::coroutine_handle<Promise> task) const noexcept {
-      task.promise().observer->TaskEnded();
+      if (TaskObserver* const waiting = task.promise().observer) waiting->TaskEnded();
     }
     void await_resume() const noexcept {}
   };
@@ -63,7 +77,7 @@ struct TaskPromiseBase : Recycled {
   }
 
   CancelScope* cancel = nullptr;
-  TaskObserver* observer = nullptr;
+  TaskObserver* observer = nullptr;  // An awaited task has none until it has suspended.
 };
 
 template <typename T>
@@ -105,19 +119,22 @@ class [[nodiscard]] Task {
   Task(Task&& other) noexcept : coroutine_(std::exchange(other.coroutine_, nullptr)) {}
   Task& operator=(Task&& other) noexcept {
     if (this != &other) {
-      if (coroutine_) coroutine_.destroy();
+      DestroyFrame();
       coroutine_ = std::exchange(other.coroutine_, nullptr);
     }
     return *this;
   }
-  ~Task() {
-    if (coroutine_) coroutine_.destroy();
+  ~Task() { DestroyFrame(); }
+
+  // Whether this is a result of Succeeded(). The caller may then go on without awaiting it.
+  bool has_succeeded() const {
+    return kMayLackFrame && coroutine_.address() == std::noop_coroutine().address();
   }
 
   // Runs the task until it first suspends. Notifies `observer` when the task ends, which may be
   // within this call.
   void Start(CancelScope* cancel, internal::TaskObserver* observer) {
-    if (lacks_frame()) return observer->TaskEnded();
+    if (has_succeeded()) return observer->TaskEnded();
     CHECK(coroutine_ && promise().observer == nullptr) << "a task is started once";
     promise().cancel = cancel;
     promise().observer = observer;
@@ -127,7 +144,7 @@ class [[nodiscard]] Task {
   // Moves the result out. Call it once, after the task has ended.
   T TakeResult() {
     if constexpr (kMayLackFrame) {
-      if (lacks_frame()) return absl::OkStatus();
+      if (has_succeeded()) return absl::OkStatus();
     }
     return promise().TakeResult();
   }
@@ -138,8 +155,8 @@ class [[nodiscard]] Task {
  private:
   static constexpr bool kMayLackFrame = std::is_same_v<T, absl::Status>;
 
-  bool lacks_frame() const {
-    return kMayLackFrame && coroutine_.address() == std::noop_coroutine().address();
+  void DestroyFrame() {
+    if (coroutine_ && !has_succeeded()) coroutine_.destroy();
   }
   promise_type& promise() const { return Handle::from_address(coroutine_.address()).promise(); }
 
@@ -148,39 +165,32 @@ class [[nodiscard]] Task {
 
 // Awaits a task, under the awaiting task's cancel scope or, for Under(), under a given one.
 template <typename T>
-class Task<T>::Awaiter final : public Runnable, private internal::TaskObserver {
+class Task<T>::Awaiter final {
  public:
   explicit Awaiter(Task task, CancelScope* cancel = nullptr)
       : task_(std::move(task)), cancel_(cancel) {}
 
-  bool await_ready() const noexcept { return task_.lacks_frame(); }
+  bool await_ready() const noexcept { return task_.has_succeeded(); }
 
+  // Most tasks end without suspending. Only the others need a continuation, and none of them can
+  // be resumed before this call has returned to the loop.
   template <typename Promise>
   bool await_suspend(std::coroutine_handle<Promise> parent) {
-    parent_ = parent;
-    parent_scope_ = parent.promise().cancel;
-    starting_ = true;
-    task_.Start(cancel_ != nullptr ? cancel_ : parent_scope_, this);
-    starting_ = false;
-    return !ended_;
+    promise_type& child = task_.promise();
+    DCHECK(child.observer == nullptr) << "a task is started once";
+    child.cancel = cancel_ != nullptr ? cancel_ : parent.promise().cancel;
+    internal::ResumeUnder(child.cancel, task_.coroutine_);
+    if (task_.coroutine_.done()) return false;
+    child.observer = &continuation_.emplace(parent, parent.promise().cancel);
+    return true;
   }
 
   T await_resume() { return task_.TakeResult(); }
 
  private:
-  void Run() final { internal::ResumeUnder(parent_scope_, parent_); }
-
-  void TaskEnded() final {
-    ended_ = true;
-    if (!starting_) Executor::Current().Ready(*this);
-  }
-
+  std::optional<internal::Continuation> continuation_;
   Task task_;
   CancelScope* cancel_;
-  std::coroutine_handle<> parent_;
-  CancelScope* parent_scope_ = nullptr;
-  bool starting_ = false;
-  bool ended_ = false;
 };
 
 template <typename T>

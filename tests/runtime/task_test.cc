@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "runtime/deadline.h"
+#include "runtime/done.h"
 #include "runtime/event.h"
 #include "runtime/one_shot.h"
 #include "runtime/run_on.h"
@@ -59,6 +60,13 @@ Task<absl::Status> SleepAndSay(Duration length, std::string what, Lines* lines) 
   absl::Status slept = co_await SleepFor(length);
   lines->push_back(slept.ok() ? what : what + ": " + std::string(slept.message()));
   co_return slept;
+}
+
+TEST_F(TaskTest, OnlyATaskWithoutAFrameHasSucceededBeforeItIsAwaited) {
+  EXPECT_TRUE(Done().has_succeeded());
+  EXPECT_FALSE(Done(absl::AbortedError("no")).has_succeeded());
+  EXPECT_FALSE(SleepAndSay(1s, "never", &lines_).has_succeeded());
+  EXPECT_FALSE(Two().has_succeeded());
 }
 
 Task<void> Say(Duration length, std::string what, Lines* lines) {
