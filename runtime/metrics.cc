@@ -6,7 +6,11 @@
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
 
+#include <algorithm>
+#include <atomic>
+#include <bit>
 #include <cmath>
+#include <cstdint>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -49,18 +53,45 @@ const std::vector<double>& BucketEdges() {
   return *edges;
 }
 
+// Returns the first bucket whose edge is not below `latency`, or the number of edges.
+size_t BucketOf(Duration latency) {
+  const std::vector<double>& edges = BucketEdges();
+  const double seconds = static_cast<double>(latency.count()) * 1e-9;
+  // Every fourth edge is a power of two, in microseconds.
+  const auto microseconds = static_cast<uint64_t>(std::max<int64_t>(latency.count() / 1000, 1));
+  size_t bucket = std::min(4 * static_cast<size_t>(std::bit_width(microseconds) - 1), edges.size());
+  while (bucket < edges.size() && edges[bucket] < seconds) ++bucket;
+  return bucket;
+}
+
+// The library's histogram takes a mutex and searches all edges. So it gets the counts only when
+// somebody reads them.
 class PrometheusLatency final : public LatencyHistogram {
  public:
-  explicit PrometheusLatency(prometheus::Histogram* histogram) : histogram_(histogram) {}
+  explicit PrometheusLatency(prometheus::Histogram* histogram)
+      : histogram_(histogram), unread_(BucketEdges().size() + 1) {}
 
   void Record(Duration latency) override {
-    histogram_->Observe(static_cast<double>(latency.count()) * 1e-9);
+    unread_[BucketOf(latency)].fetch_add(1, std::memory_order_relaxed);
+    unread_nanoseconds_.fetch_add(latency.count(), std::memory_order_relaxed);
   }
 
-  uint64_t count() const override { return histogram_->Collect().histogram.sample_count; }
+  // Passes the new counts to the library, and returns all.
+  prometheus::ClientMetric::Histogram Collect() const {
+    const std::lock_guard lock(collecting_);
+    std::vector<double> counts;
+    counts.reserve(unread_.size());
+    for (std::atomic<uint64_t>& count : unread_)
+      counts.push_back(static_cast<double>(count.exchange(0)));
+    const auto nanoseconds = static_cast<double>(unread_nanoseconds_.exchange(0));
+    histogram_->ObserveMultiple(counts, nanoseconds * 1e-9);
+    return histogram_->Collect().histogram;
+  }
+
+  uint64_t count() const override { return Collect().sample_count; }
 
   Duration Quantile(double fraction) const override {
-    const prometheus::ClientMetric::Histogram collected = histogram_->Collect().histogram;
+    const prometheus::ClientMetric::Histogram collected = Collect();
     if (collected.sample_count == 0) return Duration::zero();
     const double rank = fraction * static_cast<double>(collected.sample_count);
     for (const auto& bucket : collected.bucket) {
@@ -73,6 +104,9 @@ class PrometheusLatency final : public LatencyHistogram {
 
  private:
   prometheus::Histogram* const histogram_;
+  mutable std::vector<std::atomic<uint64_t>> unread_;
+  mutable std::atomic<int64_t> unread_nanoseconds_ = 0;
+  mutable std::mutex collecting_;
 };
 
 // Metrics of one kind, keyed by name and labels.
@@ -142,6 +176,7 @@ LatencyHistogram& Metrics::GetLatencyHistogram(const std::string& name, const st
 
 std::string Metrics::PrometheusText() const {
   const std::lock_guard lock(state_->mutex);
+  for (const auto& entry : state_->latencies) entry.second->Collect();
   std::string text = prometheus::TextSerializer().Serialize(state_->registry.Collect());
   std::string family;
   for (const auto& [key, latency] : state_->latencies) {

@@ -97,6 +97,23 @@ TEST(MetricsTest, QuantilesAreRightWithinABucket) {
   EXPECT_LE(latency.Quantile(0.999), 11'889us);
 }
 
+TEST(MetricsTest, ALatencyCountsOnceInTheFirstBucketThatHoldsIt) {
+  for (Duration latency = 1ns; latency < 60s; latency += latency / 7 + 1ns) {
+    Metrics metrics;
+    LatencyHistogram& histogram = metrics.GetLatencyHistogram("call_seconds", "Calls", {});
+    histogram.Record(latency);
+    const Duration edge = histogram.Quantile(1);
+    EXPECT_GE(edge, latency);
+    EXPECT_LE(edge, std::max<Duration>(1us, latency * 119 / 100));
+    EXPECT_EQ(histogram.count(), 1u);
+  }
+  Metrics metrics;
+  LatencyHistogram& histogram = metrics.GetLatencyHistogram("call_seconds", "Calls", {});
+  histogram.Record(3600s);
+  EXPECT_EQ(histogram.Quantile(1), Duration::max());
+  EXPECT_THAT(metrics.PrometheusText(), HasSubstr("call_seconds_sum 3600"));
+}
+
 TEST(MetricsTest, PrometheusTextHasEveryMetricAndTheQuantiles) {
   Metrics metrics;
   metrics.GetGauge("epsilon_seconds", "Half width of the interval", {}).Set(0.002);
