@@ -13,6 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 
 namespace runtime {
@@ -37,6 +38,9 @@ class ByteStream {
   // Returns when the kernel has accepted all bytes, so a slow client delays the writer. A cancelled
   // write may have sent some of them, and all later writes return UNAVAILABLE.
   virtual Task<absl::Status> Write(std::string bytes) = 0;
+  // Sends as many of the bytes as need no wait, and returns their number. Pass the rest to Write(),
+  // which also reports any error. No Write() may be in progress.
+  virtual size_t WriteAtOnce(absl::string_view /*bytes*/) { return 0; }
 
   // Switches the connection to TLS. No Read() or Write() may be in progress. Returns
   // FAILED_PRECONDITION if the listener has no certificate, and UNAVAILABLE if the handshake fails.

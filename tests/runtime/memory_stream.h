@@ -35,6 +35,7 @@ class MemoryStream final : public ByteStream {
 
   Task<absl::StatusOr<std::string>> Read(size_t bytes_max) override;
   Task<absl::Status> Write(std::string bytes) override;
+  size_t WriteAtOnce(absl::string_view bytes) override;
   Task<absl::Status> StartTls() override;
   bool tls() const override { return tls_; }
   bool can_start_tls() const override { return options_.can_start_tls && !tls_; }
@@ -111,6 +112,13 @@ inline Task<absl::Status> MemoryStream::Write(std::string bytes) {
   out_->bytes += bytes;
   out_->changed.Set();
   co_return absl::OkStatus();
+}
+
+inline size_t MemoryStream::WriteAtOnce(absl::string_view bytes) {
+  if (out_->closed || out_->bytes.size() >= options_.bytes_max) return 0;
+  out_->bytes.append(bytes.data(), bytes.size());
+  out_->changed.Set();
+  return bytes.size();
 }
 
 inline Task<absl::Status> MemoryStream::StartTls() {

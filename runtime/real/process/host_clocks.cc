@@ -32,13 +32,17 @@ runtime::Suspensions HostClocks::Suspended() {
   for (int i = 0; i < kTries; ++i) {
     const int64_t before = Nanoseconds(CLOCK_MONOTONIC);
     const int64_t boottime = Nanoseconds(CLOCK_BOOTTIME);
-    const int64_t after = Nanoseconds(CLOCK_MONOTONIC);
-    const runtime::Suspensions read = {runtime::Duration(boottime - after),
-                                       runtime::Duration(boottime - before)};
+    const runtime::Duration at_most(boottime - before);
+    // Unless the machine has been suspended since, the known lower bound saves a third reading.
+    const runtime::Duration known(suspended_at_least_.load(std::memory_order_relaxed));
+    if (known <= at_most && at_most - known <= kNarrow) return {known, at_most};
+    const runtime::Suspensions read = {runtime::Duration(boottime - Nanoseconds(CLOCK_MONOTONIC)),
+                                       at_most};
     const runtime::Duration width = read.at_most - read.at_least;
     if (i == 0 || width < narrowest.at_most - narrowest.at_least) narrowest = read;
     if (width <= kNarrow) break;
   }
+  suspended_at_least_.store(narrowest.at_least.count(), std::memory_order_relaxed);
   return narrowest;
 }
 

@@ -122,6 +122,11 @@ Task<absl::Status> SocketStream::Write(std::string bytes) {
   return tls() ? WriteTls(std::move(bytes)) : Send(std::move(bytes));
 }
 
+size_t SocketStream::WriteAtOnce(absl::string_view bytes) {
+  if (tls() || cut_off_ || bytes.size() >= kSendBytesMax) return 0;
+  return TrySend(bytes).value_or(0);
+}
+
 Task<absl::Status> SocketStream::WaitForHangUp() { co_return co_await watch_->HungUp(); }
 
 absl::Status SocketStream::JoinLoop() {

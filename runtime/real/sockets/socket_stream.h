@@ -69,6 +69,7 @@ class SocketStream final : public runtime::ByteStream {
 
   runtime::Task<absl::StatusOr<std::string>> Read(size_t bytes_max) override;
   runtime::Task<absl::Status> Write(std::string bytes) override;
+  size_t WriteAtOnce(absl::string_view bytes) override;
   runtime::Task<absl::Status> StartTls() override;
   bool tls() const override { return session_.has_value(); }
   bool can_start_tls() const override { return tls_.context != nullptr && !tls(); }

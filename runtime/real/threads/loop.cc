@@ -1,5 +1,6 @@
 #include "runtime/real/threads/loop.h"
 
+#include <sched.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/timerfd.h>
@@ -50,7 +51,10 @@ bool AddToEpoll(int epoll, int fd, uint64_t tag, uint32_t events) {
 
 }  // namespace
 
-Loop::~Loop() { CHECK(threads_.empty()) << "a loop was not stopped"; }
+Loop::~Loop() {
+  CHECK(threads_.empty()) << "a loop was not stopped";
+  while (unsent_wake_ups_.load(std::memory_order_acquire) > 0) sched_yield();
+}
 
 Loop& Loop::Current() {
   Executor& current = Executor::Current();
@@ -78,7 +82,7 @@ void Loop::Stop() {
   {
     MutexLock lock(&mutex_);
     stopping_ = true;
-    WakeThread();
+    if (ClaimWakeUp()) SendWakeUp();
     vacated_.NotifyAll();
     if (!owned_ && !returning_.empty()) HandOver();
     while (owned_) released_.Wait(&mutex_);
@@ -109,7 +113,9 @@ void Loop::Post(Work work) {
   inbox_.push_back(std::move(work));
   if (owned_) return;
   SessionThread* const caller = cores_ == nullptr ? SessionThread::Running() : nullptr;
-  if (caller == nullptr || !caller->PlanVisit(this)) WakeThread();
+  if ((caller != nullptr && caller->PlanVisit(this)) || !ClaimWakeUp()) return;
+  lock.Unlock();
+  SendWakeUp();
 }
 
 void Loop::Visit() {
@@ -123,7 +129,9 @@ void Loop::Visit() {
 
 void Loop::Wake() {
   MutexLock lock(&mutex_);
-  if (!owned_) WakeThread();
+  if (owned_ || !ClaimWakeUp()) return;
+  lock.Unlock();
+  SendWakeUp();
 }
 
 void Loop::Deliver(Work work) {
@@ -160,8 +168,10 @@ bool Loop::TryBorrow(absl::FunctionRef<void()> work) {
   owned_ = false;
   ArmTimer();
   // The calling thread runs this loop again only for posted work. Other work needs its own thread.
-  if (HasWork() && (inbox_.empty() || !caller->PlanVisit(this))) WakeThread();
+  const bool wakes = HasWork() && (inbox_.empty() || !caller->PlanVisit(this)) && ClaimWakeUp();
   if (stopping_) released_.NotifyAll();
+  lock.Unlock();
+  if (wakes) SendWakeUp();
   return true;
 }
 
@@ -210,8 +220,10 @@ void Loop::Leave() {
   if (stopping_ && !returning_.empty()) return HandOver();
   owned_ = false;
   ArmTimer();
-  if (HasWork()) WakeThread();
+  const bool wakes = HasWork() && ClaimWakeUp();
   if (stopping_) released_.NotifyAll();
+  lock.Unlock();
+  if (wakes) SendWakeUp();
 }
 
 void Loop::Return() {
@@ -222,7 +234,7 @@ void Loop::Return() {
   }
   Returning self;
   returning_.push_back(&self);
-  if (!owned_) WakeThread();
+  if (!owned_ && ClaimWakeUp()) SendWakeUp();
   while (!self.owns) self.changed.Wait(&mutex_);
 }
 
@@ -337,8 +349,10 @@ bool Loop::RunAndRelease(Duration at_most) {
     }
     owned_ = false;
     ArmTimer();
-    if (more) WakeThread();
+    const bool wakes = more && ClaimWakeUp();
     if (stopping_) released_.NotifyAll();
+    lock.Unlock();
+    if (wakes) SendWakeUp();
     return more;
   }
 }
@@ -357,7 +371,7 @@ void Loop::RunTurn() {
     work();
     if (thread != nullptr && !thread->EndItem()) break;
   }
-  if (TimerDue()) FireTimers(Now());
+  if (NextTimer() != MonotonicTime::Max()) FireTimers(Now());
   for (int i = 0; i < kPiecesPerTurn && has_ready(); ++i) {
     RunOne();
     if (thread != nullptr && !thread->EndItem()) break;
@@ -377,11 +391,16 @@ void Loop::ArmTimer() {
   CHECK_EQ(timerfd_settime(timer_fd_.number(), TFD_TIMER_ABSTIME, &when, nullptr), 0);
 }
 
-void Loop::WakeThread() {
-  if (!asleep_) return;
-  asleep_ = false;
+bool Loop::ClaimWakeUp() {
+  if (!std::exchange(asleep_, false)) return false;
+  unsent_wake_ups_.fetch_add(1, std::memory_order_relaxed);
+  return true;
+}
+
+void Loop::SendWakeUp() {
   const uint64_t one = 1;
   CHECK_EQ(write(wake_fd_.number(), &one, sizeof(one)), static_cast<ssize_t>(sizeof(one)));
+  unsent_wake_ups_.fetch_sub(1, std::memory_order_release);
 }
 
 absl::StatusOr<uint64_t> Loop::Watch(int fd, SocketWatch* watch) {

@@ -20,6 +20,7 @@
 
 #include <pthread.h>
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -134,14 +135,17 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   // Moves the work deferred by ReadyLast() to the ready queue. Returns true if there was any.
   bool EndGathering();
   bool HasWork() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
-    return !inbox_.empty() || !returning_.empty() || HasLocalWork();
+    // The kernel reports a timer for which it is armed, so only an earlier one needs the clock.
+    return !inbox_.empty() || !returning_.empty() || next_ < batch_.size() || has_ready() ||
+           (NextTimer() < armed_ && NextTimer() <= Now());
   }
-  bool HasLocalWork() { return next_ < batch_.size() || has_ready() || TimerDue(); }
-  bool TimerDue() { return NextTimer() != runtime::MonotonicTime::Max() && NextTimer() <= Now(); }
 
   // Makes the kernel wake the thread when the first timer is due.
   void ArmTimer() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void WakeThread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  // If the first returns true, the thread is asleep, and the caller must call the second. It should
+  // release the mutex in between: the woken thread often preempts it, and needs the mutex at once.
+  [[nodiscard]] bool ClaimWakeUp() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void SendWakeUp();
 
   Cores* const cores_;  // Null unless this is a session loop.
   const uint32_t number_;
@@ -151,7 +155,7 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   std::vector<Work> inbox_ ABSL_GUARDED_BY(mutex_);
   bool owned_ ABSL_GUARDED_BY(mutex_) = false;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
-  // The thread is asleep, or about to be, and nothing has been written to wake_fd_ yet.
+  // The thread is asleep, or about to be, and nobody has claimed its wake-up yet.
   bool asleep_ ABSL_GUARDED_BY(mutex_) = false;
   // When the kernel will wake the thread. Invariant: while no thread owns the loop, this is not
   // later than NextTimer().
@@ -176,6 +180,7 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   FileDescriptor epoll_fd_;
   FileDescriptor wake_fd_;
   FileDescriptor timer_fd_;
+  std::atomic<int> unsent_wake_ups_ = 0;  // The destructor waits for them.
 };
 
 }  // namespace real

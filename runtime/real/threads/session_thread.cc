@@ -22,6 +22,9 @@ constexpr Duration kLeaveAfter = std::chrono::microseconds(200);
 // The time slices of work that needs the loop, and of work that has left it.
 constexpr Duration kLoopSlice = std::chrono::milliseconds(1);
 constexpr Duration kCoreSlice = std::chrono::milliseconds(10);
+// If two readings of the clock are this close, the next few checks do without one.
+constexpr Duration kQuickChecks = std::chrono::microseconds(4);
+constexpr int kUnclockedChecks = 3;
 
 constinit thread_local SessionThread* this_session_thread = nullptr;
 
@@ -69,7 +72,7 @@ SessionThread* SessionThread::Running() {
 bool SessionThread::EndItem() {
   ReturnToLoop();
   item_began_.reset();
-  borrowings_ = 0;
+  borrowings_ = unclocked_checks_ = 0;
   heap_.Restart();
   return !turn_over_;
 }
@@ -115,7 +118,12 @@ absl::Status SessionThread::Reason() {
 }
 
 void SessionThread::ShareLoop() {
+  if (unclocked_checks_ > 0) {
+    --unclocked_checks_;
+    return;
+  }
   const MonotonicTime now = loop_.Now();
+  if (now - std::exchange(last_reading_, now) < kQuickChecks) unclocked_checks_ = kUnclockedChecks;
   if (!item_began_) item_began_ = now;
   if (!turn_began_) turn_began_ = now;
   turn_over_ = now - *turn_began_ >= kLoopSlice;

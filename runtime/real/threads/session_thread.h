@@ -4,7 +4,7 @@
 // its thread releases the loop at the next check (runtime/interrupt.h), and a spare thread becomes
 // the loop's *resident*: the one that polls its descriptors. Self-contained work then continues in
 // parallel, until it needs the loop again. Other work queues for the loop at once. When the item
-// has ended, its thread becomes a spare. Short work pays one clock reading per check.
+// has ended, its thread becomes a spare. Short work pays at most one clock reading per check.
 //
 // Visits:      a resident that posts to an idle plain loop runs that loop itself after its turn. A
 //              read from a local shard thus wakes no thread.
@@ -77,6 +77,8 @@ class SessionThread final : private runtime::Pacer {
   std::optional<runtime::MonotonicTime> item_began_;
   std::optional<runtime::MonotonicTime> turn_began_;
   bool turn_over_ = false;
+  runtime::MonotonicTime last_reading_;
+  int unclocked_checks_ = 0;  // So many of the item's next checks do not read the clock.
   std::optional<Absence> absence_;
   runtime::HeapWatch heap_;
 };

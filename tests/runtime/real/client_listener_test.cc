@@ -167,6 +167,22 @@ TEST_F(ClientListenerTest, AWriteWaitsForASlowClientAndLosesNothing) {
                    [](Client* client) { return client->ReceiveToEnd(); }) == Large());
 }
 
+// Sends the start of `bytes` without a wait, until the socket is full.
+Task<absl::Status> SendAtOnceFirst(ClientListener* listener, std::string bytes) {
+  CO_ASSIGN_OR_RETURN(const std::unique_ptr<ByteStream> stream, co_await listener->Accept());
+  size_t sent = 0;
+  while (const size_t now = stream->WriteAtOnce(absl::string_view(bytes).substr(sent, 100'000)))
+    sent += now;
+  if (sent == 0) co_return absl::InternalError("an empty socket took no byte");
+  co_return co_await stream->Write(bytes.substr(sent));
+}
+
+TEST_F(ClientListenerTest, AWriteGoesOnWhereOneWithoutAWaitHasStopped) {
+  Listen();
+  EXPECT_TRUE(Talk(SendAtOnceFirst(listener_.get(), Large()),
+                   [](Client* client) { return client->ReceiveToEnd(); }) == Large());
+}
+
 Task<absl::Status> DescribeClient(ClientListener* listener) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<ByteStream> stream, co_await listener->Accept());
   co_return co_await stream->Write(absl::StrCat(stream->peer(), stream->local() ? " local" : "",

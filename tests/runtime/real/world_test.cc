@@ -104,6 +104,12 @@ TEST(RealWorld, ReadsTheHostsClocks) {
   const runtime::Suspensions suspended = clocks.Suspended();
   EXPECT_LE(suspended.at_least, suspended.at_most);
   EXPECT_GE(suspended.at_most, 0ns);
+  // Later calls may reuse the lower bound. All bounds must agree.
+  for (int i = 0; i < 1000; ++i) {
+    const runtime::Suspensions again = clocks.Suspended();
+    EXPECT_LE(again.at_least, std::min(again.at_most, suspended.at_most));
+    EXPECT_GE(again.at_most, suspended.at_least);
+  }
   // The wall clock must show a plausible date: later than November 2023.
   EXPECT_GT(clocks.Realtime(), runtime::Timestamp(1'700'000'000'000'000'000));
 }
