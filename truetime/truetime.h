@@ -82,7 +82,9 @@ class TrueTime final : public runtime::ClockStamper {
   bool After(Timestamp time) const { return time < Now().earliest; }
   // Returns true if `time` has certainly not arrived. A time-unsafe node cannot be certain, because
   // its clock may have stood still. The holder of a lease must judge it by this call (PX-STALL).
-  bool Before(Timestamp time) const { return time > Now().latest && TimeSafe(); }
+  bool Before(Timestamp time) const { return Before(time, Now()); }
+  // The same as of `now`, which the caller has just got from Now().
+  bool Before(Timestamp time, Interval now) const { return time > now.latest && TimeSafe(); }
 
   ClockState state() const { return state_.load(std::memory_order_relaxed); }
   // Returns true if the node may assign timestamps and grant leases now, and a timestamp taken just

@@ -37,7 +37,11 @@ bool LeaseTerm::Covers(Timestamp timestamp) {
   return true;
 }
 
-bool LoopLease::IsCurrent() const { return !state_.announced && truetime_.Before(state_.end); }
+bool LoopLease::IsCurrent() const { return IsCurrentAt(truetime_.Now()); }
+
+bool LoopLease::IsCurrentAt(truetime::Interval now) const {
+  return !state_.announced && truetime_.Before(state_.end, now);
+}
 
 bool LoopLease::IsCutOff() const {
   if (state_.region == nullptr) return false;

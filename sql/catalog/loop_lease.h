@@ -23,6 +23,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/homes.h"
 #include "storage/key_range.h"
+#include "truetime/interval.h"
 
 namespace truetime {
 class TrueTime;
@@ -96,6 +97,8 @@ class LoopLease {
   const std::deque<std::shared_ptr<LeaseTerm>>& terms() const { return terms_; }
   // Whether the newest term has all changes that have committed.
   bool IsCurrent() const;
+  // The same for a caller that has just read the clock.
+  bool IsCurrentAt(truetime::Interval now) const;
   // Whether the loop has to rely on its region's lease, and can.
   bool IsCutOff() const;
   // Waits for the outcome of announced changes, up to LeaseState::patient_until.

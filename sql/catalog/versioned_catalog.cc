@@ -103,6 +103,11 @@ class VersionedCatalog::Core {
   std::optional<CatalogLease> Kept();
   Task<absl::StatusOr<CatalogLease>> AtOrKept(Timestamp timestamp);
   std::shared_ptr<const Catalog> LastKnown();
+  uint64_t LastKnownVersion() const {
+    const uint64_t cached = newest_.catalog != nullptr ? newest_.catalog->version() : 0;
+    const auto& terms = lease_->terms();
+    return terms.empty() ? cached : std::max(cached, terms.front()->catalog().version);
+  }
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   Task<absl::StatusOr<CatalogLease>> Newest();
   std::optional<CatalogLease> NewestAtOnce() {
@@ -303,9 +308,10 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Core::AtOrKept(Timestamp ti
 // --- The leases ---
 
 std::optional<CatalogLease> VersionedCatalog::Core::Leased() {
-  if (!lease_->IsCurrent()) return ShortLease();
+  const truetime::Interval now = truetime_.Now();
+  if (!lease_->IsCurrentAt(now)) return ShortLease();
   // With a wide interval, a snapshot's timestamp could be out of the lease's reach.
-  if (truetime_.Now().width() > kLeaseReach / 2) return std::nullopt;
+  if (now.width() > kLeaseReach / 2) return std::nullopt;
   const std::shared_ptr<LeaseTerm>& term = lease_->terms().front();
   return CatalogLease{CatalogOf(*term), lease_->state().end, term};
 }
@@ -395,6 +401,7 @@ Task<absl::StatusOr<CatalogLease>> VersionedCatalog::AtOrKept(Timestamp timestam
   return core_->AtOrKept(timestamp);
 }
 std::shared_ptr<const Catalog> VersionedCatalog::LastKnown() { return core_->LastKnown(); }
+uint64_t VersionedCatalog::LastKnownVersion() const { return core_->LastKnownVersion(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::Newest() { return core_->Newest(); }
 std::optional<CatalogLease> VersionedCatalog::NewestAtOnce() { return core_->NewestAtOnce(); }
 Task<absl::StatusOr<CatalogLease>> VersionedCatalog::ReadNewest() { return core_->ReadNewest(); }

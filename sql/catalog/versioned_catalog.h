@@ -13,6 +13,7 @@
 #ifndef SQL_CATALOG_VERSIONED_CATALOG_H_
 #define SQL_CATALOG_VERSIONED_CATALOG_H_
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -81,6 +82,7 @@ class VersionedCatalog {
   std::optional<CatalogLease> Leased();
   // Returns the newest catalog in the cache, which may be outdated, or an empty one of version 0.
   std::shared_ptr<const Catalog> LastKnown();
+  uint64_t LastKnownVersion() const;
   // Returns the cached catalog if a lease keeps these objects unchanged during a commit.
   std::optional<CommitLease> LeaseCommit(const LoopLease::ObjectIds& objects);
   // Returns a catalog with all changes that were acknowledged before the call.

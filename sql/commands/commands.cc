@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/done.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/commands/copy/copy.h"
@@ -211,14 +213,20 @@ absl::Status CheckNeeds(const Command& command, const Frame& frame) {
   return command.writes.empty() ? absl::OkStatus() : frame.CheckWritable(command.writes);
 }
 
+Task<absl::Status> SettleRightsAndRun(Command command, Frame* frame, ResultSink* sink) {
+  CO_RETURN_IF_ERROR(co_await SettleRights(frame));
+  co_return co_await command.run(frame, sink);
+}
+
 }  // namespace
 
 Task<absl::Status> SessionCommands::Run(Frame* frame, ResultSink* sink) {
-  const Command command = std::visit(CommandTable(&statements_, &portals_, &interpreter_),
-                                     frame->statement().statement->node);
-  CO_RETURN_IF_ERROR(CheckNeeds(command, *frame));
-  if (command.gate == Gate::kBefore) CO_RETURN_IF_ERROR(co_await SettleRights(frame));
-  co_return co_await command.run(frame, sink);
+  Command command = std::visit(CommandTable(&statements_, &portals_, &interpreter_),
+                               frame->statement().statement->node);
+  if (absl::Status needs = CheckNeeds(command, *frame); !needs.ok())
+    return runtime::Done(std::move(needs));
+  return command.gate == Gate::kBefore ? SettleRightsAndRun(std::move(command), frame, sink)
+                                       : command.run(frame, sink);
 }
 
 Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* frame) {

@@ -76,4 +76,5 @@ add_floor(
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
          sql/liveness sql/history sql/jobs sql/audit sql/print
-  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)
+  PACKAGES absl::flat_hash_map absl::flat_hash_set absl::span absl::status absl::statusor
+           absl::strings OpenSSL::Crypto)

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "runtime/recycled.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/altered_types.h"
@@ -145,6 +146,11 @@ absl::Status BoundStatement::CheckColumns(const std::vector<OutputColumn>& colum
   return SqlError({.sqlstate = sqlstate::kFeatureNotSupported,
                    .message = "cached plan must not change result type",
                    .routine = "RevalidateCachedQuery"});
+}
+
+std::shared_ptr<BoundStatement> SharedCopyOf(const BoundStatement& statement) {
+  return std::allocate_shared<BoundStatement>(runtime::RecyclingAllocator<BoundStatement>(),
+                                              statement);
 }
 
 bool HasDefinedType(const std::vector<Type>& types) {

@@ -62,6 +62,9 @@ struct BoundStatement {
   absl::Status CheckColumns(const std::vector<OutputColumn>& columns) const;
 };
 
+// Copies the statement into recycled memory.
+std::shared_ptr<BoundStatement> SharedCopyOf(const BoundStatement& statement);
+
 // Whether any of the types has a definition, which ALTER may change.
 bool HasDefinedType(const std::vector<Type>& types);
 // Returns the types with their definitions in `catalog`.

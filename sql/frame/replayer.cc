@@ -341,6 +341,8 @@ void Replayer::StepOfBlock::Log(const absl::Status& status) {
     step_.shows_values = !status.ok() || traced().has_values() || summary_.effects != Digest() ||
                          !state.settings.AreAsAt(step_.settings);
     step_.outcome = OutcomeOf(status, &traced(), summary_.effects);
+    if (step_.step.statement == state.request.statement.get())
+      step_.statement = state.request.statement;
     log.Add(std::move(step_), traced().bytes());
   }
 }

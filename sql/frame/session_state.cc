@@ -39,7 +39,7 @@ SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId d
       scope(database_id) {
   if (!is_guest) record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);
-  NoteStandby(*database.catalogs().LastKnown());
+  RefreshStandby();
 }
 
 SessionState::~SessionState() {
@@ -50,6 +50,8 @@ SessionState::~SessionState() {
 }
 
 void SessionState::ApplySettings() {
+  if (settings.AreUntouchedSince(applied_settings)) return;
+  applied_settings = settings.Save();
   const SettingEffects& effects = settings.effects();
   time_zone = effects.time_zone;
   record.application_name = effects.application_name;
@@ -119,6 +121,11 @@ void SessionState::NoteStandby(const Catalog& catalog) {
   if (catalog.version() <= standby_version) return;
   standby_version = catalog.version();
   on_standby = catalog.is_standby();
+}
+
+void SessionState::RefreshStandby() {
+  VersionedCatalog& catalogs = database.catalogs();
+  if (catalogs.LastKnownVersion() > standby_version) NoteStandby(*catalogs.LastKnown());
 }
 
 Isolation SessionState::IsolationFor(Isolation named) const {

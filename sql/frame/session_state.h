@@ -65,6 +65,8 @@ struct SessionState {
   bool default_read_only() const { return settings.effects().read_only || on_standby; }
   // Sets `on_standby`, unless the session has seen a later catalog.
   void NoteStandby(const Catalog& catalog);
+  // The same with the newest catalog that the loop knows.
+  void RefreshStandby();
   // The options for a single query that only reads.
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
@@ -78,7 +80,8 @@ struct SessionState {
   SessionRecord record;
   SessionScope scope;
   Settings settings;
-  TimeZone time_zone;  // `format` refers to it.
+  Settings::Mark applied_settings;  // As of the last ApplySettings().
+  TimeZone time_zone;               // `format` refers to it.
   FormatOptions format;
   std::vector<ErrorReport> notices;  // Those that the client has not taken yet.
   size_t notice_bytes = 0;           // The size of those that routines have added.
@@ -103,6 +106,8 @@ struct SessionState {
     // A routine must not end the transaction, because other statements of the same text share it or
     // because EXECUTE runs the routine.
     bool atomic = false;
+    // The statement of the portal that is running. The block's log shares it instead of copying it.
+    std::shared_ptr<const BoundStatement> statement = {};
   };
   Request request;
   // Set while a statement runs that may be forwarded, or has been (forwarding.h).

@@ -13,9 +13,9 @@ constexpr runtime::Duration kTimelineEvery = std::chrono::seconds(1);
 
 }  // namespace
 
-CountedStatement::CountedStatement(SessionState* session, ParsedStatementPtr parsed,
-                                   ResultSink* sink)
-    : tally_(session->tally), parsed_(std::move(parsed)), sink_(*sink) {
+CountedStatement::CountedStatement(SessionState* session, const BoundStatement* statement,
+                                   runtime::MonotonicTime began, ResultSink* sink)
+    : tally_(session->tally), parsed_(statement->parsed), sink_(*sink), began_(began) {
   if (!tally_.enabled) return;
   const syntax::Fingerprint& fingerprint = parsed_->fingerprint();
   kind_ = tally_.counts.statements().Use(fingerprint.id, session->scope.database(),
@@ -38,20 +38,18 @@ runtime::Task<absl::Status> CountedStatement::Complete(std::string tag) {
   return sink_.Complete(std::move(tag));
 }
 
-absl::Status CountedStatement::End(absl::Status status) {
-  if (kind_ == nullptr) return status;
+void CountedStatement::End(bool succeeded, runtime::MonotonicTime now) {
+  if (kind_ == nullptr) return;
   tally_.running = nullptr;
-  if (status.ok()) {
-    kind_->AddCall(runtime::Now() - began_, rows_);
+  if (succeeded) {
+    kind_->AddCall(now - began_, rows_);
   } else {
     ++kind_->errors;
   }
   kind_->retries += tally_.aborts;
-  if (PlannedPtr plan = std::exchange(tally_.plan, nullptr)) {
-    kind_->plan = std::move(plan);
-    kind_->planned = std::move(parsed_);
-  }
-  return status;
+  if (tally_.plan == nullptr) return;
+  kind_->plan = std::exchange(tally_.plan, nullptr);
+  kind_->planned = parsed_;
 }
 
 }  // namespace sql

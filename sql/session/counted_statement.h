@@ -21,9 +21,11 @@ namespace sql {
 
 class CountedStatement final : public ResultSink {
  public:
-  CountedStatement(SessionState* session, ParsedStatementPtr parsed, ResultSink* sink);
-  // Records the statement, and returns `status`.
-  absl::Status End(absl::Status status);
+  // `statement` must outlive this object.
+  CountedStatement(SessionState* session, const BoundStatement* statement,
+                   runtime::MonotonicTime began, ResultSink* sink);
+  // Records the statement.
+  void End(bool succeeded, runtime::MonotonicTime now);
 
   runtime::Task<absl::Status> Columns(ResultColumns columns) override {
     return sink_.Columns(std::move(columns));
@@ -49,9 +51,9 @@ class CountedStatement final : public ResultSink {
 
  private:
   StatementTally& tally_;
-  ParsedStatementPtr parsed_;
+  const ParsedStatementPtr& parsed_;
   ResultSink& sink_;
-  const runtime::MonotonicTime began_ = runtime::Now();
+  const runtime::MonotonicTime began_;
   std::shared_ptr<FingerprintCounts> kind_;  // Null if the session is not counted.
   uint64_t rows_ = 0;
 };

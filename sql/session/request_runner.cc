@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "runtime/deadline.h"
+#include "runtime/done.h"
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
 #include "sql/exec/spill/statement_heap.h"
@@ -30,6 +31,10 @@ namespace {
 // The number of bytes of the last statement that the session views show.
 constexpr size_t kShownBytes = 1000;
 
+size_t ShownBytesOf(absl::string_view text) {
+  return syntax::BytesBeforeSecret(text.substr(0, kShownBytes));
+}
+
 // A text that consists of such statements can be retried as a whole.
 bool IsRepeatable(const ParsedStatementPtr& parsed) {
   return BoundStatement::Of(parsed).IsQuery() ||
@@ -39,8 +44,10 @@ bool IsRepeatable(const ParsedStatementPtr& parsed) {
 Task<absl::Status> RunEachStatement(const ParsedText* statements, Frame* frame, ResultSink* sink) {
   for (const ParsedStatementPtr& parsed : *statements) {
     const BoundStatement statement = BoundStatement::Of(parsed);
-    CountedStatement counted(&frame->session(), parsed, sink);
-    CO_RETURN_IF_ERROR(counted.End(co_await RunStatement(frame, &statement, &counted)));
+    CountedStatement counted(&frame->session(), &statement, runtime::Now(), sink);
+    const absl::Status status = co_await RunStatement(frame, &statement, &counted);
+    counted.End(status.ok(), runtime::Now());
+    CO_RETURN_IF_ERROR(status);
   }
   co_return absl::OkStatus();
 }
@@ -62,6 +69,58 @@ absl::Status WithProgress(absl::Status error, bool lasting) {
 }
 
 }  // namespace
+
+// Lets Cancel(), statement_timeout and the limit on memory end the work that runs under scope().
+// It lives in the frame of the coroutine that awaits the work.
+class RequestRunner::Bounds {
+ public:
+  Bounds(RequestRunner* runner, runtime::CancelScope* parent, runtime::MonotonicTime began)
+      : runner_(*runner),
+        session_(runner->session_),
+        scope_(parent, {.after = session_.settings.effects().statement_timeout,
+                        .sqlstate = sqlstate::kQueryCancelled,
+                        .message = "canceling statement due to statement timeout"}),
+        heap_(&scope_, session_.database.options().workspace),
+        failing_{&session_.database, &runner->base_, &session_.record,
+                 &runner->base_.stored_catalog()},
+        watch_(&runner->wait_watcher_, failing_, began) {
+    session_.request.lock_waited = {};
+    runner_.running_ = &scope_;
+  }
+
+  runtime::CancelScope* scope() { return &scope_; }
+  // Takes the outcome of the work, and returns it as the client should see it. Await it at once.
+  Task<absl::Status> End(absl::Status status) {
+    runner_.running_ = nullptr;
+    const bool has_looked = watch_.Stop();
+    if (status.ok() && !has_looked && session_.locks.empty()) return runtime::Done();
+    return CleanUpAndExplain(std::move(status), has_looked);
+  }
+
+ private:
+  Task<absl::Status> CleanUpAndExplain(absl::Status status, bool has_looked);
+
+  RequestRunner& runner_;
+  SessionState& session_;
+  TimeoutScope scope_;
+  StatementHeap heap_;
+  const FailingSession failing_;
+  WaitWatcher::Watch watch_;
+};
+
+Task<absl::Status> RequestRunner::Bounds::CleanUpAndExplain(absl::Status status, bool has_looked) {
+  if (has_looked) co_await watch_.Close();
+  if (!session_.locks.empty()) co_await session_.ReleaseLocks();
+  if (status.ok()) co_return status;
+  // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
+  // unknown commit outcome must still be reported as unknown.
+  if (scope_.cancelled() && !absl::IsUnknown(status)) {
+    status = WithContext(scope_.reason(), ReportOf(status).context);
+  }
+  status = watch_.Explain(std::move(status));
+  absl::Status explained = co_await WithBlocker(WithTableNames(status, failing_), failing_);
+  co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
+}
 
 RequestRunner::RequestRunner(SessionState* session, SessionCommands* commands)
     : session_(*session), commands_(commands), base_(session) {
@@ -120,7 +179,19 @@ Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   BeginStatement(text);
   if (session_.on_standby) co_await LookForPromotion();
   StatementLog log(&session_, commands_, text);
-  const absl::Status status = co_await RunText(std::move(text), &log, sink);
+  absl::StatusOr<ClientText> read = ClientText();
+  if (text.size() <= kLongText && !lacks_defaults_) {
+    read = ReadShortText(base_, text);
+  } else {
+    read = co_await Parse(std::move(text), /*passing=*/true);
+  }
+  absl::Status status = read.status();
+  if (status.ok()) status = co_await RunText(&*read, &log, sink);
+  session_.request.atomic = false;
+  if (const TransactionBlock& block = session_.block;
+      status.ok() && block.open() && !block.is_explicit() && !read->parsed->empty()) {
+    status = co_await CommitImplicitBlock();
+  }
   if (status.ok()) log.Complete();
   if (!status.ok()) Fail();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
@@ -157,46 +228,41 @@ Task<absl::StatusOr<ClientText>> RequestRunner::Parse(std::string text, bool pas
   co_return read;
 }
 
-Task<absl::Status> RequestRunner::RunText(std::string text, StatementLog* log, ResultSink* sink) {
-  CO_ASSIGN_OR_RETURN(ClientText read, co_await Parse(std::move(text), /*passing=*/true));
-  const std::shared_ptr<const ParsedText>& parsed = read.parsed;
-  if (read.written != nullptr) {
-    const BoundStatement one = BoundStatement::Of(parsed->front(), std::move(read.written));
-    log->Announce(*one.statement);
-    CO_RETURN_IF_ERROR(co_await RunOne(&one, sink));
-  } else {
-    if (parsed->empty()) co_return co_await sink->Complete("");
-    for (const ParsedStatementPtr& each : *parsed) log->Announce(each->statement());
-    session_.request.atomic = parsed->size() > 1;
-    const absl::Status status = co_await RunAll(parsed.get(), sink);
-    session_.request.atomic = false;
-    CO_RETURN_IF_ERROR(status);
-  }
-  const TransactionBlock& block = session_.block;
-  if (block.open() && !block.is_explicit()) co_return co_await CommitImplicitBlock();
-  co_return absl::OkStatus();
+Task<absl::Status> RequestRunner::RunText(ClientText* read, StatementLog* log, ResultSink* sink) {
+  const ParsedText& parsed = *read->parsed;
+  if (parsed.empty()) return sink->Complete("");
+  for (const ParsedStatementPtr& each : parsed) log->Announce(each->statement());
+  if (parsed.size() == 1) return RunOne(parsed.front(), std::move(read->written), sink);
+  session_.request.atomic = true;
+  return RunAll(&parsed, sink);
 }
 
-Task<absl::Status> RequestRunner::RunOne(const BoundStatement* statement, ResultSink* sink) {
-  CountedStatement counted(&session_, statement->parsed, sink);
-  co_return counted.End(co_await Bounded(RunStatement(&base_, statement, &counted)));
+Task<absl::Status> RequestRunner::RunOne(ParsedStatementPtr parsed,
+                                         std::shared_ptr<WrittenText> written, ResultSink* sink) {
+  const BoundStatement statement = BoundStatement::Of(std::move(parsed), std::move(written));
+  const runtime::MonotonicTime began = runtime::Now();
+  CountedStatement counted(&session_, &statement, began, sink);
+  Bounds bounds(this, co_await runtime::CurrentCancelScope(), began);
+  absl::Status status =
+      co_await runtime::Under(bounds.scope(), RunStatement(&base_, &statement, &counted));
+  status = co_await bounds.End(std::move(status));
+  counted.End(status.ok(), runtime::Now());
+  co_return status;
 }
 
 Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSink* sink) {
   TransactionBlock& block = session_.block;
-  const bool several = statements->size() > 1;
-  if (several && !block.open() && std::ranges::all_of(*statements, IsRepeatable)) {
+  if (!block.open() && std::ranges::all_of(*statements, IsRepeatable)) {
     co_return co_await Bounded(RunAsOneStep(statements, sink));
   }
   for (const ParsedStatementPtr& parsed : *statements) {
     if (!block.open()) session_.tally.transaction.Clear();
     // Several statements in one text share an implicit block, unless BEGIN and COMMIT delimit them.
-    if (several && !block.open() &&
+    if (!block.open() &&
         !std::holds_alternative<syntax::TransactionControl>(parsed->statement().node)) {
       block.Open(/*is_explicit=*/false, session_.DefaultOptions());
     }
-    const BoundStatement statement = BoundStatement::Of(parsed);
-    CO_RETURN_IF_ERROR(co_await RunOne(&statement, sink));
+    CO_RETURN_IF_ERROR(co_await RunOne(parsed, /*written=*/nullptr, sink));
   }
   co_return absl::OkStatus();
 }
@@ -222,6 +288,46 @@ Task<absl::Status> RequestRunner::CommitImplicitBlock() {
   co_return committed;
 }
 
+// --- The extended protocol ---
+
+Task<absl::Status> RequestRunner::Execute(std::string portal, uint64_t rows_max, bool last,
+                                          bool* suspended, ResultSink* sink) {
+  CO_ASSIGN_OR_RETURN(Portal* const found, commands_->portals().Find(portal));
+  const PreparedStatement& prepared = *found->statement();
+  if (prepared.bound.parsed == nullptr) co_return co_await sink->Complete("");
+  if (!prepared.shown_bytes) prepared.shown_bytes = ShownBytesOf(prepared.text);
+  BeginStatement(prepared.text, *prepared.shown_bytes);
+  if (portal.empty()) found->DateIfNew(session_.request.statement_start);
+  runtime::MonotonicTime began = session_.request.began;
+  if (session_.on_standby) {
+    co_await LookForPromotion();
+    began = runtime::Now();
+  }
+  std::shared_ptr<const BoundStatement> held = found->bound();
+  const BoundStatement& statement = *held;
+  StatementLog log(&session_, commands_, prepared.text);
+  log.SetParameters(statement.described->parameters, statement.parameters);
+  log.Announce(*statement.statement);
+  CO_RETURN_IF_ERROR(CheckAccepted(session_.block, *statement.statement));
+  CO_RETURN_IF_ERROR(found->CheckRunnable(portal));
+  session_.request.statement = std::move(held);
+  CountedStatement counted(&session_, &statement, began, sink);
+  absl::Status status;
+  {
+    Bounds bounds(this, co_await runtime::CurrentCancelScope(), began);
+    status = co_await runtime::Under(bounds.scope(),
+                                     found->Execute(&base_, rows_max, last, suspended, &counted));
+    status = co_await bounds.End(std::move(status));
+  }
+  const runtime::MonotonicTime ended = runtime::Now();
+  counted.End(status.ok(), ended);
+  session_.request.statement = nullptr;
+  if (status.ok()) log.Complete();
+  if (!status.ok()) Fail();
+  EndStatement(ended);
+  co_return status;
+}
+
 Task<absl::Status> RequestRunner::Sync() {
   absl::Status status;
   if (!session_.block.open()) {
@@ -231,38 +337,29 @@ Task<absl::Status> RequestRunner::Sync() {
   }
   if (!status.ok()) Fail();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
+  EndBatch();
+  co_return status;
+}
+
+bool RequestRunner::SyncAtOnce() {
+  const TransactionBlock& block = session_.block;
+  if ((block.open() && !block.is_explicit()) || !session_.locks.empty()) return false;
+  if (!block.open()) session_.commands->ClosePortals();
+  EndBatch();
+  return true;
+}
+
+void RequestRunner::EndBatch() {
   session_.request.lasting = false;
   if (session_.record.state == "active") EndStatement();  // The batch only prepared statements.
-  co_return status;
 }
 
 // --- Cancellation and errors ---
 
 Task<absl::Status> RequestRunner::Bounded(Task<absl::Status> work) {
-  const SettingEffects& effects = session_.settings.effects();
-  TimeoutScope scope(co_await runtime::CurrentCancelScope(),
-                     {.after = effects.statement_timeout,
-                      .sqlstate = sqlstate::kQueryCancelled,
-                      .message = "canceling statement due to statement timeout"});
-  StatementHeap heap(&scope, session_.database.options().workspace);
-  session_.request.lock_waited = {};
-  const std::shared_ptr<const Catalog>& catalog = base_.stored_catalog();
-  const FailingSession failing{&session_.database, &base_, &session_.record, &catalog};
-  WaitWatcher::Watch watch(&wait_watcher_, failing);
-  running_ = &scope;
-  absl::Status status = co_await runtime::Under(&scope, std::move(work));
-  running_ = nullptr;
-  if (watch.Stop()) co_await watch.Close();
-  if (!session_.locks.empty()) co_await session_.ReleaseLocks();
-  if (status.ok()) co_return status;
-  // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
-  // unknown commit outcome must still be reported as unknown.
-  if (scope.cancelled() && !absl::IsUnknown(status)) {
-    status = WithContext(scope.reason(), ReportOf(status).context);
-  }
-  status = watch.Explain(std::move(status));
-  absl::Status explained = co_await WithBlocker(WithTableNames(status, failing), failing);
-  co_return WithProgress(WithReplayOutcome(std::move(explained), status), session_.request.lasting);
+  Bounds bounds(this, co_await runtime::CurrentCancelScope(), runtime::Now());
+  absl::Status status = co_await runtime::Under(bounds.scope(), std::move(work));
+  co_return co_await bounds.End(std::move(status));
 }
 
 void RequestRunner::Cancel() {
@@ -291,13 +388,15 @@ void RequestRunner::ShowState(absl::string_view state, runtime::Timestamp since)
 }
 
 void RequestRunner::BeginStatement(absl::string_view text) {
+  BeginStatement(text, ShownBytesOf(text));
+}
+
+void RequestRunner::BeginStatement(absl::string_view text, size_t shown_bytes) {
   ShowState("active", session_.database.Now());
   session_.request.began = runtime::Now();
   if (SchemaLease* const lease = session_.database.schema_lease()) lease->NoteUse();
-  text = text.substr(0, kShownBytes);
-  const size_t harmless = syntax::BytesBeforeSecret(text);
-  session_.record.query.assign(text.data(), harmless);
-  if (harmless < text.size()) session_.record.query += " ...";
+  session_.record.query.assign(text.data(), shown_bytes);
+  if (shown_bytes < std::min(text.size(), kShownBytes)) session_.record.query += " ...";
   session_.request.statement_start = ToTimestamptz(session_.record.since);
   if (!session_.block.open()) {
     session_.format.now = session_.request.statement_start;
@@ -306,22 +405,22 @@ void RequestRunner::BeginStatement(absl::string_view text) {
     session_.tally.wants_timeline = false;
     session_.audited.reads.clear();
   }
-  session_.NoteStandby(*session_.database.catalogs().LastKnown());
+  session_.RefreshStandby();
   session_.ApplySettings();
 }
 
-void RequestRunner::EndStatement() {
+void RequestRunner::EndStatement(runtime::MonotonicTime now) {
   session_.ApplySettings();
   const SessionRecord& record = session_.record;
   const bool was_active = record.state == "active";
   const runtime::Timestamp started = record.since;
   // The loop's clock is several times cheaper to read than the time of day.
-  const runtime::Timestamp now =
-      was_active ? started + (runtime::Now() - session_.request.began) : session_.database.Now();
+  const runtime::Timestamp ended =
+      was_active ? started + (now - session_.request.began) : session_.database.Now();
   ShowState(!session_.block.open()    ? "idle"
             : session_.block.failed() ? "idle in transaction (aborted)"
                                       : "idle in transaction",
-            now);
+            ended);
   const DatabaseOptions& options = session_.database.options();
   const runtime::Duration duration = record.since - started;
   if (was_active && duration >= options.slow_after && options.on_slow_statement &&

@@ -6,6 +6,8 @@
 #ifndef SQL_SESSION_REQUEST_RUNNER_H_
 #define SQL_SESSION_REQUEST_RUNNER_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -34,26 +36,38 @@ class RequestRunner {
 
   // These implement the methods of Session with the same names.
   runtime::Task<absl::Status> Run(std::string text, ResultSink* sink);
+  // It sets `suspended`, which may be null if `rows_max` is 0, when it leaves rows in the portal.
+  runtime::Task<absl::Status> Execute(std::string portal, uint64_t rows_max, bool last,
+                                      bool* suspended, ResultSink* sink);
   runtime::Task<absl::Status> Sync();
+  bool SyncAtOnce();
   void Cancel();
   // Cancel() ends such a command, but statement_timeout does not.
   runtime::Task<absl::Status> RunReplicationCommand(std::string text, ResultSink* sink);
 
   // The parts of a request, which the extended protocol puts together itself.
   void BeginStatement(absl::string_view text);
-  // On a standby, call it next. It finds out whether the cluster has been promoted.
-  runtime::Task<void> LookForPromotion();
   // A text that is `passing` may get a template, and is not kept before it has come again.
   runtime::Task<absl::StatusOr<ClientText>> Parse(std::string text, bool passing);
   // Runs `work` so that Cancel() and statement_timeout end it.
   runtime::Task<absl::Status> Bounded(runtime::Task<absl::Status> work);
   // Fails an explicit block and rolls back an implicit one.
   void Fail();
-  void EndStatement();
 
  private:
-  runtime::Task<absl::Status> RunText(std::string text, StatementLog* log, ResultSink* sink);
-  runtime::Task<absl::Status> RunOne(const BoundStatement* statement, ResultSink* sink);
+  class Bounds;
+
+  // The session views show the first `shown_bytes` of the text.
+  void BeginStatement(absl::string_view text, size_t shown_bytes);
+  // On a standby, call it next. It finds out whether the cluster has been promoted.
+  runtime::Task<void> LookForPromotion();
+  void EndStatement(runtime::MonotonicTime now = runtime::Now());
+  void EndBatch();
+
+  // Starts the statements of a text. Await it at once.
+  runtime::Task<absl::Status> RunText(ClientText* read, StatementLog* log, ResultSink* sink);
+  runtime::Task<absl::Status> RunOne(ParsedStatementPtr parsed,
+                                     std::shared_ptr<WrittenText> written, ResultSink* sink);
   runtime::Task<absl::Status> RunAll(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> RunAsOneStep(const ParsedText* statements, ResultSink* sink);
   runtime::Task<absl::Status> CommitImplicitBlock();

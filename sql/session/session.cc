@@ -14,10 +14,8 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/transact.h"
-#include "sql/session/counted_statement.h"
 #include "sql/session/database.h"
 #include "sql/session/request_runner.h"
-#include "sql/session/statement_log.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -122,6 +120,12 @@ absl::StatusOr<StatementDescriptionPtr> Session::DescribeStatement(absl::string_
   return statement->bound.described;
 }
 
+const StatementDescription* Session::DescribeIfValid(absl::string_view name) const {
+  const PreparedStatement* const statement = parts_->commands.statements().Peek(name);
+  const bool is_valid = statement != nullptr && IsStillValid(*parts_->requests.frame(), *statement);
+  return is_valid ? statement->bound.described.get() : nullptr;
+}
+
 absl::Status Session::Bind(absl::string_view portal, absl::string_view statement, Row parameters) {
   Portals& portals = parts_->commands.portals();
   const Frame& frame = *parts_->requests.frame();
@@ -135,37 +139,22 @@ absl::Status Session::Bind(absl::string_view portal, absl::string_view statement
   return absl::OkStatus();
 }
 
-absl::StatusOr<StatementDescriptionPtr> Session::DescribePortal(absl::string_view portal) const {
+absl::StatusOr<const StatementDescriptionPtr*> Session::DescribePortal(
+    absl::string_view portal) const {
   ASSIGN_OR_RETURN(const Portal* const found, parts_->commands.portals().Find(portal));
-  return found->description();
+  return &found->description();
 }
 
 Task<absl::StatusOr<bool>> Session::Execute(std::string portal, uint64_t rows_max, ResultSink* sink,
                                             bool last) {
-  RequestRunner& requests = parts_->requests;
-  CO_ASSIGN_OR_RETURN(Portal* const found, parts_->commands.portals().Find(portal));
-  const PreparedStatement& statement = *found->statement();
-  if (statement.bound.parsed == nullptr) {
-    CO_RETURN_IF_ERROR(co_await sink->Complete(""));
-    co_return false;
-  }
-  requests.BeginStatement(statement.text);
-  if (portal.empty()) found->DateIfNew(parts_->state.request.statement_start);
-  if (parts_->state.on_standby) co_await requests.LookForPromotion();
-  StatementLog log(&parts_->state, &parts_->commands, statement.text);
-  log.SetParameters(found->description()->parameters, found->parameters());
-  log.Announce(*statement.bound.statement);
-  CO_RETURN_IF_ERROR(CheckAccepted(parts_->state.block, *statement.bound.statement));
-  CO_RETURN_IF_ERROR(found->CheckRunnable(portal));
   bool suspended = false;
-  CountedStatement counted(&parts_->state, statement.bound.parsed, sink);
-  const absl::Status status = counted.End(co_await requests.Bounded(
-      found->Execute(requests.frame(), rows_max, last, &suspended, &counted)));
-  if (status.ok()) log.Complete();
-  if (!status.ok()) requests.Fail();
-  requests.EndStatement();
-  CO_RETURN_IF_ERROR(status);
+  CO_RETURN_IF_ERROR(
+      co_await parts_->requests.Execute(std::move(portal), rows_max, last, &suspended, sink));
   co_return suspended;
+}
+
+Task<absl::Status> Session::ExecuteToEnd(std::string portal, ResultSink* sink, bool last) {
+  return parts_->requests.Execute(std::move(portal), 0, last, /*suspended=*/nullptr, sink);
 }
 
 void Session::CloseStatement(const std::string& name) { parts_->commands.statements().Close(name); }
@@ -173,6 +162,8 @@ void Session::CloseStatement(const std::string& name) { parts_->commands.stateme
 void Session::ClosePortal(const std::string& portal) { parts_->commands.portals().Close(portal); }
 
 Task<absl::Status> Session::Sync() { return parts_->requests.Sync(); }
+
+bool Session::SyncAtOnce() { return parts_->requests.SyncAtOnce(); }
 
 Task<void> Session::Failed() {
   parts_->requests.Fail();
@@ -238,6 +229,7 @@ std::vector<std::pair<std::string, std::string>> Session::TakeParameterStatus() 
 }
 
 std::vector<ErrorReport> Session::TakeNotices() {
+  if (parts_->state.notices.empty()) return {};
   const SettingEffects& effects = parts_->state.settings.effects();
   std::erase_if(parts_->state.notices, [&](const ErrorReport& notice) {
     if (!notice.severity.empty()) return false;

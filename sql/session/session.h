@@ -103,19 +103,27 @@ class Session {
   // if its result columns have changed since it was prepared. Execute() checks this again.
   runtime::Task<absl::Status> Revalidate(std::string name);
   absl::StatusOr<StatementDescriptionPtr> DescribeStatement(absl::string_view name) const;
+  // Returns the description if Revalidate() has nothing to do, and otherwise null. It is valid
+  // until the session prepares, runs or closes a statement.
+  const StatementDescription* DescribeIfValid(absl::string_view name) const;
   // `parameters` are of the types that DescribeStatement() gives.
   absl::Status Bind(absl::string_view portal, absl::string_view statement, Row parameters);
-  absl::StatusOr<StatementDescriptionPtr> DescribePortal(absl::string_view portal) const;
+  // The result is valid until the portal is closed or replaced.
+  absl::StatusOr<const StatementDescriptionPtr*> DescribePortal(absl::string_view portal) const;
   // Sends at most `rows_max` rows, or all if it is 0. Returns true if the portal is suspended:
   // Complete() was not called, and the next call resumes. Set `last` if Sync() follows immediately.
   // A statement outside a block is then its own transaction, which can be retried internally and
   // takes no locks if it only reads.
   runtime::Task<absl::StatusOr<bool>> Execute(std::string portal, uint64_t rows_max,
                                               ResultSink* sink, bool last = false);
+  // The same without a limit on the rows.
+  runtime::Task<absl::Status> ExecuteToEnd(std::string portal, ResultSink* sink, bool last);
   void CloseStatement(const std::string& name);
   void ClosePortal(const std::string& portal);
   // Ends a batch of the extended protocol and commits its implicit transaction.
   runtime::Task<absl::Status> Sync();
+  // Does the same if that needs no wait. Otherwise it does nothing, and returns false.
+  bool SyncAtOnce();
   // Call after sending an error. It fails an explicit block and rolls back an implicit one.
   runtime::Task<void> Failed();
   // Called with each error that is sent to the client. Internal errors are counted and logged.

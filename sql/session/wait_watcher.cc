@@ -11,8 +11,9 @@ namespace sql {
 
 using runtime::Task;
 
-WaitWatcher::Watch::Watch(WaitWatcher* watcher, FailingSession session)
-    : watcher_(*watcher), session_(session) {
+WaitWatcher::Watch::Watch(WaitWatcher* watcher, FailingSession session,
+                          runtime::MonotonicTime began)
+    : watcher_(*watcher), session_(session), began_(began) {
   const SettingEffects& effects = watcher_.settings_.effects();
   for (const auto& timeout : {effects.lock_timeout, effects.statement_timeout}) {
     if (timeout) first_look_ = std::min(first_look_, began_ + *timeout / 2);

@@ -32,7 +32,7 @@ class WaitWatcher final : private runtime::Timer {
   // Watches one statement, from its construction until Stop().
   class Watch {
    public:
-    Watch(WaitWatcher* watcher, FailingSession session);
+    Watch(WaitWatcher* watcher, FailingSession session, runtime::MonotonicTime began);
     ~Watch() { Stop(); }
     Watch(const Watch&) = delete;
     Watch& operator=(const Watch&) = delete;
@@ -50,7 +50,7 @@ class WaitWatcher final : private runtime::Timer {
 
     WaitWatcher& watcher_;
     const FailingSession session_;
-    const runtime::MonotonicTime began_ = runtime::Now();
+    const runtime::MonotonicTime began_;
     runtime::MonotonicTime first_look_ = began_ + kLongWait;
     std::optional<runtime::TaskScope> looks_;
     DescribedWait found_;

@@ -84,7 +84,9 @@ absl::StatusOr<bool> ClientChannel::Receive(const absl::StatusOr<std::string>& b
 }
 
 Task<absl::Status> ClientChannel::Flush() {
-  return out_.size() == 0 ? runtime::Done(status_) : Send(out_.Take());
+  if (out_.size() == 0) return runtime::Done(status_);
+  if (!sending_) out_.Drop(stream_.WriteAtOnce(out_.bytes()));
+  return out_.size() == 0 ? runtime::Done() : Send(out_.Take());
 }
 
 Task<void> ClientChannel::Interject(ErrorReport notice) {

@@ -44,6 +44,7 @@ class ClientChannel {
   bool SyncIsNext() const { return in_.NextIs(ClientMessageType::kSync); }
 
   ServerMessages& out() { return out_; }
+  // Await it at once.
   runtime::Task<absl::Status> Flush();
   // Sends a notice ahead of out(), beside a running statement. It does nothing during a Flush().
   runtime::Task<void> Interject(ErrorReport notice);

@@ -208,6 +208,10 @@ Task<absl::Status> Conversation::Query(ClientMessage message) {
 
 Task<absl::Status> Conversation::Sync() {
   skipping_ = false;
+  return session_.SyncAtOnce() ? Ready() : WaitForSync();
+}
+
+Task<absl::Status> Conversation::WaitForSync() {
   if (const absl::Status synced = co_await session_.Sync(); !synced.ok()) {
     co_await Refuse(synced, /*text=*/"");
   }
@@ -279,40 +283,52 @@ Task<absl::Status> Conversation::Parse(ClientMessage message) {
 }
 
 Task<absl::Status> Conversation::Bind(ClientMessage message) {
-  absl::StatusOr<BindMessage> bind = ReadBind(message.body);
-  if (!bind.ok()) co_return channel_.End(bind.status());
-  CO_RETURN_IF_ERROR(co_await session_.Revalidate(std::string(bind->statement)));
-  CO_ASSIGN_OR_RETURN(Row parameters, ReadParameters(*bind));
-  CO_RETURN_IF_ERROR(session_.Bind(bind->portal, bind->statement, std::move(parameters)));
-  CO_ASSIGN_OR_RETURN(RowFormat* const format, RowFormatOf(bind->portal));
-  format->formats = std::move(bind->result_formats);
-  channel_.out().Notify(Notification::kBindComplete);
-  co_return absl::OkStatus();
+  const absl::StatusOr<BindMessage> bind = ReadBind(message.body);
+  if (!bind.ok()) return runtime::Done(channel_.End(bind.status()));
+  const StatementDescription* const statement = session_.DescribeIfValid(bind->statement);
+  return statement != nullptr ? runtime::Done(MakePortal(*bind, *statement))
+                              : RevalidateAndBind(*bind);
 }
 
-absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const {
-  const absl::string_view name = bind.statement;
-  ASSIGN_OR_RETURN(const StatementDescriptionPtr statement, session_.DescribeStatement(name));
+Task<absl::Status> Conversation::RevalidateAndBind(BindMessage bind) {
+  CO_RETURN_IF_ERROR(co_await session_.Revalidate(std::string(bind.statement)));
+  CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr statement,
+                      session_.DescribeStatement(bind.statement));
+  co_return MakePortal(bind, *statement);
+}
+
+absl::Status Conversation::MakePortal(const BindMessage& bind,
+                                      const StatementDescription& statement) {
+  ASSIGN_OR_RETURN(Row parameters, ReadParameters(bind, statement));
+  RETURN_IF_ERROR(session_.Bind(bind.portal, bind.statement, std::move(parameters)));
+  ASSIGN_OR_RETURN(RowFormat* const format, RowFormatOf(bind.portal));
+  format->formats = bind.result_formats;
+  channel_.out().Notify(Notification::kBindComplete);
+  return absl::OkStatus();
+}
+
+absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind,
+                                                 const StatementDescription& statement) const {
   const size_t count = bind.parameters.size();
-  if (count != statement->parameters.size()) {
+  if (count != statement.parameters.size()) {
     return SqlError(
         sqlstate::kProtocolViolation,
         absl::StrCat("bind message supplies ", count, " parameters, but prepared statement \"",
-                     name, "\" requires ", statement->parameters.size()));
+                     bind.statement, "\" requires ", statement.parameters.size()));
   }
   if (bind.parameter_formats.size() > 1 && bind.parameter_formats.size() != count) {
     return SqlError(sqlstate::kProtocolViolation,
                     absl::StrCat("bind message has ", bind.parameter_formats.size(),
                                  " parameter formats but ", count, " parameters"));
   }
-  if (statement->columns.has_value()) {
-    RETURN_IF_ERROR(CheckFormats(bind.result_formats, statement->columns->size()));
+  if (statement.columns.has_value()) {
+    RETURN_IF_ERROR(CheckFormats(bind.result_formats, statement.columns->size()));
   }
   Row row(count);
   for (size_t i = 0; i < count; ++i) {
     const std::optional<absl::string_view>& bytes = bind.parameters[i];
     if (!bytes.has_value()) continue;
-    const Type& type = statement->parameters[i];
+    const Type& type = statement.parameters[i];
     const runtime::SelfContained decoding;
     if (bytes->size() > kLargeValue) decoding.LeaveLoop();
     if (FormatOf(bind.parameter_formats, i) == Format::kText) {
@@ -325,11 +341,12 @@ absl::StatusOr<Row> Conversation::ReadParameters(const BindMessage& bind) const 
 }
 
 absl::StatusOr<RowFormat*> Conversation::RowFormatOf(absl::string_view portal) {
-  ASSIGN_OR_RETURN(StatementDescriptionPtr description, session_.DescribePortal(portal));
+  ASSIGN_OR_RETURN(const StatementDescriptionPtr* const description,
+                   session_.DescribePortal(portal));
   RowFormat& format = portal.empty() ? unnamed_portal_ : portals_[std::string(portal)];
   // SQL may have closed the portal and declared a cursor of the same name with other columns.
-  if (format.description != description) {
-    format.description = std::move(description);
+  if (format.description != *description) {
+    format.description = *description;
     format.formats.clear();
     format.types.clear();
   }
@@ -338,12 +355,19 @@ absl::StatusOr<RowFormat*> Conversation::RowFormatOf(absl::string_view portal) {
 
 Task<absl::Status> Conversation::Execute(ClientMessage message) {
   const absl::StatusOr<ExecuteMessage> execute = ReadExecute(message.body);
-  if (!execute.ok()) co_return channel_.End(execute.status());
-  CO_ASSIGN_OR_RETURN(RowFormat* const format, RowFormatOf(execute->portal));
-  results_.ForPortal(format);
+  if (!execute.ok()) return runtime::Done(channel_.End(execute.status()));
+  const absl::StatusOr<RowFormat*> format = RowFormatOf(execute->portal);
+  if (!format.ok()) return runtime::Done(format.status());
+  results_.ForPortal(*format);
+  std::string portal(execute->portal);
+  if (execute->rows_max > 0) return ExecutePart(std::move(portal), execute->rows_max);
+  return session_.ExecuteToEnd(std::move(portal), &results_, /*last=*/channel_.SyncIsNext());
+}
+
+Task<absl::Status> Conversation::ExecutePart(std::string portal, uint64_t rows_max) {
   CO_ASSIGN_OR_RETURN(const bool more,
-                      co_await session_.Execute(std::string(execute->portal), execute->rows_max,
-                                                &results_, /*last=*/channel_.SyncIsNext()));
+                      co_await session_.Execute(std::move(portal), rows_max, &results_,
+                                                /*last=*/channel_.SyncIsNext()));
   if (more) channel_.out().Notify(Notification::kPortalSuspended);
   co_return absl::OkStatus();
 }

@@ -60,13 +60,14 @@ class Conversation {
   // that arrive meanwhile.
   runtime::Task<absl::StatusOr<ClientMessage>> Listen();
   absl::Status TellNotifications();
-  // Calls the method for the message's type.
+  // Calls the method for the message's type. Most start a coroutine only if they have to wait.
   runtime::Task<absl::Status> Handle(ClientMessage message);
   // An error returned by these methods ends the conversation.
   runtime::Task<absl::Status> FailBatch(absl::Status error, ClientMessage message);
   runtime::Task<absl::Status> Query(ClientMessage message);
   runtime::Task<absl::Status> FunctionCall(ClientMessage message);
   runtime::Task<absl::Status> Sync();
+  runtime::Task<absl::Status> WaitForSync();
   // Sends ReadyForQuery, which ends the reply to a Query or Sync.
   runtime::Task<absl::Status> Ready();
   // Sends an error. `text` is the statement that the error's position refers to.
@@ -79,7 +80,10 @@ class Conversation {
   runtime::Task<absl::Status> HandleInBatch(ClientMessage message);
   runtime::Task<absl::Status> Parse(ClientMessage message);
   runtime::Task<absl::Status> Bind(ClientMessage message);
+  runtime::Task<absl::Status> RevalidateAndBind(BindMessage bind);
+  absl::Status MakePortal(const BindMessage& bind, const StatementDescription& statement);
   runtime::Task<absl::Status> Execute(ClientMessage message);
+  runtime::Task<absl::Status> ExecutePart(std::string portal, uint64_t rows_max);
   runtime::Task<absl::Status> Describe(ClientMessage message);
   runtime::Task<absl::Status> DescribeStatement(std::string name);
   absl::Status DescribePortal(absl::string_view name);
@@ -87,7 +91,8 @@ class Conversation {
   // The result stays in place until the portal is closed. A cursor from DECLARE uses text format.
   absl::StatusOr<RowFormat*> RowFormatOf(absl::string_view portal);
   absl::Status Close(const ClientMessage& message);
-  absl::StatusOr<Row> ReadParameters(const BindMessage& bind) const;
+  absl::StatusOr<Row> ReadParameters(const BindMessage& bind,
+                                     const StatementDescription& statement) const;
 
   ClientChannel& channel_;
   Session& session_;

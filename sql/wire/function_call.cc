@@ -61,10 +61,10 @@ Task<absl::Status> Conversation::CallAs(std::string name, ClientMessage message)
       co_await session_.Prepare(name, QueryThatCalls(*function), function->arguments));
   CO_ASSIGN_OR_RETURN(const StatementDescriptionPtr query, session_.DescribeStatement(name));
   const BindMessage bind{name, name, call->argument_formats, call->arguments};
-  CO_ASSIGN_OR_RETURN(Row arguments, ReadParameters(bind));
+  CO_ASSIGN_OR_RETURN(Row arguments, ReadParameters(bind, *query));
   CO_RETURN_IF_ERROR(session_.Bind(name, name, std::move(arguments)));
   FirstValue result;
-  CO_RETURN_IF_ERROR((co_await session_.Execute(name, 0, &result, /*last=*/true)).status());
+  CO_RETURN_IF_ERROR(co_await session_.ExecuteToEnd(name, &result, /*last=*/true));
 
   std::optional<std::string> bytes;
   if (const std::optional<Datum>& value = result.value(); value && !value->is_null()) {

@@ -12,6 +12,7 @@ namespace {
 
 // Room for the answer to a small query, so that the buffer does not grow in steps.
 constexpr size_t kFirstBytes = 512;
+constexpr size_t kKeptReplyBytesMax = 32 << 10;
 
 template <typename Integer>
 void Store(Integer value, char* bytes) {
@@ -36,6 +37,11 @@ absl::string_view SeverityName(Severity severity, const ErrorReport& report) {
 }  // namespace
 
 std::string ServerMessages::Take() { return std::exchange(bytes_, std::string()); }
+
+void ServerMessages::Drop(size_t bytes) {
+  bytes_.erase(0, bytes == bytes_.size() ? std::string::npos : bytes);
+  if (bytes_.empty() && bytes_.capacity() > kKeptReplyBytesMax) std::string().swap(bytes_);
+}
 
 void ServerMessages::Begin(char type) {
   if (bytes_.capacity() < kFirstBytes) bytes_.reserve(kFirstBytes);
@@ -195,12 +201,14 @@ void ServerMessages::RowDescription(const std::vector<OutputColumn>& columns,
   for (size_t i = 0; i < columns.size(); ++i) {
     const OutputColumn& column = columns[i];
     Text(column.name);
-    Int32(static_cast<uint32_t>(column.table.value()));
-    Int16(column.column_number);
-    Int32(OidOf(BaseTypeOf(column.type)));
-    Int16(static_cast<uint16_t>(LengthOf(column.type)));
-    Int32(static_cast<uint32_t>(column.type.modifier));
-    Int16(static_cast<uint16_t>(FormatOf(formats, i)));
+    char fields[18];
+    Store(static_cast<uint32_t>(column.table.value()), fields);
+    Store(static_cast<uint16_t>(column.column_number), fields + 4);
+    Store(static_cast<uint32_t>(OidOf(BaseTypeOf(column.type))), fields + 6);
+    Store(static_cast<uint16_t>(LengthOf(column.type)), fields + 10);
+    Store(static_cast<uint32_t>(column.type.modifier), fields + 12);
+    Store(static_cast<uint16_t>(FormatOf(formats, i)), fields + 16);
+    bytes_.append(fields, sizeof(fields));
   }
   End();
 }

@@ -42,6 +42,9 @@ class ServerMessages {
   size_t size() const { return bytes_.size(); }
   // Returns the buffered bytes and empties the buffer.
   std::string Take();
+  absl::string_view bytes() const { return bytes_; }
+  // Drops the first bytes. A buffer of ordinary size keeps its memory for the next reply.
+  void Drop(size_t bytes);
 
   void Notify(Notification notification);
 

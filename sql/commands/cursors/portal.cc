@@ -77,10 +77,10 @@ class Portal::Output {
 Portal::Portal(const Frame& frame, std::shared_ptr<const PreparedStatement> statement,
                Row parameters, int64_t created_at)
     : statement_(std::move(statement)),
-      bound_(statement_->bound),
+      bound_(SharedCopyOf(statement_->bound)),
       created_at_(created_at),
       savepoint_(frame.block().last_savepoint()) {
-  bound_.parameters = std::move(parameters);
+  bound_->parameters = std::move(parameters);
 }
 
 Task<absl::StatusOr<Portal>> Portal::Open(Frame* frame, BoundStatement query, Options options) {
@@ -102,14 +102,14 @@ Task<absl::StatusOr<Portal>> Portal::Open(Frame* frame, BoundStatement query, Op
   cursor.scroll_ = options.scroll;
   cursor.pinned_ = options.pinned;
   cursor.state_ = State::kOpen;
-  if (!cursor.bound_.IsQuery()) {
+  if (!cursor.bound_->IsQuery()) {
     Filler filler(&cursor, *frame);
-    CO_RETURN_IF_ERROR(co_await RunStatement(frame, &cursor.bound_, &filler));
+    CO_RETURN_IF_ERROR(co_await RunStatement(frame, cursor.bound_.get(), &filler));
     co_return cursor;
   }
   using Extent = PortalReader::Extent;
   const bool is_lazy =
-      !cursor.committed_ && std::holds_alternative<syntax::Select>(cursor.bound_.statement->node);
+      !cursor.committed_ && std::holds_alternative<syntax::Select>(cursor.bound_->statement->node);
   CO_RETURN_IF_ERROR(co_await cursor.Start(frame, is_lazy ? Extent::kNothing : Extent::kAll));
   co_return cursor;
 }
@@ -145,34 +145,34 @@ CursorRow Portal::CurrentRow(const std::string& name) {
 
 Task<absl::Status> Portal::Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
                                    ResultSink* sink) {
+  if (has_rows() && (rows_max > 0 || state_ != State::kNew || reader_ != nullptr))
+    return ExecuteInParts(frame, rows_max, last, suspended, sink);
   SessionState& session = frame->session();
-  const syntax::Statement::Node& node = bound_.statement->node;
-  // A result that is fetched in parts needs a transaction that outlasts this call.
-  const bool in_parts = has_rows() && (rows_max > 0 || state_ != State::kNew || reader_ != nullptr);
-  if (!session.block.open() && (!last || in_parts) &&
-      !std::holds_alternative<syntax::TransactionControl>(node)) {
+  const syntax::Statement::Node& node = bound_->statement->node;
+  if (!session.block.open() && !last && !std::holds_alternative<syntax::TransactionControl>(node))
+    session.block.Open(/*is_explicit=*/false, session.DefaultOptions());
+  state_ = std::holds_alternative<syntax::Select>(node) ? State::kAtEnd : State::kClosed;
+  return RunStatement(frame, bound_.get(), sink);
+}
+
+Task<absl::Status> Portal::ExecuteInParts(Frame* frame, uint64_t rows_max, bool last,
+                                          bool* suspended, ResultSink* sink) {
+  // Such a result needs a transaction that outlasts this call.
+  if (SessionState& session = frame->session(); !session.block.open()) {
     bool writes = !last;
     if (last) {
-      CO_ASSIGN_OR_RETURN(writes, co_await NeedsToWrite(frame, &bound_));
+      CO_ASSIGN_OR_RETURN(writes, co_await NeedsToWrite(frame, bound_.get()));
     }
     session.block.Open(/*is_explicit=*/false,
                        writes ? session.DefaultOptions() : session.ReadOptions());
   }
-  if (!in_parts) {
-    state_ = std::holds_alternative<syntax::Select>(node) ? State::kAtEnd : State::kClosed;
-    // The statement may destroy the portal, which needs neither of these lists again.
-    Row parameters = std::move(bound_.parameters);
-    std::vector<Type> types = std::move(bound_.types);
-    BoundStatement whole = bound_;
-    whole.parameters = std::move(parameters);
-    whole.types = std::move(types);
-    co_return co_await RunStatement(frame, &whole, sink);
-  }
   const syntax::Fetch forward{.cursor = {},
                               .count = rows_max == 0 ? INT64_MAX : static_cast<int64_t>(rows_max)};
   CO_ASSIGN_OR_RETURN(const uint64_t given, co_await Fetch(frame, &forward, sink));
-  *suspended = rows_max > 0 && given == rows_max;
-  if (*suspended) co_return absl::OkStatus();
+  if (rows_max > 0 && given == rows_max) {
+    *suspended = true;
+    co_return absl::OkStatus();
+  }
   co_return co_await sink->Complete(tag_.empty() ? absl::StrCat("SELECT ", given) : tag_);
 }
 
@@ -186,12 +186,12 @@ PortalReader& Portal::reader() {
 Task<absl::Status> Portal::Start(Frame* frame, PortalReader::Extent extent) {
   has_more_ = true;
   // The plan of a cursor skips the locked rows that the transaction changes between two fetches.
-  if (extent != PortalReader::Extent::kAll && description()->locks_rows) bound_.of_cursor = true;
-  return RunStep(frame, reader().Open(&bound_, extent));
+  if (extent != PortalReader::Extent::kAll && description()->locks_rows) bound_->of_cursor = true;
+  return RunStep(frame, reader().Open(bound_.get(), extent));
 }
 
 Task<absl::Status> Portal::ReadBatch(Frame* frame, uint64_t rows_wanted) {
-  return RunStep(frame, reader().Read(&bound_, rows_wanted));
+  return RunStep(frame, reader().Read(bound_.get(), rows_wanted));
 }
 
 Task<absl::Status> Portal::RunStep(Frame* frame, BlockStep step) {
@@ -207,7 +207,7 @@ Task<absl::Status> Portal::RunStep(Frame* frame, BlockStep step) {
 Task<absl::StatusOr<uint64_t>> Portal::Fetch(Frame* frame, const syntax::Fetch* fetch,
                                              ResultSink* sink) {
   std::optional<Output> output;
-  if (sink != nullptr) output.emplace(&bound_, sink);
+  if (sink != nullptr) output.emplace(bound_.get(), sink);
   Output* const target = output ? &*output : nullptr;
   co_return co_await (scroll_ ? Scroll(frame, fetch, target) : Advance(frame, fetch, target));
 }

@@ -39,10 +39,10 @@ class Portal {
                                                     Options options);
 
   const std::shared_ptr<const PreparedStatement>& statement() const { return statement_; }
+  // The statement with its parameters. It does not change once the portal has run.
+  std::shared_ptr<const BoundStatement> bound() const { return bound_; }
   // Unlike that of the statement, it never changes.
-  // Running the portal may take them away.
-  const Row& parameters() const { return bound_.parameters; }
-  const StatementDescriptionPtr& description() const { return bound_.described; }
+  const StatementDescriptionPtr& description() const { return bound_->described; }
   int64_t created_at() const { return created_at_; }  // As a timestamptz.
   // Changes created_at(), unless the portal has run.
   void DateIfNew(int64_t now) {
@@ -54,13 +54,14 @@ class Portal {
   absl::Status CheckRunnable(absl::string_view name) const;
   // Whether it has rows that can be fetched in parts.
   bool has_rows() const {
-    return (is_cursor_ || bound_.IsQuery()) && description()->columns.has_value();
+    return (is_cursor_ || bound_->IsQuery()) && description()->columns.has_value();
   }
 
   // Implements WHERE CURRENT OF. `name` is that of the cursor.
   CursorRow CurrentRow(const std::string& name);
 
-  // Implements Session::Execute(). The statement may end the transaction and destroy the portal.
+  // Implements Session::Execute(). Await it at once. The statement may end the transaction and
+  // destroy the portal, so the caller must hold bound().
   runtime::Task<absl::Status> Execute(Frame* frame, uint64_t rows_max, bool last, bool* suspended,
                                       ResultSink* sink);
   // Implements FETCH, or with a null `sink` MOVE. Returns the count for the command tag.
@@ -79,6 +80,8 @@ class Portal {
     kClosed,  // It cannot run again: it has failed, or it was a command without rows.
   };
 
+  runtime::Task<absl::Status> ExecuteInParts(Frame* frame, uint64_t rows_max, bool last,
+                                             bool* suspended, ResultSink* sink);
   PortalReader& reader();
   runtime::Task<absl::Status> Start(Frame* frame, PortalReader::Extent extent);
   // Appends a batch to `read_`, or clears `has_more_`. `rows_wanted` is 0 for all rows.
@@ -95,7 +98,7 @@ class Portal {
   runtime::Task<absl::StatusOr<uint64_t>> PassRows(Frame* frame, uint64_t rows_max, Output* output);
 
   std::shared_ptr<const PreparedStatement> statement_;
-  BoundStatement bound_;
+  std::shared_ptr<BoundStatement> bound_;
   int64_t created_at_;
   // TransactionBlock::last_savepoint() at creation, or its number among the cursors of an attempt.
   uint64_t savepoint_;

@@ -236,8 +236,8 @@ std::vector<PortalReader*> Portals::ExposedReaders(ByName* portals) {
   for (auto& [name, portal] : *portals) {
     const bool will_read = portal.state_ == Portal::State::kNew ||
                            (portal.state_ == Portal::State::kOpen && portal.has_more_);
-    if (!will_read || portal.bound_.parsed == nullptr ||
-        !std::holds_alternative<syntax::Select>(portal.bound_.statement->node)) {
+    if (!will_read || portal.bound_->parsed == nullptr ||
+        !std::holds_alternative<syntax::Select>(portal.bound_->statement->node)) {
       continue;
     }
     if (!portal.reader().hides_writes()) readers.push_back(&portal.reader());

@@ -95,9 +95,23 @@ bool IsStillValid(const Frame& frame, const PreparedStatement& statement) {
          statement.stamp == frame.session().validity.StampOfNextQuery(frame);
 }
 
+const PreparedStatements::ByName::value_type* PreparedStatements::FindEntry(
+    absl::string_view name) const {
+  return recent_.Find(&statements_, name, absl::Hash<absl::string_view>()(name));
+}
+
+const PreparedStatement* PreparedStatements::Peek(absl::string_view name) const {
+  const auto* const found = FindEntry(name);
+  return found != nullptr ? found->second.get() : nullptr;
+}
+
+void PreparedStatements::Close(const std::string& name) {
+  recent_.Forget(absl::Hash<absl::string_view>()(name));
+  statements_.erase(name);
+}
+
 absl::StatusOr<PreparedPtr> PreparedStatements::Find(absl::string_view name) const {
-  const size_t hash = absl::Hash<absl::string_view>()(name);
-  if (const auto* const found = recent_.Find(&statements_, name, hash)) return found->second;
+  if (const auto* const found = FindEntry(name)) return found->second;
   if (name.empty()) {
     return SqlError(sqlstate::kInvalidStatementName, "unnamed prepared statement does not exist");
   }

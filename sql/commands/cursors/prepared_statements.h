@@ -8,10 +8,12 @@
 #ifndef SQL_COMMANDS_CURSORS_PREPARED_STATEMENTS_H_
 #define SQL_COMMANDS_CURSORS_PREPARED_STATEMENTS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,6 +37,8 @@ struct PreparedStatement {
   std::weak_ptr<const Catalog> checked_with = {};
   uint64_t stamp = 0;                       // The session's stamp at that time (frame/validity.h).
   std::shared_ptr<const void> memory = {};  // See PreparedStatements::Count().
+  // How much of `text` the session views may show. Its first run works that out.
+  mutable std::optional<size_t> shown_bytes = {};
 };
 using PreparedPtr = std::shared_ptr<PreparedStatement>;
 
@@ -55,7 +59,9 @@ class PreparedStatements {
 
   // Fails with 26000 if the statement does not exist.
   absl::StatusOr<PreparedPtr> Find(absl::string_view name) const;
-  // Fails with 42P05 if it does.
+  // Returns null in that case. The result is valid until a statement is added or closed.
+  const PreparedStatement* Peek(absl::string_view name) const;
+  // Fails with 42P05 if the statement exists.
   absl::Status CheckNameFree(absl::string_view name) const;
 
   // Implements the protocol's Parse. `read` is the result of parsing `text`.
@@ -67,17 +73,17 @@ class PreparedStatements {
   // Counts a statement against the node's memory while it exists, once the counted ones of the
   // session take 16 MiB. It is for those that a routine prepares, which may do so in a loop.
   absl::Status Count(const Frame& frame, PreparedStatement* statement);
-  void Close(const std::string& name) {
-    if (statements_.erase(name) > 0) recent_.Forget();
-  }
+  void Close(const std::string& name);
   void CloseAll() {
     statements_.clear();
     recent_.Forget();
   }
 
  private:
+  const ByName::value_type* FindEntry(absl::string_view name) const;
+
   ByName statements_;
-  mutable RecentEntries<const ByName, 64> recent_;
+  mutable RecentEntries<const ByName, 256> recent_;
   std::shared_ptr<MemoryBudget> memory_;  // Made by the first Count().
 };
 

@@ -44,9 +44,23 @@ Task<absl::Status> HeldResults::Send(Item* item) {
 }
 
 Task<absl::Status> HeldResults::Release() {
-  if (confirm_ && !seen_) CO_RETURN_IF_ERROR(co_await confirm_());
-  absl::Status status;
-  for (size_t i = 0; status.ok() && i < items_.size(); ++i) status = co_await Send(&items_[i]);
+  if (confirm_ && !seen_) return ConfirmAndSend();
+  for (size_t i = 0; i < items_.size(); ++i) {
+    Task<absl::Status> sending = Send(&items_[i]);
+    if (!sending.has_succeeded()) return SendAfter(std::move(sending), i + 1);
+  }
+  Forget();
+  return runtime::Done();
+}
+
+Task<absl::Status> HeldResults::ConfirmAndSend() {
+  CO_RETURN_IF_ERROR(co_await confirm_());
+  co_return co_await SendAfter(runtime::Done(), 0);
+}
+
+Task<absl::Status> HeldResults::SendAfter(Task<absl::Status> sending, size_t next) {
+  absl::Status status = co_await std::move(sending);
+  for (; status.ok() && next < items_.size(); ++next) status = co_await Send(&items_[next]);
   Forget();
   co_return status;
 }

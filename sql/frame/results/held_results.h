@@ -44,7 +44,7 @@ class HeldResults final : public ResultSink {
   void BeforeSending(std::function<runtime::Task<absl::Status>()> confirm) {
     confirm_ = std::move(confirm);
   }
-  // Forwards all buffered results to the sink.
+  // Forwards all buffered results to the sink. Await it at once.
   runtime::Task<absl::Status> Release();
   // Whether any result has reached the sink. Until then, Forget() can discard the attempt's
   // results.
@@ -60,6 +60,9 @@ class HeldResults final : public ResultSink {
   // Releases the results if they have become too many to hold.
   runtime::Task<absl::Status> ReleaseIfFull();
   runtime::Task<absl::Status> Send(Item* item);
+  runtime::Task<absl::Status> ConfirmAndSend();
+  // Awaits `sending`, and then sends the items from position `next` on.
+  runtime::Task<absl::Status> SendAfter(runtime::Task<absl::Status> sending, size_t next);
 
   ResultSink* const sink_;
   const size_t bytes_max_;

@@ -2,6 +2,7 @@
 
 #include <openssl/sha.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -42,10 +43,14 @@ void Digest::Add(const std::vector<OutputColumn>& columns) {
   HashBeyond(kUnhashedBytesMax);
 }
 
-void Digest::Add(const Row& row) {
+void Digest::Add(const Row& row, size_t rows_after) {
+  const size_t before = state_.size();
   state_.push_back('R');
   storage::AppendVarint(row.size(), &state_);
   for (const Datum& value : row) AppendDatum(value, &state_);
+  const size_t bytes = state_.size() - before;
+  if (rows_after > 0 && state_.size() + bytes > state_.capacity())
+    state_.reserve(std::min(state_.size() + (rows_after + 1) * bytes, kUnhashedBytesMax));
   HashBeyond(kUnhashedBytesMax);
 }
 
@@ -78,9 +83,9 @@ bool TracedResults::Trace(char tag, absl::string_view bytes) {
   return CountItem();
 }
 
-bool TracedResults::Trace(const Row& row) {
+bool TracedResults::Trace(const Row& row, size_t rows_after) {
   if (is_whole()) bytes_ += 1 + BytesOf(row);
-  if (is_whole()) digest_.Add(row);
+  if (is_whole()) digest_.Add(row, rows_after);
   return CountItem();
 }
 
@@ -112,7 +117,8 @@ Task<absl::Status> TracedResults::Columns(ResultColumns columns) {
 
 Task<absl::Status> TracedResults::Rows(std::vector<Row> rows) {
   int64_t withheld = 0;
-  for (const Row& row : rows) withheld += Trace(row) ? 0 : 1;
+  size_t left = rows.size();
+  for (const Row& row : rows) withheld += Trace(row, --left) ? 0 : 1;
   rows.erase(rows.begin(), rows.begin() + withheld);
   return rows.empty() ? Withhold() : sink_->Rows(std::move(rows));
 }

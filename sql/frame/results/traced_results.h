@@ -26,7 +26,8 @@ class Digest {
   // `tag` is a lower-case letter that tells kinds of values apart.
   void Add(char tag, absl::string_view bytes);
   void Add(const std::vector<OutputColumn>& columns);
-  void Add(const Row& row);
+  // If it has to grow, it also makes room for `rows_after` more rows of this size.
+  void Add(const Row& row, size_t rows_after = 0);
   void Add(const ErrorReport& report);
   void Add(const Digest& other) { Add('d', other.state_); }
   // Makes the digest small. Two digests are comparable if both have been shrunk, or neither.
@@ -77,7 +78,7 @@ class TracedResults final : public ResultSink {
  private:
   // Each returns whether the client is still to get the item.
   bool Trace(char tag, absl::string_view bytes);
-  bool Trace(const Row& row);
+  bool Trace(const Row& row, size_t rows_after);
   bool CountItem();
   runtime::Task<absl::Status> Withhold() const;
 

@@ -30,6 +30,8 @@ class RecentEntries {
     return found == map->end() ? nullptr : place = &*found;
   }
   void Forget() { places_ = {}; }
+  // This is enough after erasing one entry.
+  void Forget(size_t hash) { places_[hash % kPlaces] = nullptr; }
 
  private:
   std::array<Entry, kPlaces> places_ = {};

@@ -264,7 +264,7 @@ absl::StatusOr<ClientText> StatementCache::Read(const std::string& text) {
       NoteSeen(HashOfText(made->key))) {
     shared = MakeTemplate(text, *made);
   }
-  const bool is_misfit = seen_.contains(HashOfMisfit(text));
+  const bool is_misfit = has_misfits_ && seen_.contains(HashOfMisfit(text));
   if (shared != nullptr && !shared->empty() && !shared->front()->needs_constants() &&
       shared->front()->sample().Fits(text, *made) && (!is_misfit || text.size() > kTextBytesMax)) {
     auto written =
@@ -283,10 +283,16 @@ absl::Status StatementCache::LeaveTemplate(WrittenText* written) {
   return absl::OkStatus();
 }
 
-void StatementCache::NoteMisfit(const std::string& text) { NoteSeen(HashOfMisfit(text)); }
+void StatementCache::NoteMisfit(const std::string& text) {
+  NoteSeen(HashOfMisfit(text));
+  has_misfits_ = true;
+}
 
 bool StatementCache::NoteSeen(size_t hash) {
-  if (seen_.size() >= kSeenMax) seen_.clear();
+  if (seen_.size() >= kSeenMax) {
+    seen_.clear();
+    has_misfits_ = false;
+  }
   return !seen_.insert(hash).second;
 }
 

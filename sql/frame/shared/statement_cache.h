@@ -22,15 +22,15 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
-#include <unordered_map>
-#include <unordered_set>
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_map.h"
+#include "absl/container/flat_hash_set.h"
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/fingerprint.h"
 #include "sql/syntax/statement.h"
@@ -177,9 +177,10 @@ class StatementCache {
 
   std::list<Entry> entries_;  // The most recently used entry is first.
   // Never iterated, so its order cannot affect determinism.
-  std::unordered_map<std::string_view, std::list<Entry>::iterator> by_text_;
-  std::unordered_set<size_t> seen_;  // Hashes of recent texts and keys. Never iterated either.
-  std::deque<Stamp> stamps_;         // The newest is first.
+  absl::flat_hash_map<absl::string_view, std::list<Entry>::iterator> by_text_;
+  absl::flat_hash_set<size_t> seen_;  // Hashes of recent texts and keys. Never iterated either.
+  bool has_misfits_ = false;          // Whether `seen_` has the hash of a misfit.
+  std::deque<Stamp> stamps_;          // The newest is first.
   Counts counts_;
 };
 

@@ -1,6 +1,7 @@
 #include "sql/frame/shared/statement_counts.h"
 
 #include <algorithm>
+#include <bit>
 #include <chrono>
 #include <cmath>
 #include <utility>
@@ -23,7 +24,11 @@ void FingerprintCounts::AddCall(runtime::Duration time, uint64_t rows_of_call) {
   rows += rows_of_call;
   total_ms += ms;
   sum_of_squares += ms * ms;
-  ++buckets[std::min(kBuckets - 1, static_cast<size_t>(4 * std::log2(std::max(1.0, 1000 * ms))))];
+  // The bucket is 4 * log2(microseconds), which is the binary exponent of their fourth power.
+  const double microseconds = std::max(1.0, 1000 * ms);
+  const double square = microseconds * microseconds;
+  const size_t exponent = (std::bit_cast<uint64_t>(square * square) >> 52) - 1023;
+  ++buckets[std::min(kBuckets - 1, exponent)];
 }
 
 const std::shared_ptr<FingerprintCounts>& CountedKinds::Use(int64_t fingerprint, TableId database,

@@ -51,8 +51,8 @@ void BlockLog::Add(LoggedStep&& step, size_t result_bytes) {
   }
   if (statement != nullptr) {
     recent_trees_[steps_.size() % recent_trees_.size()] = statement->parsed.get();
-    step.statement = std::make_unique<const LoggedStatement>(*statement);
-    step.step.statement = &step.statement->copy;
+    if (step.statement == nullptr) step.statement = SharedCopyOf(*statement);
+    step.step.statement = step.statement.get();
   }
   steps_.push_back(std::move(step));
 }
@@ -65,6 +65,15 @@ void BlockLog::Drop(std::string obstacle) {
   if (obstacle_) return;
   obstacle_ = std::move(obstacle);
   steps_ = std::vector<LoggedStep>();
+}
+
+void BlockLog::Clear() {
+  // A list that grows moves all its steps, so a session keeps the room for an ordinary block.
+  constexpr size_t kKeptStepsMax = 64;
+  std::vector<LoggedStep> room = std::move(steps_);
+  room.clear();
+  *this = {};
+  if (room.capacity() <= kKeptStepsMax) steps_ = std::move(room);
 }
 
 void BlockLog::Rewind() const {

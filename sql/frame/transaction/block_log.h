@@ -20,7 +20,6 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/status.h"
-#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/frame/bound_statement.h"
@@ -62,16 +61,12 @@ struct BlockAction {
   std::function<void()> rewind = {};  // As in BlockStep.
 };
 
-struct LoggedStatement : runtime::Recycled {
-  explicit LoggedStatement(const BoundStatement& original) : copy(original) {}
-  const BoundStatement copy;
-};
-
 // Holds a step or an action.
 struct LoggedStep {
   BlockStep step = {};
   BlockAction action = {};
-  std::unique_ptr<const LoggedStatement> statement = {};  // The target of `step.statement`.
+  // The target of `step.statement`. If it is null, BlockLog::Add() makes a copy.
+  std::shared_ptr<const BoundStatement> statement = {};
 
   // The circumstances in which the step ran.
   Settings::Mark settings = {};
@@ -120,6 +115,8 @@ class BlockLog {
   void Add(LoggedStep&& step, size_t result_bytes);
   void Add(BlockAction action);
   void Drop(std::string obstacle);
+  // Makes it the empty log of the next block.
+  void Clear();
 
   void Rewind() const;
   // Gives this fate to the steps from the position `first` on.

@@ -136,7 +136,7 @@ absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
 
 void TransactionBlock::End() {
   learner_.EndBlock(&log_);
-  log_ = {};
+  log_.Clear();
   loss_ = absl::OkStatus();
   explicit_locks_.RollBackTo(0);
   transaction_.reset();
