@@ -78,7 +78,7 @@ class SessionThread final : private runtime::Pacer {
   std::optional<runtime::MonotonicTime> turn_began_;
   bool turn_over_ = false;
   runtime::MonotonicTime last_reading_;
-  int unclocked_checks_ = 0;  // So many of the item's next checks do not read the clock.
+  int unclocked_checks_ = 0;  // The number of checks until the next reading.
   std::optional<Absence> absence_;
   runtime::HeapWatch heap_;
 };
