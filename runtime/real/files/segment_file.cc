@@ -46,44 +46,50 @@ leveldb::Status SegmentFile::Failed(const char* what) const {
   return leveldb::Status::IOError(path_ + ": " + what, strerror(errno));
 }
 
+char* SegmentFile::MakeRoom(size_t bytes) {
+  if (buffer_.size() < bytes) buffer_.resize(bytes);
+  return buffer_.data() + size_;
+}
+
 leveldb::Status SegmentFile::Append(const leveldb::Slice& data) {
-  buffer_.insert(buffer_.end(), data.data(), data.data() + data.size());
-  return buffer_.size() < kBuffer ? leveldb::Status::OK() : Flush();
+  std::copy_n(data.data(), data.size(), MakeRoom(size_ + data.size()));
+  size_ += data.size();
+  return size_ < kBuffer ? leveldb::Status::OK() : Flush();
 }
 
 leveldb::Status SegmentFile::Flush() {
-  if (buffer_.size() == written_) return leveldb::Status::OK();
+  if (size_ == written_) return leveldb::Status::OK();
   unsynced_ = true;
   return Write(0, 0);
 }
 
 leveldb::Status SegmentFile::Write(size_t zeros, int flags) {
-  const size_t content = buffer_.size();
-  buffer_.resize((content + zeros + kPageBytes - 1) / kPageBytes * kPageBytes);
-  for (size_t done = 0; done < buffer_.size();) {
-    const iovec rest = {buffer_.data() + done, buffer_.size() - done};
+  const size_t padded = (size_ + zeros + kPageBytes - 1) / kPageBytes * kPageBytes;
+  std::fill_n(MakeRoom(padded), padded - size_, '\0');
+  for (size_t done = 0; done < padded;) {
+    const iovec rest = {buffer_.data() + done, padded - done};
     const ssize_t more = WriteAt(file_.number(), rest, static_cast<off_t>(begin_ + done), flags);
     if (more < 0 && errno == EINTR) continue;
     // A write of less than a page means that the disk is full.
     if (more >= 0 && more < static_cast<ssize_t>(kPageBytes)) errno = ENOSPC;
     if (more < static_cast<ssize_t>(kPageBytes)) {
-      buffer_.resize(written_);  // Drop the failed data, so that no later write includes it.
+      size_ = written_;  // Drop the failed data, so that no later write includes it.
       return Failed("write");
     }
     done += static_cast<size_t>(more) / kPageBytes * kPageBytes;
   }
-  length_ = std::max(length_, begin_ + buffer_.size());
-  written_ = content % kPageBytes;
-  const size_t whole = content - written_;
+  length_ = std::max(length_, begin_ + padded);
+  written_ = size_ % kPageBytes;
+  const size_t whole = size_ - written_;
   std::copy_n(buffer_.data() + whole, written_, buffer_.data());
-  buffer_.resize(written_);
+  size_ = written_;
   begin_ += whole;
   return leveldb::Status::OK();
 }
 
 leveldb::Status SegmentFile::Sync() {
-  const size_t added = buffer_.size() - written_;
-  const bool in_place = begin_ + buffer_.size() <= length_;
+  const size_t added = size_ - written_;
+  const bool in_place = begin_ + size_ <= length_;
   // RWF_DSYNC writes and syncs in one system call, and on some disks in one command.
   if (in_place && added > 0 && !unsynced_) return Write(0, RWF_DSYNC);
   const bool ahead = !in_place && added < kSmall;

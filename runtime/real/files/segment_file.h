@@ -45,12 +45,16 @@ class SegmentFile final : public leveldb::WritableFile {
 
   // Writes the buffer and `zeros` zero bytes, padded to a whole page. Passes `flags` to pwritev2().
   leveldb::Status Write(size_t zeros, int flags);
+  // Makes the buffer hold at least `bytes`, and returns the end of its content.
+  char* MakeRoom(size_t bytes);
   leveldb::Status Failed(const char* what) const;
 
   FileDescriptor file_;  // Invalid after Close().
   const std::string path_;
-  // The tail of the file's content, starting at a page boundary.
+  // The tail of the file's content, starting at a page boundary. Only the first `size_` bytes
+  // count: with this allocator, the vector itself would fill and copy one byte at a time.
   std::vector<char, boost::alignment::aligned_allocator<char, kPageBytes>> buffer_;
+  size_t size_ = 0;
   uint64_t begin_ = 0;    // Where in the file the buffer begins.
   size_t written_ = 0;    // Buffer bytes that are already in the file; less than a page.
   uint64_t length_ = 0;   // The file's length, including the zeros.
