@@ -43,8 +43,7 @@ absl::Status RangeSurvey::Step() {
 absl::Status RangeSurvey::Count(absl::string_view stored_key, absl::string_view sealed) {
   ASSIGN_OR_RETURN(const DataKeyParts parts, SplitDataKey(stored_key));
   ASSIGN_OR_RETURN(const StoredVersion version, UnsealVersion(stored_key, sealed));
-  ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
-  const uint64_t bytes = key.size() + version.row.size();
+  const uint64_t bytes = KeyBytesOfDataPrefix(parts.prefix) + version.row.size();
   if (version.kind == VersionKind::kPiece) {
     if (parts.timestamp == newest_) counts_.live_bytes += bytes;
   } else if (parts.prefix != prefix_) {
@@ -54,7 +53,10 @@ absl::Status RangeSurvey::Count(absl::string_view stored_key, absl::string_view 
       ++counts_.rows;
       counts_.live_bytes += bytes;
     }
-    if (counts_.total_bytes >= next_sample_) TakeSample(std::move(key));
+    if (counts_.total_bytes >= next_sample_) {
+      ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
+      TakeSample(std::move(key));
+    }
   }
   ++counts_.versions;
   counts_.total_bytes += bytes;

@@ -1,5 +1,6 @@
 #include "storage/store/stored_key.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/strings/match.h"
@@ -185,6 +186,13 @@ runtime::Timestamp TimestampOfDataKey(absl::string_view stored_key) {
   const uint64_t stored =
       ReadBigEndian64(stored_key.substr(stored_key.size() - kStoredTimestampBytes));
   return runtime::Timestamp(static_cast<int64_t>(~stored ^ (uint64_t{1} << 63)));
+}
+
+size_t KeyBytesOfDataPrefix(absl::string_view prefix) {
+  prefix.remove_suffix(IsPiecePrefix(prefix) ? kPieceSuffixBytes : 1);
+  prefix.remove_prefix(1);
+  // Each zero of the key has an extra byte, and the zero at the end is not the key's.
+  return prefix.size() - static_cast<size_t>(std::ranges::count(prefix, '\0'));
 }
 
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix) {

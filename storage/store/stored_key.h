@@ -77,6 +77,8 @@ bool IsDataKey(absl::string_view stored_key);
 runtime::Timestamp TimestampOfDataKey(absl::string_view stored_key);
 // The key whose versions or pieces begin with `prefix`.
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix);
+// The size of that key, without a copy. SplitDataKey() must have returned `prefix`.
+size_t KeyBytesOfDataPrefix(absl::string_view prefix);
 absl::StatusOr<GroupId> GroupOfStoredKey(absl::string_view stored_key);
 // The key of a group's state entry.
 absl::StatusOr<Key> KeyOfStateKey(absl::string_view stored_key);
