@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
@@ -51,6 +52,38 @@ double EstimateDistinct(double all, double sampled, double seen, double once) {
                                std::max(all, seen)));
 }
 
+// A row of the sample, with one of its values in the form of a key. Keys sort like their values,
+// and most comparisons need only `head`: the first bytes in which the column's keys can differ.
+struct KeyedRow {
+  uint64_t head = 0;
+  absl::string_view key;
+  uint32_t row = 0;
+};
+
+// The key of `rows[i]` ends at `ends[i]` in `text`. Rows with equal keys stay in ascending order.
+std::vector<KeyedRow> SortByKeys(absl::string_view text, const std::vector<size_t>& ends,
+                                 const std::vector<uint32_t>& rows) {
+  std::vector<KeyedRow> keyed(rows.size());
+  size_t shared = text.size();
+  for (size_t i = 0, begin = 0; i < rows.size(); begin = ends[i++]) {
+    const absl::string_view key = text.substr(begin, ends[i] - begin);
+    keyed[i] = {.key = key, .row = rows[i]};
+    shared =
+        static_cast<size_t>(std::ranges::mismatch(key, text.substr(0, shared)).in1 - key.begin());
+  }
+  for (KeyedRow& one : keyed) {
+    for (size_t i = shared; i < shared + sizeof(one.head); ++i)
+      one.head = one.head << 8 | (i < one.key.size() ? static_cast<uint8_t>(one.key[i]) : 0);
+  }
+  const auto before = [](const KeyedRow& a, const KeyedRow& b) {
+    if (a.head != b.head) return a.head < b.head;
+    const int order = a.key.compare(b.key);
+    return order != 0 ? order < 0 : a.row < b.row;
+  };
+  if (!std::ranges::is_sorted(keyed, before)) std::ranges::sort(keyed, before);
+  return keyed;
+}
+
 // Computes the statistics of one column.
 class ColumnSummary {
  public:
@@ -61,11 +94,7 @@ class ColumnSummary {
   ColumnStatistics Make(double rows, size_t list_length, std::vector<uint32_t>* ranks) && {
     const size_t present = Measure();
     if (!IsKeyType(result_.type)) return std::move(result_);
-    std::ranges::sort(sorted_, [this](uint32_t a, uint32_t b) {
-      const int order = Compare(result_.type, ValueAt(a), ValueAt(b));
-      return order != 0 ? order < 0 : a < b;
-    });
-    FindRuns(ranks);
+    SortIntoRuns(ranks);
     // Long values count as distinct.
     const size_t unseen = present - sorted_.size();
     const size_t once = unseen + std::ranges::count(runs_, size_t{1}, &Run::length);
@@ -105,10 +134,19 @@ class ColumnSummary {
     return present;
   }
 
-  void FindRuns(std::vector<uint32_t>* ranks) {
+  void SortIntoRuns(std::vector<uint32_t>* ranks) {
+    storage::KeyBuilder text;
+    std::vector<size_t> ends;
+    ends.reserve(sorted_.size());
+    for (const uint32_t row : sorted_) {
+      AppendToKey(result_.type, {}, ValueAt(row), &text);
+      ends.push_back(text.key().size());
+    }
+    const std::vector<KeyedRow> keyed = SortByKeys(text.key(), ends, sorted_);
     ranks->assign(sample_.size(), 0);
-    for (size_t i = 0; i < sorted_.size(); ++i) {
-      if (i == 0 || Compare(result_.type, ValueAt(sorted_[i - 1]), ValueAt(sorted_[i])) != 0)
+    for (size_t i = 0; i < keyed.size(); ++i) {
+      sorted_[i] = keyed[i].row;
+      if (i == 0 || keyed[i - 1].head != keyed[i].head || keyed[i - 1].key != keyed[i].key)
         runs_.push_back({.begin = i});
       ++runs_.back().length;
       (*ranks)[sorted_[i]] = static_cast<uint32_t>(runs_.size());

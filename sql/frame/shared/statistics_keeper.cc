@@ -22,6 +22,10 @@ constexpr Duration kCountEvery = std::chrono::seconds(4);
 constexpr int kCountRest = 100;
 constexpr Duration kGatherEvery = std::chrono::seconds(10);
 constexpr int kGatherRest = 50;
+// About how long gathering takes for each row.
+constexpr Duration kGatherPerRow = std::chrono::microseconds(2);
+// Statistics up to this age are taken to fit a table that has about their number of rows.
+constexpr Duration kStatisticsYouth = std::chrono::minutes(1);
 constexpr int kGatheringMax = 8;
 // How long statistics wait for the transaction that has created their table.
 constexpr Duration kUncommittedLife = std::chrono::minutes(10);
@@ -54,6 +58,16 @@ void StatisticsKeeper::Entry::Take(StatisticsPtr statistics) {
   facts.rows = statistics->rows;
   facts.statistics = std::move(statistics);
   use.changed_rows = 0;
+}
+
+void StatisticsKeeper::Entry::TakeLoaded(StatisticsPtr statistics, Duration age) {
+  const double rows = statistics->rows;
+  Take(std::move(statistics));
+  // The error of the count must not pass for a change of the table.
+  if (age < kStatisticsYouth && !DifferTwofold(count, rows)) count_before = count;
+  const Duration rest =
+      std::max<Duration>(kGatherEvery, kGatherRest * kGatherPerRow * std::llround(rows));
+  rests_until = std::max(rests_until, runtime::Now() + rest - std::max(age, Duration(0)));
 }
 
 StatisticsKeeper::StatisticsKeeper(RowCounter* counter, txn::Gateway* gateway,
@@ -175,6 +189,11 @@ Task<absl::Status> StatisticsKeeper::Review(std::vector<TableId> tables) {
   CO_RETURN_IF_ERROR(co_await Count(catalog, tables));
   // Without the stored statistics, the node gathers its own.
   if (lease.region == nullptr) (co_await Load(catalog, tables)).IgnoreError();
+  const auto gathered = [this](TableId id) {
+    const StatisticsPtr& known = entries_[id].facts.statistics;
+    return std::pair(known != nullptr ? known->gathered : runtime::Timestamp::Min(), id);
+  };
+  std::ranges::sort(tables, {}, gathered);
   for (const TableId id : tables) {
     Entry& entry = entries_[id];
     const Table& table = *catalog->FindTable(id);
@@ -185,8 +204,9 @@ Task<absl::Status> StatisticsKeeper::Review(std::vector<TableId> tables) {
     if ((misleading || !described) && (!rows || entry.count > 2 * *rows || *rows > 2 * entry.count))
       entry.facts.rows = entry.count;
     const bool rested = entry.rests_until <= runtime::Now();
+    const bool idle = gathering_ == 0 && rests_until_ <= runtime::Now();
     const bool due = misleading ? gathering_ < kGatheringMax && (rested || !entry.failed)
-                                : gathering_ == 0 && rested && entry.IsAging(table);
+                                : idle && rested && entry.IsAging(table);
     if (!due || entry.gathering || scope_.closed()) continue;
     entry.gathering = true;
     entry.use.rewritten = false;
@@ -225,8 +245,10 @@ Task<absl::Status> StatisticsKeeper::Load(const Catalog* catalog, std::vector<Ta
   for (auto& [table, statistics] : known) {
     Entry& entry = entries_[table];
     const StatisticsPtr& own = entry.facts.statistics;
-    if (statistics != nullptr && (own == nullptr || own->gathered < statistics->gathered))
-      entry.Take(std::move(statistics));
+    if (statistics == nullptr || (own != nullptr && own->gathered >= statistics->gathered))
+      continue;
+    const Duration age = catalogs_.world().clocks().Realtime() - statistics->gathered;
+    entry.TakeLoaded(std::move(statistics), age);
   }
   co_return absl::OkStatus();
 }
@@ -244,8 +266,9 @@ Task<void> StatisticsKeeper::Gather(std::shared_ptr<const Catalog> catalog, Tabl
     entry.Take(fresh[table]);
   }
   entry.failed = fresh.empty();
-  entry.rests_until =
-      runtime::Now() + std::max(kGatherEvery, kGatherRest * (runtime::Now() - began));
+  const Duration rest = kGatherRest * (runtime::Now() - began);
+  entry.rests_until = runtime::Now() + std::max(kGatherEvery, rest);
+  rests_until_ = std::max(rests_until_, runtime::Now() + rest);
   entry.gathering = false;
   --gathering_;
   // The table may have changed again meanwhile.

@@ -4,7 +4,8 @@
 // same time the keeper loads what other nodes have gathered. It gathers statistics itself for a
 // table of at least 1,000 rows that has none, or has doubled, halved or mostly changed. A table is
 // *settled* unless that is under way. After a tenth of the rows plus 500 have changed, the keeper
-// gathers them again, but rests for fifty times as long as that took.
+// gathers them again, the oldest first. It then rests for fifty times as long as that took, whatever
+// the number of tables. A table also rests after another node has gathered its statistics.
 //
 // Place:       one per node, on the loop of its primary Database. Other loops call it through
 //              RunOn(). The constructor's arguments must outlive it.
@@ -93,6 +94,8 @@ class StatisticsKeeper {
     bool IsMisleading(const Table& table) const;
     bool IsAging(const Table& table) const;
     void Take(StatisticsPtr statistics);
+    // Takes statistics that were gathered elsewhere, `age` ago.
+    void TakeLoaded(StatisticsPtr statistics, runtime::Duration age);
   };
 
   runtime::Task<void> Work();
@@ -112,6 +115,8 @@ class StatisticsKeeper {
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   std::map<TableId, Entry> entries_;
   int gathering_ = 0;
+  // No statistics that have only aged are gathered before this time.
+  runtime::MonotonicTime rests_until_ = runtime::MonotonicTime::Min();
   runtime::MonotonicTime sweep_at_ = runtime::MonotonicTime::Min();
   runtime::Event reported_;
   runtime::Event published_;

@@ -32,7 +32,7 @@ class ScanningCounter final : public RowCounter {
     for (std::optional<txn::KeyRange> rest : ranges) {
       for (counts.push_back(0); rest;) {
         CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await reads->Scan({.range = *rest}));
-        counts.back() += page.rows.size();
+        counts.back() += page.rows.size() * percent / 100;
         rest = std::move(page.rest);
       }
     }
@@ -40,6 +40,7 @@ class ScanningCounter final : public RowCounter {
   }
 
   SqlCluster* cluster = nullptr;
+  uint64_t percent = 100;  // Any other value makes the counts wrong, as estimates are.
 };
 
 class StatisticsTest : public testing::Test {
@@ -230,6 +231,21 @@ TEST_F(StatisticsTest, AreSharedAndRefreshThemselves) {
   EXPECT_EQ(Run(kinds, "far"), "0.0625|2|{y,x}|{0.75,0.1875}");
   Run("ALTER TABLE t ALTER kind TYPE int USING length(kind)");
   EXPECT_THAT(Run(kinds, "far"), testing::Not(testing::HasSubstr("y")));
+}
+
+TEST_F(StatisticsTest, AnInexactCountMakesNoOtherNodeGatherThemAgain) {
+  using namespace std::chrono_literals;
+  counter_.percent = 170;
+  LoadNumbers();
+  cluster_.cluster().RunFor(1s);
+  // This changes too few rows for new statistics, but would show in them.
+  Run("UPDATE t SET kind = 'y' WHERE id <= 100");
+  cluster_.client("far", 2);
+  for (int i = 0; i < 4; ++i) {
+    Run("SELECT FROM t WHERE id = 1", "far");
+    cluster_.cluster().RunFor(5s);
+  }
+  EXPECT_EQ(Run("SELECT most_common_vals FROM pg_stats WHERE attname = 'kind'", "far"), "{x}");
 }
 
 TEST_F(StatisticsTest, AnalyzeSeesOwnWritesAndWaitsForNobody) {
