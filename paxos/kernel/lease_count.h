@@ -3,8 +3,8 @@
 #ifndef PAXOS_KERNEL_LEASE_COUNT_H_
 #define PAXOS_KERNEL_LEASE_COUNT_H_
 
-#include <map>
 #include <memory>
+#include <vector>
 
 #include "paxos/kernel/configuration.h"
 #include "paxos/kernel/moment.h"
@@ -40,14 +40,21 @@ class LeaseCount {
     // Until when the vote counts.
     runtime::Timestamp End() const;
 
+    ReplicaId voter = {};
     runtime::Timestamp firm = runtime::Timestamp::Min();     // The expiry that needs no support.
     runtime::Timestamp resting = runtime::Timestamp::Min();  // The one that rests on `support`.
-    std::shared_ptr<const runtime::Timestamp> support;
+    std::shared_ptr<const runtime::Timestamp> support = {};
     // The latest expiry that the voter has saved. Max() until the first unsaved renewal.
     runtime::Timestamp saved = runtime::Timestamp::Max();
   };
 
-  std::map<ReplicaId, Counted> votes_;
+  // Adds the vote if it is new.
+  Counted& VoteOf(ReplicaId voter);
+  // Returns when the votes stop forming a majority, if each lasts until `expiry(vote)`.
+  template <typename Expiry>
+  runtime::Timestamp EndBy(const Configuration& configuration, Expiry expiry) const;
+
+  std::vector<Counted> votes_;  // Sorted by voter.
 };
 
 }  // namespace paxos
