@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "txn/shard/shard_records.h"
+#include "txn/shard/wire.h"
 
 namespace txn {
 namespace {
@@ -60,6 +61,27 @@ TEST(Commands, SurviveARoundTrip) {
     const absl::StatusOr<ShardCommand> again = DecodeCommand(EncodeCommand(command));
     ASSERT_TRUE(again.ok()) << again.status();
     EXPECT_TRUE(*again == command) << "kind " << command.index();
+  }
+}
+
+// Earlier releases read and write these entries with the generated code.
+TEST(Commands, ACommitHasTheBytesOfItsMessage) {
+  for (const size_t size : {0, 1, 120, 123, 127, 128, 16'383, 16'384}) {
+    const Commit commit{.id = kCommandId,
+                        .writes = {{"a", std::string(size, 'v')}, {Key(size + 1, 'k'), {}}},
+                        .generation = 7,
+                        .follows = {kCommandId}};
+    wire::proto::Commit message;
+    wire::Encode(commit.id, message.mutable_id());
+    wire::Encode(commit.writes, message.mutable_writes());
+    message.set_valid_through(commit.valid_through.nanoseconds());
+    message.set_generation(commit.generation);
+    wire::Encode(commit.follows, message.mutable_follows());
+    const std::string bytes = EncodeCommand(commit);
+    EXPECT_EQ(bytes.substr(2), message.SerializeAsString()) << size;
+    EXPECT_TRUE(DecodeCommand(bytes + "\x78\x01").value() == ShardCommand(commit)) << size;
+    // This is a write whose key lacks its only byte.
+    EXPECT_TRUE(absl::IsDataLoss(DecodeCommand(bytes + "\x12\x02\x0a\x01").status())) << size;
   }
 }
 

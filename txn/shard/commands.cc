@@ -64,24 +64,28 @@ Timestamp TakeTime(absl::string_view* message) {
 
 std::string Encode(const Commit& commit) {
   CHECK(wire::InOrder(commit.writes));
+  proto::Commit head;
+  wire::Encode(commit.id, head.mutable_id());
+  std::string bytes = Finish(Tag::kCommit, head);
   proto::Commit out;
-  wire::Encode(commit.id, out.mutable_id());
-  wire::Encode(commit.writes, out.mutable_writes());
-  // No leader restores the locks of this entry.
-  for (proto::Write& write : *out.mutable_writes()) write.clear_columns();
   out.set_valid_through(commit.valid_through.nanoseconds());
   out.set_generation(commit.generation);
   wire::Encode(commit.follows, out.mutable_follows());
-  return Finish(Tag::kCommit, out);
+  bytes.reserve(bytes.size() + wire::SizeOfWritesOfCommit(commit.writes) + out.ByteSizeLong());
+  wire::AppendWritesOfCommit(commit.writes, &bytes);
+  CHECK(out.AppendToString(&bytes));
+  return bytes;
 }
 
-absl::StatusOr<ShardCommand> Decode(proto::Commit* in) {
-  Commit commit{.id = wire::Decode(in->id()),
-                .valid_through = Timestamp(in->valid_through()),
-                .generation = in->generation(),
-                .follows = wire::Decode(in->follows())};
-  ASSIGN_OR_RETURN(commit.writes, wire::Decode(in->mutable_writes()));
-  return commit;
+absl::StatusOr<ShardCommand> ParseCommit(absl::string_view bytes) {
+  std::string rest;
+  ASSIGN_OR_RETURN(std::vector<Write> writes, wire::TakeWritesOfCommit(bytes, &rest));
+  ASSIGN_OR_RETURN(const proto::Commit in, wire::Parse<proto::Commit>(rest));
+  return Commit{.id = wire::Decode(in.id()),
+                .writes = std::move(writes),
+                .valid_through = Timestamp(in.valid_through()),
+                .generation = in.generation(),
+                .follows = wire::Decode(in.follows())};
 }
 
 std::string Encode(const Prepare& prepare) {
@@ -347,7 +351,7 @@ absl::StatusOr<ShardCommand> DecodeCommand(absl::string_view bytes) {
   const absl::string_view message = bytes.substr(kHeadBytes);
   switch (static_cast<Tag>(bytes[1])) {
     case Tag::kCommit:
-      return ParseAndDecode<proto::Commit>(message);
+      return ParseCommit(message);
     case Tag::kPrepare:
       return ParseAndDecode<proto::Prepare>(message);
     case Tag::kDecide:

@@ -6,8 +6,62 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "storage/coding.h"
 
 namespace txn::wire {
+namespace {
+
+// A field of a protocol buffer starts with a tag: its number, and three bits for its encoding.
+constexpr uint64_t kVarintField = 0;
+constexpr uint64_t kFixed64Field = 1;
+constexpr uint64_t kBytesField = 2;
+constexpr uint64_t kFixed32Field = 5;
+constexpr char kWritesTag = proto::Commit::kWritesFieldNumber << 3 | kBytesField;
+constexpr char kKeyTag = proto::Write::kKeyFieldNumber << 3 | kBytesField;
+constexpr char kValueTag = proto::Write::kValueFieldNumber << 3 | kBytesField;
+
+size_t SizeOfBytesField(size_t bytes) {
+  size_t size = 2 + bytes;
+  for (; bytes >= 0x80; bytes >>= 7) ++size;
+  return size;
+}
+
+size_t SizeOfWrite(const Write& write) {
+  const size_t key = SizeOfBytesField(write.key.size());
+  return write.value ? key + SizeOfBytesField(write.value->size()) : key;
+}
+
+// Calls `visit(tag, content, field)` for each field. Only a field of bytes has a `content`. Returns
+// false if the message is malformed.
+template <typename Visit>
+bool ForEachField(absl::string_view message, Visit visit) {
+  for (storage::Decoder in(message); !in.at_end();) {
+    const absl::string_view from = in.rest();
+    const uint64_t tag = in.TakeVarint();
+    absl::string_view content;
+    switch (tag & 7) {
+      case kVarintField:
+        in.TakeVarint();
+        break;
+      case kFixed64Field:
+        in.TakeFixed64();
+        break;
+      case kBytesField:
+        content = in.TakeBytes();
+        break;
+      case kFixed32Field:
+        in.TakeFixed32();
+        break;
+      default:
+        return false;
+    }
+    if (in.failed() || tag >> 3 == 0) return false;
+    visit(tag, content, from.substr(0, from.size() - in.rest().size()));
+  }
+  return true;
+}
+
+}  // namespace
 
 bool InOrder(const std::vector<Write>& writes) {
   return std::adjacent_find(writes.begin(), writes.end(), [](const Write& a, const Write& b) {
@@ -118,6 +172,51 @@ absl::StatusOr<std::vector<Write>> Decode(Writes* in) {
     if (one.has_value()) write.value = std::move(*one.mutable_value());
     if (one.columns() != 0) write.columns = one.columns();
   }
+  if (!InOrder(writes)) return Bad("writes out of order");
+  return writes;
+}
+
+size_t SizeOfWritesOfCommit(const std::vector<Write>& writes) {
+  size_t size = 0;
+  for (const Write& write : writes) size += SizeOfBytesField(SizeOfWrite(write));
+  return size;
+}
+
+void AppendWritesOfCommit(const std::vector<Write>& writes, std::string* message) {
+  for (const Write& write : writes) {
+    message->push_back(kWritesTag);
+    storage::AppendVarint(SizeOfWrite(write), message);
+    message->push_back(kKeyTag);
+    storage::AppendBytes(write.key, message);
+    if (!write.value) continue;
+    message->push_back(kValueTag);
+    storage::AppendBytes(*write.value, message);
+  }
+}
+
+absl::StatusOr<std::vector<Write>> TakeWritesOfCommit(absl::string_view message,
+                                                      std::string* rest) {
+  size_t count = 0;
+  bool readable =
+      ForEachField(message, [&](uint64_t tag, absl::string_view, absl::string_view field) {
+        if (tag == kWritesTag) {
+          ++count;
+        } else {
+          rest->append(field.data(), field.size());
+        }
+      });
+  std::vector<Write> writes;
+  writes.reserve(count);
+  const auto take_part = [&writes](uint64_t tag, absl::string_view content, absl::string_view) {
+    if (tag == kKeyTag) writes.back().key.assign(content.data(), content.size());
+    if (tag == kValueTag) writes.back().value.emplace(content.data(), content.size());
+  };
+  ForEachField(message, [&](uint64_t tag, absl::string_view content, absl::string_view) {
+    if (tag != kWritesTag) return;
+    writes.emplace_back();
+    readable = readable && ForEachField(content, take_part);
+  });
+  if (!readable) return Bad("not a message");
   if (!InOrder(writes)) return Bad("writes out of order");
   return writes;
 }

@@ -5,6 +5,7 @@
 #define TXN_SHARD_WIRE_H_
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -58,6 +59,11 @@ absl::StatusOr<std::vector<GroupId>> Decode(const Groups& in);
 void Encode(const std::vector<Write>& writes, Writes* out);
 // Moves the keys and values out of `in`.
 absl::StatusOr<std::vector<Write>> Decode(Writes* in);
+// These handle the `writes` of a serialized proto::Commit, without an object for each. The columns
+// are left out, because no leader restores the locks of that entry. The other fields go to `rest`.
+size_t SizeOfWritesOfCommit(const std::vector<Write>& writes);
+void AppendWritesOfCommit(const std::vector<Write>& writes, std::string* message);
+absl::StatusOr<std::vector<Write>> TakeWritesOfCommit(absl::string_view message, std::string* rest);
 void Encode(const Prepare& prepare, proto::Prepare* out);
 absl::StatusOr<Prepare> Decode(proto::Prepare* in);
 
