@@ -241,6 +241,17 @@ void Group::WatchLead() {
   }
 }
 
+// --- Held proposals ---
+
+void Group::HoldLast() {
+  home_.world().experiments().Probe("paxos.proposal_held");
+  replica_.HoldLast(In(Duration(0)));
+}
+
+void Group::SendHeld() {
+  if (!ended_ && replica_.SendHeld()) Changed();
+}
+
 // --- Lagging (PX-LAG) ---
 
 bool Group::MayLag() const {

@@ -119,6 +119,12 @@ class Group final : private Applier::Listener {
                                                   ProposalTimes* times = nullptr,
                                                   std::function<void(Proposed)> assigned = nullptr);
 
+  // Lets the last proposal wait up to `tell_after` for the next one, so that both share a message
+  // and a sync. Call it from `assigned`.
+  void HoldLast();
+  // Ends that wait, because a caller needs the entry to be applied.
+  void SendHeld();
+
   // Returns RESOURCE_EXHAUSTED if every majority includes a disk without that room (PX-DISK-FULL).
   // Call it before proposing writes. Commands that finish earlier work are proposed regardless.
   absl::Status CheckSpace(storage::Room needed = storage::Room::kAll) const;
@@ -318,6 +324,7 @@ class Group final : private Applier::Listener {
   uint64_t begun_snapshot() const { return begun_snapshot_; }
   // Waits until the group's state changes, or at most until `until`.
   Signal::Awaiter WaitForChange(MonotonicTime until) {
+    SendHeld();
     applier_.Hurry();
     return changed_.Wait(until);
   }

@@ -62,6 +62,9 @@ class Leadership {
   std::vector<Entry> unsent;
   Slot unsent_from;
   size_t unsent_bytes = 0;
+  // This many of them may wait for another proposal, until `held_until`.
+  size_t held = 0;
+  MonotonicTime held_until = MonotonicTime::Min();
   SecondWave second_wave;
   // A proposed configuration. No proposal may follow it until it is chosen (alpha = 1).
   struct Reconfiguring {

@@ -36,7 +36,7 @@ struct ReplicaOptions {
   Duration renew_every = std::chrono::milliseconds(1000);
   // How long to wait for a reply before resending a message, if the peers are near.
   Duration retransmit_after = std::chrono::milliseconds(100);
-  // How long news of chosen slots waits to piggyback on a proposal before it is sent alone.
+  // How long news of chosen slots, or a held proposal, waits for a proposal to travel with.
   Duration tell_after = std::chrono::milliseconds(2);
   // The period at which entries and news go to members that may lag (PX-LAG).
   Duration lag_period = std::chrono::milliseconds(16);

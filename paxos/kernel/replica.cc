@@ -89,7 +89,7 @@ void Replica::Saved(SaveId id, const Moment& moment) {
 }
 
 Ready Replica::TakeReady(const Moment& moment) {
-  if (leadership_) SendUnsent(moment);
+  if (leadership_ && !KeepHolding(moment)) SendUnsent(moment);
   DeliverOwn(moment);
   Ready ready;
   ready.messages = outbox_.TakeMessages();

@@ -177,6 +177,10 @@ class Replica {
   // promised. FAILED_PRECONDITION: not the leader. RESOURCE_EXHAUSTED: too many slots are open.
   // UNAVAILABLE: the timestamp would not be inside the lease, or the lead is being handed over.
   absl::StatusOr<Proposed> Propose(std::string command, Timestamp at_least, const Moment& moment);
+  // Lets the command that was just proposed stay unsent until another follows, `tell_after` has
+  // passed, or SendHeld() is called. That returns whether a proposal was held.
+  void HoldLast(MonotonicTime now);
+  bool SendHeld();
   // Promises that nothing at or below `timestamp` will be assigned any more (s_max).
   absl::Status Pin(Timestamp timestamp, const Moment& moment);
   // The same, and tells all members at once. They do not reply.
@@ -302,6 +306,8 @@ class Replica {
   bool HasLogDurably(const Configuration& configuration, const Moment& moment) const;
 
   // --- When the members get entries and news (replica_waves.cc) ---
+  // Whether all unsent proposals may still wait. If so, sets the timer.
+  bool KeepHolding(const Moment& moment);
   // Sends `accept`, of size `bytes`, to the first wave, and queues it for the second.
   void SendInWaves(const Accept& accept, size_t bytes, const Moment& moment);
   void SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment);

@@ -8,6 +8,25 @@
 
 namespace paxos {
 
+void Replica::HoldLast(MonotonicTime now) {
+  if (leadership_->held++ == 0) leadership_->held_until = now + options_.tell_after;
+}
+
+bool Replica::SendHeld() { return leadership_ && std::exchange(leadership_->held, 0) > 0; }
+
+bool Replica::KeepHolding(const Moment& moment) {
+  Leadership& leader = *leadership_;
+  if (leader.held == 0) return false;
+  const bool holds = leader.held == leader.unsent.size() && role_ == Role::kLeading &&
+                     moment.monotonic < leader.held_until;
+  if (holds) {
+    WakeBy(leader.held_until);
+  } else {
+    leader.held = 0;
+  }
+  return holds;
+}
+
 void Replica::SendProposals(ReplicaId to, const Accept& accept, Peer* peer, const Moment& moment) {
   peer->answers.Asked(Slot(accept.first.value() + accept.entries.size() - 1), moment.monotonic);
   // A silent peer gets only heartbeats, and nothing is queued for it. It fetches the missed entries
@@ -100,7 +119,8 @@ bool Replica::SecondWaveMayLag() const {
 
 MonotonicTime Replica::FirstWaveLateAt() const {
   const Leadership& leader = *leadership_;
-  if (leader.second_wave.entries.empty() || Drained()) return MonotonicTime::Max();
+  const bool in_flight = leader.unsent_from > Next(chosen_through());
+  if (leader.second_wave.entries.empty() || !in_flight) return MonotonicTime::Max();
   Duration usual{};
   for (const auto& [replica, peer] : leader.peers) {
     if (peer.first_wave) usual = std::max(usual, peer.answers.usual());

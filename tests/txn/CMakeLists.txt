@@ -6,6 +6,7 @@ add_isochron_test(
     gateway_faults_test.cc
     gateway_walk_test.cc
     hot_row_test.cc
+    commit_rounds_test.cc
     lagging_reads_test.cc
     leader_locks_test.cc
     outcome_records_test.cc

@@ -340,6 +340,22 @@ TEST(LocalLeaderTest, ATransactionWithoutWritesMakesNoCallAndUsesNoHelper) {
   EXPECT_EQ(cluster->program(leader)->client_work().jobs, 0);
 }
 
+TEST(LocalLeaderTest, ACommitMakesNoCall) {
+  ShardCallCounter calls;
+  SpreadCluster cluster(1);
+  const int leader = cluster->AwaitLeader(1);
+  cluster->universe().SetTrace(&calls);
+  for (const int node : {leader, 4}) {
+    cluster.Fill(node);
+    cluster->RunFor(1s);
+    calls.lines = 0;
+    Transaction* const writer = cluster.Begin(node);
+    ASSERT_TRUE(writer->Put("a", "1").ok());
+    EXPECT_EQ(cluster.Await(node, writer->Commit()).status(), absl::OkStatus());
+    EXPECT_EQ(calls.lines == 0, node == leader);
+  }
+}
+
 TEST(LocalLeaderTest, RequestsFollowALeaderThatLeaves) {
   SpreadCluster cluster(1);
   const int node = cluster->AwaitLeader(1);

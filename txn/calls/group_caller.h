@@ -72,6 +72,12 @@ class GroupCaller {
   runtime::Task<absl::StatusOr<Reply>> CallPatiently(runtime::Method<Request, Reply> method,
                                                      storage::GroupId group, Request request,
                                                      MonotonicTime deadline);
+  // Like Call(), but `send(node, wait_max, timeout)` returns the task of each try.
+  template <typename Reply, typename Send>
+  runtime::Task<absl::StatusOr<Reply>> CallWith(storage::GroupId group, Send send,
+                                                MonotonicTime deadline, Repeat repeat) {
+    return Try<Reply>(group, std::move(send), deadline, repeat, AttemptMax());
+  }
 
   // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
@@ -103,10 +109,12 @@ class GroupCaller {
     absl::Status last = {};
   };
 
-  // Sends the request until it is answered. Each try lasts at most `attempt_max`.
+  // Returns the `send` of a request that always travels as a message.
   template <typename Request, typename Reply>
-  runtime::Task<absl::StatusOr<Reply>> Try(runtime::Method<Request, Reply> method,
-                                           storage::GroupId group, Request request,
+  auto SenderOf(runtime::Method<Request, Reply> method, storage::GroupId group, Request request);
+  // Sends the request until it is answered. Each try lasts at most `attempt_max`.
+  template <typename Reply, typename Send>
+  runtime::Task<absl::StatusOr<Reply>> Try(storage::GroupId group, Send send,
                                            MonotonicTime deadline, Repeat repeat,
                                            runtime::Duration attempt_max);
   runtime::Task<Next> Judge(storage::GroupId group, runtime::NodeId asked, absl::Status error,
@@ -129,31 +137,33 @@ class GroupCaller {
   LeaderWatch watch_;
 };
 
-namespace internal {
-
-// Sets `wait_max` from the time left for the whole call. A try that times out earlier is retried
-// and keeps its place in the lock queue, which is ordered by age (TX-LOCKS).
-template <typename Request>
-void LimitWait(Request* request, runtime::Duration left) {
-  if constexpr (requires { request->set_wait_max(int64_t{}); }) {
-    request->set_wait_max((left - left / 16).count());
-  }
+template <typename Request, typename Reply>
+auto GroupCaller::SenderOf(runtime::Method<Request, Reply> method, storage::GroupId group,
+                           Request request) {
+  request.set_group(group.value());
+  return [this, method, request = std::move(request)](runtime::NodeId node,
+                                                      [[maybe_unused]] runtime::Duration wait_max,
+                                                      runtime::Duration timeout) mutable {
+    if constexpr (requires { request.set_wait_max(int64_t{}); }) {
+      request.set_wait_max(wait_max.count());
+    }
+    return CallNode(&world_.network(), method, node, request, timeout);
+  };
 }
-
-}  // namespace internal
 
 template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> GroupCaller::Call(runtime::Method<Request, Reply> method,
                                                        storage::GroupId group, Request request,
                                                        MonotonicTime deadline, Repeat repeat) {
-  return Try(method, group, std::move(request), deadline, repeat, AttemptMax());
+  return CallWith<Reply>(group, SenderOf(method, group, std::move(request)), deadline, repeat);
 }
 
 template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatiently(
     runtime::Method<Request, Reply> method, storage::GroupId group, Request request,
     MonotonicTime deadline) {
-  auto first = Try(method, group, request, deadline, Repeat::kSafe, runtime::Duration::max());
+  auto first = Try<Reply>(group, SenderOf(method, group, request), deadline, Repeat::kSafe,
+                          runtime::Duration::max());
   auto second = [this, method, group, request = std::move(request), deadline]() mutable {
     if (const std::optional<runtime::NodeId> silent = LeaderOf(group)) PassBy(group, *silent);
     return Call(method, group, std::move(request), deadline);
@@ -161,12 +171,10 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatiently(
   return WithSecondTry(std::move(first), AttemptMax(), std::move(second));
 }
 
-template <typename Request, typename Reply>
-runtime::Task<absl::StatusOr<Reply>> GroupCaller::Try(runtime::Method<Request, Reply> method,
-                                                      storage::GroupId group, Request request,
+template <typename Reply, typename Send>
+runtime::Task<absl::StatusOr<Reply>> GroupCaller::Try(storage::GroupId group, Send send,
                                                       MonotonicTime deadline, Repeat repeat,
                                                       runtime::Duration attempt_max) {
-  request.set_group(group.value());
   Tries tries{.backoff = {options_.backoff_min, options_.backoff_max}};
   while (true) {
     const runtime::Duration left = deadline - runtime::Executor::Current().Now();
@@ -176,10 +184,10 @@ runtime::Task<absl::StatusOr<Reply>> GroupCaller::Try(runtime::Method<Request, R
       CO_RETURN_IF_ERROR(co_await Locate(group, left));
       continue;
     }
-    internal::LimitWait(&request, left);
+    // The lock wait may take the time of the whole call. A try that times out earlier is retried
+    // and keeps its place in the lock queue, which is ordered by age (TX-LOCKS).
     absl::StatusOr<Reply> reply = co_await watch_.Run(
-        group, *node,
-        CallNode(&world_.network(), method, *node, request, std::min(left, attempt_max)));
+        group, *node, send(*node, left - left / 16, std::min(left, attempt_max)));
     if (reply.ok()) {
       Follow(group, *node);
       co_return reply;

@@ -94,6 +94,31 @@ void GatewayCore::Recycle(LockedRead read) {
   spare_request_ = {.locks = std::move(read.locks), .wanted = {.get = std::move(read.wanted.get)}};
 }
 
+Task<absl::StatusOr<proto::CommitReply>> GatewayCore::Commit(CommitCall* call,
+                                                             MonotonicTime deadline) {
+  const auto send = [this, call](NodeId node, Duration wait_max, Duration timeout) {
+    call->wait_max = wait_max;
+    if (local_ != nullptr && node == world_.node()) {
+      return runtime::WithTimeout(timeout, local_->Commit(*call));
+    }
+    return CallNode(&world_.network(), kCommit, node, wire::Encode(*call), timeout);
+  };
+  return caller_.CallWith<proto::CommitReply>(call->group, send, deadline,
+                                              GroupCaller::Repeat::kOnce);
+}
+
+Task<absl::StatusOr<proto::PrepareReply>> GatewayCore::Prepare(const PrepareCall* call,
+                                                               MonotonicTime deadline) {
+  const auto send = [this, call](NodeId node, Duration, Duration timeout) {
+    if (local_ != nullptr && node == world_.node()) {
+      return runtime::WithTimeout(timeout, local_->Prepare(*call));
+    }
+    return CallNode(&world_.network(), kPrepare, node, wire::Encode(*call), timeout);
+  };
+  return caller_.CallWith<proto::PrepareReply>(call->group, send, deadline,
+                                               GroupCaller::Repeat::kSafe);
+}
+
 Task<absl::StatusOr<Outcome>> GatewayCore::Conclude(TransactionId id, GroupId coordinator,
                                                     std::string give_up,
                                                     std::vector<GroupId> participants,

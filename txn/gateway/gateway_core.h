@@ -27,6 +27,7 @@
 #include "txn/gateway/open_snapshots.h"
 #include "txn/gateway/replica_caller.h"
 #include "txn/kernel/shard_uses.h"
+#include "txn/leader/commit_calls.h"
 #include "txn/leader/locked_read.h"
 
 namespace txn {
@@ -75,6 +76,12 @@ class GatewayCore {
   // Returns an empty request, with the memory of the last small one that was recycled.
   LockedRead NewRequest() { return std::exchange(spare_request_, {}); }
   void Recycle(LockedRead read);
+  // Like GroupCaller::Call(), but a leader on this node needs no message. A commit is sent once
+  // (TX-ONCE). `call` must outlive the task.
+  runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(CommitCall* call,
+                                                                   MonotonicTime deadline);
+  runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(const PrepareCall* call,
+                                                                     MonotonicTime deadline);
   // Like Gateway: Conclude(), but errors are refusals. A non-empty `give_up` asks to abort a commit
   //              in progress, with that reason. `participants` may be prepared, and are notified of
   //              an abort.

@@ -323,13 +323,13 @@ class ReadWrite final : public Transaction {
   template <typename T>
   runtime::Task<T> ShieldedIfPatient(runtime::Task<T> task) const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitReads(MonotonicTime deadline);
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInOneGroup(const Plan* plan,
+  // These two move the writes out of the plan.
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInOneGroup(Plan* plan,
                                                                      MonotonicTime deadline);
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInGroups(const Plan* plan,
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitInGroups(Plan* plan,
                                                                    MonotonicTime deadline);
   // Sends the commit request once, and determines the outcome (TX-ONCE).
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> Decide(storage::GroupId coordinator,
-                                                           isochron::txn::CommitRequest request,
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> Decide(CommitCall* call,
                                                            MonotonicTime deadline);
   absl::StatusOr<Plan> MakePlan() const;
   // Returns the locks that `writes` need and that the transaction does not yet hold.
@@ -339,9 +339,8 @@ class ReadWrite final : public Transaction {
   // Whether the commit is a single request to a single group.
   bool IsLocal(const Plan& plan) const;
   storage::GroupId ChooseCoordinator(const Plan& plan) const;
-  isochron::txn::PrepareRequest PrepareFor(storage::GroupId group, const Plan& plan);
-  runtime::Task<void> SendPrepare(storage::GroupId group, isochron::txn::PrepareRequest request,
-                                  MonotonicTime deadline);
+  PrepareCall PrepareFor(storage::GroupId group, Plan* plan);
+  runtime::Task<void> SendPrepare(PrepareCall call, MonotonicTime deadline);
   // Returns the id, age and ballot for a request to the group.
   Attempt AttemptIn(storage::GroupId group) const;
 

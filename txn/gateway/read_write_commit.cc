@@ -271,48 +271,42 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
 
 // --- With writes ---
 
-Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(const Plan* plan,
-                                                            MonotonicTime deadline) {
-  const auto& [group, writes] = *plan->begin();
+Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(Plan* plan, MonotonicTime deadline) {
+  auto& [group, writes] = *plan->begin();
   ledger_.At(group);
-  proto::CommitRequest request;
-  wire::Sign(AttemptIn(group), &request);
-  wire::Encode(writes, request.mutable_writes());
-  std::vector<Lock> locks = MissingLocks(group, writes);
+  CommitCall call{.group = group, .attempt = AttemptIn(group), .writes = std::move(writes)};
+  call.locks = MissingLocks(group, call.writes);
   for (const Duty& duty : reads_.Duties(Ground::kNone, kForGood)) {
-    locks.insert(locks.end(), duty.locks.begin(), duty.locks.end());
-    wire::Encode(duty.locks, request.mutable_watched());
-    request.set_unchanged_since(duty.since.nanoseconds());
+    call.locks.insert(call.locks.end(), duty.locks.begin(), duty.locks.end());
+    call.watched.insert(call.watched.end(), duty.locks.begin(), duty.locks.end());
+    call.unchanged_since = duty.since;
   }
-  wire::Encode(locks, request.mutable_locks());
-  if (request.locks_size() > 0) {
-    wire::Encode(TermsFor(group, /*first_try=*/false), request.mutable_terms());
-    if (patient()) request.mutable_terms()->set_try_max(kCommitTryMax.count());
+  if (!call.locks.empty()) {
+    call.attempt.terms = TermsFor(group, /*first_try=*/false);
+    if (patient()) call.attempt.terms.try_max = kCommitTryMax;
   }
-  co_return co_await Decide(group, std::move(request), deadline);
+  co_return co_await Decide(&call, deadline);
 }
 
-Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(const Plan* plan,
-                                                          MonotonicTime deadline) {
+Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(Plan* plan, MonotonicTime deadline) {
   const GroupId coordinator = ChooseCoordinator(*plan);
   coordinator_ = coordinator;
-  proto::CommitRequest commit;
-  wire::Sign(AttemptIn(coordinator), &commit);
-  wire::Encode(plan->at(coordinator), commit.mutable_writes());
-  if (staged_.contains(coordinator)) *commit.mutable_staged() = StagedIn(coordinator);
+  CommitCall commit{.group = coordinator,
+                    .attempt = AttemptIn(coordinator),
+                    .writes = std::move(plan->at(coordinator))};
+  if (staged_.contains(coordinator)) commit.staged = StagedIn(coordinator);
   for (const auto& [group, writes] : *plan) {
     if (group == coordinator) continue;
     participants_.push_back(group);
-    commit.add_writers(group.value());
+    commit.writers.push_back(group);
   }
   runtime::TaskScope prepares(runtime::Executor::Current(), co_await runtime::CurrentCancelScope());
   for (const auto& [group, known] : ledger_.groups()) {
     if (group == coordinator || !known.ballot) continue;
-    if (!plan->contains(group)) commit.add_readers(group.value());
-    prepares.Spawn(SendPrepare(group, PrepareFor(group, *plan), deadline));
+    if (!plan->contains(group)) commit.readers.push_back(group);
+    prepares.Spawn(SendPrepare(PrepareFor(group, plan), deadline));
   }
-  const absl::StatusOr<Timestamp> decided =
-      co_await Decide(coordinator, std::move(commit), deadline);
+  const absl::StatusOr<Timestamp> decided = co_await Decide(&commit, deadline);
   co_await prepares.Close();
   co_return decided;
 }
@@ -325,27 +319,24 @@ GroupId ReadWrite::ChooseCoordinator(const Plan& plan) const {
   return plan.begin()->first;
 }
 
-proto::PrepareRequest ReadWrite::PrepareFor(GroupId group, const Plan& plan) {
-  proto::PrepareRequest request;
-  wire::Sign(AttemptIn(group), &request);
-  request.set_coordinator(coordinator_->value());
+PrepareCall ReadWrite::PrepareFor(GroupId group, Plan* plan) {
+  PrepareCall call{.group = group, .attempt = AttemptIn(group), .coordinator = *coordinator_};
   const std::optional<runtime::NodeId> node = core_.caller().LeaderOf(*coordinator_);
-  request.set_coordinator_node(node.value_or(runtime::NodeId()).value());
+  call.coordinator_node = node.value_or(runtime::NodeId());
   // A participant beside the coordinator reports to it, and need not wake the gateway's loop.
-  request.set_report_here(node == core_.world().node() && !core_.caller().LeadsHere(group));
-  const auto writes = plan.find(group);
-  if (writes != plan.end()) wire::Encode(writes->second, request.mutable_writes());
-  if (staged_.contains(group)) *request.mutable_staged() = StagedIn(group);
-  return request;
+  call.report_here = node == core_.world().node() && !core_.caller().LeadsHere(group);
+  const auto writes = plan->find(group);
+  if (writes != plan->end()) call.writes = std::move(writes->second);
+  if (staged_.contains(group)) call.staged = StagedIn(group);
+  return call;
 }
 
-Task<void> ReadWrite::SendPrepare(GroupId group, proto::PrepareRequest request,
-                                  MonotonicTime deadline) {
+Task<void> ReadWrite::SendPrepare(PrepareCall call, MonotonicTime deadline) {
   const MonotonicTime sent = GatewayCore::Now();
-  absl::StatusOr<proto::PrepareReply> begun =
-      co_await core_.caller().Call(kPrepare, group, std::move(request), deadline);
+  absl::StatusOr<proto::PrepareReply> begun = co_await core_.Prepare(&call, deadline);
   if (timeline_) {
-    timeline_->AddBetween(TimelineStep::Kind::kParticipantPrepare, sent, GatewayCore::Now(), group);
+    timeline_->AddBetween(TimelineStep::Kind::kParticipantPrepare, sent, GatewayCore::Now(),
+                          call.group);
   }
   if (begun.ok() && begun->has_report()) {
     (co_await core_.caller().Call(kReport, *coordinator_, std::move(*begun->mutable_report()),
@@ -363,22 +354,20 @@ Task<void> ReadWrite::SendPrepare(GroupId group, proto::PrepareRequest request,
 
 // --- The outcome ---
 
-Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(GroupId coordinator, proto::CommitRequest request,
-                                                  MonotonicTime deadline) {
+Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(CommitCall* call, MonotonicTime deadline) {
+  const GroupId coordinator = call->group;
   coordinator_ = coordinator;
-  const bool held_locks = request.has_ballot();
-  const Timestamp commit_by = std::min(commit_by_, reads_.HoldsThrough(Ground::kSafeTime));
-  if (commit_by != Timestamp::Max()) request.set_commit_by(commit_by.nanoseconds());
-  request.set_timed(timeline_.has_value());
-  request.set_forwarded(fixed_coordinator_ &&
-                        core_.world().level().Allows(runtime::feature::kFollowingBlocks));
+  const bool held_locks = call->attempt.ballot.has_value();
+  call->commit_by = std::min(commit_by_, reads_.HoldsThrough(Ground::kSafeTime));
+  call->timed = timeline_.has_value();
+  call->forwarded =
+      fixed_coordinator_ && core_.world().level().Allows(runtime::feature::kFollowingBlocks);
   for (const Duty& duty : reads_.Duties(Ground::kProposedCommit, kForGood)) {
-    wire::Encode(duty.writer, request.add_follows());
+    call->follows.push_back(duty.writer);
   }
   core_.world().experiments().Probe("txn.wait.commit_reply");
-  const absl::StatusOr<proto::CommitReply> reply = co_await core_.caller().Call(
-      kCommit, coordinator, std::move(request), deadline, GroupCaller::Repeat::kOnce);
-  SpendOnCommit(coordinator, reply.ok() ? reply->times() : proto::CommitTimes());
+  const absl::StatusOr<proto::CommitReply> reply = co_await core_.Commit(call, deadline);
+  SpendOnCommit(coordinator, reply.ok() ? reply->times() : proto::CommitTimes::default_instance());
   if (reply.ok()) co_return Timestamp(reply->timestamp());
   const std::optional<Refusal> refusal = RefusalOf(reply.status());
   if (refusal && refusal->kind == Refusal::Kind::kNotNow && held_locks) {

@@ -1,4 +1,4 @@
-// Commitment: the coordinator's state for one commit in progress, with the participants' reports.
+// Commitment: the coordinator's state for one commit in progress: its request and the reports.
 //
 // Place:       shared by the coordinator, its tasks and any duplicate requests for the commit.
 // Concurrency: one loop.
@@ -16,15 +16,14 @@
 #include "paxos/group.h"
 #include "paxos/signal.h"
 #include "runtime/event.h"
-#include "txn/kernel/lock.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/prepared_table.h"
-#include "txn/leader/attempt.h"
+#include "txn/leader/commit_calls.h"
 #include "txn/service.pb.h"
 
 namespace txn {
 
-struct Commitment {
+struct Commitment : CommitCall {
   // A participant's yes vote. `timestamp` is its prepare timestamp or, for a read-only participant,
   // the last timestamp that it assigned.
   struct Report {
@@ -44,28 +43,14 @@ struct Commitment {
     done.Set();
   }
 
-  Attempt attempt;
   paxos::Ballot ballot;
   bool asked = false;  // False while only reports have arrived, and no commit request.
-  std::vector<Write> writes = {};
-  isochron::txn::StagedWrites staged = {};
-  std::vector<Lock> locks = {};
-  // The keys that were read without locks, and the timestamp of those reads (TX-READ-AHEAD).
-  std::vector<Lock> watched = {};
-  Timestamp unchanged_since = Timestamp::Min();
-  runtime::Duration wait_max{};
-  std::vector<GroupId> writers = {};  // The other written groups, which prepare.
-  std::vector<GroupId> readers = {};  // The read-only groups, which give read guards.
-  Timestamp commit_by = Timestamp::Max();
-  std::vector<TransactionId> follows = {};  // The proposed commits whose rows it has read.
-  bool forwarded = false;                   // See ProposedCommit.
 
   std::map<GroupId, Report> reports = {};
   std::optional<std::string> refused = {};  // Why the transaction cannot commit.
   bool decided = false;  // The commit may already be visible, so it cannot be given up.
   paxos::Signal changed = {};
 
-  bool timed = false;
   isochron::txn::CommitTimes times = {};
   paxos::ProposalTimes proposal = {};
 

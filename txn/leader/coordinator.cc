@@ -101,9 +101,8 @@ Task<void> Coordinator::ProposeClose(GroupPtr group) {
 
 // --- A commit ---
 
-Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
-                                                             proto::CommitRequest request) {
-  const TransactionId id = wire::Decode(request.id());
+Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group, CommitCall call) {
+  const TransactionId id = call.attempt.id;
   CO_ASSIGN_OR_RETURN(const std::optional<Outcome> known, OutcomeAt(group, id));
   proto::CommitReply reply;
   if (known && known->committed) {
@@ -116,14 +115,13 @@ Task<absl::StatusOr<proto::CommitReply>> Coordinator::Commit(GroupPtr group,
     co_return Refuse(Refusal::Kind::kTooOld, "the transaction began too long ago to commit");
   }
   if (commit == nullptr) {
-    const absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
-    absl::StatusOr<CommitmentPtr> begun = BeginCommit(group, std::move(request));
+    absl::StatusOr<CommitmentPtr> begun = BeginCommit(group, &call);
     const bool final =
         absl::IsAborted(begun.status()) || absl::IsResourceExhausted(begun.status()) ||
         (!begun.ok() && Translate(begun.status()).kind == Refusal::Kind::kWrongRange);
-    if (writers.ok() && !writers->empty() && final) {
+    if (final && !call.writers.empty()) {
       // The other writers may already be prepared, and hold their locks until notified.
-      scope_.Spawn(TellOfAbort(group, id, std::string(begun.status().message()), *writers));
+      scope_.Spawn(TellOfAbort(group, id, std::string(begun.status().message()), call.writers));
     }
     CO_RETURN_IF_ERROR(begun.status());
     commit = *std::move(begun);
@@ -161,8 +159,8 @@ Coordinator::CommitmentPtr Coordinator::UnderWay(const GroupPtr& group, const Tr
 }
 
 absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupPtr& group,
-                                                                    proto::CommitRequest request) {
-  const Attempt attempt = AttemptOf(request);
+                                                                    CommitCall* call) {
+  const Attempt& attempt = call->attempt;
   RETURN_IF_ERROR(participant_.EnterToCommit(group, attempt));
   CommitmentPtr& commit = commits_[attempt.id];
   if (commit == nullptr) commit = std::make_shared<Commitment>();
@@ -176,44 +174,26 @@ absl::StatusOr<Coordinator::CommitmentPtr> Coordinator::BeginCommit(const GroupP
     return refuse(Refusal::Kind::kOverloaded,
                   absl::StrCat("group ", group_.value(), " has too many commits under way"));
   }
-  absl::StatusOr<std::vector<Write>> writes = wire::Decode(request.mutable_writes());
-  absl::StatusOr<std::vector<Lock>> locks = wire::Decode(request.locks());
-  absl::StatusOr<std::vector<GroupId>> writers = wire::Decode(request.writers());
-  absl::StatusOr<std::vector<GroupId>> readers = wire::Decode(request.readers());
-  absl::StatusOr<std::vector<Lock>> watched = wire::Decode(request.watched());
-  const bool readable = writes.ok() && locks.ok() && watched.ok() && writers.ok() && readers.ok();
   const auto names_this = [this](const std::vector<GroupId>& groups) {
     return std::find(groups.begin(), groups.end(), group_) != groups.end();
   };
-  const bool staged = request.staged().parts() > 0;
+  const bool two_phases = call->staged.parts() > 0 || !call->writers.empty();
   // The coordinator of a forwarded statement may have no writes itself (TX-FORWARD).
-  if (!readable || (writes->empty() && !staged && writers->empty()) || names_this(*writers) ||
-      names_this(*readers)) {
+  if ((call->writes.empty() && !two_phases) || names_this(call->writers) ||
+      names_this(call->readers)) {
     return refuse(Refusal::Kind::kInvalid, "malformed commit request");
   }
   // A transaction that waits for a lock must not be prepared elsewhere.
-  if (!locks->empty() && (staged || !writers->empty() || !readers->empty())) {
+  if (!call->locks.empty() && (two_phases || !call->readers.empty())) {
     return refuse(Refusal::Kind::kInvalid,
                   "a commit over several groups must take its locks first");
   }
-  if (!request.follows().empty() && (staged || !writers->empty())) {
+  if (!call->follows.empty() && two_phases) {
     return refuse(Refusal::Kind::kInvalid, "only a commit in one group can follow another");
   }
+  static_cast<CommitCall&>(*begun) = std::move(*call);
   begun->asked = true;
-  begun->attempt = attempt;
   begun->ballot = *participant_.ballot();
-  begun->writes = *std::move(writes);
-  if (staged) begun->staged = std::move(*request.mutable_staged());
-  begun->locks = *std::move(locks);
-  begun->watched = *std::move(watched);
-  begun->unchanged_since = Timestamp(request.unchanged_since());
-  begun->wait_max = Duration(request.wait_max());
-  begun->writers = *std::move(writers);
-  begun->readers = *std::move(readers);
-  if (request.commit_by() != 0) begun->commit_by = Timestamp(request.commit_by());
-  begun->follows = wire::Decode(request.follows());
-  begun->forwarded = request.forwarded();
-  begun->timed = request.timed();
   // A separate task runs the commit, so it continues if the gateway disconnects.
   scope_.Spawn(RunCommit(group, begun));
   begun->changed.Raise();

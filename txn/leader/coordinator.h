@@ -33,6 +33,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
+#include "txn/leader/commit_calls.h"
 #include "txn/leader/outcome_sender.h"
 #include "txn/leader/participant.h"
 #include "txn/leader/shard_context.h"
@@ -59,8 +60,7 @@ class Coordinator {
 
   // --- Requests from gateways and participants ---
 
-  runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(
-      GroupPtr group, isochron::txn::CommitRequest request);
+  runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(GroupPtr group, CommitCall call);
   runtime::Task<absl::StatusOr<isochron::txn::ReportReply>> Report(
       GroupPtr group, isochron::txn::ReportRequest request);
   runtime::Task<absl::StatusOr<isochron::txn::ConcludeReply>> Conclude(
@@ -80,8 +80,8 @@ class Coordinator {
   // Returns the commit in progress, or null. If an earlier leader left the transaction prepared,
   // starts resolving it and returns that commit.
   CommitmentPtr UnderWay(const GroupPtr& group, const TransactionId& id);
-  absl::StatusOr<CommitmentPtr> BeginCommit(const GroupPtr& group,
-                                            isochron::txn::CommitRequest request);
+  // Moves from `call` only if it succeeds.
+  absl::StatusOr<CommitmentPtr> BeginCommit(const GroupPtr& group, CommitCall* call);
   // Holds back the reply to a report that came before its commit request. If the lead moves first,
   // the request goes to the successor, and the refusal sends the report there too.
   runtime::Task<absl::Status> AwaitRequest(TransactionId id, CommitmentPtr commit) const;

@@ -83,8 +83,10 @@ Task<absl::Status> Coordinator::AwaitReports(CommitmentPtr commit, std::vector<G
 }
 
 Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
-  if (!commit->readers.empty()) context_.world.experiments().Probe("txn.wait.guards");
-  CO_RETURN_IF_ERROR(co_await AwaitReports(commit, commit->readers));
+  if (!commit->readers.empty()) {
+    context_.world.experiments().Probe("txn.wait.guards");
+    CO_RETURN_IF_ERROR(co_await AwaitReports(commit, commit->readers));
+  }
   if (commit->refused) co_return Refuse(Refusal::Kind::kAborted, *commit->refused);
   if (commit->HaveReported(commit->readers)) co_return absl::OkStatus();
   co_return Refuse(Refusal::Kind::kAborted,
@@ -119,9 +121,11 @@ absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& comm
 Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, CommitmentPtr commit) {
   CO_RETURN_IF_ERROR(context_.CheckSpaceFor(*group, commit->writes));
   const MonotonicTime begin = Now();
-  CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
-                                                      commit->locks, commit->wait_max))
-                         .status());
+  if (!commit->locks.empty()) {
+    CO_RETURN_IF_ERROR((co_await participant_.TakeLocks(group, commit->ballot, commit->attempt,
+                                                        std::move(commit->locks), commit->wait_max))
+                           .status());
+  }
   if (!commit->watched.empty()) {
     CO_RETURN_IF_ERROR(co_await participant_.AwaitProposed(group, commit->attempt.id,
                                                            Sees::kApplied, commit->wait_max));
@@ -224,14 +228,15 @@ Task<void> Coordinator::CommitOverGroups(GroupPtr group, CommitmentPtr commit) {
     // The logged prepares already determine the commit, so acknowledge before logging the outcome.
     commit->decided = true;
     participant_.SettleGuard(group, id, outcome);
-    scope_.Spawn(Acknowledge(commit, *outcome.committed));
     for (const auto& [writer, report] : commit->reports) {
       if (report.contended) scope_.Spawn(TellEarly(writer, id, outcome));
     }
     if (participant_.IsAwaited(id)) participant_.outcomes().Hurry();
-    // If this write fails, the next leader computes the same outcome.
-    co_return (co_await participant_.outcomes().Write(group, commit->ballot, {id, outcome}))
-        .IgnoreError();
+    // The next holder of the locks is woken first, because all other waiters stand behind it.
+    Task<absl::Status> logged = participant_.outcomes().Write(group, commit->ballot, {id, outcome});
+    scope_.Spawn(Acknowledge(commit, *outcome.committed));
+    // If the write fails, the next leader computes the same outcome.
+    co_return (co_await std::move(logged)).IgnoreError();
   }
   const absl::StatusOr<Outcome> logged = co_await LogDecision(group, commit->ballot, {id, outcome});
   // The abort is certain only once logged: the next leader might find all groups prepared.
@@ -343,6 +348,7 @@ Task<void> Coordinator::ResolveInherited(GroupPtr group, CommitmentPtr commit) {
 }
 
 Task<absl::Status> Coordinator::AskForVotes(CommitmentPtr commit) {
+  if (commit->HaveReported(commit->writers)) co_return absl::OkStatus();
   std::vector<Task<absl::Status>> votes;
   for (const GroupId writer : commit->writers) {
     if (commit->refused || commit->reports.contains(writer)) continue;

@@ -29,9 +29,13 @@ bool HasRoom(const GroupPtr& group, const OutcomeBatch& outcomes) {
 
 }  // namespace
 
-Task<absl::Status> OutcomeLog::Write(GroupPtr group, paxos::Ballot ballot, Decide decide) {
-  const BatchPtr batch = Join(group, ballot);
+Task<absl::Status> OutcomeLog::Write(const GroupPtr& group, paxos::Ballot ballot, Decide decide) {
+  BatchPtr batch = Join(group, ballot);
   batch->outcomes.decides.push_back(std::move(decide));
+  return AwaitApplied(std::move(batch));
+}
+
+Task<absl::Status> OutcomeLog::AwaitApplied(BatchPtr batch) {
   CO_RETURN_IF_ERROR(co_await batch->done.Wait());
   co_return batch->status;
 }
@@ -44,8 +48,7 @@ Task<absl::Status> OutcomeLog::Write(GroupPtr group, std::optional<paxos::Ballot
     while (next < resolves.size() && HasRoom(group, batch->outcomes)) {
       batch->outcomes.resolves.push_back(std::move(resolves[next++]));
     }
-    CO_RETURN_IF_ERROR(co_await batch->done.Wait());
-    CO_RETURN_IF_ERROR(batch->status);
+    CO_RETURN_IF_ERROR(co_await AwaitApplied(batch));
   }
   co_return absl::OkStatus();
 }
@@ -71,7 +74,20 @@ Task<void> OutcomeLog::Run(GroupPtr group, BatchPtr batch) {
 Task<absl::Status> OutcomeLog::WaitForNextEntry() {
   const runtime::MonotonicTime now = Now();
   if (now < hurry_until_) co_return absl::OkStatus();
-  co_return co_await next_entry_.Wait(now + context_.options.participant.outcome_delay_max);
+  const runtime::Duration delay = context_.options.participant.outcome_delay_max;
+  DelayedBatch delayed;
+  delayed.ripe_at = now + delay / 2;
+  delayed.flush = &next_entry_;
+  context_.delayed.push_back(delayed);
+  co_return co_await next_entry_.Wait(now + delay);
+}
+
+void OutcomeLog::FlushWithNextEntry() {
+  next_entry_.Raise();
+  while (!context_.delayed.empty() && context_.delayed.front().ripe_at <= Now()) {
+    context_.delayed.front().flush->Raise();
+    context_.delayed.pop_front();
+  }
 }
 
 void OutcomeLog::Hurry() {
@@ -85,11 +101,13 @@ Task<absl::Status> OutcomeLog::Propose(GroupPtr group, BatchPtr batch) {
   // The next transaction to lock these keys must commit above the batch's commit timestamps.
   const Timestamp at_least = std::max(latest, ShownAt(command, latest));
   const auto assigned = [this, &group, &batch](paxos::Proposed) {
+    bool all_free = true;
     const auto tell = [&](const TransactionId& id, const Outcome& outcome) {
-      if (outcome.committed) commit_proposed_(group, id, *outcome.committed);
+      if (!outcome.committed || !commit_proposed_(group, id, *outcome.committed)) all_free = false;
     };
     for (const Decide& one : batch->outcomes.decides) tell(one.id, one.outcome);
     for (const Resolve& one : batch->outcomes.resolves) tell(one.id, one.outcome);
+    if (all_free) group->HoldLast();
   };
   co_return (co_await group->Propose(std::move(command), at_least, paxos::Until::kApplied,
                                      batch->ballot, nullptr, assigned))

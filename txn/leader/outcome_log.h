@@ -3,6 +3,10 @@
 // Batching:    an outcome costs as much to replicate as a commit, but is rarely urgent. Outcomes
 //              accumulate until another entry is proposed, `outcome_delay_max` passes, or a request
 //              needs their locked keys. They are then proposed in as few entries as possible.
+//              After half of that delay, an entry of another shard on this loop suffices, because
+//              the two share a sync.
+// Holding:     commits that have freed their locks need only their slot (TX-EARLY-RELEASE). Their
+//              entry is held back for the next one, which is usually that of the next holder.
 // Completion:  Write() returns when its entries are applied here and their rows are readable.
 // Place:       part of Participant. A batch is bound to the ballot of its first outcome.
 // Concurrency: one loop.
@@ -29,21 +33,23 @@ namespace txn {
 
 class OutcomeLog {
  public:
-  // Called with each commit and its timestamp, once its entry has a slot.
-  using CommitProposed = std::function<void(const GroupPtr&, const TransactionId&, Timestamp)>;
+  // Called with each commit and its timestamp, once its entry has a slot. Returns whether the
+  // commit has freed its locks.
+  using CommitProposed = std::function<bool(const GroupPtr&, const TransactionId&, Timestamp)>;
 
   // The pointers must outlive this object. Its tasks run in `scope`.
   OutcomeLog(const ShardContext* context, runtime::TaskScope* scope, CommitProposed proposed)
       : context_(*context), scope_(*scope), commit_proposed_(std::move(proposed)) {}
 
-  // Logs the outcome of a prepared transaction that this group coordinates.
-  runtime::Task<absl::Status> Write(GroupPtr group, paxos::Ballot ballot, Decide decide);
+  // Logs the outcome of a prepared transaction that this group coordinates. The outcome joins its
+  // batch before this returns.
+  runtime::Task<absl::Status> Write(const GroupPtr& group, paxos::Ballot ballot, Decide decide);
   // Logs outcomes from other coordinators. The caller omits those already known here.
   runtime::Task<absl::Status> Write(GroupPtr group, std::optional<paxos::Ballot> ballot,
                                     std::vector<Resolve> resolves);
 
   // Flushes the batch because another entry is about to be proposed.
-  void FlushWithNextEntry() { next_entry_.Raise(); }
+  void FlushWithNextEntry();
   // Flushes without delay because a request needs keys that are being committed.
   void Hurry();
 
@@ -58,6 +64,7 @@ class OutcomeLog {
 
   // Returns the open batch, and starts one if necessary.
   BatchPtr Join(const GroupPtr& group, std::optional<paxos::Ballot> ballot);
+  static runtime::Task<absl::Status> AwaitApplied(BatchPtr batch);
   runtime::Task<void> Run(GroupPtr group, BatchPtr batch);
   runtime::Task<absl::Status> WaitForNextEntry();
   runtime::Task<absl::Status> Propose(GroupPtr group, BatchPtr batch);

@@ -498,14 +498,15 @@ std::vector<WaitEdge> Participant::WaitersFor(const TransactionId& id) const {
   return locks_.table().WaitersFor(id);
 }
 
-void Participant::OutcomeProposed(const GroupPtr& group, const TransactionId& id, Timestamp at) {
+bool Participant::OutcomeProposed(const GroupPtr& group, const TransactionId& id, Timestamp at) {
   const auto& prepared = MachineOf(group).prepared().entries();
   const auto found = prepared.find(id);
-  if (found == prepared.end()) return;
+  if (found == prepared.end()) return false;
   const PreparedTable::Entry& entry = found->second;
   // Staged parts and the keys of a merge need further entries.
-  if (entry->parts > 0 || entry->offers_keys || !entry->locks.empty()) return;
+  if (entry->parts > 0 || entry->offers_keys || !entry->locks.empty()) return false;
   CommitProposed({.id = id, .timestamp = at, .certain = true, .writes = {entry, &entry->writes}});
+  return proposed_.IsUnlocked(id);
 }
 
 void Participant::CommitProposed(ProposedCommit commit) {
@@ -534,6 +535,7 @@ Task<absl::Status> Participant::AwaitProposed(GroupPtr group, TransactionId id, 
     const ProposedCommits::Beneath beneath = proposed_.Under(id, following);
     if (!beneath.IsSeenBy(sees, following.shown)) {
       if (Now() >= end) co_return Refuse(Refusal::Kind::kNotNow, "its keys are being committed");
+      group->SendHeld();
       CO_RETURN_IF_ERROR(co_await proposed_.removed().Wait(end));
     } else if (beneath.to_pass != Timestamp::Min() && !context_.truetime.After(beneath.to_pass)) {
       CO_RETURN_IF_ERROR(co_await context_.truetime.WaitUntilAfter(beneath.to_pass));

@@ -44,6 +44,7 @@
 #include "runtime/task_scope.h"
 #include "txn/calls/read_rows.h"
 #include "txn/leader/attempt.h"
+#include "txn/leader/commit_calls.h"
 #include "txn/leader/deadlock_detector.h"
 #include "txn/leader/leader_locks.h"
 #include "txn/leader/locked_read.h"
@@ -99,8 +100,8 @@ class Participant {
   // Does the work of Access() if that needs no wait: the locks are free, and the rows are cached.
   // Otherwise returns false, and Access() waits or refuses; participant_at_once.cc (TX-AT-ONCE).
   bool TryAccess(const GroupPtr& group, const LockedRead& read, LockedRows* reply);
-  runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(
-      GroupPtr group, isochron::txn::PrepareRequest request);
+  runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(GroupPtr group,
+                                                                     PrepareCall call);
   // TX-RECLAIM; participant_reclaim.cc.
   runtime::Task<absl::StatusOr<isochron::txn::ReclaimReply>> Reclaim(
       GroupPtr group, isochron::txn::ReclaimRequest request);
@@ -266,7 +267,8 @@ class Participant {
   bool HasExpired(const TransactionId& id) const;
   // Returns none below level 2, where no lock is freed early.
   std::vector<WaitEdge> WaitersFor(const TransactionId& id) const;
-  void OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
+  // Returns whether the commit has freed its locks.
+  bool OutcomeProposed(const GroupPtr& group, const TransactionId& id, runtime::Timestamp at);
   // After a wait: whether the transaction still has the locks that it had under `ballot`, when
   // `key_changes_` was `changes`.
   absl::Status CheckStillHolds(const GroupPtr& group, const TransactionId& id,
@@ -288,7 +290,7 @@ class Participant {
                                  isochron::txn::ReportRequest report,
                                  std::shared_ptr<Awaited> awaited);
   // Resends the report to the coordinator if phase 1 has finished.
-  void ReportAgain(const GroupPtr& group, const isochron::txn::PrepareRequest& request);
+  void ReportAgain(const GroupPtr& group, const PrepareCall& call);
   // Whether the transaction holds locks on keys that it does not write.
   bool HoldsBesides(const TransactionId& id, const std::vector<Write>& writes) const;
   // Returns a read guard: no write that conflicts with the read locks commits at or below it.

@@ -34,11 +34,11 @@ constexpr runtime::Duration kReportPause = std::chrono::milliseconds(100);
 constexpr runtime::Duration kSlotWaitMax = std::chrono::seconds(1);
 
 // Builds a phase 1 report. The caller sets its timestamp.
-proto::ReportRequest NewReport(const proto::PrepareRequest& request, GroupId participant,
+proto::ReportRequest NewReport(const PrepareCall& call, GroupId participant,
                                Timestamp guarded_until) {
   proto::ReportRequest report;
-  report.set_group(request.coordinator());
-  *report.mutable_id() = request.id();
+  report.set_group(call.coordinator.value());
+  wire::Encode(call.attempt.id, report.mutable_id());
   report.set_participant(participant.value());
   report.set_guarded_until(guarded_until.nanoseconds());
   return report;
@@ -151,21 +151,20 @@ absl::StatusOr<Timestamp> Participant::NextWrite() const {
 
 // --- Phase 1 ---
 
-Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
-                                                               proto::PrepareRequest request) {
-  const Attempt attempt = AttemptOf(request);
+Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group, PrepareCall call) {
+  const Attempt& attempt = call.attempt;
   if (!attempt.ballot) co_return Refuse(Refusal::Kind::kInvalid, "it holds no locks here");
-  txn::Prepare prepare{
-      .id = attempt.id, .age = attempt.age, .coordinator = GroupId(request.coordinator())};
-  absl::StatusOr<std::vector<Write>> writes = wire::Decode(request.mutable_writes());
-  if (!writes.ok() || prepare.coordinator == GroupId() || prepare.coordinator == group_) {
+  if (call.coordinator == GroupId() || call.coordinator == group_) {
     co_return Refuse(Refusal::Kind::kInvalid, "malformed prepare request");
   }
-  prepare.writes = *std::move(writes);
-  CO_RETURN_IF_ERROR(wire::Decode(request.staged(), &prepare));
+  txn::Prepare prepare{.id = attempt.id,
+                       .age = attempt.age,
+                       .coordinator = call.coordinator,
+                       .writes = std::move(call.writes)};
+  CO_RETURN_IF_ERROR(wire::Decode(call.staged, &prepare));
   CO_RETURN_IF_ERROR(EnterToCommit(group, attempt));
   if (open_.at(attempt.id).committing) {  // A duplicate request.
-    ReportAgain(group, request);
+    ReportAgain(group, call);
     co_return proto::PrepareReply();
   }
   const ShardDescriptor& shard = MachineOf(group).descriptor();
@@ -176,11 +175,11 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
   }
   CO_ASSIGN_OR_RETURN(prepare.valid_through, BeginPrepare(group, prepare));
 
-  proto::ReportRequest report = NewReport(request, group_, prepare.valid_through);
-  const auto awaited = request.report_here() ? std::make_shared<Awaited>() : nullptr;
+  proto::ReportRequest report = NewReport(call, group_, prepare.valid_through);
+  const auto awaited = call.report_here ? std::make_shared<Awaited>() : nullptr;
   // The prepare continues if the gateway disconnects, because it may already be in the log.
   scope_.Spawn(RunPrepare(std::move(group), *locks_.ballot(), std::move(prepare),
-                          NodeId(request.coordinator_node()), std::move(report), awaited));
+                          call.coordinator_node, std::move(report), awaited));
   proto::PrepareReply reply;
   if (awaited == nullptr) co_return reply;
   const absl::Status waited = co_await awaited->done.Wait();
@@ -190,8 +189,8 @@ Task<absl::StatusOr<proto::PrepareReply>> Participant::Prepare(GroupPtr group,
   co_return reply;
 }
 
-void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest& request) {
-  const TransactionId id = wire::Decode(request.id());
+void Participant::ReportAgain(const GroupPtr& group, const PrepareCall& call) {
+  const TransactionId& id = call.attempt.id;
   const PreparedTransaction* const prepared = MachineOf(group).prepared().Find(id);
   Open& open = open_.at(id);
   // The prepare is still in progress, and will send the report itself.
@@ -199,7 +198,7 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
   proto::ReportRequest report;
   if (prepared != nullptr) {
     // Report the logged values, because a later Vote must return the same ones.
-    report = NewReport(request, group_, prepared->valid_through);
+    report = NewReport(call, group_, prepared->valid_through);
     report.set_timestamp(prepared->timestamp.nanoseconds());
   } else {
     // The read locks are still held, so the guard can be renewed. The child of a split knows only
@@ -212,11 +211,11 @@ void Participant::ReportAgain(const GroupPtr& group, const proto::PrepareRequest
     if (!guarded_until.ok()) return;
     open.guard = std::max(open.guard, *guarded_until);
     open.guarded_until = open.guard;
-    report = NewReport(request, group_, *guarded_until);
+    report = NewReport(call, group_, *guarded_until);
     report.set_timestamp(
         NotAhead(group, context_.truetime.Now().latest, group->last_timestamp()).nanoseconds());
   }
-  scope_.Spawn(Report(group, NodeId(request.coordinator_node()), std::move(report),
+  scope_.Spawn(Report(group, call.coordinator_node, std::move(report),
                       /*prepared=*/prepared != nullptr));
 }
 

@@ -4,6 +4,7 @@
 #define TXN_LEADER_SHARD_CONTEXT_H_
 
 #include <algorithm>
+#include <boost/intrusive/list.hpp>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
+#include "paxos/signal.h"
 #include "runtime/metrics.h"
 #include "runtime/world.h"
 #include "storage/room.h"
@@ -24,6 +26,12 @@ namespace txn {
 // Keeps a group alive while a coroutine is suspended.
 using GroupPtr = std::shared_ptr<paxos::Group>;
 
+// A batch of outcomes that waits for another entry (outcome_log.h).
+struct DelayedBatch : boost::intrusive::list_base_hook<runtime::AutoUnlink> {
+  runtime::MonotonicTime ripe_at;  // From then on, an entry of any shard ends the wait.
+  paxos::Signal* flush = nullptr;
+};
+
 struct ShardContext {
   runtime::World& world;
   truetime::TrueTime& truetime;
@@ -31,6 +39,9 @@ struct ShardContext {
   const ShardServerOptions& options;
   runtime::LatencyHistogram& lock_waits = world.metrics().GetLatencyHistogram(
       "isochron_lock_wait_seconds", "How long requests waited until they got their locks", {});
+  // The delayed batches of all these shards, oldest first.
+  mutable boost::intrusive::list<DelayedBatch, boost::intrusive::constant_time_size<false>>
+      delayed = {};
 
   // Returns Now().latest, which is above every acknowledged commit (TX-COMMIT-TS). Refuses with
   // kNotNow while the node is not time-safe.

@@ -21,6 +21,7 @@
 #include "txn/calls/calls.h"
 #include "txn/leader/local_reads.h"
 #include "txn/leader/locked_read.h"
+#include "txn/leader/read_requests.h"
 #include "txn/leader/replica_reads.h"
 #include "txn/leader/shard.h"
 
@@ -83,8 +84,10 @@ class ShardServer::Core {
   Task<absl::Status> Split(GroupId group, SplitOrder order);
   Task<absl::Status> Divide(GroupId group, txn::Divide order);
   Task<absl::Status> Merge(GroupId group, MergeOrder order);
-  Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
   Task<absl::Status> Release(GroupId group, TransactionId id, runtime::Timestamp committed);
+  // Passes a call of a local gateway to `answer(shard, group, call)`.
+  template <typename Reply, typename Call, typename Answer>
+  Task<absl::StatusOr<Reply>> HandleLocal(Answer answer, Call call);
   bool TryAccess(const LockedRead& read, LockedRows* rows);
   void ShareCacheWith(size_t servers) {
     rows_->set_bytes_max(options_.machine.row_cache_bytes / servers);
@@ -230,13 +233,13 @@ Task<absl::Status> ShardServer::Core::Divide(GroupId group, txn::Divide order) {
   co_return co_await Shard::Divide(here.group, std::move(order));
 }
 
-Task<absl::StatusOr<LockedRows>> ShardServer::Core::Access(LockedRead read) {
-  const absl::StatusOr<Here> here = Find(read.group.value());
+template <typename Reply, typename Call, typename Answer>
+Task<absl::StatusOr<Reply>> ShardServer::Core::HandleLocal(Answer answer, Call call) {
+  const absl::StatusOr<Here> here = Find(call.group.value());
   if (!here.ok()) co_return ToStatus(Translate(here.status()));
-  absl::StatusOr<LockedRows> rows =
-      co_await here->shard->participant().Access(here->group, std::move(read));
-  if (!rows.ok()) co_return ToStatus(Translate(rows.status()));
-  co_return rows;
+  absl::StatusOr<Reply> reply = co_await answer(here->shard.get(), here->group, std::move(call));
+  if (!reply.ok()) co_return ToStatus(Translate(reply.status()));
+  co_return reply;
 }
 
 bool ShardServer::Core::TryAccess(const LockedRead& read, LockedRows* rows) {
@@ -298,12 +301,14 @@ Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> sha
 Task<absl::StatusOr<proto::PrepareReply>> AnswerPrepare(std::shared_ptr<Shard> shard,
                                                         GroupPtr group,
                                                         proto::PrepareRequest request) {
-  co_return co_await shard->participant().Prepare(std::move(group), std::move(request));
+  CO_ASSIGN_OR_RETURN(PrepareCall call, wire::Decode(&request));
+  co_return co_await shard->participant().Prepare(std::move(group), std::move(call));
 }
 
 Task<absl::StatusOr<proto::CommitReply>> AnswerCommit(std::shared_ptr<Shard> shard, GroupPtr group,
                                                       proto::CommitRequest request) {
-  co_return co_await shard->coordinator().Commit(std::move(group), std::move(request));
+  CO_ASSIGN_OR_RETURN(CommitCall call, wire::Decode(&request));
+  co_return co_await shard->coordinator().Commit(std::move(group), std::move(call));
 }
 
 Task<absl::StatusOr<proto::ReportReply>> AnswerReport(std::shared_ptr<Shard> shard, GroupPtr group,
@@ -378,68 +383,6 @@ Task<absl::StatusOr<proto::ConfirmLeaderReply>> AnswerConfirmLeader(std::shared_
                                                                     proto::ConfirmLeaderRequest) {
   CO_RETURN_IF_ERROR(CheckLeads(group));
   co_return proto::ConfirmLeaderReply();
-}
-
-absl::StatusOr<RowProgramPtr> ReadProgram(const RowProgramReader& reader, absl::string_view bytes) {
-  if (bytes.empty()) return RowProgramPtr();
-  if (reader == nullptr) return absl::InvalidArgumentError("this node does not run scan programs");
-  return reader(bytes);
-}
-
-absl::StatusOr<ReplicaRead> DecodeRead(const RowProgramReader& programs,
-                                       proto::ReadRequest request) {
-  ReplicaRead read{.group = GroupId(request.group()),
-                   .wait_max = runtime::Duration(request.wait_max())};
-  if (request.has_at()) {
-    read.timestamp = runtime::Timestamp(request.at());
-  } else if (request.has_at_least()) {
-    read.at = ReplicaRead::At::kAtLeast;
-    read.timestamp = runtime::Timestamp(request.at_least());
-  } else {
-    read.at = ReplicaRead::At::kNewest;
-  }
-  ASSIGN_OR_RETURN(read.wanted, wire::TakeWanted(&request));
-  ASSIGN_OR_RETURN(read.wanted.program, ReadProgram(programs, request.program()));
-  read.wanted.skips_cache = request.skips_cache();
-  if (request.has_versions()) {
-    ASSIGN_OR_RETURN(read.wanted.versions, wire::Decode(request.versions()));
-  }
-  return read;
-}
-
-proto::ReadReply EncodeReadReply(ReplicaRows rows) {
-  proto::ReadReply reply;
-  reply.set_timestamp(rows.timestamp.nanoseconds());
-  reply.set_safe_time(rows.safe_time.nanoseconds());
-  reply.set_leader(rows.leader.value());
-  wire::SetFound(std::move(rows.found), &reply);
-  return reply;
-}
-
-Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
-                                                  const RowProgramReader* programs,
-                                                  proto::ReadRequest request) {
-  CO_ASSIGN_OR_RETURN(ReplicaRead read, DecodeRead(*programs, std::move(request)));
-  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
-  co_return EncodeReadReply(std::move(rows));
-}
-
-Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
-                                                          proto::ReadEachRequest request) {
-  std::vector<ReplicaRead> each;
-  for (proto::ReadRequest& one : *request.mutable_reads()) {
-    CO_ASSIGN_OR_RETURN(each.emplace_back(), DecodeRead(nullptr, std::move(one)));
-  }
-  std::vector<absl::StatusOr<ReplicaRows>> found = co_await reads->ReadEach(std::move(each));
-  proto::ReadEachReply reply;
-  for (absl::StatusOr<ReplicaRows>& rows : found) {
-    if (rows.ok()) {
-      *reply.add_reads() = EncodeReadReply(*std::move(rows));
-    } else {
-      Encode(Translate(rows.status()), reply.add_reads()->mutable_refusal());
-    }
-  }
-  co_return reply;
 }
 
 // A function object, used instead of a capturing lambda that could be taken for a coroutine.
@@ -564,7 +507,27 @@ runtime::Executor* ShardServer::loop() const { return core_->loop(); }
 
 Task<absl::StatusOr<LockedRows>> ShardServer::Access(LockedRead read) {
   Core& core = *ServerOf(read.group).core_;
-  return runtime::RunOn(core.loop(), core.Access(std::move(read)));
+  const auto answer = [](Shard* shard, const GroupPtr& group, LockedRead&& one) {
+    return shard->participant().Access(group, std::move(one));
+  };
+  return runtime::RunOn(core.loop(), core.HandleLocal<LockedRows>(answer, std::move(read)));
+}
+
+Task<absl::StatusOr<proto::CommitReply>> ShardServer::Commit(CommitCall call) {
+  Core& core = *ServerOf(call.group).core_;
+  const auto answer = [](Shard* shard, const GroupPtr& group, CommitCall&& one) {
+    return shard->coordinator().Commit(group, std::move(one));
+  };
+  return runtime::RunOn(core.loop(), core.HandleLocal<proto::CommitReply>(answer, std::move(call)));
+}
+
+Task<absl::StatusOr<proto::PrepareReply>> ShardServer::Prepare(PrepareCall call) {
+  Core& core = *ServerOf(call.group).core_;
+  const auto answer = [](Shard* shard, const GroupPtr& group, PrepareCall&& one) {
+    return shard->participant().Prepare(group, std::move(one));
+  };
+  return runtime::RunOn(core.loop(),
+                        core.HandleLocal<proto::PrepareReply>(answer, std::move(call)));
 }
 
 Task<absl::Status> ShardServer::Release(GroupId group, TransactionId id,

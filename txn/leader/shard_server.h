@@ -34,6 +34,10 @@
 #include "txn/leader/shard_options.h"
 #include "txn/shard/commands.h"
 
+namespace isochron::txn {
+class CommitReply;
+class PrepareReply;
+}  // namespace isochron::txn
 namespace paxos {
 class Host;
 }
@@ -47,8 +51,10 @@ class TrueTime;
 
 namespace txn {
 
+struct CommitCall;
 struct LockedRead;
 struct LockedRows;
+struct PrepareCall;
 struct ReplicaRead;
 class ReplicaReads;
 struct ReplicaRows;
@@ -90,8 +96,10 @@ class ShardServer {
   ShardServer& ServerOf(storage::GroupId group);
   runtime::Executor* loop() const;
 
-  // The methods Access and Release of txn/service.proto, for this node's gateways. They need no
-  // message, and any loop may call them. Errors are refusals.
+  // These methods of txn/service.proto serve this node's gateways. They need no message, and any
+  // loop may call them. Errors are refusals.
+  runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(CommitCall call);
+  runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(PrepareCall call);
   runtime::Task<absl::StatusOr<LockedRows>> Access(LockedRead read);
   runtime::Task<absl::Status> Release(storage::GroupId group, TransactionId id,
                                       runtime::Timestamp committed);
