@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bit>
-#include <iterator>
 #include <limits>
 #include <new>
 #include <string>
@@ -23,7 +22,7 @@ constexpr int kSparedEntriesMax = 64;
 
 // Returns what the allocator takes for an entry. Its sizes have four steps in each power of two.
 size_t CacheEntryBytes(size_t key_and_value) {
-  const size_t size = sizeof(internal::CacheEntry) + key_and_value;
+  const size_t size = sizeof(CacheEntry) + key_and_value;
   const size_t step = std::max<size_t>(16, std::bit_floor(size) / 4);
   return (size + step - 1) / step * step;
 }
@@ -63,7 +62,7 @@ void RowCache::Fill::AddKey(const Key& key, const std::optional<storage::Cell>& 
   const OptionalBytes value = row ? OptionalBytes(row->value) : std::nullopt;
   if (!FitsInCache(key, value.value_or(""))) return;
   const Timestamp since = row ? row->timestamp : since_;
-  cache_.JoinGaps(cache_.Put(cache_.tree_.lower_bound(key), key, since, value));
+  cache_.JoinGaps(cache_.Put(cache_.tree_.AtOrAfter(key), key, since, value));
   cache_.pool_->MakeRoom();
 }
 
@@ -75,13 +74,14 @@ void RowCache::Fill::AddRange(const KeyRange& range, const std::vector<storage::
       !std::ranges::all_of(rows, fits)) {
     return;
   }
-  internal::CacheTree& tree = cache_.tree_;
-  const Place end = range.end.empty() ? tree.end() : cache_.CutAt(range.end);
-  Place next = tree.lower_bound(range.start);
+  const CacheTree& tree = cache_.tree_;
+  Entry* const end = range.end.empty() ? nullptr : cache_.CutAt(range.end);
+  Entry* next = tree.AtOrAfter(range.start);
   const auto add = [&](absl::string_view key, Timestamp since, OptionalBytes value) {
     while (next != end && next->key() < key) next = cache_.Remove(next);
-    next = cache_.Put(next, key, since, value);
-    (next++)->gap_since = since_;
+    Entry* const entry = cache_.Put(next, key, since, value);
+    entry->gap_since = since_;
+    next = tree.Next(entry);
   };
   const bool ascends = rows.empty() || rows.front().key <= rows.back().key;
   if (rows.empty() || (ascends ? rows.front() : rows.back()).key != range.start) {
@@ -92,14 +92,15 @@ void RowCache::Fill::AddRange(const KeyRange& range, const std::vector<storage::
     add(row.key, row.timestamp, row.value);
   }
   while (next != end) next = cache_.Remove(next);
-  if (end != tree.end()) cache_.JoinGaps(end);
-  cache_.JoinGaps(tree.find(range.start));
+  if (end != nullptr) cache_.JoinGaps(end);
+  cache_.JoinGaps(tree.Find(range.start));
   cache_.pool_->MakeRoom();
 }
 
 // --- Reads ---
 
-RowCache::RowCache(std::shared_ptr<RowCachePool> pool) : pool_(std::move(pool)) {
+RowCache::RowCache(std::shared_ptr<RowCachePool> pool)
+    : pool_(std::move(pool)), tree_(&pool_->bytes_) {
   pool_->caches_.push_back(*this);
 }
 
@@ -109,24 +110,25 @@ RowCache::~RowCache() {
 }
 
 bool RowCache::Get(absl::string_view key, Timestamp at, std::optional<storage::Cell>* row) {
-  Place place = AtOrBefore(key);
-  if (place == tree_.end()) return false;
-  const bool in_gap = place->key() != key;
-  if (!ServesAt(in_gap ? place->gap_since : place->since, at)) return false;
-  place->used = true;
+  Entry* const entry = tree_.AtOrBefore(key);
+  if (entry == nullptr) return false;
+  const bool in_gap = entry->key() != key;
+  if (!ServesAt(in_gap ? entry->gap_since : entry->since, at)) return false;
+  entry->used = true;
   row->reset();
   if (in_gap) {
-    if (++place != tree_.end()) place->used = true;  // The gap needs both of its ends.
-  } else if (place->has_row) {
-    *row = storage::Cell{place->since, std::string(place->value())};
+    // The gap needs both of its ends.
+    if (Entry* const next = tree_.Next(entry)) next->used = true;
+  } else if (entry->has_row) {
+    *row = storage::Cell{entry->since, std::string(entry->value())};
   }
   return true;
 }
 
 std::optional<storage::Cell> RowCache::Peek(absl::string_view key) const {
-  const auto found = tree_.find(key);
-  if (found == tree_.end() || !found->has_row) return std::nullopt;
-  return storage::Cell{found->since, std::string(found->value())};
+  const Entry* const entry = tree_.Find(key);
+  if (entry == nullptr || !entry->has_row) return std::nullopt;
+  return storage::Cell{entry->since, std::string(entry->value())};
 }
 
 struct RowCache::Found {
@@ -137,6 +139,8 @@ struct RowCache::Found {
     rows.push_back(&entry);
     bytes += entry.key_size + entry.value_size;
     full = rows.size() >= request.rows_max || bytes >= request.bytes_max;
+    if (!full && entry.leaf != prefetched) CacheTree::Prefetch(prefetched = entry.leaf);
+    __builtin_prefetch(entry.value().data() + entry.value_size / 2);
     return rows.size() <= kScanRowsMax && bytes <= kScanBytesMax;
   }
 
@@ -144,31 +148,34 @@ struct RowCache::Found {
   absl::InlinedVector<const Entry*, 128> rows = {};
   size_t bytes = 0;
   bool full = false;
+  const CacheNode* prefetched = nullptr;
 };
 
 bool RowCache::FindForward(const KeyRange& range, Found* found) {
-  Place place = AtOrBefore(range.start);
-  if (place == tree_.end()) return false;
-  place->used = true;
-  if (place->key() == range.start && !found->Take(*place)) return false;
+  Entry* entry = tree_.AtOrBefore(range.start);
+  if (entry == nullptr) return false;
+  entry->used = true;
+  if (entry->key() == range.start && !found->Take(*entry)) return false;
   while (!found->full) {
-    if (!ServesAt(place->gap_since, found->request.at)) return false;
-    if (++place == tree_.end()) break;
-    place->used = true;
-    if (!range.end.empty() && place->key() >= range.end) break;
-    if (!found->Take(*place)) return false;
+    if (!ServesAt(entry->gap_since, found->request.at)) return false;
+    entry = tree_.Next(entry);
+    if (entry == nullptr) break;
+    entry->used = true;
+    if (!range.end.empty() && entry->key() >= range.end) break;
+    if (!found->Take(*entry)) return false;
   }
   return true;
 }
 
 bool RowCache::FindBackward(const KeyRange& range, Found* found) {
-  Place place = range.end.empty() ? tree_.end() : tree_.lower_bound(range.end);
-  if (place != tree_.end()) place->used = true;
+  Entry* entry = range.end.empty() ? nullptr : tree_.AtOrAfter(range.end);
+  if (entry != nullptr) entry->used = true;
   while (!found->full) {
-    if (!ServesAt(GapBefore(place), found->request.at)) return false;
-    (--place)->used = true;
-    const int order = place->key().compare(range.start);
-    if (order >= 0 && !found->Take(*place)) return false;
+    entry = tree_.Previous(entry);
+    if (entry == nullptr || !ServesAt(entry->gap_since, found->request.at)) return false;
+    entry->used = true;
+    const int order = entry->key().compare(range.start);
+    if (order >= 0 && !found->Take(*entry)) return false;
     if (order <= 0) break;
   }
   return true;
@@ -198,94 +205,104 @@ void RowCache::Write(absl::string_view key, Timestamp timestamp, OptionalBytes v
     fill.spoiled_ = fill.spoiled_ || fill.written_.size() == kWritesDuringFillMax;
     if (!fill.spoiled_) fill.written_.emplace_back(key);
   }
-  const Place place = AtOrBefore(key);
-  if (place == tree_.end()) return;
-  const bool in_gap = place->key() != key;
-  if (in_gap && place->gap_since == kNotCached) return;
-  const bool is_new = in_gap || !place->has_row;
+  Entry* const entry = tree_.AtOrBefore(key);
+  if (entry == nullptr) return;
+  const bool in_gap = entry->key() != key;
+  if (in_gap && entry->gap_since == kNotCached) return;
+  const bool is_new = in_gap || !entry->has_row;
   if (FitsInCache(key, value.value_or("")) && (writes == Writes::kFew || !is_new)) {
-    JoinGaps(Put(in_gap ? std::next(place) : place, key, timestamp, value));
+    JoinGaps(Put(in_gap ? tree_.Next(entry) : entry, key, timestamp, value));
     pool_->MakeRoom();
   } else if (in_gap) {
-    place->gap_since = kNotCached;
+    entry->gap_since = kNotCached;
   } else {
-    Evict(place);
+    Evict(entry);
   }
 }
 
-void RowCache::Forget(const KeyRange& range) {
+void RowCache::Forget(const std::vector<KeyRange>& ranges) {
   for (Fill& fill : fills_) fill.spoiled_ = true;
-  Place place = tree_.lower_bound(range.start);
-  if (place != tree_.begin()) std::prev(place)->gap_since = kNotCached;
-  while (place != tree_.end() && range.Contains(place->key())) place = Remove(place);
+  size_t removed = 0;
+  for (const KeyRange& range : ranges) {
+    Entry* entry = tree_.AtOrAfter(range.start);
+    ForgetGapBefore(entry);
+    while (entry != nullptr && range.Contains(entry->key())) {
+      if (++removed > kForgottenEntriesMax) return Clear();
+      entry = Remove(entry);
+    }
+  }
 }
 
 void RowCache::Clear() {
   for (Fill& fill : fills_) fill.spoiled_ = true;
-  if (!tree_.empty()) pool_->cleared_.emplace_back().swap(tree_);
-  hand_ = tree_.end();
+  if (!tree_.empty()) pool_->cleared_.push_back(std::move(tree_));
+  hand_ = nullptr;
 }
 
 // --- Entries ---
 
-RowCache::Place RowCache::AtOrBefore(absl::string_view key) {
-  const Place after = tree_.upper_bound(key);
-  return after == tree_.begin() ? tree_.end() : std::prev(after);
+Timestamp RowCache::GapBefore(const Entry* next) const {
+  const Entry* const previous = tree_.Previous(next);
+  return previous == nullptr ? kNotCached : previous->gap_since;
 }
 
-// NOLINTBEGIN(performance-unnecessary-value-param): a Place is one pointer.
-Timestamp RowCache::GapBefore(Place next) {
-  return next == tree_.begin() ? kNotCached : std::prev(next)->gap_since;
+void RowCache::ForgetGapBefore(const Entry* next) {
+  if (Entry* const previous = tree_.Previous(next)) previous->gap_since = kNotCached;
 }
 
-RowCache::Place RowCache::Put(Place next, absl::string_view key, Timestamp since,
-                              OptionalBytes value) {
+RowCache::Entry* RowCache::Put(Entry* next, absl::string_view key, Timestamp since,
+                               OptionalBytes value) {
   const absl::string_view row = value.value_or("");
   const size_t size = key.size() + row.size();
-  const bool exists = next != tree_.end() && next->key() == key;
-  Place place = next;
+  const bool exists = next != nullptr && next->key() == key;
+  Entry* entry = next;
   if (!exists || CacheEntryBytes(size) != CacheEntryBytes(key.size() + next->value_size)) {
-    Entry* const entry = pool_->Allocate(size);
+    entry = pool_->Allocate(size);
     entry->key_size = static_cast<uint16_t>(key.size());
     std::ranges::copy(key, reinterpret_cast<char*>(entry + 1));
     entry->gap_since = exists ? next->gap_since : GapBefore(next);
-    entry->used = exists && next->used;
-    place = tree_.insert_before(exists ? Remove(next) : next, *entry);
+    if (exists) {
+      entry->used = next->used;
+      if (hand_ == next) hand_ = entry;
+      tree_.Replace(next, entry);
+      pool_->Free(next);
+    } else {
+      tree_.Insert(entry);
+    }
   }
-  place->since = since;
-  place->has_row = value.has_value();
-  place->value_size = static_cast<uint32_t>(row.size());
-  std::ranges::copy(row, reinterpret_cast<char*>(&*place + 1) + key.size());
-  return place;
+  entry->since = since;
+  entry->has_row = value.has_value();
+  entry->value_size = static_cast<uint32_t>(row.size());
+  std::ranges::copy(row, reinterpret_cast<char*>(entry + 1) + key.size());
+  return entry;
 }
 
-RowCache::Place RowCache::CutAt(absl::string_view key) {
-  const Place next = tree_.lower_bound(key);
-  if (next != tree_.end() && next->key() == key) return next;
+RowCache::Entry* RowCache::CutAt(absl::string_view key) {
+  Entry* const next = tree_.AtOrAfter(key);
+  if (next != nullptr && next->key() == key) return next;
   return Put(next, key, GapBefore(next), std::nullopt);
 }
 
-void RowCache::JoinGaps(Place place) {
-  if (place->has_row) return;
-  const Timestamp since = std::max({GapBefore(place), place->since, place->gap_since});
+void RowCache::JoinGaps(Entry* entry) {
+  if (entry->has_row) return;
+  const Timestamp since = std::max({GapBefore(entry), entry->since, entry->gap_since});
   if (since == kNotCached) return;
-  std::prev(place)->gap_since = since;
-  Remove(place);
+  tree_.Previous(entry)->gap_since = since;
+  Remove(entry);
 }
 
-RowCache::Place RowCache::Remove(Place place) {
-  Entry* const entry = &*place;
-  if (hand_ == place) ++hand_;
-  const Place next = tree_.erase(place);
+RowCache::Entry* RowCache::Remove(Entry* entry) {
+  Entry* const next = tree_.Next(entry);
+  if (hand_ == entry) hand_ = next;
+  tree_.Erase(entry);
   pool_->Free(entry);
   return next;
 }
 
-RowCache::Place RowCache::Evict(Place place) {
-  if (place != tree_.begin()) std::prev(place)->gap_since = kNotCached;
-  return Remove(place);
+void RowCache::Evict(Entry* entry) {
+  ForgetGapBefore(entry);
+  Remove(entry);
 }
-// NOLINTEND(performance-unnecessary-value-param)
 
 // --- The pool ---
 
@@ -305,11 +322,11 @@ void RowCachePool::Free(Entry* entry) {
 
 void RowCachePool::FreeCleared(size_t count) {
   for (; count > 0 && !cleared_.empty(); --count) {
-    if (Entry* const entry = cleared_.front().unlink_leftmost_without_rebalance()) {
-      Free(entry);
-    } else {
-      cleared_.pop_front();
-    }
+    CacheTree& tree = cleared_.front();
+    Entry* const last = tree.Previous(nullptr);
+    tree.Erase(last);
+    Free(last);
+    if (tree.empty()) cleared_.pop_front();
   }
 }
 
@@ -326,12 +343,12 @@ void RowCachePool::MakeRoom() {
 void RowCachePool::EvictOne() {
   for (int spared = 0;;) {
     RowCache& cache = caches_.front();
-    if (cache.hand_ == cache.tree_.end()) {
+    if (cache.hand_ == nullptr) {
       caches_.pop_front();
       caches_.push_back(cache);
-      caches_.front().hand_ = caches_.front().tree_.begin();
+      caches_.front().hand_ = caches_.front().tree_.Next(nullptr);
     } else if (std::exchange(cache.hand_->used, false) && ++spared <= kSparedEntriesMax) {
-      ++cache.hand_;
+      cache.hand_ = cache.tree_.Next(cache.hand_);
     } else {
       cache.Evict(cache.hand_);
       return;

@@ -17,7 +17,6 @@
 
 #include <atomic>
 #include <boost/intrusive/list.hpp>
-#include <boost/intrusive/set.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -28,6 +27,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/store/view.h"
+#include "txn/kernel/cache_tree.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {
@@ -48,32 +48,6 @@ using UnlinksItself =
 template <typename T>
 using ListOf = boost::intrusive::list<T, boost::intrusive::constant_time_size<false>>;
 
-// The header of an entry. Its key and value follow it in the same allocation.
-struct CacheEntry
-    : boost::intrusive::set_base_hook<boost::intrusive::link_mode<boost::intrusive::normal_link>,
-                                      boost::intrusive::optimize_size<true>> {
-  const char* bytes() const { return reinterpret_cast<const char*>(this + 1); }
-  absl::string_view key() const { return {bytes(), key_size}; }
-  absl::string_view value() const { return {bytes() + key_size, value_size}; }
-
-  // The row's timestamp, or one from which the key has no row. Max() if the key is unknown: the
-  // entry then only ends the gap before it.
-  Timestamp since;
-  // From this timestamp on, no row lies between this key and the next entry. Max() if unknown.
-  Timestamp gap_since;
-  uint32_t value_size = 0;
-  uint16_t key_size = 0;
-  bool has_row = false;
-  bool used = false;
-};
-
-struct KeyOfCacheEntry {
-  using type = absl::string_view;
-  type operator()(const CacheEntry& entry) const { return entry.key(); }
-};
-using CacheTree = boost::intrusive::set<CacheEntry, boost::intrusive::key_of_value<KeyOfCacheEntry>,
-                                        boost::intrusive::constant_time_size<false>>;
-
 }  // namespace internal
 
 class RowCache : public internal::UnlinksItself {
@@ -83,6 +57,8 @@ class RowCache : public internal::UnlinksItself {
   // A scan that would return more misses, so that it does not hold up the loop.
   static constexpr size_t kScanRowsMax = 1024;
   static constexpr size_t kScanBytesMax = 256 << 10;
+  // Forget() removes at most this many entries one by one, for the same reason.
+  static constexpr size_t kForgottenEntriesMax = 4096;
 
   // Adds the results of one read of the store. Create it together with the read's view. It drops a
   // result if any of its keys has been written since.
@@ -129,28 +105,27 @@ class RowCache : public internal::UnlinksItself {
   // Records a version that has reached the store. Nullopt is a deletion.
   void Write(absl::string_view key, Timestamp timestamp, std::optional<absl::string_view> value,
              Writes writes);
-  void Forget(const KeyRange& range);
+  // Forgets the ranges, or everything if they have many entries.
+  void Forget(const std::vector<KeyRange>& ranges);
   // Takes constant time. The pool frees the memory later.
   void Clear();
 
  private:
   friend class RowCachePool;
-  using Entry = internal::CacheEntry;
-  using Place = internal::CacheTree::iterator;
+  using Entry = CacheEntry;  // Null stands for the place after the last entry.
 
-  // Returns the last entry at or before `key`, or the end if there is none.
-  Place AtOrBefore(absl::string_view key);
-  Timestamp GapBefore(Place next);
+  Timestamp GapBefore(const Entry* next) const;
+  void ForgetGapBefore(const Entry* next);
   // Sets the entry of `key`, and keeps the gaps around it. `next` is the first entry from `key` on.
-  Place Put(Place next, absl::string_view key, Timestamp since,
-            std::optional<absl::string_view> value);
+  Entry* Put(Entry* next, absl::string_view key, Timestamp since,
+             std::optional<absl::string_view> value);
   // Makes sure that `key` has an entry, without changing what is known.
-  Place CutAt(absl::string_view key);
+  Entry* CutAt(absl::string_view key);
   // Joins two known gaps if this entry between them has no row.
-  void JoinGaps(Place place);
-  // Both return the next entry. Remove() leaves the gap before the entry to the caller.
-  Place Remove(Place place);
-  Place Evict(Place place);
+  void JoinGaps(Entry* entry);
+  // Returns the next entry. It leaves the gap before the entry to the caller.
+  Entry* Remove(Entry* entry);
+  void Evict(Entry* entry);
 
   // These append the scan's rows, up to the one that reaches a limit. They return false on a miss.
   struct Found;
@@ -158,8 +133,8 @@ class RowCache : public internal::UnlinksItself {
   bool FindBackward(const KeyRange& range, Found* found);
 
   const std::shared_ptr<RowCachePool> pool_;
-  internal::CacheTree tree_;
-  Place hand_ = tree_.end();  // The next entry that eviction looks at.
+  CacheTree tree_;
+  Entry* hand_ = nullptr;  // The next entry that eviction looks at.
   internal::ListOf<Fill> fills_;
 };
 
@@ -172,14 +147,14 @@ class RowCachePool {
 
   // Any thread may call this. The limit applies from the next addition.
   void set_bytes_max(size_t bytes) { bytes_max_.store(bytes, std::memory_order_relaxed); }
-  // The memory of all entries, with their headers and the allocator's rounding.
+  // The memory of all entries, with the allocator's rounding, and of the trees.
   size_t bytes() const { return bytes_; }
   // Frees up to `count` entries of cleared caches.
   void FreeCleared(size_t count);
 
  private:
   friend class RowCache;
-  using Entry = internal::CacheEntry;
+  using Entry = CacheEntry;
 
   // Returns an entry with room for a key and a value of this size together.
   Entry* Allocate(size_t size);
@@ -190,7 +165,7 @@ class RowCachePool {
   std::atomic<size_t> bytes_max_;
   size_t bytes_ = 0;
   internal::ListOf<RowCache> caches_;  // The hand is in the first.
-  std::list<internal::CacheTree> cleared_;
+  std::list<CacheTree> cleared_;
 };
 
 }  // namespace txn

@@ -258,7 +258,7 @@ void ShardMachine::Show(const Ended& change) {
 
 void ShardMachine::Show(const Installed& change) {
   // The parts did not pass through the cache.
-  for (const KeyRange& range : ExclusiveRanges(*prepared_.Find(change.id))) cache_.Forget(range);
+  cache_.Forget(ExclusiveRanges(*prepared_.Find(change.id)));
   prepared_.Remove(change.id);
   if (listener_ != nullptr) listener_->HasInstalled(change.id);
 }

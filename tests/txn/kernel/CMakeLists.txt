@@ -5,6 +5,7 @@ list(JOIN scenarios " " scenarios)
 add_isochron_test(
   txn_kernel_test
   SOURCES
+    cache_tree_test.cc
     lock_model.cc
     lock_story.cc
     lock_walk.cc

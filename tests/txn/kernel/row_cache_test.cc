@@ -96,9 +96,27 @@ TEST_F(RowCacheTest, AClearedEntryCountsUntilItIsFreed) {
   RowCache::Fill(&cache_, Timestamp(10)).AddKey("key", Cell{Timestamp(5), std::string(100, 'v')});
   cache_.Clear();
   EXPECT_EQ(Known("key"), "?");
-  EXPECT_EQ(pool_->bytes(), 160u);  // A header of 48 bytes, and the allocator's next size.
+  EXPECT_EQ(pool_->bytes(), 160u);  // A header of 32 bytes, and the allocator's next size.
   pool_->FreeCleared(1);
   EXPECT_EQ(pool_->bytes(), 0u);
+}
+
+TEST(RowCacheForget, ManyEntriesAreLeftToThePool) {
+  constexpr size_t kMany = RowCache::kForgottenEntriesMax;
+  const auto pool = std::make_shared<RowCachePool>(64 << 20);
+  RowCache cache(pool);
+  for (size_t i = 0; i < 4 * kMany; ++i) {
+    RowCache::Fill(&cache, Timestamp(10)).AddKey(absl::StrCat(i % 4, "/", i), Cell{});
+  }
+  cache.Forget({{"0", "1"}});
+  EXPECT_FALSE(cache.Peek("0/0"));
+  EXPECT_TRUE(cache.Peek("1/1"));
+  const size_t before = pool->bytes();
+  cache.Forget({{"1", "2"}, {"2", "4"}});
+  EXPECT_TRUE(cache.idle());
+  EXPECT_GT(pool->bytes(), before / 2);
+  pool->FreeCleared(2 * kMany);
+  EXPECT_EQ(pool->bytes(), 0u);
 }
 
 // Writes, reads and slow fills in a random order. Every hit must equal the versions.
@@ -169,7 +187,7 @@ class CacheWalk {
     const Key key = SomeKey();
     if (range.Contains(key)) versions_[key][Timestamp(++now_)] = "staged";
     if (random_.Chance(0.2)) return cache_.Clear();
-    cache_.Forget(range);
+    cache_.Forget({range});
   }
 
   void BeginFill() {
