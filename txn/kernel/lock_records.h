@@ -1,12 +1,15 @@
-// The lock table's records of transactions and waiting requests. Internal to lock_table.h.
-// LockSegments points to these records.
+// The lock table's records of transactions and waiting requests, and the segments that point to
+// them. Internal to lock_table.h.
 #ifndef TXN_KERNEL_LOCK_RECORDS_H_
 #define TXN_KERNEL_LOCK_RECORDS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "runtime/time.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/lock_conflict.h"
@@ -44,6 +47,31 @@ struct LockWaiter {
   std::vector<Lock> wants;
   MonotonicTime since;
   bool passes = false;  // See LockTable::LetPass().
+};
+
+// The holders and waiters of some keys. Both lists are sorted oldest first and have no duplicates,
+// so equal segments compare equal.
+struct LockSegment {
+  struct Holder {
+    LockOwner* owner;
+    LockStrength strength;
+
+    friend bool operator==(const Holder&, const Holder&) = default;
+  };
+  struct Waiter {
+    LockWaiter* waiter;
+    LockStrength strength;
+
+    friend bool operator==(const Waiter&, const Waiter&) = default;
+  };
+
+  size_t entries() const { return holders.size() + waiters.size(); }
+  // Returns the strength with which `owner` holds these keys, if it does.
+  std::optional<LockStrength> StrengthOf(const LockOwner& owner) const;
+  friend bool operator==(const LockSegment&, const LockSegment&) = default;
+
+  absl::InlinedVector<Holder, 2> holders;
+  absl::InlinedVector<Waiter, 1> waiters;
 };
 
 // Whether `a` has priority over `b`. Two attempts of one transaction meet if the earlier one's

@@ -1,6 +1,7 @@
 #include "txn/kernel/lock_segments.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace txn {
@@ -30,7 +31,7 @@ auto PlaceOf(Waiters& waiters, const LockWaiter& waiter) {
 
 }  // namespace
 
-std::optional<LockStrength> LockSegments::Segment::StrengthOf(const LockOwner& owner) const {
+std::optional<LockStrength> LockSegment::StrengthOf(const LockOwner& owner) const {
   const auto place = PlaceOf(holders, owner);
   if (place == holders.end() || place->owner != &owner) return std::nullopt;
   return place->strength;
@@ -79,20 +80,65 @@ void LockSegments::Join(const KeyRange& range) {
 bool LockSegments::Holds(const KeyRange& range, const LockOwner* owner,
                          LockStrength strength) const {
   if (range.empty()) return true;
-  // The keys before the first segment have no locks.
+  if (IsPoint(range)) {
+    const std::optional<LockStrength> held = StrengthOn(range.start, *owner);
+    return held && Covers(*held, strength);
+  }
   const auto at = FirstOf(range);
-  if (at == segments_.end() || at->first > range.start) return false;
+  const bool begins_before = at == segments_.end() || at->first > range.start;
+  if (begins_before && !HoldsWords(range, at, *owner, strength)) return false;
   // The owner's later locks may have cut a range into many segments. So each step also looks at one
   // of its locks, and the search ends at one that covers the whole range.
   auto lock = owner->held.begin();
   for (auto segment = at; IsIn(segments_, segment, range); ++segment) {
     const std::optional<LockStrength> held = segment->second.StrengthOf(*owner);
-    if (!held || !Covers(*held, strength)) return false;
+    const bool holds = segment->second.entries() == 0
+                           ? HoldsWords(range, std::next(segment), *owner, strength)
+                           : held && Covers(*held, strength);
+    if (!holds) return false;
     if (segment == at || lock == owner->held.end()) continue;
     if (Covers(lock->lock.strength(), strength) && lock->lock.range.Contains(range)) return true;
     ++lock;
   }
   return true;
+}
+
+bool LockSegments::HoldsWords(const KeyRange& range, Map::const_iterator next,
+                              const LockOwner& owner, LockStrength strength) const {
+  Key key = next == segments_.begin() ? range.start : std::max(range.start, std::prev(next)->first);
+  for (; range.Contains(key) && (next == segments_.end() || key < next->first); key += '\0') {
+    const LockWord* const word = words_.Find(key);
+    const auto held = word == nullptr ? std::nullopt : word->segment.StrengthOf(owner);
+    if (!held || !Covers(*held, strength)) return false;
+  }
+  return true;
+}
+
+std::optional<LockStrength> LockSegments::StrengthOn(const Key& key, const LockOwner& owner) const {
+  if (const LockWord* const word = words_.Find(key)) return word->segment.StrengthOf(owner);
+  const auto after = After(key);
+  return after == segments_.begin() ? std::nullopt : std::prev(after)->second.StrengthOf(owner);
+}
+
+bool LockSegments::AnyOf(const KeyRange& range,
+                         absl::FunctionRef<bool(const Segment&)> test) const {
+  const bool is_point = IsPoint(range);
+  if (const LockWord* const word = is_point ? words_.Find(range.start) : nullptr) {
+    return test(word->segment);
+  }
+  bool words_are_due = !is_point;
+  const auto any_word = [&] {
+    // Each word is followed by a gap, as it would be in the order.
+    const auto matches = [&](const LockWord* word) { return test(word->segment) || test({}); };
+    return std::exchange(words_are_due, false) &&
+           std::ranges::any_of(words_.Within(range), matches);
+  };
+  auto at = FirstOf(range);
+  if ((at == segments_.end() || at->first > range.start) && any_word()) return true;
+  for (; IsIn(segments_, at, range); ++at) {
+    if ((at->second.entries() == 0 && any_word()) || test(at->second)) return true;
+  }
+  return false;
 }
 
 LockSegments::Map::const_iterator LockSegments::After(const Key& key) const {
@@ -121,8 +167,35 @@ LockSegments::Map::iterator LockSegments::CutAt(Map::iterator next, const Key& k
   return segments_.insert(next, std::move(node));
 }
 
-template <typename AddTo>
-void LockSegments::Add(const KeyRange& range, AddTo add) {
+LockWord* LockSegments::WordFor(const Key& key) {
+  if (LockWord* const word = words_.Find(key)) return word;
+  const auto after = After(key);
+  if (after != segments_.begin() && std::prev(after)->second.entries() > 0) return nullptr;
+  return words_.Add(key);
+}
+
+void LockSegments::MoveIntoOrder(LockWord* word) {
+  entries_ -= word->segment.entries();
+  AddInOrder(PointRange(word->key), [word](Segment& segment) { segment = word->segment; });
+  words_.Remove(word);
+}
+
+void LockSegments::Alter(Segment* segment, absl::FunctionRef<void(Segment&)> change) {
+  entries_ -= segment->entries();
+  change(*segment);
+  entries_ += segment->entries();
+}
+
+void LockSegments::Add(const KeyRange& range, absl::FunctionRef<void(Segment&)> add) {
+  if (IsPoint(range)) {
+    if (LockWord* const word = WordFor(range.start)) return Alter(&word->segment, add);
+  } else {
+    for (LockWord* const word : words_.Within(range)) MoveIntoOrder(word);
+  }
+  AddInOrder(range, add);
+}
+
+void LockSegments::AddInOrder(const KeyRange& range, absl::FunctionRef<void(Segment&)> add) {
   if (range.empty()) return;
   auto next = Mutable(After(range.start));
   if (next != segments_.begin() && std::prev(next)->first == range.start) --next;
@@ -131,20 +204,18 @@ void LockSegments::Add(const KeyRange& range, AddTo add) {
   while (IsIn(segments_, end, range)) ++end;
   if (!range.end.empty()) end = CutAt(end, range.end);
   last_found_ = std::next(begin);
-  for (auto at = begin; at != end; ++at) {
-    entries_ -= at->second.entries();
-    add(at->second);
-    entries_ += at->second.entries();
-  }
+  for (auto at = begin; at != end; ++at) Alter(&at->second, add);
 }
 
-template <typename RemoveFrom>
-void LockSegments::Remove(const KeyRange& range, RemoveFrom remove) {
+void LockSegments::Remove(const KeyRange& range, absl::FunctionRef<void(Segment&)> remove) {
+  if (LockWord* const word = IsPoint(range) ? words_.Find(range.start) : nullptr) {
+    Alter(&word->segment, remove);
+    if (word->segment.entries() == 0) words_.Remove(word);
+    return;
+  }
   auto at = Mutable(FirstOf(range));
   while (IsIn(segments_, at, range)) {
-    entries_ -= at->second.entries();
-    remove(at->second);
-    entries_ += at->second.entries();
+    Alter(&at->second, remove);
     at = JoinWithPrevious(at);
   }
   // The segment after the range may now equal the last one in the range.

@@ -6,49 +6,33 @@
 //                                                           T1      T1 T2   T1       -
 //
 // Equal neighbours are merged, so memory shrinks as locks are released, down to no segment at all.
-// The steps of one request share a search, and new segments reuse the memory of removed ones. So an
-// uncontended lock costs one search and no allocation.
-// Only the owning LockTable uses this class.
+// The steps of one request share a search, and new segments reuse the memory of removed ones.
+//
+// Words:       the segment of a single key that no range covers is kept outside the order, as a
+//              word (lock_words.h). A range first moves the words within it into the order. So the
+//              ordered segment of a word's key is always empty (TX-LOCK-WORD).
+// Owner:       a LockTable.
 #ifndef TXN_KERNEL_LOCK_SEGMENTS_H_
 #define TXN_KERNEL_LOCK_SEGMENTS_H_
 
 #include <cstddef>
-#include <iterator>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include "absl/container/inlined_vector.h"
+#include "absl/functional/function_ref.h"
 #include "txn/kernel/lock_records.h"
+#include "txn/kernel/lock_words.h"
 
 namespace txn {
 
 class LockSegments {
  public:
-  struct Holder {
-    LockOwner* owner;
-    LockStrength strength;
+  using Segment = LockSegment;
+  using Holder = LockSegment::Holder;
+  using Waiter = LockSegment::Waiter;
 
-    friend bool operator==(const Holder&, const Holder&) = default;
-  };
-  struct Waiter {
-    LockWaiter* waiter;
-    LockStrength strength;
-
-    friend bool operator==(const Waiter&, const Waiter&) = default;
-  };
-  // Both lists are sorted oldest first and have no duplicates, so equal segments compare equal.
-  struct Segment {
-    absl::InlinedVector<Holder, 2> holders;
-    absl::InlinedVector<Waiter, 1> waiters;
-
-    size_t entries() const { return holders.size() + waiters.size(); }
-    // Returns the strength with which `owner` holds these keys, if it does.
-    std::optional<LockStrength> StrengthOf(const LockOwner& owner) const;
-    friend bool operator==(const Segment&, const Segment&) = default;
-  };
-
-  LockSegments() = default;
+  explicit LockSegments(size_t words_max) : words_(words_max) {}
   LockSegments(const LockSegments&) = delete;
   LockSegments& operator=(const LockSegments&) = delete;
 
@@ -65,22 +49,24 @@ class LockSegments {
   // Whether `owner` holds at least `strength` on all keys of `range`.
   bool Holds(const KeyRange& range, const LockOwner* owner, LockStrength strength) const;
 
-  // Calls `visit` with the segments that `range` touches, in the order of the keys.
+  // Returns what the owner's locks amount to on this key, or nullopt if it has none there.
+  std::optional<LockStrength> StrengthOn(const Key& key, const LockOwner& owner) const;
+
+  // Whether `test` is true for any segment that `range` touches. Stops at the first match. The
+  // segments come in the order of the keys, except that all words come at the first gap.
+  bool AnyOf(const KeyRange& range, absl::FunctionRef<bool(const Segment&)> test) const;
+  // Calls `visit` with all these segments.
   template <typename Visit>
   void ForEach(const KeyRange& range, Visit visit) const {
-    for (auto at = FirstOf(range); IsIn(segments_, at, range); ++at) visit(at->second);
+    AnyOf(range, [&visit](const Segment& segment) {
+      visit(segment);
+      return false;
+    });
   }
 
-  // Whether `test` is true for any segment that `range` touches. Stops at the first match.
-  template <typename Test>
-  bool AnyOf(const KeyRange& range, Test test) const {
-    for (auto at = FirstOf(range); IsIn(segments_, at, range); ++at) {
-      if (test(at->second)) return true;
-    }
-    return false;
-  }
-
+  // The number of ordered segments, and of words.
   size_t size() const { return segments_.size(); }
+  size_t words() const { return words_.size(); }
   // The total number of holders and waiters in all segments.
   size_t entries() const { return entries_; }
 
@@ -99,17 +85,27 @@ class LockSegments {
     return at != segments.end() && (range.end.empty() || at->first < range.end);
   }
 
+  // Whether the owner holds all keys of `range` in the gap before `next`, which must then be words.
+  bool HoldsWords(const KeyRange& range, Map::const_iterator next, const LockOwner& owner,
+                  LockStrength strength) const;
+  // Returns the key's word, which may be new. Returns null if the key belongs in the order.
+  LockWord* WordFor(const Key& key);
+  void MoveIntoOrder(LockWord* word);
+  // Calls `change` with the segment, and counts its entries.
+  void Alter(Segment* segment, absl::FunctionRef<void(Segment&)> change);
+
   // Makes a segment begin at `key`; `next` is the first one that begins there or later.
   Map::iterator CutAt(Map::iterator next, const Key& key);
-  // Splits segments at both bounds of `range`, then calls `add` with each segment in it.
-  template <typename AddTo>
-  void Add(const KeyRange& range, AddTo add);
+  // Calls `add` with segments that together have exactly the keys of `range`.
+  void Add(const KeyRange& range, absl::FunctionRef<void(Segment&)> add);
+  // Splits the ordered segments at both bounds of `range`, then calls `add` with each one in it.
+  void AddInOrder(const KeyRange& range, absl::FunctionRef<void(Segment&)> add);
   // Calls `remove` with each segment that `range` touches, and joins those that are equal now.
-  template <typename RemoveFrom>
-  void Remove(const KeyRange& range, RemoveFrom remove);
+  void Remove(const KeyRange& range, absl::FunctionRef<void(Segment&)> remove);
   // Removes the segment if it equals its predecessor. Returns the next segment.
   Map::iterator JoinWithPrevious(Map::iterator at);
 
+  LockWords words_;
   Map segments_;
   mutable Map::const_iterator last_found_ = segments_.end();  // The last result of After().
   std::vector<Map::node_type> spare_;

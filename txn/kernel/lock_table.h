@@ -106,7 +106,7 @@ struct WaitEdge {
 
 class LockTable {
  public:
-  explicit LockTable(LockTableOptions options) : options_(options) {}
+  explicit LockTable(LockTableOptions options) : options_(options), segments_(options.words_max) {}
   LockTable(const LockTable&) = delete;
   LockTable& operator=(const LockTable&) = delete;
 

@@ -48,12 +48,7 @@ bool LockTable::Holds(const TransactionId& transaction, const Lock& lock) const 
 std::optional<LockStrength> LockTable::StrengthOn(const TransactionId& transaction,
                                                   const Key& key) const {
   const LockOwner* const owner = Find(transaction);
-  std::optional<LockStrength> held;
-  if (owner == nullptr) return held;
-  segments_.ForEach(PointRange(key), [&](const LockSegments::Segment& segment) {
-    held = segment.StrengthOf(*owner);
-  });
-  return held;
+  return owner == nullptr ? std::nullopt : segments_.StrengthOn(key, *owner);
 }
 
 bool LockTable::IsContended(const TransactionId& transaction, const Lock& lock, bool passes) const {

@@ -18,6 +18,8 @@ struct LockTableOptions {
   // Limit on segment entries. A lock has one entry in each segment that it covers, so a wide lock
   // that overlaps many others needs many.
   size_t entries_max = 4'000'000;
+  // Limit on the lock words, all of which a range must look at. Further keys are slower to lock.
+  size_t words_max = 512;
   // Limit on the wounds whose full reason is kept. Beyond it, the oldest reasons are dropped.
   size_t wounds_max = 10'000;
   // How often a transaction is passed in the queue to undo a cycle. After that it keeps its place,

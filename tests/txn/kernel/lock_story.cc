@@ -189,7 +189,8 @@ void LockStory::TellWaits() {
 
 void LockStory::TellMemory() {
   Say(table_->transactions(), " transactions, ", table_->locks(), " locks in ",
-      table_->segments().size(), " segments with ", table_->segments().entries(), " entries");
+      table_->segments().words(), " words and ", table_->segments().size(), " segments with ",
+      table_->segments().entries(), " entries");
 }
 
 void LockStory::TellEffects() {

@@ -32,6 +32,8 @@ std::vector<std::string> InWords(const LockEffects& effects) {
 
 LockWalk::LockWalk(uint64_t seed)
     : random_(seed),
+      // With room for few words, single keys are also locked in the order.
+      table_({.words_max = seed % 5 == 0 ? 2U : 100U, .passes_max = kPassesMax}),
       keys_(random_.Uniform(1, 10)),
       attempts_max_(static_cast<size_t>(random_.Uniform(2, 12))),
       ranges_(random_.Chance(0.3) ? 0 : random_.Fraction()),
@@ -199,7 +201,8 @@ std::string LockWalk::EndAll() {
     if (std::string wrong = Compare(); !wrong.empty()) return absl::StrCat(wrong, " (at the end)");
   }
   const bool empty = table_.transactions() == 0 && table_.waiting() == 0 && table_.locks() == 0 &&
-                     table_.segments().size() == 0 && table_.segments().entries() == 0;
+                     table_.segments().size() == 0 && table_.segments().words() == 0 &&
+                     table_.segments().entries() == 0;
   return empty ? "" : "something is left when all have ended";
 }
 

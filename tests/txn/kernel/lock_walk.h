@@ -51,7 +51,7 @@ class LockWalk {
 
   runtime::Random random_;
   static constexpr size_t kPassesMax = 2;
-  LockTable table_{LockTableOptions{.passes_max = kPassesMax}};
+  LockTable table_;
   LockModel model_{kPassesMax};
   // Workload parameters drawn from the seed: the contention and the mix of locks.
   int64_t keys_;

@@ -73,7 +73,7 @@ std::string CheckLockTable(const LockTable& table, bool all_wound) {
   size_t count = locks.size();
   for (const WaitView& wait : waits) count += wait.wants.size();
   if (count != table.locks()) return absl::StrCat("it counts ", table.locks(), " of ", count);
-  if (table.segments().size() > 2 * count) {
+  if (table.segments().size() + 2 * table.segments().words() > 2 * count) {
     return absl::StrCat(table.segments().size(), " segments for ", count, " locks");
   }
   return "";
