@@ -32,7 +32,8 @@ class LockSegments {
   using Holder = LockSegment::Holder;
   using Waiter = LockSegment::Waiter;
 
-  explicit LockSegments(size_t words_max) : words_(words_max) {}
+  LockSegments(size_t words_max, RowCache* cache);
+  ~LockSegments();
   LockSegments(const LockSegments&) = delete;
   LockSegments& operator=(const LockSegments&) = delete;
 
@@ -66,6 +67,7 @@ class LockSegments {
 
   // The number of ordered segments, and of words.
   size_t size() const { return segments_.size(); }
+  LockWord*& recent_word() { return words_.recent(); }
   size_t words() const { return words_.size(); }
   // The total number of holders and waiters in all segments.
   size_t entries() const { return entries_; }
@@ -105,6 +107,7 @@ class LockSegments {
   // Removes the segment if it equals its predecessor. Returns the next segment.
   Map::iterator JoinWithPrevious(Map::iterator at);
 
+  RowCache* const cache_;
   LockWords words_;
   Map segments_;
   mutable Map::const_iterator last_found_ = segments_.end();  // The last result of After().

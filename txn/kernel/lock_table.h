@@ -106,7 +106,9 @@ struct WaitEdge {
 
 class LockTable {
  public:
-  explicit LockTable(LockTableOptions options) : options_(options), segments_(options.words_max) {}
+  // The lock words are in the entries of `cache`, which must outlive the table.
+  explicit LockTable(LockTableOptions options, RowCache* cache = nullptr)
+      : options_(options), segments_(options.words_max, cache) {}
   LockTable(const LockTable&) = delete;
   LockTable& operator=(const LockTable&) = delete;
 

@@ -2,20 +2,12 @@
 
 #include <limits>
 
-#include "absl/hash/hash.h"
 #include "txn/kernel/key_head.h"
 
 namespace txn {
 namespace {
 
-constexpr size_t kWordBuckets = 256;
-// Limits on the removed words that are kept for reuse, and on the memory of a word's key.
-constexpr size_t kSpareWordsMax = 128;
 constexpr size_t kWordKeyBytesMax = 256;
-
-uint32_t BucketOfWord(absl::string_view key) {
-  return static_cast<uint32_t>(absl::Hash<absl::string_view>()(key) % kWordBuckets);
-}
 
 }  // namespace
 
@@ -25,9 +17,8 @@ LockWords::Head LockWords::HeadOf(absl::string_view key) {
 
 LockWord* LockWords::Find(absl::string_view key) const {
   if (heads_.empty()) return nullptr;
-  LockWord* word = buckets_[BucketOfWord(key)];
-  while (word != nullptr && word->key != key) word = word->next;
-  return word;
+  if (recent_ != nullptr && recent_->entry != nullptr && recent_->key == key) return recent_;
+  return recent_ = cache_->WordOf(key);
 }
 
 absl::InlinedVector<LockWord*, 4> LockWords::Within(const KeyRange& range) const {
@@ -44,21 +35,18 @@ absl::InlinedVector<LockWord*, 4> LockWords::Within(const KeyRange& range) const
 
 LockWord* LockWords::Add(const Key& key) {
   if (size() == words_max_ || key.size() > kWordKeyBytesMax) return nullptr;
-  if (buckets_.empty()) buckets_.resize(kWordBuckets);
   if (size() == words_.size()) words_.push_back(std::make_unique<LockWord>());
   LockWord* const word = words_[size()].get();
   word->key = key;
   word->position = static_cast<uint32_t>(size());
-  word->bucket = BucketOfWord(key);
-  word->next = std::exchange(buckets_[word->bucket], word);
+  cache_->Attach(word);
+  recent_ = word;
   heads_.push_back(HeadOf(key));
   return word;
 }
 
 void LockWords::Remove(LockWord* word) {
-  LockWord** link = &buckets_[word->bucket];
-  while (*link != word) link = &(*link)->next;
-  *link = word->next;
+  cache_->Detach(word);
   word->segment.holders.clear();
   word->segment.waiters.clear();
   // The last word takes its place.
@@ -67,7 +55,6 @@ void LockWords::Remove(LockWord* word) {
   heads_.pop_back();
   std::swap(words_[position], words_[size()]);
   words_[position]->position = position;
-  if (words_.size() > size() + kSpareWordsMax) words_.pop_back();
 }
 
 }  // namespace txn

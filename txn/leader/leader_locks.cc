@@ -82,10 +82,11 @@ LeaderLocks::LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPr
       still_waits_(std::move(still_waits)) {}
 
 void LeaderLocks::Begin(Ballot ballot,
-                        const std::map<TransactionId, PreparedTable::Entry>& prepared) {
+                        const std::map<TransactionId, PreparedTable::Entry>& prepared,
+                        RowCache* cache) {
   End();
   ballot_ = ballot;
-  table_.emplace(options_);
+  table_.emplace(options_, cache);
   for (const auto& [id, entry] : prepared) {
     table_->Restore(id, entry->age, entry->locks, Now());
     std::vector<Lock> locks;

@@ -58,9 +58,10 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
 // --- Leadership ---
 
 void Participant::Begin(Ballot ballot,
-                        const std::map<TransactionId, PreparedTable::Entry>& prepared) {
+                        const std::map<TransactionId, PreparedTable::Entry>& prepared,
+                        RowCache* cache) {
   End();
-  locks_.Begin(ballot, prepared);
+  locks_.Begin(ballot, prepared, cache);
   epoch_ = ballot;
   for (const auto& [id, entry] : prepared) {
     open_.emplace(id,

@@ -64,7 +64,8 @@ class Participant {
 
   // --- Leadership ---
 
-  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared);
+  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared,
+             RowCache* cache);
   void End();
   // Called when a transaction's outcome is applied. Releases its locks.
   void HasEnded(const Ended& ended);

@@ -61,7 +61,7 @@ void LockStory::Say(const Parts&... parts) {
   ((out_ << parts), ...) << '\n';
 }
 
-LockStory::LockStory() : table_(std::make_unique<LockTable>(options_)) {}
+LockStory::LockStory() : table_(std::make_unique<LockTable>(options_, &cache_)) {}
 
 std::string LockStory::Do(const std::string& line) {
   out_.str("");
@@ -107,7 +107,8 @@ void LockStory::Table(const Words& words) {
       CHECK(false) << "no such option: '" << words[i] << "'";
     }
   }
-  table_ = std::make_unique<LockTable>(options_);
+  table_.reset();
+  table_ = std::make_unique<LockTable>(options_, &cache_);
 }
 
 void LockStory::Begin(const Words& words) {
