@@ -20,7 +20,6 @@
 namespace txn {
 
 struct CacheNode;  // Defined in cache_tree.cc.
-struct LockWord;   // Defined in lock_words.h.
 
 // The header of an entry. Its key and value follow it in the same allocation.
 struct CacheEntry {
@@ -29,7 +28,6 @@ struct CacheEntry {
   absl::string_view value() const { return {bytes() + key_size, value_size}; }
 
   CacheNode* leaf = nullptr;  // Only the tree uses it.
-  LockWord* word = nullptr;   // The key's locks, if they are in a word.
   // The row's timestamp, or one from which the key has no row. Max() if the key is unknown: the
   // entry then only ends the gap before it.
   runtime::Timestamp since;

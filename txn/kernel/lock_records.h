@@ -20,12 +20,9 @@ namespace txn {
 using runtime::Duration;
 using runtime::MonotonicTime;
 
-struct LockWord;
-
 struct HeldLock {
   Lock lock;
   MonotonicTime since;
-  LockWord* word = nullptr;  // Probably the word of its key.
 };
 
 // A transaction that holds locks, waits for some, or was wounded.

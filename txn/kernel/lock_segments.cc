@@ -37,20 +37,6 @@ std::optional<LockStrength> LockSegment::StrengthOf(const LockOwner& owner) cons
   return place->strength;
 }
 
-LockSegments::LockSegments(size_t words_max, RowCache* cache)
-    : cache_(cache), words_(words_max, cache) {
-  if (cache == nullptr) return;
-  cache->SetWordOwner([this](LockWord* word) {
-    if (word != nullptr) return MoveIntoOrder(word);
-    for (LockWord* const one : words_.Within({})) MoveIntoOrder(one);
-  });
-}
-
-LockSegments::~LockSegments() {
-  for (LockWord* const word : words_.Within({})) words_.Remove(word);
-  if (cache_ != nullptr) cache_->SetWordOwner(nullptr);
-}
-
 void LockSegments::AddHolder(const KeyRange& range, LockOwner* owner, LockStrength strength) {
   Add(range, [&](Segment& segment) {
     const auto place = PlaceOf(segment.holders, *owner);

@@ -32,8 +32,7 @@ class LockSegments {
   using Holder = LockSegment::Holder;
   using Waiter = LockSegment::Waiter;
 
-  LockSegments(size_t words_max, RowCache* cache);
-  ~LockSegments();
+  explicit LockSegments(size_t words_max) : words_(words_max) {}
   LockSegments(const LockSegments&) = delete;
   LockSegments& operator=(const LockSegments&) = delete;
 
@@ -67,7 +66,6 @@ class LockSegments {
 
   // The number of ordered segments, and of words.
   size_t size() const { return segments_.size(); }
-  LockWord*& recent_word() { return words_.recent(); }
   size_t words() const { return words_.size(); }
   // The total number of holders and waiters in all segments.
   size_t entries() const { return entries_; }
@@ -107,7 +105,6 @@ class LockSegments {
   // Removes the segment if it equals its predecessor. Returns the next segment.
   Map::iterator JoinWithPrevious(Map::iterator at);
 
-  RowCache* const cache_;
   LockWords words_;
   Map segments_;
   mutable Map::const_iterator last_found_ = segments_.end();  // The last result of After().

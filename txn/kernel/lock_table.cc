@@ -263,7 +263,7 @@ void LockTable::Hold(LockOwner* owner, Locks&& locks, MonotonicTime now) {
     if (owner->held.empty()) owner->held.reserve(kUsualLocks);
     segments_.AddHolder(lock.range, owner, lock.strength());
     widened = widened || !IsPoint(lock.range);
-    owner->held.push_back({std::move(lock), now, segments_.recent_word()});
+    owner->held.push_back({std::move(lock), now});
     ++locks_;
   }
   if (widened && owner->held.size() >= owner->absorb_at) Absorb(owner);
@@ -312,10 +312,7 @@ void LockTable::Strip(LockOwner* owner, std::vector<KeyRange>* freed) {
     effects_.ended.push_back({request, owner->id});
     StopWaiting(&waiters_.at(request), freed);
   }
-  for (const HeldLock& held : owner->held) {
-    segments_.recent_word() = held.word;
-    segments_.RemoveHolder(held.lock.range, owner);
-  }
+  for (const HeldLock& held : owner->held) segments_.RemoveHolder(held.lock.range, owner);
   if (!waiters_.empty()) {
     for (HeldLock& held : owner->held) freed->push_back(std::move(held.lock.range));
   }

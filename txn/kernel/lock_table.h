@@ -106,9 +106,7 @@ struct WaitEdge {
 
 class LockTable {
  public:
-  // The lock words are in the entries of `cache`, which must outlive the table.
-  explicit LockTable(LockTableOptions options, RowCache* cache = nullptr)
-      : options_(options), segments_(options.words_max, cache) {}
+  explicit LockTable(LockTableOptions options) : options_(options), segments_(options.words_max) {}
   LockTable(const LockTable&) = delete;
   LockTable& operator=(const LockTable&) = delete;
 

@@ -2,12 +2,20 @@
 
 #include <limits>
 
+#include "absl/hash/hash.h"
 #include "txn/kernel/key_head.h"
 
 namespace txn {
 namespace {
 
+constexpr size_t kWordBuckets = 256;
+// Limits on the removed words that are kept for reuse, and on the memory of a word's key.
+constexpr size_t kSpareWordsMax = 128;
 constexpr size_t kWordKeyBytesMax = 256;
+
+uint32_t BucketOfWord(absl::string_view key) {
+  return static_cast<uint32_t>(absl::Hash<absl::string_view>()(key) % kWordBuckets);
+}
 
 }  // namespace
 
@@ -17,8 +25,9 @@ LockWords::Head LockWords::HeadOf(absl::string_view key) {
 
 LockWord* LockWords::Find(absl::string_view key) const {
   if (heads_.empty()) return nullptr;
-  if (recent_ != nullptr && recent_->entry != nullptr && recent_->key == key) return recent_;
-  return recent_ = cache_->WordOf(key);
+  LockWord* word = buckets_[BucketOfWord(key)];
+  while (word != nullptr && word->key != key) word = word->next;
+  return word;
 }
 
 absl::InlinedVector<LockWord*, 4> LockWords::Within(const KeyRange& range) const {
@@ -35,18 +44,21 @@ absl::InlinedVector<LockWord*, 4> LockWords::Within(const KeyRange& range) const
 
 LockWord* LockWords::Add(const Key& key) {
   if (size() == words_max_ || key.size() > kWordKeyBytesMax) return nullptr;
+  if (buckets_.empty()) buckets_.resize(kWordBuckets);
   if (size() == words_.size()) words_.push_back(std::make_unique<LockWord>());
   LockWord* const word = words_[size()].get();
   word->key = key;
   word->position = static_cast<uint32_t>(size());
-  cache_->Attach(word);
-  recent_ = word;
+  word->bucket = BucketOfWord(key);
+  word->next = std::exchange(buckets_[word->bucket], word);
   heads_.push_back(HeadOf(key));
   return word;
 }
 
 void LockWords::Remove(LockWord* word) {
-  cache_->Detach(word);
+  LockWord** link = &buckets_[word->bucket];
+  while (*link != word) link = &(*link)->next;
+  *link = word->next;
   word->segment.holders.clear();
   word->segment.waiters.clear();
   // The last word takes its place.
@@ -55,6 +67,7 @@ void LockWords::Remove(LockWord* word) {
   heads_.pop_back();
   std::swap(words_[position], words_[size()]);
   words_[position]->position = position;
+  if (words_.size() > size() + kSpareWordsMax) words_.pop_back();
 }
 
 }  // namespace txn

@@ -1,4 +1,4 @@
-// LockWords: the segments of single keys that no range covers, found through the row cache (TX-LOCK-WORD).
+// LockWords: the segments of single keys that no range covers, found by a hash (TX-LOCK-WORD).
 //
 // A lock on one key then adds no node to the ordered segments. A range must look at all words, so
 // their number is limited, and it reads only the heads of their keys (key_head.h).
@@ -15,28 +15,24 @@
 #include "absl/container/inlined_vector.h"
 #include "absl/strings/string_view.h"
 #include "txn/kernel/lock_records.h"
-#include "txn/kernel/row_cache.h"
 
 namespace txn {
 
 struct LockWord {
-  CacheEntry* entry = nullptr;  // Null if the word is not in use.
-  uint32_t position = 0;        // Its place among all words.
+  LockWord* next = nullptr;  // The next word in its bucket.
+  uint32_t bucket = 0;
+  uint32_t position = 0;  // Its place among all words.
   Key key = {};
   LockSegment segment = {};
 };
 
 class LockWords {
  public:
-  // Without a cache there are no words. It must outlive this object.
-  LockWords(size_t words_max, RowCache* cache)
-      : words_max_(cache == nullptr ? 0 : words_max), cache_(cache) {}
+  explicit LockWords(size_t words_max) : words_max_(words_max) {}
 
   size_t size() const { return heads_.size(); }
   // Returns null if the key has no word.
   LockWord* Find(absl::string_view key) const;
-  // The word that was found or added last. Find() tries it first, so it spares a later search.
-  LockWord*& recent() const { return recent_; }
   // Returns the words in the range, in an order that does not depend on the hash.
   absl::InlinedVector<LockWord*, 4> Within(const KeyRange& range) const;
 
@@ -49,9 +45,8 @@ class LockWords {
   static Head HeadOf(absl::string_view key);
 
   const size_t words_max_;
-  RowCache* const cache_;
-  mutable LockWord* recent_ = nullptr;
-  std::vector<Head> heads_;  // One for each word.
+  std::vector<LockWord*> buckets_;  // Empty until the first word is added.
+  std::vector<Head> heads_;         // One for each word.
   // The words, followed by removed ones, whose memory new words reuse.
   std::vector<std::unique_ptr<LockWord>> words_;
 };

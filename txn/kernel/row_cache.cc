@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
-#include "txn/kernel/lock_words.h"
 
 namespace txn {
 namespace {
@@ -111,7 +110,7 @@ RowCache::~RowCache() {
 }
 
 bool RowCache::Get(absl::string_view key, Timestamp at, std::optional<storage::Cell>* row) {
-  Entry* const entry = recent_ = tree_.AtOrBefore(key);
+  Entry* const entry = tree_.AtOrBefore(key);
   if (entry == nullptr) return false;
   const bool in_gap = entry->key() != key;
   if (!ServesAt(in_gap ? entry->gap_since : entry->since, at)) return false;
@@ -236,35 +235,8 @@ void RowCache::Forget(const std::vector<KeyRange>& ranges) {
 
 void RowCache::Clear() {
   for (Fill& fill : fills_) fill.spoiled_ = true;
-  if (take_back_) take_back_(nullptr);
-  recent_ = nullptr;
   if (!tree_.empty()) pool_->cleared_.push_back(std::move(tree_));
   hand_ = nullptr;
-}
-
-// --- Lock words ---
-
-LockWord* RowCache::WordOf(absl::string_view key) {
-  if (recent_ == nullptr || recent_->key() != key) recent_ = tree_.Find(key);
-  return recent_ == nullptr ? nullptr : recent_->word;
-}
-
-void RowCache::Attach(LockWord* word) {
-  if (recent_ == nullptr || recent_->key() != word->key) recent_ = CutAt(word->key);
-  word->entry = recent_;
-  recent_->word = word;
-}
-
-void RowCache::Detach(LockWord* word) {
-  Entry* const entry = std::exchange(word->entry, nullptr);
-  if (entry == nullptr) return;
-  entry->word = nullptr;
-  if (entry->since == kNotCached && entry->gap_since == kNotCached &&
-      GapBefore(entry) == kNotCached) {
-    Remove(entry);
-  } else {
-    JoinGaps(entry);
-  }
 }
 
 // --- Entries ---
@@ -292,9 +264,6 @@ RowCache::Entry* RowCache::Put(Entry* next, absl::string_view key, Timestamp sin
     if (exists) {
       entry->used = next->used;
       if (hand_ == next) hand_ = entry;
-      if (recent_ == next) recent_ = entry;
-      entry->word = next->word;
-      if (entry->word != nullptr) entry->word->entry = entry;
       tree_.Replace(next, entry);
       pool_->Free(next);
     } else {
@@ -315,7 +284,7 @@ RowCache::Entry* RowCache::CutAt(absl::string_view key) {
 }
 
 void RowCache::JoinGaps(Entry* entry) {
-  if (entry->has_row || entry->word != nullptr) return;
+  if (entry->has_row) return;
   const Timestamp since = std::max({GapBefore(entry), entry->since, entry->gap_since});
   if (since == kNotCached) return;
   tree_.Previous(entry)->gap_since = since;
@@ -323,11 +292,6 @@ void RowCache::JoinGaps(Entry* entry) {
 }
 
 RowCache::Entry* RowCache::Remove(Entry* entry) {
-  if (LockWord* const word = entry->word) {
-    word->entry = nullptr;
-    take_back_(word);
-  }
-  if (recent_ == entry) recent_ = nullptr;
   Entry* const next = tree_.Next(entry);
   if (hand_ == entry) hand_ = next;
   tree_.Erase(entry);

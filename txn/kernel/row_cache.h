@@ -19,7 +19,6 @@
 #include <boost/intrusive/list.hpp>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <memory>
 #include <optional>
@@ -111,16 +110,6 @@ class RowCache : public internal::UnlinksItself {
   // Takes constant time. The pool frees the memory later.
   void Clear();
 
-  // --- Lock words (TX-LOCK-WORD) ---
-
-  // `take_back` must detach the word of an entry that is about to leave, or all words for null.
-  void SetWordOwner(std::function<void(LockWord*)> take_back) { take_back_ = std::move(take_back); }
-  // Needs no search for the key that was read last.
-  LockWord* WordOf(absl::string_view key);
-  // Puts the word into the entry of its key, which may be new.
-  void Attach(LockWord* word);
-  void Detach(LockWord* word);
-
  private:
   friend class RowCachePool;
   using Entry = CacheEntry;  // Null stands for the place after the last entry.
@@ -145,9 +134,7 @@ class RowCache : public internal::UnlinksItself {
 
   const std::shared_ptr<RowCachePool> pool_;
   CacheTree tree_;
-  Entry* hand_ = nullptr;    // The next entry that eviction looks at.
-  Entry* recent_ = nullptr;  // The result of the last search for one key.
-  std::function<void(LockWord*)> take_back_;
+  Entry* hand_ = nullptr;  // The next entry that eviction looks at.
   internal::ListOf<Fill> fills_;
 };
 

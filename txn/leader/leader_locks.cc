@@ -82,11 +82,10 @@ LeaderLocks::LeaderLocks(storage::GroupId group, LockTableOptions options, KeyPr
       still_waits_(std::move(still_waits)) {}
 
 void LeaderLocks::Begin(Ballot ballot,
-                        const std::map<TransactionId, PreparedTable::Entry>& prepared,
-                        RowCache* cache) {
+                        const std::map<TransactionId, PreparedTable::Entry>& prepared) {
   End();
   ballot_ = ballot;
-  table_.emplace(options_, cache);
+  table_.emplace(options_);
   for (const auto& [id, entry] : prepared) {
     table_->Restore(id, entry->age, entry->locks, Now());
     std::vector<Lock> locks;

@@ -44,8 +44,7 @@ class LeaderLocks {
   // --- The ballot ---
 
   // Creates the table and restores the locks of prepared transactions (TX-EPOCH).
-  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared,
-             RowCache* cache = nullptr);
+  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared);
   void End();
   // The ballot of the current table, or nullopt if this replica does not lead.
   const std::optional<paxos::Ballot>& ballot() const { return ballot_; }

@@ -58,10 +58,9 @@ Participant::Participant(const ShardContext* context, GroupId group, runtime::Ta
 // --- Leadership ---
 
 void Participant::Begin(Ballot ballot,
-                        const std::map<TransactionId, PreparedTable::Entry>& prepared,
-                        RowCache* cache) {
+                        const std::map<TransactionId, PreparedTable::Entry>& prepared) {
   End();
-  locks_.Begin(ballot, prepared, cache);
+  locks_.Begin(ballot, prepared);
   epoch_ = ballot;
   for (const auto& [id, entry] : prepared) {
     open_.emplace(id,

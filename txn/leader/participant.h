@@ -64,8 +64,7 @@ class Participant {
 
   // --- Leadership ---
 
-  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared,
-             RowCache* cache);
+  void Begin(paxos::Ballot ballot, const std::map<TransactionId, PreparedTable::Entry>& prepared);
   void End();
   // Called when a transaction's outcome is applied. Releases its locks.
   void HasEnded(const Ended& ended);

@@ -128,7 +128,7 @@ void Shard::HasEnded(const Ended& ended) {
 }
 
 void Shard::LeadershipGained(paxos::Ballot ballot) {
-  participant_.Begin(ballot, machine_->prepared().entries(), &machine_->cache());
+  participant_.Begin(ballot, machine_->prepared().entries());
   coordinator_.Begin(machine_);
 }
 

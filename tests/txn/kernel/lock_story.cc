@@ -61,7 +61,7 @@ void LockStory::Say(const Parts&... parts) {
   ((out_ << parts), ...) << '\n';
 }
 
-LockStory::LockStory() : table_(std::make_unique<LockTable>(options_, &cache_)) {}
+LockStory::LockStory() : table_(std::make_unique<LockTable>(options_)) {}
 
 std::string LockStory::Do(const std::string& line) {
   out_.str("");
@@ -107,8 +107,7 @@ void LockStory::Table(const Words& words) {
       CHECK(false) << "no such option: '" << words[i] << "'";
     }
   }
-  table_.reset();
-  table_ = std::make_unique<LockTable>(options_, &cache_);
+  table_ = std::make_unique<LockTable>(options_);
 }
 
 void LockStory::Begin(const Words& words) {

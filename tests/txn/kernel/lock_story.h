@@ -49,7 +49,6 @@ class LockStory {
   void Say(const Parts&... parts);
 
   LockTableOptions options_;
-  RowCache cache_{std::make_shared<RowCachePool>(1 << 20)};
   std::unique_ptr<LockTable> table_;
   std::map<std::string, Attempt> attempts_;
   uint64_t sequence_ = 0;

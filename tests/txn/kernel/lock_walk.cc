@@ -33,7 +33,7 @@ std::vector<std::string> InWords(const LockEffects& effects) {
 LockWalk::LockWalk(uint64_t seed)
     : random_(seed),
       // With room for few words, single keys are also locked in the order.
-      table_({.words_max = seed % 5 == 0 ? 2U : 100U, .passes_max = kPassesMax}, &cache_),
+      table_({.words_max = seed % 5 == 0 ? 2U : 100U, .passes_max = kPassesMax}),
       keys_(random_.Uniform(1, 10)),
       attempts_max_(static_cast<size_t>(random_.Uniform(2, 12))),
       ranges_(random_.Chance(0.3) ? 0 : random_.Fraction()),
@@ -73,12 +73,6 @@ void LockWalk::RestoreSome() {
 
 std::string LockWalk::Step() {
   now_ = now_ + Duration(random_.Uniform(0, 10));
-  // Entries with words are replaced, evicted and cleared.
-  if (random_.Chance(0.3)) {
-    const std::string value(random_.Uniform(0, 100), 'v');
-    RowCache::Fill(&cache_, Timestamp(1)).AddKey(SomeRange().start, storage::Cell{{}, value});
-  }
-  if (random_.Chance(0.01)) cache_.Clear();
   if (attempts_.empty() || (attempts_.size() < attempts_max_ && random_.Chance(0.2))) {
     attempts_.push_back(Begin());
   }

@@ -51,7 +51,6 @@ class LockWalk {
 
   runtime::Random random_;
   static constexpr size_t kPassesMax = 2;
-  RowCache cache_{std::make_shared<RowCachePool>(500)};
   LockTable table_;
   LockModel model_{kPassesMax};
   // Workload parameters drawn from the seed: the contention and the mix of locks.
