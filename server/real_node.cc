@@ -493,6 +493,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.host.copied_bytes_per_second = 1'000'000 * static_cast<size_t>(node->options_.copy_rate);
   if (node->options_.rest_when_idle) options.host.rest_after = std::chrono::seconds(5);
   options.shards.machine.row_cache_bytes = node->sizes_.row_cache_bytes();
+  options.shards.machine.neighbours_max = 32;
   options.shards.machine.version_retention = std::chrono::seconds(node->options_.keep_versions);
   options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
   options.shards.participant.wound_wait = node->options_.wound_wait;

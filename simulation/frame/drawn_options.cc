@@ -75,6 +75,7 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
   shards->machine.recent_outcomes_max = OneOf<size_t>(random, {2, 4'000});
   shards->machine.results_max = OneOf<size_t>(random, {10, 1'000});
   shards->machine.row_cache_bytes = 200 * shards->machine.results_max;
+  shards->machine.neighbours_max = shards->machine.recent_outcomes_max == 2 ? 0 : 3;
   shards->machine.checks_cache = true;
   shards->calls.attempt_max = OneOf<Duration>(random, {300ms, 2s});
 }

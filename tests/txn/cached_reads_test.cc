@@ -62,16 +62,18 @@ runtime::Task<CostOfRead> MeasureRead(Transaction* transaction, ReadQuery query)
 
 class CachedReads : public Protocol {
  protected:
-  explicit CachedReads(bool checked = false) : Protocol(OptionsFor(checked)) {
+  explicit CachedReads(bool checked = false, ShardOptions machine = {})
+      : Protocol(OptionsFor(checked, std::move(machine))) {
     std::vector<Write> rows;
     for (int i = 100; i < 300; ++i) rows.push_back(Put(absl::StrCat("b", i), std::string(99, 'v')));
     MustCommit(1, std::move(rows));
     Read({.keys = {"a"}});  // The gateway finds the leader.
   }
 
-  static TransactionClusterOptions OptionsFor(bool checked) {
+  static TransactionClusterOptions OptionsFor(bool checked, ShardOptions machine) {
     static auto* const scratch = new simulated::MemoryScratch();
     return {.universe = {.buggify = false},
+            .shards = {.machine = std::move(machine)},
             .gateway = {.write_bytes_max = 2000, .scratch = scratch},
             .checks_cache = checked};
   }
@@ -272,6 +274,31 @@ TEST_F(CheckedCache, ForgetsTheKeysOfAStagedCommit) {
   ASSERT_EQ(cluster.Await(leader, large->Commit())->status(), absl::OkStatus());
   EXPECT_EQ(Read(scan).rows, 100u);
   EXPECT_TRUE(calls.MachineAt(leader, 1).cache().Peek("b150"));
+}
+
+class CachedNeighbours : public CachedReads {
+ protected:
+  CachedNeighbours()
+      : CachedReads(/*checked=*/true, {.row_cache_bytes = 24 << 10, .neighbours_max = 20}) {}
+
+  RowCache& cache() { return calls.MachineAt(leader, 1).cache(); }
+};
+
+TEST_F(CachedNeighbours, AColdCacheMissesOnceInTwentyRows) {
+  cache().Clear();
+  const uint64_t misses = Count("txn.wait.locked_rows");
+  for (int i = 200; i < 240; ++i) EXPECT_EQ(Read({.keys = {absl::StrCat("b", i)}}).rows, 1u);
+  EXPECT_EQ(Count("txn.wait.locked_rows"), misses + 2);
+  EXPECT_EQ(Read({.scans = {{.range = {"b150", "b155"}}}}).rows, 5u);
+  MustCommit(1, {{"b160", std::nullopt}});
+  EXPECT_EQ(Read({.scans = {{.range = {"b155", "b170"}}}}).rows, 14u);
+  EXPECT_EQ(Count("txn.wait.locked_rows"), misses + 3);
+}
+
+TEST_F(CachedNeighbours, AFullCacheTakesOnlyWhatIsRead) {
+  Read({.scans = {{.range = {"b100", "b280"}}}});
+  Read({.keys = {"b290"}});
+  EXPECT_FALSE(cache().Peek("b291"));
 }
 
 }  // namespace

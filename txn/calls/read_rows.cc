@@ -26,6 +26,8 @@ constexpr size_t kFirstPageRowsMax = 1024;
 // A read of more keys or rows adds nothing to the cache, so that loads and long scans pass it by.
 constexpr size_t kFilledKeysMax = 128;
 constexpr size_t kFilledRowsMax = 256;
+// A read that misses more keys caches no neighbours.
+constexpr size_t kKeysWithNeighboursMax = 4;
 // A page of wide rows is full with few of them. The cache would not serve it anyway.
 constexpr size_t kFilledBytesMax = RowCache::kScanBytesMax;
 
@@ -81,6 +83,9 @@ class RowReader {
     for (size_t i = 0; i < wanted_.get.size(); ++i) {
       if (!machine->GetCached(wanted_.get[i], read_.at(), &found_.cells[i])) missed_.push_back(i);
     }
+    if (fills_since_ && missed_.size() <= kKeysWithNeighboursMax) {
+      for (const size_t i : missed_) PlanNeighbours(*machine, wanted_.get[i]);
+    }
     if (!wanted_.scan) return;
     if (!wanted_.skips_cache) cached_ = machine->ScanCached(RequestFor(*wanted_.scan, read_.at()));
     if (!cached_ || wanted_.program != nullptr) {
@@ -88,6 +93,8 @@ class RowReader {
     } else {
       found_.scanned = std::move(*cached_);
     }
+    const Key& end = wanted_.scan->range.end;
+    if (fills_since_ && !cached_ && !end.empty()) PlanNeighbours(*machine, end);
   }
 
   bool MayBeBrief() const {
@@ -109,13 +116,20 @@ class RowReader {
       ASSIGN_OR_RETURN(found_.cells[i], read_.GetAt(i, wanted_.get[i]));
       if (fills_since_ && !found_.cells[i]) FindGapFrom(wanted_.get[i]);
     }
-    if (!scan_left_) return absl::OkStatus();
-    return wanted_.program != nullptr ? ScanWithProgram() : Scan(*scan_left_, brief);
+    if (scan_left_) {
+      RETURN_IF_ERROR(wanted_.program != nullptr ? ScanWithProgram() : Scan(*scan_left_, brief));
+    }
+    // A scan that stops early does not reach its neighbours.
+    if (done() && !found_.scanned.rest) ReadNeighbours();
+    return absl::OkStatus();
   }
 
   void Fill(RowCache::Fill* fill) const {
     for (const size_t i : missed_) fill->AddKey(wanted_.get[i], found_.cells[i]);
     for (const KeyRange& gap : gaps_) fill->AddRange(gap, {});
+    for (const auto& [request, result] : neighbours_) {
+      if (result) fill->AddRange(ScannedPart(request, result->rest), result->rows);
+    }
     if (!wanted_.scan || cached_ || long_scan_) return;
     const std::vector<storage::Row>& rows = wanted_.program ? input_ : found_.scanned.rows;
     if (rows.size() > kFilledRowsMax || BytesOfRows(rows) > kFilledBytesMax) return;
@@ -123,6 +137,24 @@ class RowReader {
   }
 
  private:
+  struct Neighbours {
+    storage::ScanRequest request;
+    std::optional<storage::ScanResult> result = {};
+  };
+
+  void PlanNeighbours(const ShardMachine& machine, const Key& from) {
+    if (auto request = machine.NeighboursFrom(from)) neighbours_.push_back({*std::move(request)});
+  }
+
+  // Nobody has asked for these rows, so they are left out if they take long or cannot be read.
+  void ReadNeighbours() {
+    read_.view().set_brief(true);
+    for (auto& [request, result] : neighbours_) {
+      absl::StatusOr<storage::ScanResult> scanned = read_.view().Scan(request);
+      if (scanned.ok()) result = *std::move(scanned);
+    }
+  }
+
   // Finds the keys after an absent one that have no row either. Later inserts often ask for them.
   void FindGapFrom(const Key& absent) {
     if (!gaps_.empty() && gaps_.back().Contains(absent)) return;
@@ -203,6 +235,7 @@ class RowReader {
   std::vector<size_t> missed_;  // The positions of the keys that the cache lacks.
   size_t fetched_ = 0;          // How many of them have been read.
   std::vector<KeyRange> gaps_;
+  std::vector<Neighbours> neighbours_;
   std::optional<storage::ScanResult> cached_;  // Set if the cache had the scan.
   std::optional<ScanQuery> scan_left_;
   // The rows that the program got from the store. They are incomplete after a long scan.

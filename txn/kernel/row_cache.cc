@@ -199,6 +199,10 @@ std::optional<storage::ScanResult> RowCache::Scan(const storage::ScanRequest& re
 
 // --- Changes ---
 
+bool RowCache::HasRoom() const {
+  return pool_->bytes_ < pool_->bytes_max_.load(std::memory_order_relaxed) / 8 * 7;
+}
+
 void RowCache::Write(absl::string_view key, Timestamp timestamp, OptionalBytes value,
                      Writes writes) {
   for (Fill& fill : fills_) {

@@ -98,6 +98,8 @@ class RowCache : public internal::UnlinksItself {
 
   // --- Changes ---
 
+  // Whether the pool has so much free memory that rows which nobody has asked for displace none.
+  bool HasRoom() const;
   // Whether Write() has nothing to do.
   bool idle() const { return tree_.empty() && fills_.empty(); }
   // With kBulk, a new row is not added to a known gap. The gap is forgotten instead.

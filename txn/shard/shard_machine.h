@@ -66,6 +66,8 @@ struct ShardOptions {
   size_t results_max = 1000;
   // The memory for the row caches of all shards of a node.
   size_t row_cache_bytes = 2 << 20;
+  // While that memory has room, a small read of the store also caches this many following rows.
+  size_t neighbours_max = 0;
   // For the simulator: compares each hit in the row cache with the store (TX-CACHE).
   bool checks_cache = false;
 };
@@ -158,6 +160,8 @@ class ShardMachine final : public paxos::StateMachine {
   // Returns the timestamp for the RowCache::Fill of a read at `at` that opens its view now. Returns
   // nullopt if that read may not see the newest rows.
   std::optional<Timestamp> FillsSince(Timestamp at) const;
+  // Returns the scan for the rows from `key` on that such a read should cache too, if any.
+  std::optional<storage::ScanRequest> NeighboursFrom(const Key& key) const;
   RowCache& cache() { return cache_; }
 
   // The request statistics of this replica.

@@ -19,6 +19,8 @@ namespace {
 constexpr size_t kCachedWritesMax = 256;
 // A follower stops maintaining its cache after this many commits without a read.
 constexpr size_t kUnreadCommitsMax = 4096;
+// Reading this many bytes of neighbours costs about as much as the miss itself.
+constexpr size_t kNeighbourBytesMax = 8 << 10;
 
 }  // namespace
 
@@ -54,6 +56,16 @@ std::optional<storage::ScanResult> ShardMachine::ScanCached(const storage::ScanR
 std::optional<Timestamp> ShardMachine::FillsSince(Timestamp at) const {
   if (at < last_commit_) return std::nullopt;
   return std::max(last_commit_, newest_written_);
+}
+
+std::optional<storage::ScanRequest> ShardMachine::NeighboursFrom(const Key& key) const {
+  if (options_.neighbours_max == 0 || !cache_.HasRoom() || !descriptor_.keys.Contains(key)) {
+    return std::nullopt;
+  }
+  return storage::ScanRequest{.range = descriptor_.keys.Within({key, ""})[0],
+                              .at = Timestamp::Max(),
+                              .rows_max = options_.neighbours_max,
+                              .bytes_max = kNeighbourBytesMax};
 }
 
 void ShardMachine::CheckHit(storage::ScanRequest request,
