@@ -3,8 +3,8 @@
 //   if (!borrower.TryRun([&] { row = shard->Find(key); })) row = co_await RunOn(loop, Find(key));
 //
 // The calling thread owns that loop during the function, which must not wait or block. Nothing is
-// allocated or queued, and the caller does not suspend. The call fails if the loop has other work,
-// so the caller also needs a way that waits (run_on.h).
+// allocated or queued, and the caller does not suspend. The call fails if the loop is busy, so the
+// caller also needs a way that waits (run_on.h). It may overtake earlier posts.
 //
 // Concurrency: any loop of the node.
 #ifndef RUNTIME_BORROW_H_

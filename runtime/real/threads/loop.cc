@@ -156,7 +156,9 @@ bool Loop::TryBorrow(absl::FunctionRef<void()> work) {
   if (caller == nullptr || !caller->MayBorrow()) return false;
   {
     MutexLock lock(&mutex_);
-    if (stopping_ || owned_ || !inbox_.empty() || next_ < batch_.size()) return false;
+    // Posts may wait for a visit at the end of a session loop's turn. If they stopped borrowers,
+    // each of those would post too.
+    if (stopping_ || owned_ || next_ < batch_.size()) return false;
     owned_ = true;
   }
   {

@@ -78,7 +78,8 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   // Like Post(), but runs `work` immediately if this thread is running this loop.
   void RunOrPost(Work work);
 
-  // Only a session loop borrows, and only a loop of another kind that has no owner and no posts.
+  // Only a session loop borrows, and only a loop of another kind that has no owner. The work
+  // may overtake posts.
   bool TryBorrow(absl::FunctionRef<void()> work) override;
 
   runtime::MonotonicTime Now() override;
