@@ -425,8 +425,12 @@ bool Group::Extend(const Renewal& renewal, const JointRequest& request, const Mo
 }
 
 void Group::Wake() {
+  if (!ended_) Wake(In(Duration(0)));
+}
+
+void Group::Wake(MonotonicTime now) {
   if (ended_) return;
-  home_.NoteUse();
+  home_.NoteUse(now);
   if (!replica_.Wake()) return;
   home_.world().experiments().Probe("paxos.leader_woken");
   Changed();

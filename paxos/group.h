@@ -205,6 +205,7 @@ class Group final : private Applier::Listener {
   // Keeps the safe time moving for a while, and lets a leader that has rested renew its lease on
   // disk (PX-REST). Proposals, promises and guards do this themselves.
   void Wake();
+  void Wake(MonotonicTime now);
   // Call it before each read. A follower that lags catches up at once, and then keeps up for a
   // while (PX-LAG).
   void KeepUp();

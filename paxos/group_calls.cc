@@ -294,7 +294,7 @@ absl::Status Group::PromiseToAll(Timestamp timestamp) {
 
 absl::Status Group::Guard(Timestamp timestamp, const Moment& moment) {
   if (ended_) return NoSuchGroup(id_);
-  Wake();
+  Wake(moment.monotonic);
   return ToPromiseError(replica_.Guard(timestamp, moment));
 }
 

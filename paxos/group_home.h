@@ -119,7 +119,7 @@ class GroupHome {
   // --- Rest (PX-REST); see host_renewals.cc ---
 
   // Reports that a caller needs timestamps or safe times. The host then does not rest for a while.
-  virtual void NoteUse() = 0;
+  virtual void NoteUse(MonotonicTime now) = 0;
   // Whether the host has been idle for so long that it rests.
   virtual bool Rests() const = 0;
 

@@ -89,7 +89,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   bool HaveBegun(const std::vector<Child>& children) const override;
   absl::StatusOr<Held> Hold(const Takeover& takeover) override;
   storage::Room RoomOn(runtime::NodeId node) const override;
-  void NoteUse() override { used_at_ = executor_.Now(); }
+  void NoteUse(MonotonicTime now) override { used_at_ = now; }
   bool Rests() const override;
 
   // --- The MoveSite interface ---

@@ -87,7 +87,8 @@ bool Replica::Wake() {
 }
 
 bool Replica::NeedsSavedRenewal(const Moment& moment) const {
-  return saved_end() < std::min(lease_end(), moment.now.latest + options_.renew_every / 2);
+  const Timestamp saved = saved_end();
+  return saved < moment.now.latest + options_.renew_every / 2 && saved < lease_end();
 }
 
 bool Replica::SupportWithdrawn(SupportId id, VoteEnd end) {

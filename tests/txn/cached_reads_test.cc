@@ -11,6 +11,7 @@
 #include "tests/txn/protocol_fixture.h"
 #include "txn/gateway/read_only.h"
 #include "txn/leader/locked_read.h"
+#include "txn/leader/shard.h"
 #include "txn/shard/shard_machine.h"
 
 namespace {
@@ -207,6 +208,15 @@ TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {
     cluster.Begin(leader, transaction->Rollback());
     cluster.RunFor(10ms);
   }
+}
+
+TEST_F(CachedReads, AnUncontendedLockOnOneKeyAddsNoSegment) {
+  Transaction* const transaction = Begin();
+  ReadIn(transaction, {.keys = {"b150", "b151"}});
+  ReadIn(transaction, {.keys = {"b150", "absent"}, .lock = LockMode::kExclusive});
+  Shard* const shard = cluster.program(leader)->shards().FindShard(GroupId(1));
+  EXPECT_EQ(shard->participant().lock_table()->segments().words(), 3u);
+  EXPECT_EQ(shard->participant().lock_table()->segments().size(), 0u);
 }
 
 TEST_F(CachedReads, APlainCallWaitsForARangeLock) {

@@ -86,12 +86,13 @@ bool GatewayCore::TryAccess(const LockedRead& read, LockedRows* rows) {
   return LeadsHere(read.group) && local_->TryAccess(read, rows);
 }
 
-void GatewayCore::Recycle(LockedRead read) {
+void GatewayCore::Recycle(LockedRead&& read) {
   constexpr size_t kSpareKeysMax = 128;
   if (read.locks.capacity() > kSpareKeysMax || read.wanted.get.capacity() > kSpareKeysMax) return;
   read.locks.clear();
   read.wanted.get.clear();
-  spare_request_ = {.locks = std::move(read.locks), .wanted = {.get = std::move(read.wanted.get)}};
+  spare_locks_ = std::move(read.locks);
+  spare_keys_ = std::move(read.wanted.get);
 }
 
 Task<absl::StatusOr<proto::CommitReply>> GatewayCore::Commit(CommitCall* call,

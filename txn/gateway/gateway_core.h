@@ -74,8 +74,11 @@ class GatewayCore {
   // Like Access(), as a plain call. Returns false unless a leader on this node answers at once.
   bool TryAccess(const LockedRead& read, LockedRows* rows);
   // Returns an empty request, with the memory of the last small one that was recycled.
-  LockedRead NewRequest() { return std::exchange(spare_request_, {}); }
-  void Recycle(LockedRead read);
+  LockedRead NewRequest() {
+    return {.locks = std::exchange(spare_locks_, {}),
+            .wanted = {.get = std::exchange(spare_keys_, {})}};
+  }
+  void Recycle(LockedRead&& read);
   // Like GroupCaller::Call(), but a leader on this node needs no message. A commit is sent once
   // (TX-ONCE). `call` must outlive the task.
   runtime::Task<absl::StatusOr<isochron::txn::CommitReply>> Commit(CommitCall* call,
@@ -131,7 +134,8 @@ class GatewayCore {
   mutable ShardUses uses_;
   std::function<bool(const Key&)> has_local_reads_;
 
-  LockedRead spare_request_;
+  std::vector<Lock> spare_locks_;
+  std::vector<Key> spare_keys_;
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;
   std::map<TransactionId, ReadWrite*> open_;

@@ -47,6 +47,7 @@ void PageMaker::Add(const KeyRange& stretch, std::vector<ScannedRow> rows,
   // The shard covered no keys. `covered` cannot always show that: an empty end means infinity.
   if (rest && (query_.backward ? rest->end == stretch.end : rest->start == stretch.start)) return;
   WriteReader own(&writes_, covered, query_.backward);
+  if (rows_.empty()) rows_.reserve(rows.size());
   for (size_t i = 0; own.valid() || i < rows.size();) {
     ScannedRow row;
     if (!own.valid() || (i < rows.size() && Before(rows[i].key, own.key()))) {

@@ -4,10 +4,19 @@
 #include <iterator>
 #include <utility>
 
+#include "absl/hash/hash.h"
+
 namespace txn {
+
+size_t RangeSet::BitOf(const Key& key) const { return absl::Hash<Key>()(key) % filter_.size(); }
 
 void RangeSet::Add(const KeyRange& range) {
   if (range.empty()) return;
+  if (IsPoint(range)) {
+    filter_.set(BitOf(range.start));
+  } else {
+    filter_.set();
+  }
   KeyRange whole = range;
   auto at = ends_.upper_bound(whole.start);
   if (at != ends_.begin()) {
@@ -36,6 +45,7 @@ void RangeSet::RemoveWithin(const KeyRange& range) {
 }
 
 bool RangeSet::Contains(const KeyRange& range) const {
+  if (IsPoint(range) && !filter_.test(BitOf(range.start))) return false;
   const auto after = ends_.upper_bound(range.start);
   if (after == ends_.begin()) return false;
   const auto found = std::prev(after);

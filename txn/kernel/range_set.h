@@ -2,9 +2,13 @@
 #ifndef TXN_KERNEL_RANGE_SET_H_
 #define TXN_KERNEL_RANGE_SET_H_
 
+#include <bitset>
 #include <cstddef>
+#include <functional>
 #include <map>
+#include <utility>
 
+#include "runtime/recycled.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {
@@ -13,6 +17,11 @@ namespace txn {
 inline size_t LockBytes(const KeyRange& range) {
   return 64 + range.start.size() + range.end.size();
 }
+
+// A map that lives for one transaction. Its nodes are recycled.
+template <typename K, typename V>
+using RecycledMap =
+    std::map<K, V, std::less<K>, runtime::RecyclingAllocator<std::pair<const K, V>>>;
 
 class RangeSet {
  public:
@@ -24,11 +33,15 @@ class RangeSet {
   bool empty() const { return ends_.empty(); }
   size_t size() const { return ends_.size(); }
   size_t bytes() const { return bytes_; }
-  const std::map<Key, Key>& ends() const { return ends_; }
+  const RecycledMap<Key, Key>& ends() const { return ends_; }
 
  private:
-  std::map<Key, Key> ends_;  // Maps each range's start to its end.
-  size_t bytes_ = 0;         // Invariant: the sum of LockBytes().
+  size_t BitOf(const Key& key) const;
+
+  // A filter that answers most searches for a single key. Each key in the set has its bit.
+  std::bitset<256> filter_;
+  RecycledMap<Key, Key> ends_;  // Maps each range's start to its end.
+  size_t bytes_ = 0;            // Invariant: the sum of LockBytes().
 };
 
 }  // namespace txn

@@ -143,7 +143,7 @@ std::vector<Lock> ReadSet::LocksIn(GroupId group) const {
 std::vector<Lock> ReadSet::Missing(GroupId group, std::vector<Lock> wants) const {
   const auto found = locked_.find(group);
   if (found == locked_.end()) return wants;
-  const std::map<LockStrength, RangeSet>& ranges = found->second.ranges;
+  const auto& ranges = found->second.ranges;
   std::erase_if(wants, [&ranges](const Lock& lock) {
     ColumnMask lacking = lock.columns;
     for (auto held = ranges.lower_bound({lock.mode, 0}); held != ranges.end(); ++held) {

@@ -56,7 +56,7 @@ class ReadSet {
  public:
   // The locks in one group. If they are lost, writes to their keys go above `through`.
   struct Locked {
-    std::map<LockStrength, RangeSet> ranges = {};
+    RecycledMap<LockStrength, RangeSet> ranges = {};
     runtime::Timestamp at = runtime::Timestamp::Min();
     runtime::Timestamp through = runtime::Timestamp::Min();
   };
@@ -100,7 +100,7 @@ class ReadSet {
   // A timestamp at or above every write that came before the locks.
   runtime::Timestamp LockedAt() const;
 
-  const std::map<storage::GroupId, Locked>& locked() const { return locked_; }
+  const RecycledMap<storage::GroupId, Locked>& locked() const { return locked_; }
   std::vector<Lock> LocksIn(storage::GroupId group) const;
   // Returns the locks of `wants` that the held locks do not cover.
   std::vector<Lock> Missing(storage::GroupId group, std::vector<Lock> wants) const;
@@ -117,7 +117,7 @@ class ReadSet {
     runtime::Timestamp through;
   };
 
-  std::map<storage::GroupId, Locked> locked_;  // Invariant: each has a lock.
+  RecycledMap<storage::GroupId, Locked> locked_;  // Invariant: each has a lock.
   std::vector<Unlocked> unlocked_;
   std::map<TransactionId, storage::GroupId> proposed_;
   runtime::Timestamp newest_ = runtime::Timestamp::Min();

@@ -162,7 +162,7 @@ absl::Status Participant::Enter(const GroupPtr& group, const Attempt& attempt,
     return NotLeading(group);
   }
   // PX-REST: the keep-alives of an open transaction leave room for its guard.
-  group->Wake();
+  group->Wake(moment.monotonic);
   // TX-ALIVE: an expired transaction comes back by a request that relies on no earlier lock.
   if (attempt.ballot || !HasExpired(attempt.id)) RETURN_IF_ERROR(CheckNotEnded(attempt.id));
   // TX-EPOCH: locks are valid only within one ballot, unless they were handed over.
@@ -306,6 +306,7 @@ Sees Participant::SeesOf(const LockedRead& read) {
 Task<absl::StatusOr<LockedRows>> Participant::Access(GroupPtr group, LockedRead read) {
   LockedRows reply;
   if (TryAccess(group, read, &reply)) co_return reply;
+  reply.found = {};
   const TransactionId id = read.attempt.id;
   // PX-REST: the locks may need a promise or a guard.
   if (group->NeedsSavedRenewal()) CO_RETURN_IF_ERROR(co_await group->AwaitSavedRenewal());
@@ -410,19 +411,19 @@ Task<absl::Status> Participant::ReadInto(GroupPtr group, TransactionId id, RowsW
     context_.world.experiments().Probe("txn.read_proposed_commit");
     newest = std::max(newest, reply->held_at);
   }
-  Deliver(std::move(found), scans, existence_gets, newest, reply);
+  reply->found = std::move(found);
+  Deliver(scans, existence_gets, newest, reply);
   co_return absl::OkStatus();
 }
 
-void Participant::Deliver(RowsFound found, bool scans, size_t existence_gets, Timestamp newest,
-                          LockedRows* reply) {
+void Participant::Deliver(bool scans, size_t existence_gets, Timestamp newest, LockedRows* reply) {
+  RowsFound& found = reply->found;
   Timestamp read_through = scans ? newest : Timestamp::Min();
   for (size_t i = 0; i < found.cells.size(); ++i) {
     std::optional<storage::Cell>& cell = found.cells[i];
     read_through = std::max(read_through, cell ? cell->timestamp : newest);
     if (cell && i + existence_gets >= found.cells.size()) cell->value.clear();
   }
-  reply->found = std::move(found);
   reply->read_through = read_through;
 }
 
@@ -430,12 +431,17 @@ absl::Status Participant::CheckLocked(const TransactionId& id, const RowsWanted&
                                       size_t existence_gets) const {
   for (size_t i = 0; i < wanted.get.size() + (wanted.scan ? 1 : 0); ++i) {
     const bool existence = i < wanted.get.size() && i + existence_gets >= wanted.get.size();
-    const Lock lock{i < wanted.get.size() ? PointRange(wanted.get[i]) : wanted.scan->range,
-                    existence ? LockMode::kExistence : LockMode::kShared, kRowPresence};
-    if (locks_.Holds(id, lock)) continue;
+    const LockStrength needed{existence ? LockMode::kExistence : LockMode::kShared, kRowPresence};
+    if (i < wanted.get.size()) {
+      const std::optional<LockStrength> held = locks_.table().StrengthOn(id, wanted.get[i]);
+      if (held && Covers(*held, needed)) continue;
+    } else if (locks_.Holds(id, {wanted.scan->range, needed.mode, needed.columns})) {
+      continue;
+    }
     RETURN_IF_ERROR(locks_.CheckNotWounded(id));
+    const KeyRange range = i < wanted.get.size() ? PointRange(wanted.get[i]) : wanted.scan->range;
     return Refuse(Refusal::Kind::kInvalid,
-                  absl::StrCat(PrintKeys(lock.range), " cannot be read: it is not locked"));
+                  absl::StrCat(PrintKeys(range), " cannot be read: it is not locked"));
   }
   return absl::OkStatus();
 }

@@ -99,6 +99,7 @@ class Participant {
   runtime::Task<absl::StatusOr<LockedRows>> Access(GroupPtr group, LockedRead read);
   // Does the work of Access() if that needs no wait: the locks are free, and the rows are cached.
   // Otherwise returns false, and Access() waits or refuses; participant_at_once.cc (TX-AT-ONCE).
+  // The reply may then have some rows, which must not be used.
   bool TryAccess(const GroupPtr& group, const LockedRead& read, LockedRows* reply);
   runtime::Task<absl::StatusOr<isochron::txn::PrepareReply>> Prepare(GroupPtr group,
                                                                      PrepareCall call);
@@ -255,8 +256,8 @@ class Participant {
   // Refuses a read of keys that the transaction has not locked.
   absl::Status CheckLocked(const TransactionId& id, const RowsWanted& wanted,
                            size_t existence_gets) const;
-  // Puts the rows into the reply. No commit that may have deleted a row is above `newest`.
-  static void Deliver(RowsFound found, bool scans, size_t existence_gets, runtime::Timestamp newest,
+  // Completes a reply that has its rows. No commit that may have deleted a row is above `newest`.
+  static void Deliver(bool scans, size_t existence_gets, runtime::Timestamp newest,
                       LockedRows* reply);
   // Removes the locks that an open transaction is in the way of, and returns their positions.
   std::vector<uint32_t> SkipContended(const TransactionId& id, std::vector<Lock>* locks) const;

@@ -1,7 +1,6 @@
 // How a participant serves a locked read that needs no wait, in one step of its loop (TX-AT-ONCE).
 
 #include <algorithm>
-#include <utility>
 
 #include "runtime/experiments.h"
 #include "txn/leader/participant.h"
@@ -55,7 +54,7 @@ bool Participant::TryAccess(const GroupPtr& group, const LockedRead& read, Locke
   }
   // The rows come first, so that a request which misses the cache has taken no lock.
   ShardMachine& machine = MachineOf(group);
-  RowsFound found;
+  RowsFound& found = reply->found;
   if (!ReadCached(&machine, read.wanted, Timestamp::Max(), &found) ||
       MeetsInsert(read, found, machine.prepared())) {
     return false;
@@ -72,7 +71,7 @@ bool Participant::TryAccess(const GroupPtr& group, const LockedRead& read, Locke
   reply->promised = Promise(group, id, read.promise_for, moment);
   if (!read.wanted.empty()) {
     const Timestamp newest = std::max(machine.newest_commit(), proposed_.NewestUnlocked());
-    Deliver(std::move(found), read.wanted.scan.has_value(), read.existence_gets, newest, reply);
+    Deliver(read.wanted.scan.has_value(), read.existence_gets, newest, reply);
   }
   context_.world.experiments().Probe("txn.at_once");
   return true;

@@ -30,6 +30,14 @@ constexpr GroupId kSecondRead{2};
 
 Lock SharedOn(Key key) { return {PointRange(std::move(key)), LockMode::kShared}; }
 
+TEST(RangeSet, FindsSingleKeysAloneAndInRanges) {
+  RangeSet set;
+  for (char c = 'a'; c < 'z'; c += 2) set.Add(PointRange(Key(1, c)));
+  for (char c = 'a'; c < 'z'; ++c) EXPECT_EQ(set.Contains(PointRange(Key(1, c))), c % 2 == 1) << c;
+  set.Add({"b", "z"});
+  for (char c = 'a'; c < 'z'; ++c) EXPECT_TRUE(set.Contains(PointRange(Key(1, c)))) << c;
+}
+
 TEST(RangeSet, MergesOverlappingOrAdjacentRanges) {
   RangeSet set;
   set.Add({"a", "c"});
