@@ -73,8 +73,10 @@ class CachedReads : public Protocol {
 
   static TransactionClusterOptions OptionsFor(bool checked, ShardOptions machine) {
     static auto* const scratch = new simulated::MemoryScratch();
+    ShardServerOptions shards;
+    shards.machine = std::move(machine);
     return {.universe = {.buggify = false},
-            .shards = {.machine = std::move(machine)},
+            .shards = std::move(shards),
             .gateway = {.write_bytes_max = 2000, .scratch = scratch},
             .checks_cache = checked};
   }
@@ -195,7 +197,7 @@ TEST_F(CachedReads, AScanOfOneReplicaShowsItsStore) {
   }
 }
 
-TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {
+TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostFiveTimes) {
   Read({.scans = {{.range = {"b100", "b150"}}}});
   // The first transaction leaves the memory of its locks to the second.
   for (const bool counts : {false, true}) {
@@ -203,7 +205,7 @@ TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostSixTimes) {
     ReadIn(transaction, {.keys = {"b100"}});
     for (int i = 101; i < 120; ++i) {
       const CostOfRead cost = ReadIn(transaction, {.keys = {absl::StrCat("b", i)}});
-      EXPECT_TRUE(!counts || cost.allocations <= 6) << cost.allocations << " for key " << i;
+      EXPECT_TRUE(!counts || cost.allocations <= 5) << cost.allocations << " for key " << i;
     }
     cluster.Begin(leader, transaction->Rollback());
     cluster.RunFor(10ms);
@@ -306,7 +308,7 @@ TEST_F(CachedNeighbours, AColdCacheMissesOnceInTwentyRows) {
 }
 
 TEST_F(CachedNeighbours, AFullCacheTakesOnlyWhatIsRead) {
-  Read({.scans = {{.range = {"b100", "b280"}}}});
+  Read({.scans = {{.range = {"b100", "b260"}}}});
   Read({.keys = {"b290"}});
   EXPECT_FALSE(cache().Peek("b291"));
 }
