@@ -6,8 +6,8 @@ add_floor(
           gateway/page_maker.cc gateway/read_write.cc gateway/read_write_commit.cc
           gateway/replica_caller.cc gateway/session_errors.cc gateway/snapshot_reads.cc
           gateway/timeline.cc gateway/write_buffer.cc kernel/key_times.cc kernel/load_meter.cc
-          kernel/lock_conflict.cc kernel/lock_segments.cc kernel/lock_table.cc
-          kernel/lock_table_views.cc kernel/lock_words.cc kernel/outcomes.cc kernel/prepared_table.cc
+          kernel/lock_conflict.cc kernel/lock_segments.cc kernel/lock_table.cc kernel/lock_words.cc
+          kernel/lock_table_views.cc kernel/outcomes.cc kernel/prepared_table.cc
           kernel/stamp.cc kernel/row_cache.cc shard/shard_machine_cache.cc kernel/cache_tree.cc
           leader/participant_at_once.cc gateway/read_write_lookup.cc
           kernel/transaction_id.cc leader/coordinator.cc leader/coordinator_commit.cc
