@@ -28,6 +28,7 @@ add_floor(
           gateway/attempts.cc kernel/range_set.cc kernel/read_set.cc
           shard/journal_reader.cc shard/key_journal.cc gateway/range_reader.cc
           shard/coarse_keys.cc
+          gateway/calm_tables.cc gateway/read_write_defer.cc
   PROTOS txn.proto service.proto journal.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor

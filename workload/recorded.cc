@@ -36,7 +36,8 @@ txn::ScanQuery SomeScan(KeyRange range, runtime::Random* random) {
 
 txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<txn::Age> age,
                                    bool spares_locks) {
-  txn::TransactionOptions options{.age = age, .spares_locks = spares_locks};
+  txn::TransactionOptions options{
+      .age = age, .spares_locks = spares_locks, .defers_locks = spares_locks};
   if (client.timing.patient) options.patient_owner = [] { return std::string(); };
   return options;
 }

@@ -23,7 +23,7 @@ using txn::Ground;
 
 constexpr int64_t kLastReadTime = 3;
 constexpr std::array kGrounds = {Ground::kLock, Ground::kSafeTime, Ground::kProposedCommit,
-                                 Ground::kNone};
+                                 Ground::kNone, Ground::kDeferred};
 constexpr char kReadModel[] =
     "The read set of one transaction. It reads rows on any ground, does its duties at any time, "
     "and may lose and reclaim its locks. Others write the rows whenever the locks, guards and safe "
@@ -109,6 +109,7 @@ bool ReadAtReplica(size_t index, Ground ground, int64_t ago, ReadWorld* world) {
   row.safe_time = std::max(row.safe_time, at);
   row.seen = row.VersionAt(at);
   if (ground == Ground::kSafeTime) world->reads.Saw(Timestamp(at));
+  if (ground == Ground::kDeferred) world->reads.Saw(Timestamp(*row.seen));
   world->reads.AddUnlocked(ground, LockOnRow(index), Timestamp(at));
   return true;
 }
@@ -179,6 +180,8 @@ std::vector<ReadEvent> ReadEvents() {
       {"T locks in place of its safe times", bind_front(DoFirstDuty, Ground::kSafeTime, true)},
       {"T hears of a commit", bind_front(DoFirstDuty, Ground::kProposedCommit, false)},
       {"T locks what it has read ahead", bind_front(DoFirstDuty, Ground::kNone, true)},
+      {"T checks its deferred reads", bind_front(DoFirstDuty, Ground::kDeferred, false)},
+      {"T takes its deferred locks", bind_front(DoFirstDuty, Ground::kDeferred, true)},
       {"T reclaims its locks", ReclaimRowLocks}};
   for (size_t row = 0; row < 2; ++row) {
     const auto add = [&](const char* name, std::function<bool(ReadWorld*)> happen) {
@@ -192,6 +195,7 @@ std::vector<ReadEvent> ReadEvents() {
     add("T reads with a lock", bind_front(ReadWithLock, row));
     add("T reads under the safe time", bind_front(ReadAtReplica, row, Ground::kSafeTime, 0));
     add("T reads ahead, one tick ago", bind_front(ReadAtReplica, row, Ground::kNone, 1));
+    add("T reads and defers the lock", bind_front(ReadAtReplica, row, Ground::kDeferred, 1));
   }
   return events;
 }

@@ -86,6 +86,7 @@ void RunSerialScenario(simulated::Universe* universe) {
   runtime::Random& random = universe->random();
   ServerCluster cluster(universe);
   cluster.node_options().master.look_every = 1s;
+  cluster.node_options().gateway.calm = txn::kAlwaysCalm;
   // Only the values that one node draws from a sequence have an order.
   const bool one_node = universe->seed() % 3 == 0;
   Author author(random.Fork());
@@ -127,13 +128,14 @@ void RunSerialScenario(simulated::Universe* universe) {
 namespace simulation {
 
 Scenario SqlSerialScenario() {
-  Scenario scenario = {"sql-serial",
-                       "drawn transactions of every kind do the same when they run again alone",
-                       serial::RunSerialScenario,
-                       {"serial.ordered.tick", "serial.ordered.ticket",
-                        "sql.replay.explicit_lock_lost", "sql.replay.step_repeated",
-                        "sql.replay.result_changed", "sql.forwarded", "txn.block_follows"},
-                       {"us", "us", "us-west"}};
+  Scenario scenario = {
+      "sql-serial",
+      "drawn transactions of every kind do the same when they run again alone",
+      serial::RunSerialScenario,
+      {"serial.ordered.tick", "serial.ordered.ticket", "sql.replay.explicit_lock_lost",
+       "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded",
+       "txn.block_follows", "txn.lock_deferred"},
+      {"us", "us", "us-west"}};
   for (const serial::Piece& piece : serial::Repertoire()) {
     scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
   }

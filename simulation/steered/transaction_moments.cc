@@ -166,6 +166,7 @@ void MakeLocksFrail(runtime::Random* random, TransactionNodeOptions* node) {
   node->clients = 2;
   node->client.timing.patient = random->Chance(0.5);
   node->gateway.promise_length = OneOf<Duration>(random, {0ms, 0ms, 20ms, 500ms});
+  node->gateway.calm = txn::kAlwaysCalm;
   node->gateway.keep_alive_every = 100ms;
   node->shards.participant.silence_max = 250ms;
   node->shards.participant.wound_wait = random->Chance(0.5);
@@ -193,14 +194,14 @@ void RunReads(Universe* universe) {
 }  // namespace
 
 Scenario ReadsScenario() {
-  return {
-      "reads",
-      "reads of every kind while locks are lost: each answer fits the true versions",
-      RunReads,
-      {"txn.read_confirmed_locks", "txn.commit_under_promises", "txn.read_ahead",
-       "txn.read_proposed_commit", "txn.promised_read_changed", "txn.promised_read_locked",
-       "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn", "workload.reopened",
-       "workload.changed_since_snapshot", "txn.stored_journal_read", "txn.shards_asked_by_node"}};
+  return {"reads",
+          "reads of every kind while locks are lost: each answer fits the true versions",
+          RunReads,
+          {"txn.read_confirmed_locks", "txn.commit_under_promises", "txn.read_ahead",
+           "txn.read_proposed_commit", "txn.promised_read_changed", "txn.promised_read_locked",
+           "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn",
+           "workload.reopened", "workload.changed_since_snapshot", "txn.stored_journal_read",
+           "txn.shards_asked_by_node", "txn.lock_deferred", "txn.deferred_read_changed"}};
 }
 
 Scenario ReshapeScenario() {

@@ -48,6 +48,18 @@ class GatewayCore;
 class ShardMap;
 class ShardServer;
 
+// When the reads of a table may defer their locks (calm_tables.h).
+struct CalmOptions {
+  int quiet_reads = 1000;  // The quiet reads in a row that make a table calm.
+  // A read that finds a younger version is not quiet.
+  runtime::Duration version_age = std::chrono::seconds(3);
+  // A table is not calm for this long after one of its deferred reads has failed.
+  runtime::Duration pause_after_change = std::chrono::hours(1);
+};
+// For tests: locks are deferred wherever that is possible.
+inline constexpr CalmOptions kAlwaysCalm{
+    .quiet_reads = 0, .version_age = {}, .pause_after_change = {}};
+
 struct GatewayOptions {
   // Timeout of a whole read, commit or other call, including its retries. It includes lock waits,
   // except those of a patient transaction.
@@ -81,6 +93,7 @@ struct GatewayOptions {
   // The length of the promise that a lock request asks for (TX-PROMISE). With zero, a read of a
   // recent row costs a second round trip, which confirms the locks in other groups.
   runtime::Duration promise_length = std::chrono::milliseconds(500);
+  CalmOptions calm = {};
 };
 
 // What a gateway fixes about an attempt that another one runs for it, so that it can Conclude() the
@@ -103,6 +116,8 @@ struct TransactionOptions {
   // Lets ReadQuery::lock_is_optional take effect. It does so only in a transaction's first attempt,
   // so that a retry cannot fail for the same reason.
   bool spares_locks = false;
+  // Likewise, but for reads of calm tables at this node's replica (TX-DEFER).
+  bool defers_locks = false;
   // Records a latency breakdown.
   bool keeps_timeline = false;
 };

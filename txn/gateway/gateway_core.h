@@ -22,6 +22,7 @@
 #include "truetime/truetime.h"
 #include "txn/calls/group_caller.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/calm_tables.h"
 #include "txn/gateway/contended_keys.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/open_snapshots.h"
@@ -50,6 +51,7 @@ class GatewayCore {
   GroupCaller& caller() { return caller_; }
   ReplicaCaller& replicas() { return replicas_; }
   ContendedKeys& contended_keys() { return contended_keys_; }
+  CalmTables& calm_tables() { return calm_tables_; }
   OpenSnapshots& snapshots() { return snapshots_; }
   const OpenSnapshots& snapshots() const { return snapshots_; }
   // Statistics, which their reader resets. They affect no transaction.
@@ -130,6 +132,7 @@ class GatewayCore {
   GroupCaller caller_;
   ReplicaCaller replicas_;
   ContendedKeys contended_keys_;
+  CalmTables calm_tables_{options_.calm};
   OpenSnapshots snapshots_;
   mutable ShardUses uses_;
   std::function<bool(const Key&)> has_local_reads_;

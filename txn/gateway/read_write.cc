@@ -23,6 +23,7 @@ ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, TransactionOptions opt
       spiller_(&writes_, core->options().scratch, core->options().write_bytes_max),
       after_staging_(core->options().write_bytes_max),
       spares_locks_(options.spares_locks && age_.first == id),
+      defers_locks_(options.defers_locks && age_.first == id),
       owner_(std::move(options.patient_owner)) {
   if (options.delegation) fixed_coordinator_ = options.delegation->coordinator;
   if (options.keeps_timeline) timeline_.emplace(GatewayCore::Now(), &core_.caller());
@@ -120,6 +121,7 @@ void ReadWrite::SpendOnCommit(GroupId group, const proto::CommitTimes& times) {
 // --- Keep-alives ---
 
 void ReadWrite::KeepAlive(MonotonicTime now) {
+  ProtectIdleRun();
   for (auto& [group, known] : ledger_.groups()) {
     const bool due = now - known.heard_at >= core_.options().keep_alive_every;
     if ((!known.ballot && !known.visited) || known.telling || !due) continue;
@@ -176,6 +178,8 @@ bool ReadWrite::StartOver() {
   lock_wait_max_ = runtime::Duration::max();
   waited_past_deadline_ = false;
   started_over_ = true;
+  defers_locks_ = false;
+  run_.reset();
   return true;
 }
 

@@ -28,10 +28,10 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "txn/calls/call_parts.h"
-#include "txn/gateway/distant_rows.h"
 #include "txn/gateway/followed_rows.h"
 #include "txn/gateway/foreseen_locks.h"
 #include "txn/gateway/gateway_core.h"
+#include "txn/gateway/kept_rows.h"
 #include "txn/gateway/lock_ledger.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/part_sender.h"
@@ -63,6 +63,7 @@ class ReadWrite final : public Transaction {
   void Speculate(Speculation speculation) override;
   runtime::Task<absl::Status> ConfirmReads() override;
   bool follows() const override { return !followed_.empty(); }
+  bool defers() const override { return run_ || reads_.Count(Ground::kDeferred) > 0; }
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
 
@@ -103,6 +104,7 @@ class ReadWrite final : public Transaction {
     bool may_lock_later = false;
     ColumnMask columns = kAllColumns;
     ColumnMask shown = kAllColumns;
+    bool may_defer = false;
     Values values = {};
     absl::InlinedVector<bool, 16> written = {};  // The value is the transaction's own.
     std::vector<bool> locked = {};               // Only with SKIP.
@@ -122,6 +124,12 @@ class ReadWrite final : public Transaction {
     runtime::Timestamp since;
     const std::vector<Lock>* only = nullptr;  // If set, the other locks are not searched.
     std::optional<Key> changed = {};
+  };
+  // A series of plain reads in one group, which this node's replica may serve (TX-DEFER).
+  struct Run {
+    storage::GroupId group;
+    LogEnd log_end;
+    MonotonicTime began;
   };
   // The writes for each group, sorted by key.
   using Plan = std::map<storage::GroupId, std::vector<Write>>;
@@ -166,8 +174,10 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<ReadResult>> LookUp(Lookup lookup);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
-  // Fills in the rows that it has read at distant leaders, unless they need a stronger lock now.
-  void FindDistantRows(Lookup* lookup);
+  // Fills in the rows that it has read at other nodes, unless they need a stronger lock now.
+  void FindKeptRows(Lookup* lookup);
+  // Whether the transaction has the lock, and its guard reaches the present (TX-PROMISE).
+  bool IsGuarded(storage::GroupId group, Lock lock) const;
   bool HasDistantLeader(storage::GroupId group) const;
   // Returns the key's shard, or null if it is unknown. Valid until the next call.
   const ShardLocation* ShardOf(const Key& key);
@@ -192,9 +202,9 @@ class ReadWrite final : public Transaction {
   bool ShouldScanTogether(const ReadQuery& query) const;
   // Scans of different groups run at once.
   runtime::Task<absl::StatusOr<ReadResult>> ScanLocked(std::vector<ScanQuery> queries,
-                                                       LockMode mode);
+                                                       LockMode mode, bool may_defer = false);
   // Locks and reads one shard's part of a scan. Errors are refusals.
-  runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+  runtime::Task<absl::Status> ScanIn(PageMaker::Stretch* stretch, LockMode mode, bool may_defer,
                                      MonotonicTime deadline);
 
   // Whether a read under a safe time saves a trip, and there is room to record it.
@@ -212,6 +222,28 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> GetAheadIn(std::vector<size_t> positions, Lookup* lookup);
   // After an abort, makes later transactions lock the keys that this one has read ahead.
   void NoteContendedKeys() const;
+
+  // --- Deferred locks; read_write_defer.cc ---
+
+  // Whether a run in the group is open, and not too old.
+  bool RunsIn(storage::GroupId group) const;
+  bool ReadsCalmTables(const LockedRead& read) const;
+  bool ShouldStartRun(const LockedRead& read) const;
+  // Tells the CalmTables what a read has found, and returns whether it was quiet.
+  bool NoteVersions(const LockedRead& read, const LockedRows& reply);
+  // Starts, continues or ends the run after a reply.
+  void AdvanceRun(const LockedRead& read, const LockedRows& reply);
+  // Whether the deferred locks must be taken before a read returns.
+  bool MustLockDeferred() const;
+  // Ends a run that has become too old, and asks for its locks in the background.
+  void ProtectIdleRun();
+  bool MayDefer(const LockedRead& read) const;
+  // These serve a signed request at this node's replica, or return false. The second one requires
+  // MayDefer(), and also reads the store. Neither waits for the replica to catch up.
+  bool TryDeferred(const LockedRead& read, LockedRows* reply);
+  runtime::Task<bool> AwaitDeferred(const LockedRead* read, LockedRows* reply);
+  // Records the replica's rows and puts them into the reply, unless they do not fit the read set.
+  bool Defer(const LockedRead& read, LogEnd end, ReplicaRows rows, LockedRows* reply);
 
   // --- Extending the read set; read_write_extend.cc ---
 
@@ -358,11 +390,13 @@ class ReadWrite final : public Transaction {
   LockLedger ledger_;
   std::vector<ShardLocation> entered_;  // The last shards that it has read by key.
   ForeseenLocks foreseen_;
-  DistantRows distant_rows_;
+  KeptRows kept_rows_;
   FollowedRows followed_;  // It stays empty after Speculate().
   ReadSet reads_;
   Speculation speculation_;
   bool spares_locks_;
+  bool defers_locks_;
+  std::optional<Run> run_;
   MonotonicTime active_at_;                   // The last reply, apart from background keep-alives.
   const std::function<std::string()> owner_;  // Null unless it is patient.
   runtime::Duration lock_wait_max_ = runtime::Duration::max();

@@ -1,6 +1,8 @@
 // How a transaction commits. Commit() follows section 4.2.1 of the Spanner paper.
 #include <algorithm>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
@@ -36,6 +38,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   // A session that sets a commit deadline has flushed before.
   if (NeedsStaging() || commit_by_ == Timestamp::Max()) CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
+  run_.reset();
   PendingCommit commit{.deadline = core_.Deadline()};
   while (true) {
     // 1. Lock the writes. A prepared transaction must not wait for a lock (TX-2PC).
@@ -120,7 +123,8 @@ Task<absl::Status> ReadWrite::LockWrites() {
 Task<absl::Status> ReadWrite::LockForCommit(PendingCommit* commit) {
   CO_RETURN_IF_ERROR(UpdatePlan(&commit->plan));
   if (commit->plan.empty() && reads_.Count(Ground::kNone) == 0) co_return absl::OkStatus();
-  if (!commit->contended && IsLocal(commit->plan)) co_return absl::OkStatus();
+  if (!commit->contended && !MustLockDeferred() && IsLocal(commit->plan))
+    co_return absl::OkStatus();
   const MonotonicTime before = active_at_;
   CO_RETURN_IF_ERROR(co_await LockPlan(&commit->plan, commit->deadline));
   if (!patient() || active_at_ == before ||
@@ -133,8 +137,10 @@ Task<absl::Status> ReadWrite::LockForCommit(PendingCommit* commit) {
 }
 
 Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
-  // The keys that were read ahead are locked and checked in the same round trip.
-  for (Duty& duty : reads_.Duties(Ground::kNone, kForGood)) {
+  // The keys that were read without their locks are locked and checked in the same round trip.
+  std::vector<Duty> duties = reads_.Duties(Ground::kNone, kForGood);
+  std::ranges::move(reads_.Duties(Ground::kDeferred, kForGood), std::back_inserter(duties));
+  for (Duty& duty : duties) {
     std::vector<Lock> locks;
     for (const auto& [group, writes] : *plan) {
       for (const Write& write : writes) locks.push_back(LockFor(write));
@@ -248,7 +254,8 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   // present, so that no leader is asked.
   CO_ASSIGN_OR_RETURN(const Timestamp now, core_.NowLatest());
   // Reads under a safe time stay true at their own time, even if their rows have changed since.
-  const Timestamp passed = reads_.Count(Ground::kSafeTime) == 0 ? core_.Passed() : Timestamp::Min();
+  const bool unlocked = reads_.Count(Ground::kSafeTime) + reads_.Count(Ground::kDeferred) > 0;
+  const Timestamp passed = unlocked ? Timestamp::Min() : core_.Passed();
   const Timestamp floor = std::min(std::max(passed, reads_.LockedAt()), now);
   // A new attempt may have used definitions that are newer than the id.
   const Timestamp commits_at = std::max({started_over_ ? now : id_.begun, reads_.newest(), floor});
@@ -256,7 +263,10 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitReads(MonotonicTime deadline) {
   if (held_through > commit_by_) {
     co_return Refuse(Refusal::Kind::kAborted, "the transaction missed its commit deadline");
   }
-  CO_RETURN_IF_ERROR(co_await Extend(Ground::kSafeTime, commits_at, deadline));
+  if (unlocked) {
+    CO_RETURN_IF_ERROR(co_await Extend(Ground::kSafeTime, commits_at, deadline));
+    CO_RETURN_IF_ERROR(co_await Extend(Ground::kDeferred, commits_at, deadline));
+  }
   core_.world().experiments().Probe("txn.wait.read_only_commit");
   if (commits_at > core_.Passed()) {
     CO_RETURN_IF_ERROR(co_await core_.WaitUntilAfter(commits_at, deadline));

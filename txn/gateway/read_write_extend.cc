@@ -30,6 +30,16 @@ namespace {
 constexpr runtime::Duration kSafeTimeLeftMin = std::chrono::milliseconds(20);
 constexpr char kSafeTimeReadChanged[] = "txn.promised_read_changed";
 
+// Returns the refusal for a key of the duty that has a newer version.
+absl::Status RefuseChange(GatewayCore* core, const Duty& duty, const Key& key) {
+  if (duty.ground == Ground::kSafeTime) core->world().experiments().Probe(kSafeTimeReadChanged);
+  if (duty.ground == Ground::kDeferred) {
+    core->world().experiments().Probe("txn.deferred_read_changed");
+    core->calm_tables().NoteChange(key, GatewayCore::Now());
+  }
+  return ChangedAfterRead(key);
+}
+
 // Asks near replicas whether the duty's keys are unchanged. Returns a timestamp of at least
 // `at_least` through which they are, or refuses with kAborted.
 Task<absl::StatusOr<Timestamp>> CheckAtReplicas(GatewayCore* core, const Duty* duty,
@@ -46,7 +56,7 @@ Task<absl::StatusOr<Timestamp>> CheckAtReplicas(GatewayCore* core, const Duty* d
     ReplicaRead read{.group = shard->group,
                      .at = ReplicaRead::At::kAtLeast,
                      .timestamp = std::max(at_least, duty->since),
-                     .local_reads = true};
+                     .local_reads = duty->ground == Ground::kSafeTime};
     read.wanted.versions = query.Within({shard->range});
     const absl::StatusOr<ReplicaRows> rows =
         co_await core->replicas().Read(std::move(read), deadline);
@@ -56,10 +66,7 @@ Task<absl::StatusOr<Timestamp>> CheckAtReplicas(GatewayCore* core, const Duty* d
     }
     CO_RETURN_IF_ERROR(rows.status());
     const storage::VersionPage& page = rows->found.history;
-    if (!page.versions.empty()) {
-      core->world().experiments().Probe(kSafeTimeReadChanged);
-      co_return ChangedAfterRead(page.versions.front().key);
-    }
+    if (!page.versions.empty()) co_return RefuseChange(core, *duty, page.versions.front().key);
     through = std::min(through, rows->safe_time);
     const Key& next = page.rest ? page.rest->ranges.front().start : shard->range.end;
     if (!page.rest && next.empty()) break;
@@ -86,7 +93,9 @@ Task<absl::Status> ReadWrite::Extend(Ground ground, Timestamp t, MonotonicTime d
 Task<absl::Status> ReadWrite::Do(Duty duty, MonotonicTime deadline) {
   const Timestamp until = duty.until;
   if (duty.ground == Ground::kLock) return ConfirmLocks(std::move(duty), deadline);
-  if (duty.ground == Ground::kSafeTime) return RenewSafeTime(std::move(duty), until);
+  if (duty.ground == Ground::kSafeTime || (duty.ground == Ground::kDeferred && until != kForGood)) {
+    return RenewSafeTime(std::move(duty), until);
+  }
   if (duty.ground == Ground::kProposedCommit) return AwaitWriter(std::move(duty));
   return LockUnchanged(std::move(duty), {}, deadline);
 }
@@ -94,10 +103,13 @@ Task<absl::Status> ReadWrite::Do(Duty duty, MonotonicTime deadline) {
 bool ReadWrite::ReadsAreFinished() const {
   const Timestamp t = reads_.newest();
   return state_ == State::kOpen && reads_.HoldsThrough(Ground::kLock) >= t &&
-         reads_.HoldsThrough(Ground::kSafeTime) >= t;
+         reads_.HoldsThrough(Ground::kSafeTime) >= t && !MustLockDeferred();
 }
 
 Task<absl::Status> ReadWrite::FinishRead(absl::Status status) {
+  if (status.ok() && state_ == State::kOpen && MustLockDeferred()) {
+    status = co_await Extend(Ground::kDeferred, kForGood, core_.Deadline());
+  }
   // TX-TRUE-READS: an earlier read that does not hold through these rows could contradict them.
   // The two other grounds wait for ConfirmReads() or the commit.
   const Timestamp t = reads_.newest();
@@ -122,7 +134,9 @@ Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
 
 Task<absl::Status> ReadWrite::ConfirmReads() {
   speculation_ = {};
+  run_.reset();
   CO_RETURN_IF_ERROR(co_await AwaitWriters());
+  if (MustLockDeferred()) CO_RETURN_IF_ERROR(co_await FinishRead(absl::OkStatus()));
   if (!reads_.IsSpeculative()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
@@ -262,10 +276,7 @@ Task<absl::Status> ReadWrite::LockUnchanged(Duty duty, std::vector<Lock> others,
     if (watch.changed) *changed = std::move(watch.changed);
     co_return absl::OkStatus();
   }
-  if (watch.changed) {
-    if (duty.ground == Ground::kSafeTime) core_.world().experiments().Probe(kSafeTimeReadChanged);
-    co_return ChangedAfterRead(*watch.changed);
-  }
+  if (watch.changed) co_return RefuseChange(&core_, duty, *watch.changed);
   if (!at_leaders) {
     CO_ASSIGN_OR_RETURN(const Timestamp locked_at, TimeUnderLocks());
     if (duty.through < locked_at) {

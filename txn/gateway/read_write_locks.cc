@@ -117,7 +117,8 @@ absl::Status ReadWrite::Sign(LockedRead* read) {
 }
 
 bool ReadWrite::TryAccess(LockedRead* read, LockedRows* reply) {
-  if (!core_.TryAccess(*read, reply)) return false;
+  if (!core_.TryAccess(*read, reply)) return run_ && TryDeferred(*read, reply);
+  run_.reset();
   RecordGrant(read, *reply);
   if (timeline_) last_wait_ = {read->group};
   core_.Recycle(std::move(*read));
@@ -126,6 +127,8 @@ bool ReadWrite::TryAccess(LockedRead* read, LockedRows* reply) {
 
 Task<absl::StatusOr<LockedRows>> ReadWrite::AwaitAccess(LockedRead read, MonotonicTime deadline) {
   const GroupId group = read.group;
+  if (LockedRows rows; MayDefer(read) && co_await AwaitDeferred(&read, &rows)) co_return rows;
+  if (ShouldStartRun(read)) read.pin = id_.begun;
   const auto send = [this, &read](bool first_try, MonotonicTime end) {
     if (!read.locks.empty()) read.attempt.terms = TermsFor(read.group, first_try);
     return core_.Access(&read, end);
@@ -134,6 +137,7 @@ Task<absl::StatusOr<LockedRows>> ReadWrite::AwaitAccess(LockedRead read, Monoton
   absl::StatusOr<LockedRows> reply = co_await AskForLocks<LockedRows>(group, send, deadline);
   if (!reply.ok()) co_return reply;
   RecordGrant(&read, *reply);
+  AdvanceRun(read, *reply);
   if (timeline_) {
     // The locks may have been granted between two tries.
     const runtime::Duration tried = std::max(waited_at_, sent) - sent;

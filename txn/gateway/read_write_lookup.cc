@@ -24,7 +24,7 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   MonotonicTime deadline = core_.Deadline();
   absl::Status status = FindWrites(&lookup);
-  FindDistantRows(&lookup);
+  FindKeptRows(&lookup);
   while (status.ok()) {
     LookupParts parts;
     if (const absl::Status routed = Route(&lookup, &parts); !routed.ok()) co_return Fail(routed);
@@ -99,6 +99,7 @@ LockedRead ReadWrite::RequestFor(LookupPart* part, Lookup* lookup) {
   LockedRead read = core_.NewRequest();
   read.group = group;
   read.on_conflict = lookup->on_conflict;
+  read.may_defer = lookup->may_defer;
   AllowFollowing(*lookup, &read);
   // TX-LOCK-LATER: a distant row is kept, and then serves the reads of all its columns.
   const bool is_partial = lookup->mode == LockMode::kShared && lookup->columns != kAllColumns;
@@ -118,7 +119,7 @@ LockedRead ReadWrite::RequestFor(LookupPart* part, Lookup* lookup) {
   }
   // Only a write waits for the locks of earlier writes. A read with NOWAIT must not.
   if (lookup->may_lock_later && !read.locks.empty())
-    std::ranges::move(distant_rows_.TakePostponed(group), std::back_inserter(read.locks));
+    std::ranges::move(kept_rows_.TakePostponed(group), std::back_inserter(read.locks));
   read.existence_gets = lookup->mode == LockMode::kExistence ? get.size() : sought.size();
   return read;
 }
@@ -143,7 +144,9 @@ void ReadWrite::TakeRows(LockedRows reply, LookupPart* part, Lookup* lookup) {
   }
   // The row of a proposed commit may never be stored.
   const bool keeps_rows = Covers({lookup->mode, part->columns}, {LockMode::kShared}) &&
-                          !speculation_.follows_writers && !follows() && HasDistantLeader(group);
+                          !speculation_.follows_writers && !follows() && !reply.deferred &&
+                          (lookup->mode > LockMode::kShared ? !core_.caller().LeadsHere(group)
+                                                            : HasDistantLeader(group));
   size_t next = 0;
   for (const size_t i : part->positions) {
     lookup->done[i] = true;
@@ -153,7 +156,7 @@ void ReadWrite::TakeRows(LockedRows reply, LookupPart* part, Lookup* lookup) {
     } else if (!lookup->written[i]) {
       std::optional<storage::Cell>& cell = found.cells[next++];
       if (cell) lookup->values[i] = std::move(cell->value);
-      if (keeps_rows) distant_rows_.Add(lookup->keys[i], lookup->values[i], group, lookup->mode);
+      if (keeps_rows) kept_rows_.Add(lookup->keys[i], lookup->values[i], group, lookup->mode);
     }
   }
 }

@@ -108,7 +108,8 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
                 OnConflictFor(query.at_conflict),
                 query.may_lock_later,
                 ColumnsToLock(mode, query.columns),
-                query.shown};
+                query.shown,
+                query.lock_is_optional && defers_locks_ && query.at_conflict == AtConflict::kWait};
   if (query.at_conflict == AtConflict::kWait && !lookup.keys.empty()) {
     if (std::ranges::all_of(lookup.keys, may_spare))
       return GetUnderSafeTime(std::move(lookup.keys));
@@ -150,7 +151,9 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanInTurn(ReadQuery query) {
     } else {
       std::vector<ScanQuery> one;
       one.push_back(std::move(scan));
-      CO_ASSIGN_OR_RETURN(ReadResult locked, co_await ScanLocked(std::move(one), *query.lock));
+      const bool may_defer = query.lock_is_optional && defers_locks_;
+      CO_ASSIGN_OR_RETURN(ReadResult locked,
+                          co_await ScanLocked(std::move(one), *query.lock, may_defer));
       page = std::move(locked.pages.front());
     }
     CO_RETURN_IF_ERROR(page.status());
@@ -208,17 +211,29 @@ absl::Status ReadWrite::FindWrites(Lookup* lookup) const {
   return absl::OkStatus();
 }
 
-// TX-LOCK-LATER: the lock under which a row was read keeps it as it is.
-void ReadWrite::FindDistantRows(Lookup* lookup) {
+bool ReadWrite::IsGuarded(GroupId group, Lock lock) const {
+  const auto locked = reads_.locked().find(group);
+  return locked != reads_.locked().end() &&
+         locked->second.through >= core_.NowLatest().value_or(kForGood) &&
+         reads_.Missing(group, {std::move(lock)}).empty();
+}
+
+// TX-LOCK-LATER: the lock under which a row was read keeps it as it is. A near leader is left out
+// only if it would have nothing to do.
+void ReadWrite::FindKeptRows(Lookup* lookup) {
   if (lookup->on_conflict != proto::AccessRequest::WOUND || lookup->mode < LockMode::kShared)
     return;
   for (size_t i = 0; i < lookup->keys.size(); ++i) {
-    const DistantRows::Row* const row = distant_rows_.Find(lookup->keys[i]);
+    const KeptRows::Row* const row = kept_rows_.Find(lookup->keys[i]);
     if (row == nullptr || lookup->done[i]) continue;
+    if (!HasDistantLeader(row->group) &&
+        !IsGuarded(row->group, {PointRange(lookup->keys[i]), lookup->mode, lookup->columns})) {
+      continue;
+    }
     if (row->held < lookup->mode) {
       if (!lookup->may_lock_later) continue;
       core_.world().experiments().Probe("txn.lock_postponed");
-      distant_rows_.Postpone(lookup->keys[i], lookup->mode);
+      kept_rows_.Postpone(lookup->keys[i], lookup->mode);
     }
     if (!lookup->written[i]) lookup->values[i] = row->value;
     lookup->done[i] = true;
@@ -226,7 +241,7 @@ void ReadWrite::FindDistantRows(Lookup* lookup) {
 }
 
 Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> queries,
-                                                       LockMode mode) {
+                                                       LockMode mode, bool may_defer) {
   CO_RETURN_IF_ERROR(CheckOpen());
   Spend(TimelineStep::Kind::kSession);
   MonotonicTime deadline = core_.Deadline();
@@ -240,7 +255,7 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> qu
     for (Stretches& stretches : *round) {
       for (PageMaker::Stretch& stretch : stretches) {
         ledger_.At(stretch.group);  // TX-DEADLOCK: each request names the groups of the others.
-        tasks.push_back(ScanIn(&stretch, mode, deadline));
+        tasks.push_back(ScanIn(&stretch, mode, may_defer, deadline));
       }
     }
     const absl::Status read = co_await AllOrFirstError(std::move(tasks));
@@ -263,12 +278,13 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanLocked(std::vector<ScanQuery> qu
   co_return result;
 }
 
-Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode,
+Task<absl::Status> ReadWrite::ScanIn(PageMaker::Stretch* stretch, LockMode mode, bool may_defer,
                                      MonotonicTime deadline) {
   LockedRead read{
       .group = stretch->group,
       .locks = {{stretch->query.range, mode, ColumnsToLock(mode, stretch->query.columns)}},
-      .wanted = {.scan = wire::WithinLimits(stretch->query)}};
+      .wanted = {.scan = wire::WithinLimits(stretch->query)},
+      .may_defer = may_defer};
   CO_ASSIGN_OR_RETURN(LockedRows reply, co_await Access(std::move(read), deadline));
   stretch->rows.reserve(reply.found.scanned.rows.size());
   for (storage::Row& row : reply.found.scanned.rows) {
@@ -381,6 +397,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::ScanUnderSafeTime(ScanQuery query) {
 
 void ReadWrite::Speculate(Speculation speculation) {
   speculation_ = speculation;
+  defers_locks_ = false;
   // A leader of release 0.1.0 would commit without the check.
   if (!core_.world().level().Allows(runtime::feature::kReadAhead)) speculation_.reads_ahead = false;
 }

@@ -163,6 +163,10 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
                              : ReadAtAny(std::move(read), deadline));
 }
 
+std::optional<ReplicaRows> ReplicaCaller::TryReadHere(const ReplicaRead& read) {
+  return local_ != nullptr ? local_->TryRead(read) : std::nullopt;
+}
+
 Task<std::optional<Timestamp>> ReplicaCaller::SafeTimeAt(NodeId node, GroupId group, KeyRange range,
                                                          Timestamp at) {
   ReplicaRead read{.group = group, .timestamp = at};

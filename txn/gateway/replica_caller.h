@@ -55,6 +55,8 @@ class ReplicaCaller {
                                                               storage::GroupId group,
                                                               KeyRange range,
                                                               runtime::Timestamp at);
+  // Reads the row cache of this node's replica by a plain call, or returns nullopt (TX-AT-ONCE).
+  std::optional<ReplicaRows> TryReadHere(const ReplicaRead& read);
   // Asks one replica once.
   runtime::Task<absl::StatusOr<ReplicaRows>> Ask(runtime::NodeId node, ReplicaRead read,
                                                  runtime::Duration timeout);

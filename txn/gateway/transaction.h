@@ -73,8 +73,8 @@ struct ReadQuery {
   // Use kShared to read, and kUpdate or kExclusive for keys that will be written.
   std::optional<LockMode> lock = LockMode::kShared;
   // Lets a near replica serve the read without the lock, where the transaction and the table allow
-  // that (TX-PROMISED-READS). This is as safe as a shared lock, but it holds up no writer: if a key
-  // changes before the commit, the transaction aborts.
+  // that (TX-PROMISED-READS, TX-DEFER). This is as safe as a shared lock, but it holds up no
+  // writer: if a key changes before the commit, the transaction may abort.
   bool lock_is_optional = false;
 
   // --- For keys ---
@@ -157,11 +157,14 @@ class Transaction {
   // From now on the caller shows nothing that follows from its reads, not even an error, until
   // Commit() or ConfirmReads() has succeeded.
   virtual void Speculate(Speculation speculation) = 0;
-  // Ends that. Returns ABORTED unless the rows that were read are committed and still the newest.
+  // Ends that, and takes the deferred locks. Returns ABORTED unless the rows that were read are
+  // committed and still the newest. The next read sees all that has been committed by then.
   virtual runtime::Task<absl::Status> ConfirmReads() = 0;
   // Whether a read with `shown` relies on a commit whose outcome is not known yet. Later reads wait
   // for it where they must, and so do ConfirmReads() and HoldLocksThrough().
   virtual bool follows() const = 0;
+  // Whether it has deferred a lock, or its next read may do so (TX-DEFER).
+  virtual bool defers() const = 0;
 
   // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
   // locks, its errors do not end the transaction, and it must not outlive the transaction.

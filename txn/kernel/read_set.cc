@@ -55,7 +55,7 @@ std::vector<Duty> ReadSet::Duties(Ground ground, Timestamp t) const {
       if (read.ground != ground) continue;
       check.since = std::max(check.since, read.at);
       // A read without a ground is always due, because newest() does not count it yet.
-      if (ground == Ground::kSafeTime && read.through >= t) continue;
+      if (ground != Ground::kNone && read.through >= t) continue;
       check.locks.push_back(read.lock);
       check.through = std::min(check.through, read.through);
     }
@@ -74,6 +74,7 @@ void ReadSet::Done(const Duty& duty, Timestamp through) {
       }
       return;
     case Ground::kSafeTime:
+    case Ground::kDeferred:
       for (Unlocked& read : unlocked_) {
         const bool was_due = read.ground == duty.ground && read.through < duty.until;
         if (was_due) read.through = std::max(read.through, through);

@@ -36,6 +36,9 @@ enum class Ground : uint8_t {
   kProposedCommit,
   // The rows were true in the past. Lock them, and look for a newer version (TX-READ-AHEAD).
   kNone,
+  // A replica's safe time was recent. For a timestamp, do as for kSafeTime. To make the read hold
+  // for good, do as for kNone (TX-DEFER).
+  kDeferred,
 };
 
 // One step that extends some reads. If it finds a newer version, or the writer aborts, the reads
@@ -66,7 +69,7 @@ class ReadSet {
   // A leader has granted `locks`. With its earlier ones, they were held `at`, and have a guard.
   void AddLocked(storage::GroupId group, const std::vector<Lock>& locks, runtime::Timestamp at,
                  runtime::Timestamp guard = runtime::Timestamp::Min());
-  // A replica has served the lock's range `at`, without the lock. `ground` is kSafeTime or kNone.
+  // A replica has served the lock's range `at`, without the lock or a proposed commit.
   void AddUnlocked(Ground ground, Lock lock, runtime::Timestamp at);
   // A locking read in `group` has returned rows of a proposed commit.
   void AddProposed(const TransactionId& writer, storage::GroupId group);

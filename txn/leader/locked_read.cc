@@ -30,6 +30,7 @@ proto::AccessRequest Encode(const LockedRead& read) {
   request.set_wait_max(read.wait_max.count());
   request.set_promise_for(read.promise_for.count());
   request.set_timed(read.timed);
+  if (read.pin) request.set_pin(read.pin->nanoseconds());
   return request;
 }
 
@@ -44,6 +45,7 @@ absl::StatusOr<LockedRead> Decode(proto::AccessRequest* request) {
                   .wait_max = runtime::Duration(request->wait_max()),
                   .promise_for = runtime::Duration(request->promise_for()),
                   .timed = request->timed()};
+  if (request->pin() != 0) read.pin = Timestamp(request->pin());
   ASSIGN_OR_RETURN(read.locks, Decode(request->locks()));
   ASSIGN_OR_RETURN(read.watched, Decode(request->watched()));
   ASSIGN_OR_RETURN(read.wanted, TakeWanted(request));
@@ -67,6 +69,10 @@ proto::AccessReply Encode(LockedRows rows) {
   if (rows.changed) reply.set_changed(*std::move(rows.changed));
   reply.set_lock_wait(rows.lock_wait.count());
   if (!rows.waited_for.empty()) reply.set_waited_for(std::move(rows.waited_for));
+  if (rows.log_end) {
+    reply.set_last_entry(rows.log_end->last_entry.nanoseconds());
+    reply.set_safe_time(rows.log_end->safe_time.nanoseconds());
+  }
   return reply;
 }
 
@@ -82,6 +88,9 @@ absl::StatusOr<LockedRows> Decode(const RowsWanted& wanted, proto::AccessReply* 
                   .lock_wait = runtime::Duration(reply->lock_wait()),
                   .waited_for = reply->waited_for()};
   if (reply->has_changed()) rows.changed = reply->changed();
+  if (reply->safe_time() != 0) {
+    rows.log_end = LogEnd{Timestamp(reply->last_entry()), Timestamp(reply->safe_time())};
+  }
   ASSIGN_OR_RETURN(rows.found, TakeFound(wanted, reply));
   return rows;
 }

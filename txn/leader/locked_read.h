@@ -36,6 +36,15 @@ struct LockedRead {
   runtime::Duration wait_max{};
   runtime::Duration promise_for{};
   bool timed = false;
+  // The gateway may serve the request at its own replica instead (TX-DEFER). This is not sent.
+  bool may_defer = false;
+  std::optional<runtime::Timestamp> pin = {};
+};
+
+// The end of a leader's log: no entry has or will get a timestamp in (last_entry, safe_time].
+struct LogEnd {
+  runtime::Timestamp last_entry;
+  runtime::Timestamp safe_time;
 };
 
 struct LockedRows {
@@ -51,6 +60,8 @@ struct LockedRows {
   std::optional<Key> changed = {};
   runtime::Duration lock_wait{};
   std::string waited_for = {};
+  std::optional<LogEnd> log_end = {};
+  bool deferred = false;  // No lock was taken, and only `found` is set. This is not sent.
 };
 
 namespace wire {

@@ -59,8 +59,7 @@ std::optional<Timestamp> LastCommit(const GroupPtr& group, const std::vector<Key
 
 // Whether `at` could be another node's Now().latest. The leader does not make later timestamps
 // safe, because every commit would have to wait for them.
-bool MayBeNow(const truetime::TrueTime& truetime, Timestamp at) {
-  const truetime::Interval now = truetime.Now();
+bool MayBeNow(const truetime::Interval& now, Timestamp at) {
   return at <= now.latest + (now.latest - now.earliest);
 }
 
@@ -74,6 +73,18 @@ bool IsInstalling(const GroupPtr& group, const std::vector<KeyRange>& ranges) {
 }
 
 }  // namespace
+
+std::optional<LogEnd> PinLogEnd(paxos::Group* group, Timestamp at) {
+  const paxos::Moment moment = group->Now();
+  const std::optional<paxos::Ballot> ballot = group->leading(moment);
+  if (!ballot || !MayBeNow(moment.now, at) || !group->Pin(at).ok()) return std::nullopt;
+  const paxos::LogWindow& window = group->replica().window();
+  const paxos::AcceptedEntry* const last = window.Find(window.last());
+  // An entry of an earlier ballot may lie beyond this leader's log.
+  if (last != nullptr && last->ballot != *ballot) return std::nullopt;
+  return LogEnd{.last_entry = last != nullptr ? last->entry.timestamp : window.base_timestamp(),
+                .safe_time = group->replica().LeaderSafeTime(window.last())};
+}
 
 bool ReplicaReads::Has(GroupId group) const {
   const GroupPtr here = host_ == nullptr ? nullptr : host_->FindGroup(group);
@@ -140,7 +151,7 @@ Timestamp ReplicaReads::AppliedThrough(const GroupPtr& group, const std::vector<
                                        Timestamp at) const {
   const Timestamp before = group->PaxosSafeTime();
   // The leader makes `at` safe by promising to assign only later timestamps.
-  if (before >= at || !group->leading() || !MayBeNow(truetime_, at) || !group->Pin(at).ok()) {
+  if (before >= at || !group->leading() || !MayBeNow(truetime_.Now(), at) || !group->Pin(at).ok()) {
     return before;
   }
   const bool untouched = UnderWayIn(group, ranges) == UnderWay::kNothing;

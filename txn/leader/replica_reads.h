@@ -25,6 +25,7 @@
 #include "storage/ids.h"
 #include "storage/store/view.h"
 #include "txn/calls/read_rows.h"
+#include "txn/leader/locked_read.h"
 
 namespace paxos {
 class Group;
@@ -64,6 +65,10 @@ struct ReplicaRows {
 
 // What a leader may have proposed for some keys, and has not applied yet.
 enum class UnderWay : uint8_t { kNothing, kChangeOfOwner, kCommit };
+
+// Makes a leader assign only timestamps above `at`, and returns the end of its log. A follower that
+// has applied the last entry can then serve the safe time (TX-DEFER). Others return nullopt.
+std::optional<LogEnd> PinLogEnd(paxos::Group* group, runtime::Timestamp at);
 
 class ReplicaReads {
  public:

@@ -293,8 +293,10 @@ namespace {
 Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> shard, GroupPtr group,
                                                       proto::AccessRequest request) {
   CO_ASSIGN_OR_RETURN(LockedRead read, wire::Decode(&request));
+  const std::optional<runtime::Timestamp> pin = read.pin;
   CO_ASSIGN_OR_RETURN(LockedRows rows,
-                      co_await shard->participant().Access(std::move(group), std::move(read)));
+                      co_await shard->participant().Access(group, std::move(read)));
+  if (pin) rows.log_end = PinLogEnd(group.get(), *pin);
   co_return wire::Encode(std::move(rows));
 }
 

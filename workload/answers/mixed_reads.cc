@@ -99,6 +99,24 @@ Task<absl::Status> MixedReadWorkload::ReadSome(Attempt attempt) {
   co_return (co_await transaction->Read(SomeQuery(attempt))).status();
 }
 
+Task<absl::Status> MixedReadWorkload::ReadInARun(Attempt attempt) {
+  Random* const random = attempt.client->random;
+  const int64_t shard = random->Uniform(0, key_space().shards() - 1);
+  for (int64_t reads = random->Uniform(2, 4); reads > 0; --reads) {
+    const int64_t column = random->Uniform(0, kMixedColumns - 1);
+    txn::ReadQuery query{.lock_is_optional = true};
+    if (random->Chance(0.6)) {
+      query.keys = {KeyInColumn(shard, column)};
+    } else {
+      query.scans = {SomeRange(random, column)};
+      query.scans[0].range = {KeyInColumn(shard, column), KeyInColumn(shard, column + 2)};
+    }
+    CO_RETURN_IF_ERROR((co_await attempt.transaction->Read(std::move(query))).status());
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random->Exponential(5ms)));
+  }
+  co_return absl::OkStatus();
+}
+
 absl::Status MixedReadWorkload::Write(const Attempt& attempt, Key key) {
   if (attempt.client->random->Chance(0.45)) return attempt.transaction->Delete(std::move(key));
   return attempt.transaction->Put(std::move(key), absl::StrCat(journal().NewValue()));
@@ -120,7 +138,7 @@ Task<absl::Status> MixedReadWorkload::WriteAlone(Attempt attempt, Key key) {
 Task<absl::Status> MixedReadWorkload::RunBlock(Attempt attempt) {
   Random* const random = attempt.client->random;
   for (int64_t reads = random->Uniform(0, 4); reads > 0; --reads) {
-    CO_RETURN_IF_ERROR(co_await ReadSome(attempt));
+    CO_RETURN_IF_ERROR(co_await (random->Chance(0.15) ? ReadInARun(attempt) : ReadSome(attempt)));
     attempt.client->gateway->experiments().Probe("workload.wait.between_reads");
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random->Exponential(15ms)));
     if (!random->Chance(0.1)) continue;

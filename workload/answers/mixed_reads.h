@@ -47,6 +47,8 @@ class MixedReadWorkload final : public TransactionWorkload {
   // Imitates a single statement, which shows nothing before it has committed or confirmed.
   runtime::Task<absl::Status> RunStatement(Attempt attempt);
   runtime::Task<absl::Status> ReadSome(Attempt attempt);
+  // Makes several plain reads in one shard, which may defer their locks.
+  runtime::Task<absl::Status> ReadInARun(Attempt attempt);
   absl::Status Write(const Attempt& attempt, Key key);
   absl::Status WriteColumn(const Attempt& attempt);
   runtime::Task<absl::Status> WriteAlone(Attempt attempt, Key key);

@@ -102,6 +102,7 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.keep_timeline = Known(values, "isochron.keep_timeline") == "on";
   effects.replay = Known(values, "isochron.replay") == "on";
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
+  effects.defer_locks = Known(values, "isochron.defer_locks") == "on";
   effects.forward = Known(values, "isochron.forward") == "on";
   effects.max_staleness = ParseDuration(Known(values, "isochron.max_staleness"));
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));

@@ -37,13 +37,15 @@ txn::Transaction& LazyTransaction::Begin() {
     return session == nullptr ? std::string() : DescribeSession(*session, node);
   };
   const bool is_sampled = options_.tally != nullptr && options_.tally->wants_timeline;
+  const bool serializable = options_.level() == Isolation::kSerializable;
   transaction_ =
       inherited_ != nullptr
           ? std::move(inherited_)
           : schema_.gateway().Begin({.age = age_,
                                      .delegation = options_.delegation,
                                      .patient_owner = describe,
-                                     .spares_locks = options_.level() == Isolation::kSerializable,
+                                     .spares_locks = serializable,
+                                     .defers_locks = serializable && options_.defers_locks,
                                      .keeps_timeline = options_.timeline != nullptr || is_sampled});
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
@@ -77,7 +79,7 @@ void LazyTransaction::Speculate() {
 
 runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
   const bool speculated = std::exchange(speculates_, false);
-  if (transaction_ == nullptr || !(speculated || transaction_->follows()))
+  if (transaction_ == nullptr || !(speculated || transaction_->follows() || transaction_->defers()))
     co_return absl::OkStatus();
   co_return NoteLoss(
       co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));

@@ -28,6 +28,7 @@ struct SqlTransactionOptions {
   // A read-only transaction may write temporary tables. In place of SERIALIZABLE it then runs at
   // REPEATABLE READ, which reads the same snapshot, and no other session sees those tables.
   bool writes_temporary = false;
+  bool defers_locks = false;  // At SERIALIZABLE, plain reads may defer their locks (TX-DEFER).
   // From SET TRANSACTION SNAPSHOT. A read-only transaction has it in `time` too.
   std::optional<runtime::Timestamp> imported = {};
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and

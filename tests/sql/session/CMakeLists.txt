@@ -15,6 +15,7 @@ add_isochron_test(
     counted_tables_test.cc
     definitions_test.cc
     exclusion_test.cc
+    follower_clients_test.cc
     hot_rows_test.cc
     isolation_test.cc
     logic_story.cc

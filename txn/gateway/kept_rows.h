@@ -1,11 +1,11 @@
-// DistantRows: the stored rows that a transaction has read under locks at distant leaders. A locked
-// row cannot change, so it need not be fetched again (TX-LOCK-LATER).
+// KeptRows: the stored rows that a transaction has read under locks at leaders on other nodes.
+// A locked row cannot change, so it need not be fetched again (TX-LOCK-LATER).
 //
 // Limits:      it keeps the first few small rows, and ignores the others.
 // Place:       one per read-write transaction.
 // Concurrency: one loop. No method suspends.
-#ifndef TXN_GATEWAY_DISTANT_ROWS_H_
-#define TXN_GATEWAY_DISTANT_ROWS_H_
+#ifndef TXN_GATEWAY_KEPT_ROWS_H_
+#define TXN_GATEWAY_KEPT_ROWS_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -21,7 +21,7 @@
 
 namespace txn {
 
-class DistantRows {
+class KeptRows {
  public:
   struct Row {
     std::optional<std::string> value;
@@ -67,4 +67,4 @@ class DistantRows {
 
 }  // namespace txn
 
-#endif  // TXN_GATEWAY_DISTANT_ROWS_H_
+#endif  // TXN_GATEWAY_KEPT_ROWS_H_
