@@ -18,7 +18,7 @@ namespace sql {
 namespace {
 
 using namespace std::chrono_literals;
-using Texts = std::vector<std::string>;
+using BlockTexts = std::vector<std::string>;
 
 // The client "ada" is on a follower of the tables' shard, and "ben" is on its leader.
 class FollowerClientsTest : public testing::Test {
@@ -40,8 +40,8 @@ class FollowerClientsTest : public testing::Test {
   }
 
   // The statements of sysbench's oltp_read_only.
-  static Texts Reads() {
-    Texts texts;
+  static BlockTexts Reads() {
+    BlockTexts texts;
     for (int id = 1; id <= 10; ++id)
       texts.push_back(absl::StrCat("SELECT c FROM t WHERE id = ", id));
     texts.insert(texts.end(), {"SELECT c FROM t WHERE id BETWEEN 11 AND 110",
@@ -57,7 +57,7 @@ class FollowerClientsTest : public testing::Test {
     const Client::Result& last = client.results().back();
     return last.columns.empty() ? last.tag : absl::StrJoin(last.rows, " ");
   }
-  void RunBlock(const Texts& texts) {
+  void RunBlock(const BlockTexts& texts) {
     Run("ada", "BEGIN");
     for (const std::string& text : texts)
       EXPECT_EQ(cluster_.Run("ada", text).status(), absl::OkStatus());
@@ -65,7 +65,7 @@ class FollowerClientsTest : public testing::Test {
     cluster_.cluster().RunFor(10ms);
   }
   // Returns the fewest calls of three runs, because the node renews its schema lease now and then.
-  int CallsOf(const Texts& texts) {
+  int CallsOf(const BlockTexts& texts) {
     txn::CallCounter calls(&cluster_.cluster().universe(), follower_);
     std::vector<int> counts;
     for (int run = 0; run < 3; ++run) {
