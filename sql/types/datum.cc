@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <functional>
+#include <memory>
 #include <string_view>
 #include <type_traits>
 
@@ -192,30 +193,58 @@ size_t BytesOfAll(const std::vector<Datum>& values) {
 }  // namespace
 
 template <typename T>
-Datum::SharedPtr<T> Datum::Share(size_t heap_bytes, T value) {
+void Datum::Share(size_t heap_bytes, T value) {
   // The copies of an array or a record share its large parts.
   NoteValueBytes(heap_bytes, std::is_same_v<T, Array> || std::is_same_v<T, Record> ? 2 : 8);
   auto shared = std::make_shared<Shared<T>>();
   shared->bytes = sizeof(T) + heap_bytes;
   shared->value = std::move(value);
-  return shared;
+  std::construct_at(&shared_, std::shared_ptr<const SharedHead>(std::move(shared)));
+  storage_ = Storage::kShared;
 }
 
-Datum::Datum(Decimal value) : value_(std::make_shared<const Decimal>(std::move(value))) {}
+Datum::Datum(Decimal value)
+    : shared_(std::make_shared<const Decimal>(std::move(value))),
+      kind_(Kind::kDecimal),
+      storage_(Storage::kShared) {}
 
-Datum::Datum(Array value) {
+Datum::Datum(Array value) : plain_(), kind_(Kind::kArray) {
   const size_t bytes = BytesOfAll(value.elements);
-  value_ = Share(bytes, std::move(value));
+  Share(bytes, std::move(value));
 }
 
-Datum::Datum(Record value) {
+Datum::Datum(Record value) : plain_(), kind_(Kind::kRecord) {
   const size_t bytes = BytesOfAll(value.fields);
-  value_ = Share(bytes, std::move(value));
+  Share(bytes, std::move(value));
+}
+
+void Datum::MoveOwned(Datum* other) {
+  if (storage_ == Storage::kText) {
+    std::construct_at(&text_, std::move(other->text_));
+  } else {
+    std::construct_at(&shared_, std::move(other->shared_));
+  }
+}
+
+void Datum::CopyOwned(const Datum& other) {
+  if (storage_ == Storage::kText) {
+    std::construct_at(&text_, other.text_);
+  } else {
+    std::construct_at(&shared_, other.shared_);
+  }
+}
+
+void Datum::DestroyOwned() {
+  if (storage_ == Storage::kText) {
+    std::destroy_at(&text_);
+  } else {
+    std::destroy_at(&shared_);
+  }
 }
 
 void Datum::SetElement(size_t index, Datum element) {
-  if (copies() > 1) *this = Datum(Array(array()));
-  auto& own = const_cast<Shared<Array>&>(*std::get<SharedPtr<Array>>(value_));
+  if (kind_ != Kind::kArray || copies() > 1) *this = Datum(Array(array()));
+  auto& own = const_cast<Shared<Array>&>(*static_cast<const Shared<Array>*>(head()));
   std::vector<Datum>& elements = own.value.elements;
   if (index >= elements.size()) {
     own.bytes += (index + 1 - elements.size()) * sizeof(Datum);
@@ -229,21 +258,16 @@ void Datum::SetElement(size_t index, Datum element) {
 }
 
 void Datum::ShareText() {
-  std::string& text = *std::get_if<std::string>(&value_);
+  std::string text = std::move(text_);
+  DestroyOwned();
   const size_t bytes = text.capacity() + 1;
-  value_ = Share(bytes, std::move(text));
+  Share(bytes, std::move(text));
 }
 
 template <typename T>
 const T& Datum::WrongKind() const {
   BrokenInvariant(is_null() ? "a value is unexpectedly null" : "a value has an unexpected type");
-  static const T kEmpty = [] {
-    if constexpr (requires { typename T::element_type; }) {
-      return std::make_shared<typename T::element_type>();
-    } else {
-      return T();
-    }
-  }();
+  static const T kEmpty = T();
   return kEmpty;
 }
 template const bool& Datum::WrongKind() const;
@@ -252,10 +276,9 @@ template const double& Datum::WrongKind() const;
 template const std::string& Datum::WrongKind() const;
 template const Uuid& Datum::WrongKind() const;
 template const Interval& Datum::WrongKind() const;
-template const std::shared_ptr<const Decimal>& Datum::WrongKind() const;
-template const Datum::SharedPtr<Array>& Datum::WrongKind() const;
-template const Datum::SharedPtr<Record>& Datum::WrongKind() const;
-template const Datum::SharedPtr<std::string>& Datum::WrongKind() const;
+template const Decimal& Datum::WrongKind() const;
+template const Array& Datum::WrongKind() const;
+template const Record& Datum::WrongKind() const;
 
 Datum::Kind RepresentationOf(const Type& type) {
   return type.array ? Datum::Kind::kArray : HeldKindOf(type.id);
@@ -270,34 +293,10 @@ bool IsHeldAs(const Type& type, const Datum& value) {
                      [&](const Datum& element) { return IsHeldAs({type.id}, element); });
 }
 
-size_t Datum::bytes() const {
-  size_t heap = 0;
-  if (const auto* text = std::get_if<std::string>(&value_)) {
-    if (text->capacity() >= sizeof(std::string) / 2) heap = text->capacity() + 1;
-  } else if (const auto* decimal = std::get_if<std::shared_ptr<const Decimal>>(&value_)) {
-    heap = sizeof(Decimal) + (*decimal)->heap_bytes();
-  } else if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) {
-    heap = (*array)->bytes;
-  } else if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) {
-    heap = (*record)->bytes;
-  } else if (const auto* long_text = std::get_if<SharedPtr<std::string>>(&value_)) {
-    heap = (*long_text)->bytes;
-  }
-  return sizeof(Datum) + heap;
-}
-
-const void* Datum::shared() const {
-  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return array->get();
-  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return record->get();
-  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
-  return text != nullptr ? text->get() : nullptr;
-}
-
-size_t Datum::copies() const {
-  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return array->use_count();
-  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return record->use_count();
-  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
-  return text != nullptr ? text->use_count() : 1;
+size_t Datum::OwnedBytes() const {
+  if (storage_ == Storage::kText)
+    return text_.capacity() >= sizeof(std::string) / 2 ? text_.capacity() + 1 : 0;
+  return kind_ == Kind::kDecimal ? sizeof(Decimal) + decimal().heap_bytes() : head()->bytes;
 }
 
 std::string ComparedText(TypeId type, const std::string& text) {
@@ -428,15 +427,8 @@ size_t HashOfContent(const Type& type, const Datum& value) {
 
 }  // namespace
 
-Datum::KeptHash* Datum::kept_hash() const {
-  if (const auto* array = std::get_if<SharedPtr<Array>>(&value_)) return &(*array)->kept;
-  if (const auto* record = std::get_if<SharedPtr<Record>>(&value_)) return &(*record)->kept;
-  const auto* const text = std::get_if<SharedPtr<std::string>>(&value_);
-  return text != nullptr ? &(*text)->kept : nullptr;
-}
-
 size_t Hash(const Type& type, const Datum& value) {
-  Datum::KeptHash* const kept = value.kept_hash();
+  Datum::KeptHash* const kept = value.head() != nullptr ? &value.head()->kept : nullptr;
   if (kept == nullptr || IgnoresDifferences(type)) return HashOfContent(type, value);
   const int id = static_cast<int>(type.id);
   if (kept->type.load(std::memory_order_acquire) == id) return kept->hash;

@@ -33,7 +33,6 @@
 #include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "sql/types/type.h"
@@ -75,21 +74,45 @@ struct Record {
 
 class Datum {
  public:
-  Datum() = default;  // Constructs SQL NULL.
-  explicit Datum(bool value) : value_(value) {}
-  explicit Datum(int64_t value) : value_(value) {}
-  explicit Datum(double value) : value_(value) {}
-  explicit Datum(std::string value) : value_(std::move(value)) {
-    if (std::get_if<std::string>(&value_)->size() > kCopiedTextBytesMax) ShareText();
+  constexpr Datum() : plain_() {}  // Constructs SQL NULL.
+  explicit Datum(bool value) : plain_{.boolean = value}, kind_(Kind::kBoolean) {}
+  explicit Datum(int64_t value) : plain_{.integer = value}, kind_(Kind::kInteger) {}
+  explicit Datum(double value) : plain_{.real = value}, kind_(Kind::kReal) {}
+  explicit Datum(std::string value)
+      : text_(std::move(value)), kind_(Kind::kText), storage_(Storage::kText) {
+    if (text_.size() > kCopiedTextBytesMax) ShareText();
   }
   explicit Datum(const char* value) : Datum(std::string(value)) {}
-  explicit Datum(Uuid value) : value_(value) {}
-  explicit Datum(Interval value) : value_(value) {}
+  explicit Datum(Uuid value) : plain_{.uuid = value}, kind_(Kind::kUuid) {}
+  explicit Datum(Interval value) : plain_{.interval = value}, kind_(Kind::kInterval) {}
   explicit Datum(Decimal value);
   explicit Datum(Array value);
   explicit Datum(Record value);
 
-  bool is_null() const { return value_.index() == 0; }
+  // Most values own no memory. For them, each of these is a test and a few moves.
+  Datum(const Datum& other) : plain_(), kind_(other.kind_), storage_(other.storage_) {
+    if (is_plain()) {
+      plain_ = other.plain_;
+    } else {
+      CopyOwned(other);
+    }
+  }
+  Datum(Datum&& other) noexcept : plain_() { MoveFrom(&other); }
+  Datum& operator=(const Datum& other) {
+    if (this != &other) *this = Datum(other);  // `other` may be a part of this value.
+    return *this;
+  }
+  Datum& operator=(Datum&& other) noexcept {
+    if (this == &other) return *this;
+    if (!is_plain()) DestroyOwned();
+    MoveFrom(&other);
+    return *this;
+  }
+  ~Datum() {
+    if (!is_plain()) DestroyOwned();
+  }
+
+  bool is_null() const { return kind_ == Kind::kNull; }
   // The representation, for code that serializes values without their types.
   enum class Kind : uint8_t {
     kNull,
@@ -103,36 +126,37 @@ class Datum {
     kArray,
     kRecord,
   };
-  Kind kind() const {
-    return std::holds_alternative<SharedPtr<std::string>>(value_)
-               ? Kind::kText
-               : static_cast<Kind>(value_.index());
-  }
+  Kind kind() const { return kind_; }
 
   // Asking for another kind is a broken invariant (internal_error.h) and gives an empty value.
-  bool boolean() const { return As<bool>(); }
-  int64_t integer() const { return As<int64_t>(); }
-  double real() const { return As<double>(); }
+  bool boolean() const { return Is(Kind::kBoolean) ? plain_.boolean : WrongKind<bool>(); }
+  int64_t integer() const { return Is(Kind::kInteger) ? plain_.integer : WrongKind<int64_t>(); }
+  double real() const { return Is(Kind::kReal) ? plain_.real : WrongKind<double>(); }
   const std::string& text() const {
-    const std::string* const copied = std::get_if<std::string>(&value_);
-    return copied != nullptr ? *copied : As<SharedPtr<std::string>>()->value;
+    return storage_ == Storage::kText ? text_ : SharedAs<std::string>(Kind::kText);
   }
-  const Uuid& uuid() const { return As<Uuid>(); }
-  const Interval& interval() const { return As<Interval>(); }
-  const Decimal& decimal() const { return *As<std::shared_ptr<const Decimal>>(); }
-  const Array& array() const { return As<SharedPtr<Array>>()->value; }
-  const Record& record() const { return As<SharedPtr<Record>>()->value; }
+  const Uuid& uuid() const { return Is(Kind::kUuid) ? plain_.uuid : WrongKind<Uuid>(); }
+  const Interval& interval() const {
+    return Is(Kind::kInterval) ? plain_.interval : WrongKind<Interval>();
+  }
+  const Decimal& decimal() const {
+    return Is(Kind::kDecimal) ? *static_cast<const Decimal*>(shared_.get()) : WrongKind<Decimal>();
+  }
+  const Array& array() const { return SharedAs<Array>(Kind::kArray); }
+  const Record& record() const { return SharedAs<Record>(Kind::kRecord); }
 
   // Returns the value's size in memory, for memory budgets. It takes constant time.
-  size_t bytes() const;
+  size_t bytes() const { return sizeof(Datum) + (is_plain() ? 0 : OwnedBytes()); }
   // Whether both are copies of one array, record or long string.
   bool Shares(const Datum& other) const {
     return shared() != nullptr && shared() == other.shared();
   }
   // The array, record or long string that copies share, or null for other values.
-  const void* shared() const;
+  const void* shared() const {
+    return storage_ == Storage::kShared && kind_ != Kind::kDecimal ? shared_.get() : nullptr;
+  }
   // The number of values that share it at present.
-  size_t copies() const;
+  size_t copies() const { return shared() != nullptr ? shared_.use_count() : 1; }
   // Sets an element of an array, in place if no other value shares it. `index` counts from 0. An
   // array with fewer than two dimensions grows up to it, and has nulls in the gap.
   void SetElement(size_t index, Datum element);
@@ -148,34 +172,63 @@ class Datum {
     std::atomic<int> type = kNone;
     size_t hash = 0;
   };
-  template <typename T>
-  struct Shared {
+  struct SharedHead {
     size_t bytes = 0;
-    T value = {};
     mutable KeptHash kept = {};
   };
   template <typename T>
-  using SharedPtr = std::shared_ptr<const Shared<T>>;
+  struct Shared : SharedHead {
+    T value = {};
+  };
 
+  // Which member of the union below is in use.
+  enum class Storage : uint8_t { kPlain, kText, kShared };
+  union Plain {
+    Uuid uuid = {};
+    bool boolean;
+    int64_t integer;
+    double real;
+    Interval interval;
+  };
+
+  bool is_plain() const { return storage_ == Storage::kPlain; }
+  bool Is(Kind kind) const { return __builtin_expect(static_cast<int>(kind_ == kind), 1) != 0; }
+  // These four overwrite the union, which must own nothing.
+  void MoveFrom(Datum* other) {
+    kind_ = other->kind_;
+    storage_ = other->storage_;
+    if (is_plain()) {
+      std::construct_at(&plain_, other->plain_);
+    } else {
+      MoveOwned(other);
+    }
+  }
+  void MoveOwned(Datum* other);
+  void CopyOwned(const Datum& other);
   template <typename T>
-  static SharedPtr<T> Share(size_t heap_bytes, T value);
+  void Share(size_t heap_bytes, T value);
+
+  void DestroyOwned();
+  size_t OwnedBytes() const;
   void ShareText();
-  KeptHash* kept_hash() const;
+  // Null unless shared() is set.
+  const SharedHead* head() const { return static_cast<const SharedHead*>(shared()); }
   friend size_t Hash(const Type& type, const Datum& value);
   template <typename T>
-  const T& As() const {
-    const T* const value = std::get_if<T>(&value_);
-    if (value == nullptr) [[unlikely]]
-      return WrongKind<T>();
-    return *value;
+  const T& SharedAs(Kind kind) const {
+    if (!Is(kind)) return WrongKind<T>();
+    return static_cast<const Shared<T>*>(static_cast<const SharedHead*>(shared_.get()))->value;
   }
   template <typename T>
   [[gnu::cold]] const T& WrongKind() const;
 
-  std::variant<std::monostate, bool, int64_t, double, std::string, Uuid, Interval,
-               std::shared_ptr<const Decimal>, SharedPtr<Array>, SharedPtr<Record>,
-               SharedPtr<std::string>>
-      value_;
+  union {
+    Plain plain_;
+    std::string text_;
+    std::shared_ptr<const void> shared_;  // Points to a Decimal, or else to a SharedHead.
+  };
+  Kind kind_ = Kind::kNull;
+  Storage storage_ = Storage::kPlain;
 };
 
 using Row = std::vector<Datum>;

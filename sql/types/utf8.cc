@@ -1,6 +1,7 @@
 #include "sql/types/utf8.h"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <cstring>
 #include <string>
@@ -72,6 +73,12 @@ absl::Status CheckText(absl::string_view text) {
 size_t CharactersOf(absl::string_view text) {
   constexpr uint64_t kLowBits = 0x0101010101010101;
   size_t characters = text.size();
+  // Most text is ASCII, and needs no counting.
+  for (std::array<uint64_t, 4> words{}; text.size() >= sizeof(words);) {
+    std::memcpy(words.data(), text.data(), sizeof(words));
+    if (((words[0] | words[1] | words[2] | words[3]) >> 7 & kLowBits) != 0) break;
+    text.remove_prefix(sizeof(words));
+  }
   for (uint64_t word = 0; text.size() >= sizeof(word); text.remove_prefix(sizeof(word))) {
     std::memcpy(&word, text.data(), sizeof(word));
     // A byte continues a character if it starts with the bits 10. The product adds up the bytes.
