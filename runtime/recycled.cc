@@ -13,7 +13,7 @@ class OpenLists {
  public:
   OpenLists() {
     for (size_t i = 0; i < free_lists.size(); ++i)
-      free_lists[i].room = FreeList::kListBytesMax / ((i + 1) * FreeList::kSizeStep);
+      free_lists[i].room = FreeList::kListBytesMax / FreeList::BytesAt(i);
   }
   ~OpenLists() {
     for (FreeList& list : free_lists) {

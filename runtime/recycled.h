@@ -1,11 +1,11 @@
-// Recycled memory: for small objects that live for one request, such as coroutine frames.
+// Recycled memory: for small objects that live for one request, such as coroutine frames and rows.
 //
 //   class Cursor : public runtime::Recycled { ... };  // `new` and `delete` then recycle.
 //
 // Each thread keeps the blocks that it has freed, in one list for each size, and reuses the newest
 // first. That takes a few instructions, and the block is probably in the processor's cache.
 //
-// Bounds:      a thread keeps at most kListBytesMax of each size, so 1 MB in all, until it ends.
+// Bounds:      a thread keeps at most kListBytesMax of each size, so 1.2 MB in all, until it ends.
 // Sanitizers:  their builds recycle nothing, so they see each use of freed memory.
 // Concurrency: any thread. One thread may free the blocks of another.
 #ifndef RUNTIME_RECYCLED_H_
@@ -14,6 +14,7 @@
 #include <array>
 #include <cstddef>
 #include <new>
+#include <vector>
 
 namespace runtime {
 
@@ -27,8 +28,22 @@ namespace internal {
 
 struct FreeList {
   static constexpr size_t kSizeStep = 64;
+  // Small blocks have closer sizes, because a sort or a join may hold millions of narrow rows.
+  static constexpr size_t kSmallSizeStep = 16;
+  static constexpr size_t kSmallBytesMax = 256;
   static constexpr size_t kBlockBytesMax = 4096;
   static constexpr size_t kListBytesMax = 16 << 10;
+
+  // The position of the list for blocks of this size, and the size of that list's blocks.
+  static constexpr size_t PositionOf(size_t bytes) {
+    if (bytes <= kSmallBytesMax) return (bytes - 1) / kSmallSizeStep;
+    return (kSmallBytesMax / kSmallSizeStep) + ((bytes - 1 - kSmallBytesMax) / kSizeStep);
+  }
+  static constexpr size_t BytesAt(size_t position) {
+    constexpr size_t kSmallLists = kSmallBytesMax / kSmallSizeStep;
+    if (position < kSmallLists) return (position + 1) * kSmallSizeStep;
+    return kSmallBytesMax + ((position + 1 - kSmallLists) * kSizeStep);
+  }
 
   struct Block {
     Block* next;
@@ -37,9 +52,8 @@ struct FreeList {
   size_t room = 0;  // How many more blocks it may take. It is 0 at first.
 };
 
-// The list at position i has the blocks of (i + 1) * kSizeStep bytes.
-inline constinit thread_local std::array<FreeList, FreeList::kBlockBytesMax / FreeList::kSizeStep>
-    free_lists = {};
+inline constexpr size_t kFreeLists = FreeList::PositionOf(FreeList::kBlockBytesMax) + 1;
+inline constinit thread_local std::array<FreeList, kFreeLists> free_lists = {};
 
 // Frees a block whose list has no room. A thread's first call gives room to all its lists.
 void DeleteBlock(void* block);
@@ -50,10 +64,10 @@ void DeleteBlock(void* block);
 inline void* TakeBlock(size_t bytes) {
   using internal::FreeList;
   if (!kRecyclesMemory || bytes > FreeList::kBlockBytesMax) return ::operator new(bytes);
-  const size_t position = (bytes - 1) / FreeList::kSizeStep;
+  const size_t position = FreeList::PositionOf(bytes);
   FreeList& list = internal::free_lists[position];
   FreeList::Block* const block = list.first;
-  if (block == nullptr) return ::operator new((position + 1) * FreeList::kSizeStep);
+  if (block == nullptr) return ::operator new(FreeList::BytesAt(position));
   list.first = block->next;
   ++list.room;
   return block;
@@ -63,7 +77,7 @@ inline void* TakeBlock(size_t bytes) {
 inline void GiveBlock(void* block, size_t bytes) {
   using internal::FreeList;
   if (!kRecyclesMemory || bytes > FreeList::kBlockBytesMax) return ::operator delete(block);
-  FreeList& list = internal::free_lists[(bytes - 1) / FreeList::kSizeStep];
+  FreeList& list = internal::free_lists[FreeList::PositionOf(bytes)];
   if (list.room == 0) return internal::DeleteBlock(block);
   --list.room;
   list.first = ::new (block) FreeList::Block{list.first};
@@ -76,7 +90,7 @@ struct Recycled {
   static void operator delete(void* block, size_t bytes) { GiveBlock(block, bytes); }
 };
 
-// For the nodes of a standard container.
+// For the nodes or the elements of a standard container.
 template <typename T>
 struct RecyclingAllocator {
   using value_type = T;
@@ -90,6 +104,9 @@ struct RecyclingAllocator {
 
   friend bool operator==(const RecyclingAllocator&, const RecyclingAllocator&) = default;
 };
+
+template <typename T>
+using RecycledVector = std::vector<T, RecyclingAllocator<T>>;
 
 }  // namespace runtime
 

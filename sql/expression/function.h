@@ -106,7 +106,7 @@ class Accumulator {
   // Partial aggregation: Save() appends the current state as saved_values() values, and Merge()
   // adds the saved state of another accumulator. saved_values() is 0 if this is not supported.
   virtual size_t saved_values() const { return 0; }
-  virtual void Save(std::vector<Datum>* /*values*/) const {}
+  virtual void Save(Row* /*values*/) const {}
   virtual absl::Status Merge(absl::Span<const Datum> /*values*/) { return absl::OkStatus(); }
   // Whether the nodes of every release can save the state, so that the shards may compute it.
   virtual bool saved_by_shards() const { return saved_values() > 0; }

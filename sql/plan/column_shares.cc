@@ -111,7 +111,7 @@ double AsMagnitude(const Datum& value, size_t skipped) {
 
 // Returns which part of the histogram lies below the value.
 double PlaceInHistogram(const ColumnStatistics& column, const Datum& value) {
-  const std::vector<Datum>& bounds = column.bounds;
+  const Row& bounds = column.bounds;
   const auto above = std::ranges::partition_point(
       bounds, [&](const Datum& bound) { return Compare(column.type, bound, value) < 0; });
   if (above == bounds.begin()) return 0;

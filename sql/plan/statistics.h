@@ -30,7 +30,7 @@ struct ColumnStatistics {
   double correlation = 0;           // With the order of the primary key, from -1 to 1.
   std::vector<Common> common = {};  // The most common value comes first.
   // Ascending values that divide the rows without a common value into buckets of equal size.
-  std::vector<Datum> bounds = {};
+  Row bounds = {};
 };
 
 struct TableStatistics {

@@ -18,7 +18,7 @@ namespace {
 Datum AsReal(double number) { return Datum(static_cast<double>(static_cast<float>(number))); }
 
 // Returns the text of an array of the values, or null if there are none.
-Datum ListedValues(const Type& type, std::vector<Datum> values, const FormatOptions& format) {
+Datum ListedValues(const Type& type, Row values, const FormatOptions& format) {
   if (values.empty()) return Datum();
   for (Datum& value : values) value = Datum(ToText(type, value, format));
   return Datum(ToText(ArrayTypeOf(kTextType), Datum(Array{std::move(values)}), format));
@@ -27,7 +27,7 @@ Datum ListedValues(const Type& type, std::vector<Datum> values, const FormatOpti
 void AddColumnStatisticsRow(const Table& table, const Column& column, const TableStatistics& all,
                             const FormatOptions& format, ViewRows* rows) {
   const ColumnStatistics& own = *all.Of(column);
-  std::vector<Datum> common;
+  Row common;
   Array shares;
   for (const auto& [value, share] : own.common) {
     common.push_back(value);

@@ -77,7 +77,7 @@ Array AsVector(Array array) {
   return array;
 }
 
-absl::StatusOr<Array> StackArrays(const std::vector<Datum>& arrays) {
+absl::StatusOr<Array> StackArrays(const Row& arrays) {
   ArrayBuilder stacked;
   ArrayShape shape;
   for (const Datum& array : arrays) {

@@ -36,7 +36,7 @@ Array AsVector(Array array);
 
 // Makes arrays of one shape the slices of an array with one more dimension, like array_agg(). Fails
 // with 2202E if they differ or are empty, and with 22004 if one is null.
-absl::StatusOr<Array> StackArrays(const std::vector<Datum>& arrays);
+absl::StatusOr<Array> StackArrays(const Row& arrays);
 
 // Converts each element, including nulls, and keeps the shape.
 absl::StatusOr<Datum> MapElements(const Array& array,

@@ -184,7 +184,7 @@ Datum::Kind HeldKindOf(TypeId id) {
   return Datum::Kind::kNull;
 }
 
-size_t BytesOfAll(const std::vector<Datum>& values) {
+size_t BytesOfAll(const Row& values) {
   size_t bytes = 0;
   for (const Datum& value : values) bytes += value.bytes();
   return bytes;
@@ -204,7 +204,8 @@ void Datum::Share(size_t heap_bytes, T value) {
 }
 
 Datum::Datum(Decimal value)
-    : shared_(std::make_shared<const Decimal>(std::move(value))),
+    : shared_(
+          std::allocate_shared<Decimal>(runtime::RecyclingAllocator<Decimal>(), std::move(value))),
       kind_(Kind::kDecimal),
       storage_(Storage::kShared) {}
 
@@ -245,7 +246,7 @@ void Datum::DestroyOwned() {
 void Datum::SetElement(size_t index, Datum element) {
   if (kind_ != Kind::kArray || copies() > 1) *this = Datum(Array(array()));
   auto& own = const_cast<Shared<Array>&>(*static_cast<const Shared<Array>*>(head()));
-  std::vector<Datum>& elements = own.value.elements;
+  Row& elements = own.value.elements;
   if (index >= elements.size()) {
     own.bytes += (index + 1 - elements.size()) * sizeof(Datum);
     elements.resize(index + 1);
@@ -288,7 +289,7 @@ bool IsHeldAs(const Type& type, const Datum& value) {
   if (value.is_null() || type.id == TypeId::kVoid) return true;
   if (!type.array) return value.kind() == HeldKindOf(type.id);
   if (value.kind() != Datum::Kind::kArray) return false;
-  const std::vector<Datum>& elements = value.array().elements;
+  const Row& elements = value.array().elements;
   return std::all_of(elements.begin(), elements.end(),
                      [&](const Datum& element) { return IsHeldAs({type.id}, element); });
 }

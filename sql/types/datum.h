@@ -35,12 +35,16 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/recycled.h"
 #include "sql/types/type.h"
 
 namespace sql {
 
 class Datum;
 class Decimal;  // Defined in decimal.h.
+
+// A statement makes and drops many rows, so they are recycled memory.
+using Row = runtime::RecycledVector<Datum>;
 
 using Uuid = std::array<uint8_t, 16>;
 
@@ -60,7 +64,7 @@ struct ArrayDimension {
 };
 
 struct Array {
-  std::vector<Datum> elements;  // The last subscript varies fastest.
+  Row elements;  // The last subscript varies fastest.
   // Empty if there are no elements, or one dimension that starts at 1. See array_shape.h.
   std::vector<ArrayDimension> shape = {};
 };
@@ -69,7 +73,7 @@ struct Array {
 // fields.
 struct Record {
   Type type;  // Has a definition, and is not a domain.
-  std::vector<Datum> fields;
+  Row fields;
 };
 
 class Datum {
@@ -230,8 +234,6 @@ class Datum {
   Kind kind_ = Kind::kNull;
   Storage storage_ = Storage::kPlain;
 };
-
-using Row = std::vector<Datum>;
 
 Datum::Kind RepresentationOf(const Type& type);
 // Whether `value` is null or has the representation of `type`.

@@ -75,7 +75,7 @@ absl::StatusOr<Datum> MakeRange(TypeId range, RangeBounds bounds) {
 }
 
 std::optional<RangeBounds> BoundsOfRange(const Datum& range) {
-  const std::vector<Datum>& parts = range.array().elements;
+  const Row& parts = range.array().elements;
   if (parts.size() != 4) return std::nullopt;
   return RangeBounds{{parts[0], parts[2].boolean()},
                      {parts[1], parts[3].boolean(), /*is_upper=*/true}};

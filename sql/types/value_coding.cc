@@ -99,13 +99,13 @@ CollationPtr TakeCollation(Decoder* in) {
   return in->failed() ? CollationPtr() : Collation::Of(spec);
 }
 
-void AppendDatums(const std::vector<Datum>& values, std::string* out) {
+void AppendDatums(const Row& values, std::string* out) {
   storage::AppendVarint(values.size(), out);
   for (const Datum& value : values) AppendDatum(value, out);
 }
 
-absl::StatusOr<std::vector<Datum>> TakeDatums(Decoder* in) {
-  std::vector<Datum> values;
+absl::StatusOr<Row> TakeDatums(Decoder* in) {
+  Row values;
   for (uint64_t left = in->TakeVarint(); left > 0; --left) {
     ASSIGN_OR_RETURN(values.emplace_back(), TakeDatum(in));
   }
@@ -233,7 +233,7 @@ absl::StatusOr<Datum> TakeDatum(Decoder* in) {
       return TakeArray(/*shaped=*/false, in);
     case Datum::Kind::kRecord: {
       Type type = TakeType(in);
-      ASSIGN_OR_RETURN(std::vector<Datum> fields, TakeDatums(in));
+      ASSIGN_OR_RETURN(Row fields, TakeDatums(in));
       if (fields.size() != FieldsOf(type).size()) return MalformedValue();
       return Datum(Record{std::move(type), std::move(fields)});
     }

@@ -65,7 +65,7 @@ absl::Status ArrayBuilder::AddCopies(const Datum& element, size_t count) {
 
 absl::Status ArrayBuilder::AddElementsOf(const Datum& array) {
   if (array.is_null()) return absl::OkStatus();
-  const std::vector<Datum>& added = array.array().elements;
+  const Row& added = array.array().elements;
   for (const Datum& element : added) RETURN_IF_ERROR(Count(element, 1));
   array_.elements.insert(array_.elements.end(), added.begin(), added.end());
   return absl::OkStatus();

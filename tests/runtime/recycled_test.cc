@@ -32,12 +32,20 @@ TEST(Recycled, BlocksOfAllSizesAreWholeAndApart) {
   }
 }
 
+TEST(Recycled, EachSizeGetsTheSmallestBlockThatHoldsIt) {
+  for (size_t bytes = 1; bytes <= FreeList::kBlockBytesMax; ++bytes) {
+    const size_t position = FreeList::PositionOf(bytes);
+    ASSERT_GE(FreeList::BytesAt(position), bytes);
+    ASSERT_TRUE(position == 0 || FreeList::BytesAt(position - 1) < bytes) << bytes;
+  }
+}
+
 TEST(Recycled, AThreadKeepsALimitedNumberAndReusesTheNewest) {
   constexpr size_t kBytes = 1024;
   std::vector<void*> blocks(100);
   for (void*& block : blocks) block = TakeBlock(kBytes);
   for (void* const block : blocks) GiveBlock(block, kBytes);
-  const FreeList& list = internal::free_lists[(kBytes / FreeList::kSizeStep) - 1];
+  const FreeList& list = internal::free_lists[FreeList::PositionOf(kBytes)];
   size_t kept = 0;
   for (const FreeList::Block* block = list.first; block != nullptr; block = block->next) ++kept;
   EXPECT_EQ(kept, kRecyclesMemory ? FreeList::kListBytesMax / kBytes : 0);

@@ -81,7 +81,7 @@ absl::StatusOr<bool> ArrayLoop::Next(const Targets& into, Variables* variables) 
                     has_slices ? "FOREACH ... SLICE loop variable must be of an array type"
                                : "FOREACH loop variable must not be of an array type");
   }
-  const std::vector<Datum>& elements = array_.array().elements;
+  const Row& elements = array_.array().elements;
   if (next_ == elements.size()) return false;
   if (has_slices) {
     ASSIGN_OR_RETURN(const size_t length, ElementCountOf(slice_));

@@ -297,7 +297,7 @@ absl::Status Variables::Settle(absl::Status outcome) {
 
 absl::Status Variables::Append(Slot slot, const Datum& tail) {
   const Datum& array = values_[slot];
-  const std::vector<Datum>& added = tail.array().elements;
+  const Row& added = tail.array().elements;
   if (tail.array().shape.size() > 1 ||
       UpperBoundOf(ShapeOf(array.array()).front()) + std::ssize(added) >= INT32_MAX) {
     ParameterTypes none;

@@ -16,7 +16,7 @@
 namespace sql {
 
 struct PinnedValues {
-  std::vector<Datum> values;
+  Row values;
   absl::flat_hash_map<const void*, size_t> numbers;  // By Datum::shared().
 };
 

@@ -32,7 +32,7 @@ class CountRows : public Accumulator {
   absl::StatusOr<Datum> Finish() override { return Datum(count_); }
   size_t bytes() const override { return sizeof(*this); }
   size_t saved_values() const override { return 1; }
-  void Save(std::vector<Datum>* values) const override { values->emplace_back(count_); }
+  void Save(Row* values) const override { values->emplace_back(count_); }
   absl::Status Merge(Values values) override {
     count_ += values[0].integer();
     return absl::OkStatus();
@@ -63,7 +63,7 @@ class OfValues : public Accumulator {
   size_t bytes() const override { return sizeof(*this) + 64; }
 
   size_t saved_values() const override { return 2; }
-  void Save(std::vector<Datum>* values) const override {
+  void Save(Row* values) const override {
     values->emplace_back(count_);
     values->push_back(Saved());
   }
@@ -95,7 +95,7 @@ class IntegerSum : public OfValues {
   explicit IntegerSum(const Function& aggregate) : result_(aggregate.result.id) {}
 
   size_t saved_values() const final { return 3; }
-  void Save(std::vector<Datum>* values) const final {
+  void Save(Row* values) const final {
     OfValues::Save(values);
     values->emplace_back(static_cast<int64_t>(sum_ >> kHalfBits));
   }
@@ -326,7 +326,7 @@ class Collected : public Accumulator {
 
  private:
   const bool of_arrays_;
-  std::vector<Datum> elements_;
+  Row elements_;
   size_t bytes_ = 0;
 };
 

@@ -61,7 +61,7 @@ class DecimalSpread : public Accumulator {
 
   size_t saved_values() const override { return 3; }
   bool saved_by_shards() const override { return false; }
-  void Save(std::vector<Datum>* values) const override {
+  void Save(Row* values) const override {
     values->insert(values->end(), {Datum(count_), Datum(sum_), Datum(squares_)});
   }
   absl::Status Merge(Values values) override {
@@ -201,7 +201,7 @@ class CountPairs : public Accumulator {
 
   size_t saved_values() const override { return 1; }
   bool saved_by_shards() const override { return false; }
-  void Save(std::vector<Datum>* values) const override { values->emplace_back(count_); }
+  void Save(Row* values) const override { values->emplace_back(count_); }
   absl::Status Merge(Values values) override {
     count_ += values[0].integer();
     return absl::OkStatus();

@@ -21,7 +21,7 @@
 namespace sql {
 namespace {
 
-using Elements = std::vector<Datum>;
+using Elements = Row;
 
 // Returns the element type of the function's first argument.
 Type ElementType(const Function& self) { return Type{self.arguments[0].id}; }

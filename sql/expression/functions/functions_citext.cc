@@ -82,7 +82,7 @@ absl::StatusOr<Datum> PartOfCitext(const Evaluation& in, const Datum& text,
   ASSIGN_OR_RETURN(
       const Datum parts,
       CallOnTexts("regexp_split_to_array", {text, LiteralPattern(separator), Datum("i")}, in));
-  const std::vector<Datum>& all = parts.array().elements;
+  const Row& all = parts.array().elements;
   return number >= 1 && number <= std::ssize(all) ? all[static_cast<size_t>(number - 1)] : Datum();
 }
 

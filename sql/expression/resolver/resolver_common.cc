@@ -29,7 +29,7 @@ absl::StatusOr<Array> NestArrays(Arguments arrays) {
   const auto shape_of = [](const Datum& array) {
     return array.is_null() ? ArrayShape() : ShapeOf(array.array());
   };
-  std::vector<Datum> slices;
+  Row slices;
   for (size_t i = 0; i < arrays.size(); ++i) {
     if (shape_of(arrays[i]) != shape_of(arrays[0])) {
       return SqlError(

@@ -53,7 +53,7 @@ TEST(DatumTest, NullsSortFirstOrLastAsRequested) {
   const Datum null, one(int64_t{1}), two(int64_t{2});
   struct Row {
     SortOrder order;
-    std::vector<Datum> sorted;
+    Row sorted;
   };
   const Row rows[] = {
       {{.descending = false, .nulls_first = false}, {one, two, null}},
