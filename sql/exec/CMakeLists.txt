@@ -21,7 +21,7 @@ add_floor(
           write/partition_changer.cc
           write/table_triggers.cc write/table_writer.cc
           pacing.cc moved_rows.cc open_partitions.cc stream_events.cc write/peer_indexes.cc
-          usage_tally.cc described_row.cc
+          usage_tally.cc described_row.cc execution.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
            absl::flat_hash_set)

@@ -53,9 +53,8 @@ class MeasuredCursor final : public Cursor {
 class StatementCursor final : public Cursor {
  public:
   StatementCursor(const PlannedStatement& statement, ExecutionContext* context)
-      : statement_(statement), context_(*context), constraints_(context), subqueries_(context) {
+      : statement_(statement), context_(*context) {
     context->catalog = statement.catalog.get();
-    context->variables.assign(statement.variables, Datum());
     context->working_tables.assign(statement.working_tables, nullptr);
     if (const TransitionTables* const tables = context->transition_tables) {
       for (const auto& [number, is_new] : statement.transition_tables)
@@ -63,15 +62,11 @@ class StatementCursor final : public Cursor {
     }
     if (context->figures != nullptr) context->figures->assign(statement.steps, StepFigures());
     if (context->writes == nullptr) context->writes = context->rows;
-    context->has_several_writers = !statement.changes.empty();
     context->row_by_row = statement.row_by_row;
     context->changes_overlap = statement.changes_overlap;
     context->has_volatile_calls = (statement.traits & kVolatile) != 0;
     context->changed_columns = statement.update_masks.changed;
-    context->constraints = &constraints_;
-    context->kept = &kept_;
-    context->subqueries = &subqueries_;
-    context->arrays = &arrays_;
+    PrepareRun();
   }
   void set_input(CursorPtr input) { input_ = std::move(input); }
 
@@ -93,21 +88,53 @@ class StatementCursor final : public Cursor {
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
   bool Alternate() override { return !statement_.changes_rows && input_->Alternate(); }
+  bool Rewind() override {
+    if (statement_.working_tables > 0 || !input_->Rewind()) return false;
+    results_.reset();
+    next_ = 0;
+    constraints_.reset();
+    PrepareRun();
+    return true;
+  }
 
  private:
+  // What the steps and expressions of one run remember.
+  struct Remembered {
+    explicit Remembered(ExecutionContext* context) : subqueries(context) {}
+
+    SubqueryRunner subqueries;
+    ArrayCache arrays;
+    KeptRows rows;
+  };
+
+  // Sets the fields of the context that a run changes.
+  void PrepareRun() {
+    Remembered& remembered = remembered_.emplace(&context_);
+    context_.kept = &remembered.rows;
+    context_.subqueries = &remembered.subqueries;
+    context_.arrays = &remembered.arrays;
+    context_.constraints = nullptr;
+    context_.variables.assign(statement_.variables, Datum());
+    context_.has_several_writers = !statement_.changes.empty();
+    context_.rows_changed = 0;
+  }
+
   // Completes the statement before it returns a row, because the client need not fetch them all.
   Task<absl::Status> MakeChanges() {
+    ConstraintQueue& constraints = constraints_.emplace(&context_);
+    context_.constraints = &constraints;
     CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &results_.emplace(context_.memory)));
     // The check option of a view yields rows even without RETURNING.
     if (statement_.kind != PlannedStatement::Kind::kSelect && statement_.plan->output.empty())
       results_->Clear();
     // The WITH queries that nothing has read run from last to first, as in PostgreSQL.
     for (size_t i = statement_.changes.size(); i-- > 0;)
-      CO_RETURN_IF_ERROR(co_await kept_.Of(statement_.changes[i], &context_).RunToEnd());
+      CO_RETURN_IF_ERROR(co_await context_.kept->Of(statement_.changes[i], &context_).RunToEnd());
     // Constraints and referential actions see what the statement and its functions have written.
     context_.has_several_writers |= context_.rows->has_read_point();
     context_.rows = context_.writes;
-    co_return co_await constraints_.Finish();
+    if (constraints.empty()) co_return absl::OkStatus();
+    co_return co_await constraints.Finish();
   }
 
   bool Matches(const Row& row) const {
@@ -116,10 +143,8 @@ class StatementCursor final : public Cursor {
 
   const PlannedStatement& statement_;
   ExecutionContext& context_;
-  ConstraintQueue constraints_;
-  SubqueryRunner subqueries_;
-  ArrayCache arrays_;
-  KeptRows kept_;
+  std::optional<ConstraintQueue> constraints_;
+  std::optional<Remembered> remembered_;  // Always set.
   CursorPtr input_;
   std::optional<RowStore> results_;  // Set once a statement that changes rows has run.
   size_t next_ = 0;

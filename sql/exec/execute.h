@@ -8,7 +8,7 @@
 //   }
 //
 // A statement that changes rows makes all its changes and checks in the first call. A cursor may be
-// destroyed early. Make one call at a time, on the loop that owns the RowAccess.
+// destroyed early, or be rewound for another run (execution.h). Make one call at a time, on the loop that owns the RowAccess.
 #ifndef SQL_EXEC_EXECUTE_H_
 #define SQL_EXEC_EXECUTE_H_
 
@@ -62,6 +62,10 @@ class Cursor : public runtime::Recycled {
   // returns one row at a time, and makes no call for the next row until it is asked for that.
   // Returns whether it does so. Call it before the first Next().
   virtual bool Alternate() { return false; }
+  // Drops all that the run has read or computed, and the hints above. The cursor is then as it was
+  // opened, and serves another run with the same context. If this returns false, the cursor can
+  // only be destroyed. No Next() may be under way.
+  [[nodiscard]] virtual bool Rewind() { return false; }
 };
 
 // One step's statistics for EXPLAIN ANALYZE.
@@ -105,7 +109,7 @@ struct ExecutionContext {
   bool has_several_writers = false;  // One part of the statement may change what another wrote.
   std::optional<BatchRange> batch = {};
   // These belong to the cursor that Open() returns.
-  ConstraintQueue* constraints = nullptr;
+  ConstraintQueue* constraints = nullptr;  // Null until the statement begins its changes.
   KeptRows* kept = nullptr;
   Subqueries* subqueries = nullptr;
   ArrayCache* arrays = nullptr;

@@ -33,6 +33,13 @@ class FunctionCursor final : public Cursor {
     co_return Guarded([&] { return NextRows(); });
   }
   void Expect(size_t rows) override { rows_max_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  bool Rewind() override {
+    begun_ = false;
+    source_.reset();
+    rows_max_ = kBatchRows;
+    count_ = 0;
+    return true;
+  }
 
  private:
   absl::Status Begin(Row arguments) {

@@ -15,6 +15,12 @@ void JoinedRows::Begin(Row left) {
   matched_ = false;
 }
 
+void JoinedRows::Rewind() {
+  evaluator_.reset();
+  waits_ = false;
+  Begin({});
+}
+
 absl::StatusOr<bool> JoinedRows::Show(const Row& right, Batch* rows) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (needs_right() && !evaluator_) {

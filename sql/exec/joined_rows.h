@@ -47,6 +47,8 @@ class JoinedRows {
   bool decided() const { return matched_ && !gives_both(); }
   // Finishes the left row, and appends it if an outer, semi or anti join requires that.
   void End(Batch* rows);
+  // Drops the left row, also one that is not finished.
+  void Rewind();
 
   // Pads an unmatched right row with nulls, for RIGHT and FULL joins.
   Row WithoutLeft(const Row& right) const;

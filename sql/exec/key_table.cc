@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/partitions.h"
 #include "sql/exec/step.h"
 #include "sql/expression/value_budget.h"
@@ -57,6 +58,13 @@ void KeyTable::Clear() {
   keys_.clear();
   first_.clear();
   next_.clear();
+  memory_.GiveAll();
+}
+
+void KeyTable::Rewind() {
+  ClearBuffer(&keys_);
+  ClearBuffer(&first_);
+  ClearBuffer(&next_);
   memory_.GiveAll();
 }
 

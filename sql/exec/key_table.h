@@ -51,6 +51,8 @@ class KeyTable {
   // Moves a key out. Call it at most once per key, after the last lookup.
   Row TakeKey(size_t number) { return std::move(keys_[number]); }
   void Clear();
+  // Like Clear(), but keeps little memory.
+  void Rewind();
 
  private:
   static constexpr uint32_t kNone = ~uint32_t{0};

@@ -15,6 +15,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/partition_rows.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/rows/row_codec.h"
@@ -125,6 +126,14 @@ class LockRowsCursor final : public Cursor {
     input_->Expect(OnlyStrengthens() ? rows : rows + kLikelySkipped);
   }
   bool Alternate() override { return input_->Alternate(); }
+  bool Rewind() override {
+    begun_ = false;
+    wanted_ = SIZE_MAX;
+    ClearBuffer(&rows_);
+    ClearBuffer(&states_);
+    ClearBuffer(&rest_);
+    return input_->Rewind();
+  }
 
  private:
   enum class State : uint8_t { kUnchanged, kChanged, kDropped };

@@ -104,23 +104,23 @@ txn::KeyRange RowWithMarks(const txn::Key& key) {
 }
 
 void MoveMarker::BeginWrite(bool removes, bool adds) {
-  if (removes && (adds || !removing_)) departure_ = writes_.NextMarkNumber();
+  if (removes && (adds || !removing_)) departure_ = writes_->NextMarkNumber();
   removing_ = !adds;
 }
 
 absl::Status MoveMarker::NoteNewKey(const txn::Key& key) {
-  ASSIGN_OR_RETURN(const bool replaces, writes_.HasDeleted(key));
-  const uint64_t number = replaces ? writes_.NextMarkNumber() : 0;
-  return number != 0 ? writes_.Delete(MarkOf(key, number)) : absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool replaces, writes_->HasDeleted(key));
+  const uint64_t number = replaces ? writes_->NextMarkNumber() : 0;
+  return number != 0 ? writes_->Delete(MarkOf(key, number)) : absl::OkStatus();
 }
 
 absl::Status MoveMarker::NoteMove(const txn::Key& from, TableId table, const txn::Key& to) {
   if (departure_ == 0) return absl::OkStatus();
   txn::Key mark = MarkOf(from, departure_);
-  storage::AppendVarint(writes_.NextMarkNumber(), &mark);
+  storage::AppendVarint(writes_->NextMarkNumber(), &mark);
   storage::AppendVarint(table.value(), &mark);
   storage::AppendBytes(from.size() + to.size() <= kMarkedKeyBytesMax ? to : txn::Key(), &mark);
-  return writes_.Delete(std::move(mark));
+  return writes_->Delete(std::move(mark));
 }
 
 Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,

@@ -27,7 +27,7 @@ namespace sql {
 class MoveMarker {
  public:
   // `writes` must outlive this object.
-  explicit MoveMarker(RowAccess* writes) : writes_(*writes) {}
+  explicit MoveMarker(RowAccess* writes) : writes_(writes) {}
 
   // Call it before each write of a set of changes, which may come in two passes.
   void BeginWrite(bool removes, bool adds);
@@ -38,7 +38,7 @@ class MoveMarker {
   absl::Status NoteMove(const txn::Key& from, TableId table, const txn::Key& to);
 
  private:
-  RowAccess& writes_;
+  RowAccess* writes_;
   uint64_t departure_ = 0;  // The number at which the rows of the set have left their keys.
   bool removing_ = false;   // The set is in its first pass.
 };

@@ -36,6 +36,9 @@ class OpenPartitions {
   // `context` must outlive this object.
   explicit OpenPartitions(const ExecutionContext* context) : context_(*context) {}
 
+  // Whether it is still as it was made.
+  bool is_unused() const { return leaves_.empty() && pending_.empty() && !has_schema_changed(); }
+
   void Add(TableId leaf) { leaves_.insert(leaf); }
   // Like Add(), but fails if the leaf's layout is no longer the planned one.
   absl::Status AddToRead(const Table& leaf);

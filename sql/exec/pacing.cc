@@ -10,6 +10,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/expression/function.h"
 #include "sql/plan/step_parts.h"
@@ -35,6 +36,13 @@ class OneByOneCursor final : public Cursor {
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
   bool Alternate() override { return true; }
+  bool Rewind() override {
+    if (!input_->Rewind()) return false;
+    input_->Alternate();
+    ClearBuffer(&rows_);
+    next_ = 0;
+    return true;
+  }
 
  private:
   const CursorPtr input_;
@@ -48,13 +56,22 @@ class AllFirstCursor final : public Cursor {
       : input_(std::move(input)), rows_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (const CursorPtr input = std::move(input_))
-      CO_RETURN_IF_ERROR(co_await StoreAll(input.get(), &rows_));
+    if (!std::exchange(begun_, true)) {
+      CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &rows_));
+      RewindOrClose(&input_);
+    }
     co_return rows_.TakeBatch(&next_);
+  }
+  bool Rewind() override {
+    begun_ = false;
+    rows_.Rewind();
+    next_ = 0;
+    return input_ != nullptr && input_->Rewind();
   }
 
  private:
-  CursorPtr input_;  // Null once it has been read.
+  CursorPtr input_;  // May be null once it has been read.
+  bool begun_ = false;
   RowStore rows_;
   size_t next_ = 0;
 };

@@ -8,6 +8,7 @@
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/expression/function.h"
 #include "sql/expression/value_budget.h"
@@ -50,6 +51,16 @@ class ProjectCursor final : public Cursor {
   bool Alternate() override {
     if (!has_effects_) return input_->Alternate();
     rows_max_ = 1;
+    return true;
+  }
+  bool Rewind() override {
+    if (!input_->Rewind()) return false;
+    gathers_ = has_effects_ && input_->Alternate();
+    rows_max_ = kBatchRows;
+    ClearBuffer(&rest_);
+    next_ = 0;
+    ended_ = false;
+    ahead_.Rewind();
     return true;
   }
 

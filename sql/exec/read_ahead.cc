@@ -356,6 +356,13 @@ void ReadAhead::Reset() {
   for (PagesAhead& pages : kept_->pages) pages.DropBefore(SIZE_MAX);
 }
 
+void ReadAhead::Rewind() {
+  expected_ = SIZE_MAX;
+  passed_ = item_ = end_ = 0;
+  outer_ = nullptr;
+  kept_.reset();
+}
+
 bool ReadAhead::MoveTo(size_t item, size_t end) {
   item_ = item;
   end_ = item + std::min(end - item, std::max(expected_, passed_ + item + 1));

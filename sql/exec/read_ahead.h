@@ -50,6 +50,8 @@ class ReadAhead {
   void Expect(size_t items) { expected_ = items; }
   // Drops what was read ahead. Call it when the items are numbered anew.
   void Reset();
+  // Makes it as it was made, for another run.
+  void Rewind();
   // Runs `work` for `item`. The items after it and before `end` may be rehearsed meanwhile.
   template <typename T>
   runtime::Task<T> Run(size_t item, size_t end, runtime::Task<T> work) {

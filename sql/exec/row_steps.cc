@@ -8,6 +8,7 @@
 #include "sql/exec/key_table.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -72,6 +73,11 @@ class ValuesCursor final : public Cursor {
     if (plan_.rows.size() > 1 && std::ranges::any_of(plan_.rows, has_ordered)) rows_max_ = 1;
     return rows_max_ == 1;
   }
+  bool Rewind() override {
+    next_ = 0;
+    rows_max_ = kBatchRows;
+    return true;
+  }
 
  private:
   const ValuesPlan& plan_;
@@ -89,9 +95,7 @@ class FilterCursor final : public Cursor {
         input_(std::move(input)),
         context_(*context),
         ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
-    if (!has_effects_) return;
-    rows_max_ = 1;
-    input_->Alternate();
+    SetPace();
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -121,8 +125,20 @@ class FilterCursor final : public Cursor {
     input_->Expect(rows);
   }
   bool Alternate() override { return has_effects_ || input_->Alternate(); }
+  bool Rewind() override {
+    if (!input_->Rewind()) return false;
+    SetPace();
+    ClearBuffer(&rows_);
+    next_ = 0;
+    ahead_.Rewind();
+    return true;
+  }
 
  private:
+  void SetPace() {
+    rows_max_ = has_effects_ ? 1 : kBatchRows;
+    if (has_effects_) input_->Alternate();
+  }
   Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
     Evaluator condition(*condition_, On(context, &rows_[row]), Evaluator::Use::kFilter);
     if (!condition.Run()) co_await condition.Finish();
@@ -176,6 +192,16 @@ class LimitCursor final : public Cursor {
   }
   void Expect(size_t rows) override { expected_ = rows; }
   bool Alternate() override { return input_->Alternate(); }
+  bool Rewind() override {
+    expected_ = std::numeric_limits<size_t>::max();
+    counts_ = {};
+    counts_known_ = 0;
+    begun_ = false;
+    left_ = std::numeric_limits<uint64_t>::max();
+    skip_ = 0;
+    last_keys_.clear();
+    return input_->Rewind();
+  }
 
  private:
   absl::Status Begin() {
@@ -230,7 +256,7 @@ class AppendCursor final : public Cursor {
     for (; next_ < inputs_.size(); ++next_) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await inputs_[next_]->Next());
       if (!batch.empty()) co_return batch;
-      inputs_[next_].reset();
+      RewindOrClose(&inputs_[next_]);
     }
     co_return Batch();
   }
@@ -241,6 +267,11 @@ class AppendCursor final : public Cursor {
     bool any = false;
     for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Alternate();
     return any;
+  }
+  bool Rewind() override {
+    next_ = 0;
+    return std::ranges::all_of(
+        inputs_, [](const CursorPtr& input) { return input != nullptr && input->Rewind(); });
   }
 
  private:

@@ -32,6 +32,11 @@ class SortCursor final : public Cursor {
     co_return Guarded([&] { return sorter_.TakeBatch(plan_.input->output.size()); });
   }
   bool ended() const override { return sorted_ && sorter_.remaining() == 0; }
+  bool Rewind() override {
+    sorter_.Rewind();
+    sorted_ = false;
+    return input_->Rewind();
+  }
 
  private:
   Task<absl::Status> ReadAll();

@@ -3,6 +3,10 @@
 // A step owns its inputs. It returns at most kBatchRows rows at a time. An empty batch marks the
 // end, after which the step must not be called again. Buffered rows count against the statement's
 // memory budget (memory_hold.h).
+//
+// A step that can be rewound may serve the runs of many sessions. So its constructor reads only the
+// plan, and the fields of the context that come from the plan. Its Rewind() resets each field that
+// a run changes, and repeats the hints that the constructor has given to the inputs.
 #ifndef SQL_EXEC_STEP_H_
 #define SQL_EXEC_STEP_H_
 
@@ -72,6 +76,12 @@ CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const UpdatePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const DeletePlan& node, ExecutionContext* context);
 CursorPtr OpenStep(const MergePlan& node, ExecutionContext* context);
+
+// For a step that has read an input to its end. Frees what the input holds, and destroys it unless
+// it can serve another run.
+inline void RewindOrClose(CursorPtr* input) {
+  if (!(*input)->Rewind()) input->reset();
+}
 
 // Reads from the store even if the scan has a HashedScan.
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context);

@@ -12,6 +12,7 @@
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
@@ -99,6 +100,14 @@ class SubqueryCursor final : public Cursor {
     if (has_effects_ && reads_input_ && !std::exchange(single_, true))
       input_ = OneByOne(std::move(input_));
     return input_->Alternate();
+  }
+  bool Rewind() override {
+    if (single_ || !input_->Rewind()) return false;
+    if (has_effects_) input_->Alternate();
+    value_.reset();
+    ClearBuffer(&rows_);
+    ahead_.Rewind();
+    return true;
   }
 
  private:

@@ -89,7 +89,7 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
   const auto plan_exactly = [&](const std::vector<Type>& given) -> absl::StatusOr<PlannedPtr> {
     if (Row unused; written != nullptr)
       return PlanOfWritten(*this, catalog, sizes, isolation, session, values ? values : &unused);
-    if (statement == &parsed->statement() && !of_cursor)
+    if (statement == &parsed->planned() && !of_cursor)
       return parsed->Plan(catalog, given, sizes, isolation, run);
     const auto plan = of_cursor ? PlanCursor : PlanStatement;
     ASSIGN_OR_RETURN(PlannedStatement planned,
@@ -114,7 +114,7 @@ absl::StatusOr<PlannedPtr> BoundStatement::Plan(const std::shared_ptr<const Cata
 
 PlannedPtr BoundStatement::CheckedPlan(uint64_t stamp, Isolation isolation,
                                        const SessionFacts* session, Row* values) const {
-  if (stamp == 0 || of_cursor || statement != &parsed->statement()) return nullptr;
+  if (stamp == 0 || of_cursor || statement != &parsed->planned()) return nullptr;
   if (written != nullptr && !RunsTemplate(*this)) return nullptr;
   Row* const literals = written != nullptr ? values : nullptr;
   if (literals != nullptr) {

@@ -193,20 +193,18 @@ void HideValuesOfPendingChecks(const Frame& frame) {
 QueryRun::QueryRun(Frame* caller, const BoundStatement* query)
     : frame_(caller, query, caller->transaction()),
       transaction_(*caller->transaction()),
-      written_(query != nullptr ? query->written : nullptr),
-      memory_(caller->memory_limits()),
-      context_{.rows = &rows_,
-               .session = &frame_,
-               .parameters = query != nullptr ? query->parameters : Row(),
-               .memory = &memory_,
-               .writes = &newest_rows_} {
-  context_.partitions = frame_.partitions_ = &partitions_;
+      written_(query != nullptr ? query->written : nullptr) {
   ++caller->session().query_runs;
+  if (query == nullptr) return;
   // An earlier request may have made these values.
-  for (const Datum& parameter : context_.parameters) NoteValueBytes(parameter.bytes(), 4);
-  // Only a node with peers has measured a round trip.
-  context_.reads_ahead =
-      caller->session().database.world().network().round_trip() > runtime::Duration(0);
+  for (const Datum& parameter : query->parameters) NoteValueBytes(parameter.bytes(), 4);
+}
+
+QueryRun::~QueryRun() {
+  --frame_.session().query_runs;
+  if (!may_keep_) return;
+  const runtime::OnLoop on_loop;
+  Execution::Keep(std::move(execution_));
 }
 
 runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* caller,
@@ -233,6 +231,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     CO_RETURN_IF_ERROR(co_await sizes.Settle(run->plan().decisive_tables));
     CO_RETURN_IF_ERROR(run->MakePlan(options));
   }
+  CO_RETURN_IF_ERROR(run->BeginExecution(options));
 
   const PlannedStatement& plan = run->plan();
   if (plan.writes && caller->in_stable_routine())
@@ -271,10 +270,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   if (session.replayer.MayFollow(query)) run->rows_.ShowOnly(plan.update_masks.shown);
 
   if (options.measure) run->Measure();
-  CO_ASSIGN_OR_RETURN(run->cursor_,
-                      options.source != nullptr
-                          ? OpenCopyFrom(plan, std::move(options.source), &run->context_)
-                          : sql::Open(plan, &run->context_));
+  CO_RETURN_IF_ERROR(run->execution_->Open(std::move(options.source)));
   co_return run;
 }
 
@@ -289,7 +285,7 @@ absl::Status QueryRun::PlanAndCheck(const QueryOptions& options) {
   } else {
     const auto plan_with = [&](TableSizes* sizes) {
       return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation(), &frame_,
-                         &context_.parameters);
+                         &literals_);
     };
     ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
     if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
@@ -300,7 +296,8 @@ absl::Status QueryRun::PlanAndCheck(const QueryOptions& options) {
   // A new plan counts against the memory limit until the query ends, apart from its large values.
   const int64_t bytes =
       runtime::ThreadHeapBytes() - heap_before - static_cast<int64_t>(large_value_room);
-  return bytes > 0 ? memory_.Take(static_cast<size_t>(bytes)) : absl::OkStatus();
+  plan_bytes_ += static_cast<size_t>(std::max<int64_t>(bytes, 0));
+  return absl::OkStatus();
 }
 
 absl::Status QueryRun::CheckRightsOnce() {
@@ -322,7 +319,7 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   }
   if (!options.planner) {
     RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
-    plan_ = query->CheckedPlan(stamp_, transaction_.isolation(), &frame_, &context_.parameters);
+    plan_ = query->CheckedPlan(stamp_, transaction_.isolation(), &frame_, &literals_);
   }
   is_checked_ = !options.planner && plan_ != nullptr &&
                 !transaction_.reader().HasUnfitIndexes(plan_->relations);
@@ -333,12 +330,34 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
       MayKeepPlanOf(*query)) {
     tally.plan = plan_;
   }
+  return absl::OkStatus();
+}
+
+absl::Status QueryRun::BeginExecution(const QueryOptions& options) {
+  const BoundStatement* const query = frame_.statement_;
+  LoopShared& database = frame_.session().database;
+  may_keep_ = !options.planner && options.source == nullptr && !options.measure;
+  execution_ = Execution::For(plan_.get(), /*reuses=*/may_keep_, frame_.memory_limits());
+  if (!execution_->is_open()) ++database.statements().counts().executions;
+  ExecutionContext& context = execution_->context();
+  context.rows = &rows_;
+  context.writes = &newest_rows_;
+  context.session = &frame_;
+  // Only a node with peers has measured a round trip.
+  context.reads_ahead = database.world().network().round_trip() > runtime::Duration(0);
+  frame_.partitions_ = &execution_->partitions();
+  if (written_ != nullptr && !options.planner) {
+    context.parameters.swap(literals_);
+  } else if (query != nullptr) {
+    context.parameters = query->parameters;
+  }
+  if (plan_bytes_ > 0) RETURN_IF_ERROR(execution_->ChargePlan(plan_bytes_));
   if (!plan_->transition_tables.empty()) {
     transition_tables_ = frame_.trigger_->transition_tables;
-    context_.transition_tables = transition_tables_.lock().get();
+    context.transition_tables = transition_tables_.lock().get();
   }
   // A type may have been altered since the parameters were read.
-  return UpdateValues(plan_->parameters, &context_.parameters);
+  return UpdateValues(plan_->parameters, &context.parameters);
 }
 
 // The catalog depends on the timestamp, so the tables come from a plan with the last known one.
@@ -356,11 +375,11 @@ void QueryRun::AnnounceTables(const QueryOptions& options) {
 
 void QueryRun::Measure() {
   figures_.resize(plan_->steps);
-  context_.figures = &figures_;
+  context().figures = &figures_;
   LoopShared& database = frame_.session().database;
   const bool shards_tally = database.world().level().Allows(runtime::feature::kScanOutputs);
   for (LoopRows* const rows : {&rows_, &newest_rows_})
-    rows->Measure(&context_, &database.gateway().map(), shards_tally);
+    rows->Measure(&context(), &database.gateway().map(), shards_tally);
 }
 
 void QueryRun::NoteChanges() {
@@ -370,8 +389,9 @@ void QueryRun::NoteChanges() {
                                                                        : 0;
   for (const TableId id : plan_->targets) {
     transaction_.changes().Add(id, {rows, sign * rows});
+    if (rows < kLargeTableRows) continue;
     const Table& table = *plan_->catalog->FindTable(id);
-    if (!table.partitioning || rows < kLargeTableRows) continue;
+    if (!table.partitioning) continue;
     const PartitionTree* const tree = PartitionTreeOf(*plan_->catalog, table).value_or(nullptr);
     if (tree == nullptr) continue;
     // Any partition may have got all the rows, so each is counted again.
@@ -396,7 +416,8 @@ void QueryRun::Resume(Frame* caller, const txn::ReadPoint& point) {
 
 runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   const bool first = !std::exchange(started_, true);
-  if (context_.transition_tables != nullptr && transition_tables_.expired()) {
+  const bool may_keep = std::exchange(may_keep_, false);
+  if (context().transition_tables != nullptr && transition_tables_.expired()) {
     co_return SqlError(sqlstate::kNotInPrerequisiteState,
                        "the cursor reads a transition table of a statement that has ended");
   }
@@ -410,10 +431,10 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   TableLockWaits* const waits = TableLockWaitsFor(*plan_, frame_);
   absl::StatusOr<Batch> batch;
   if (waits == nullptr) {
-    batch = co_await runtime::Under(&scope, cursor_->Next());
+    batch = co_await runtime::Under(&scope, cursor().Next());
   } else {
     TableLockWaits::Statement statement{plan_.get(), frame_.snapshot_, /*has_read=*/!first};
-    batch = co_await AfterTableHolders(&scope, cursor_.get(), waits, std::move(statement));
+    batch = co_await AfterTableHolders(&scope, &cursor(), waits, std::move(statement));
   }
   runtime::ReturnToLoop();
   transaction_.pending_checks()->RefuseTriggers(refused);
@@ -423,6 +444,7 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
   if (!batch.ok()) co_return Reported(batch.status());
   CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (first && rows_changed() > 0) NoteChanges();
+  may_keep_ = may_keep;
   co_return batch;
 }
 

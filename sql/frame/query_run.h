@@ -3,6 +3,7 @@
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
 //              transaction must outlive it.
 // Concurrency: the plan is self-contained, so a long Next() computes beside the session's loop.
+// Cursors:     a run that ends without an error leaves them to the plan (sql/exec/execution.h).
 // Bounds:      see MemoryBudget.
 #ifndef SQL_FRAME_QUERY_RUN_H_
 #define SQL_FRAME_QUERY_RUN_H_
@@ -19,6 +20,7 @@
 #include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/exec/execution.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/loop_access.h"
@@ -50,7 +52,7 @@ class QueryRun : public runtime::Recycled {
                                                                        QueryOptions options = {});
   // Only Open() calls this.
   QueryRun(Frame* caller, const BoundStatement* query);
-  ~QueryRun() { --frame_.session().query_runs; }
+  ~QueryRun();
   QueryRun(const QueryRun&) = delete;
   QueryRun& operator=(const QueryRun&) = delete;
 
@@ -59,34 +61,39 @@ class QueryRun : public runtime::Recycled {
   void Resume(Frame* caller, const txn::ReadPoint& point);
   // Limits how far the plan reads and locks ahead. It has no effect after the first Next().
   void Expect(size_t rows) {
-    if (!started_) cursor_->Expect(rows);
+    if (!started_) cursor().Expect(rows);
   }
   // For a caller that may not take all rows (Cursor::Alternate()). Call it before the first Next().
-  bool Alternate() { return cursor_->Alternate(); }
+  bool Alternate() { return cursor().Alternate(); }
   // For a plan from PlanBatch(). Call it before the first Next().
-  void KeepTo(BatchRange batch) { context_.batch = std::move(batch); }
+  void KeepTo(BatchRange batch) { context().batch = std::move(batch); }
   // Returns an empty batch at the end.
   runtime::Task<absl::StatusOr<Batch>> Next();
   // See Cursor::ended().
-  bool ended() const { return cursor_->ended(); }
+  bool ended() const { return cursor().ended(); }
   ResultColumns columns() const { return {plan_, &plan_->plan->output}; }
 
   const PlannedStatement& plan() const { return *plan_; }
-  const OpenPartitions& partitions() const { return partitions_; }
+  const OpenPartitions& partitions() const { return execution_->partitions(); }
   // Whether the statement returns a result set, even an empty one.
   bool has_columns() const { return HasColumns(*plan_); }
   static bool HasColumns(const PlannedStatement& plan) {
     return plan.kind == PlannedStatement::Kind::kSelect || !plan.plan->output.empty();
   }
-  uint64_t rows_changed() const { return context_.rows_changed; }
+  uint64_t rows_changed() const { return context().rows_changed; }
   // Returns the command tag, such as "UPDATE 3". `rows_given` counts the rows sent to the client.
   std::string Tag(uint64_t rows_given) const;
   const std::vector<StepFigures>& figures() const { return figures_; }
 
  private:
+  ExecutionContext& context() const { return execution_->context(); }
+  Cursor& cursor() const { return execution_->cursor(); }
+
   absl::Status MakePlan(const QueryOptions& options);
   // The part of MakePlan() that a stamp saves (validity.h).
   absl::Status PlanAndCheck(const QueryOptions& options);
+  // Gets an execution of the plan, and gives it what belongs to this run.
+  absl::Status BeginExecution(const QueryOptions& options);
   absl::Status CheckRightsOnce();
   void AnnounceTables(const QueryOptions& options);
   void Measure();
@@ -98,14 +105,15 @@ class QueryRun : public runtime::Recycled {
   SqlTransaction& transaction_;
   const std::shared_ptr<const WrittenText> written_;  // See BoundStatement.
   PlannedPtr plan_;
+  Row literals_;           // For a template, the parameters that its plan takes from the text.
+  size_t plan_bytes_ = 0;  // The memory of the plans that this run has made.
   LoopRows rows_{&frame_, &transaction_, &frame_.read_point_};
   LoopRows newest_rows_{&frame_, &transaction_, /*read_point=*/nullptr};
   std::weak_ptr<const TransitionTables> transition_tables_;
-  MemoryBudget memory_;
-  ExecutionContext context_;
-  OpenPartitions partitions_{&context_};
   std::vector<StepFigures> figures_;
-  std::unique_ptr<Cursor> cursor_;
+  std::unique_ptr<Execution> execution_;
+  bool may_keep_ =
+      false;  // The execution is an ordinary one, and no call of it has failed or is under way.
   uint64_t stamp_ = 0;
   bool is_checked_ = false;  // The plan had passed all checks under `stamp_` before this run.
   bool started_ = false;

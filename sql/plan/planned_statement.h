@@ -15,6 +15,7 @@
 #include "sql/expression/literals.h"
 #include "sql/plan/column_masks.h"
 #include "sql/plan/column_shares.h"
+#include "sql/plan/idle_executions.h"
 #include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
 #include "sql/types/type.h"
@@ -75,6 +76,8 @@ struct PlannedStatement {
   // For a template: they test the literals of a text, and turn them into the plan's parameters.
   std::vector<LiteralStep> literal_steps;
   std::vector<CursorKey> cursor_keys;
+  // It is the last field, because its cursors must be destroyed first.
+  mutable IdleExecutions idle = {};
 
   std::vector<OutputColumn> ColumnsWithoutKeys() const {
     std::vector<OutputColumn> columns = plan->output;

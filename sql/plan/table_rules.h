@@ -18,6 +18,7 @@ namespace sql {
 
 class PartitionConstraint;  // These two are defined in partition_tree.h.
 class PartitionTree;
+struct Plan;
 
 struct ComputedColumn {
   size_t column = 0;
@@ -45,6 +46,11 @@ struct BoundReference {
   std::vector<ExpressionPtr> child_key = {};
   const PartitionTree* parent_partitions = nullptr;     // Set if the parent is partitioned.
   std::shared_ptr<const IndexCodec> parent_codec = {};  // Set if it is not.
+  const Catalog* catalog = nullptr;                     // The one that the pointers lead into.
+  // The plans of write/reference_planner.h, each from its first use on.
+  mutable std::shared_ptr<const Plan> search = {};
+  mutable std::shared_ptr<const Plan> on_delete = {};
+  mutable std::shared_ptr<const Plan> on_update = {};
 };
 
 struct BoundTrigger {

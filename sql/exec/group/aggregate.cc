@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/groups.h"
 #include "sql/exec/scan/shard_sums.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/partitions.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -36,6 +37,13 @@ class SortedAggregateCursor final : public Cursor {
     co_return Guarded([&] { return groups_->TakeBatch(); });
   }
   bool Alternate() override { return input_->Alternate(); }
+  bool Rewind() override {
+    groups_.reset();
+    ClearBuffer(&rows_);
+    next_ = 0;
+    input_ended_ = false;
+    return input_->Rewind();
+  }
 
  private:
   // Reads the groups that begin in the current batch of input.
@@ -76,8 +84,7 @@ class HashAggregateCursor final : public Cursor {
         sums_(std::move(sums)),
         input_(sums_ == nullptr ? OpenPlan(*plan->input, context) : nullptr),
         context_(*context) {
-    if (input_ != nullptr && std::ranges::all_of(plan->aggregates, TakesAnyOrder))
-      input_->IgnoreOrder();
+    if (takes_any_order_) input_->IgnoreOrder();
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -88,6 +95,15 @@ class HashAggregateCursor final : public Cursor {
   }
   bool ended() const override {
     return groups_ != nullptr && groups_->size() == 0 && pending_.empty();
+  }
+  bool Rewind() override {
+    // The program of `sums_` has the parameters of its run.
+    if (sums_ != nullptr || !input_->Rewind()) return false;
+    if (takes_any_order_) input_->IgnoreOrder();
+    groups_.reset();
+    overflow_.reset();
+    ClearBuffer(&pending_);
+    return true;
   }
 
  private:
@@ -144,6 +160,8 @@ class HashAggregateCursor final : public Cursor {
   const std::unique_ptr<ShardSums> sums_;
   const CursorPtr input_;
   const ExecutionContext& context_;
+  const bool takes_any_order_ =
+      input_ != nullptr && std::ranges::all_of(plan_.aggregates, TakesAnyOrder);
   std::unique_ptr<Groups> groups_;
   std::unique_ptr<Partitions> overflow_;
   std::vector<Pending> pending_;

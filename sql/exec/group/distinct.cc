@@ -53,6 +53,11 @@ class DistinctCursor final : public Cursor {
   }
   void Expect(size_t rows) override { input_->Expect(rows); }
   bool Alternate() override { return input_->Alternate(); }
+  bool Rewind() override {
+    rows_.Rewind();
+    input_ended_ = false;
+    return input_->Rewind();
+  }
 
  private:
   absl::Status KeepFirsts(Batch* batch) {

@@ -54,6 +54,14 @@ absl::Status DistinctRows::AddFirstsOf(RowStore* part) {
   return firsts_->EndRun();
 }
 
+void DistinctRows::Rewind() {
+  seen_.Rewind();
+  deferred_.reset();
+  firsts_.reset();
+  width_ = 0;
+  next_number_ = 0;
+}
+
 absl::StatusOr<Row> DistinctRows::Take() {
   ASSIGN_OR_RETURN(Row row, firsts_->Take());
   row.pop_back();

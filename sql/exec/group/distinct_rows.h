@@ -34,6 +34,8 @@ class DistinctRows {
   absl::Status Finish();
   size_t remaining() const { return firsts_ == nullptr ? 0 : firsts_->remaining(); }
   absl::StatusOr<Row> Take();
+  // Forgets all rows, so that another input can begin.
+  void Rewind();
 
  private:
   absl::Status AddFirstsOf(RowStore* part);

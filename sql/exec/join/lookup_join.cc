@@ -17,6 +17,7 @@
 #include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/batch_meter.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
@@ -52,6 +53,13 @@ class FoundRows {
     runs_.clear();
     rows_.Clear();
     reader_.Reset();
+  }
+  // Drops all rows, and keeps little memory.
+  void Rewind() {
+    ClearBuffer(&bounds_);
+    ClearBuffer(&runs_);
+    rows_.Rewind();
+    reader_.Rewind();
   }
   // The rows of each segment must be added in key order.
   absl::Status Add(IndexReader::Found found) {
@@ -144,6 +152,7 @@ class LookupJoinCursor final : public Cursor {
   void ExpectMatches(const JoinFilter& filter) override {
     if (filter.slot < left_width_) left_->ExpectMatches(filter);
   }
+  bool Rewind() override;
 
  private:
   // A key range of one left row, and the matches that remain to be joined.
@@ -204,6 +213,26 @@ class LookupJoinCursor final : public Cursor {
   size_t next_lookup_ = 0;
   bool in_row_ = false;  // The current left row is only partly joined.
 };
+
+bool LookupJoinCursor::Rewind() {
+  hashed_.reset();
+  // Each run opens the partitions that it needs.
+  if (right_.partitions != nullptr || !left_->Rewind()) return false;
+  for (auto& [leaf, source] : sources_) {
+    source.reader.Rewind();
+    ClearBuffer(&source.keys);
+    ClearBuffer(&source.ranges);
+  }
+  meter_ = JoinMeter(plan_.condition, left_.get());
+  found_.Rewind();
+  joined_.Rewind();
+  ClearBuffer(&left_rows_);
+  ClearBuffer(&lookups_);
+  left_rows_seen_ = next_left_ = group_end_ = next_lookup_ = 0;
+  group_rows_ = kBatchRows;
+  in_row_ = false;
+  return true;
+}
 
 Task<absl::Status> LookupJoinCursor::NextGroup() {
   if (next_left_ == left_rows_.size()) {

@@ -4,6 +4,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/pacing.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -17,7 +18,8 @@ namespace {
 class NestedLoopCursor final : public Cursor {
  public:
   NestedLoopCursor(const NestedLoopPlan* plan, ExecutionContext* context)
-      : left_(OpenPlan(*plan->left, context)),
+      : plan_(*plan),
+        left_(OpenPlan(*plan->left, context)),
         right_(OpenPlan(*plan->right, context)),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
@@ -42,6 +44,18 @@ class NestedLoopCursor final : public Cursor {
     co_return batch;
   }
   bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
+  bool Rewind() override {
+    if (!left_->Rewind() || !right_->Rewind()) return false;
+    meter_ = JoinMeter(plan_.condition, left_.get());
+    joined_.Rewind();
+    begun_ = left_ended_ = in_row_ = false;
+    next_left_ = candidate_ = next_unmatched_ = 0;
+    ClearBuffer(&matched_);
+    ClearBuffer(&left_rows_);
+    rows_.Rewind();
+    reader_.Rewind();
+    return true;
+  }
 
  private:
   Task<absl::Status> ReadRight() {
@@ -80,6 +94,7 @@ class NestedLoopCursor final : public Cursor {
     return absl::OkStatus();
   }
 
+  const NestedLoopPlan& plan_;
   const CursorPtr left_;
   const CursorPtr right_;
   bool begun_ = false;

@@ -22,7 +22,8 @@ bool MayBeLarge(const Column& column) {
 
 FetchSize::FetchSize(const Table& table, const Index& index) {
   const bool has_values = index.id == table.primary().id || !index.include.empty();
-  if (has_values && std::ranges::any_of(table.columns, MayBeLarge)) keys_ = kFirstFetchKeys;
+  if (has_values && std::ranges::any_of(table.columns, MayBeLarge))
+    keys_ = first_keys_ = kFirstFetchKeys;
 }
 
 size_t FetchSize::Learn(const txn::Values& values) {

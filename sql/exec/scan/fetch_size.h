@@ -19,8 +19,11 @@ class FetchSize {
   size_t Learn(const txn::Values& values);
   // `found` is the number of keys or ranges that had rows.
   void Learn(size_t found, size_t bytes);
+  // Forgets what it has learned.
+  void Rewind() { keys_ = first_keys_; }
 
  private:
+  size_t first_keys_ = kBatchRows;
   size_t keys_ = kBatchRows;
 };
 

@@ -9,6 +9,7 @@
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
 #include "sql/plan/column_masks.h"
@@ -70,13 +71,22 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context, const 
       entry_fetch_(*plan->table, *plan->index),
       row_fetch_(*plan->table, plan->table->primary()) {
   if (plan_.partitions != nullptr) BrokenInvariant("a partitioned table is read as if it had rows");
-  if (plan_.filter_at_shards) filter_at_shards_ = ScanProgram::Make(plan_, *context);
   if (covers_) {
     filters_entries_ = plan_.filter != nullptr;
     return;
   }
   rows_codec_.emplace(*context->catalog, *plan->table, plan->table->primary());
   filters_entries_ = CanFilterEntries(plan_, codec_);
+}
+
+void IndexReader::Rewind() {
+  entry_fetch_.Rewind();
+  row_fetch_.Rewind();
+  ClearBuffer(&unread_keys_);
+  ClearBuffer(&unfollowed_entries_);
+  ClearBuffer(&unfollowed_rows_);
+  filter_at_shards_.reset();
+  has_scanned_ = false;
 }
 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> keys) {
@@ -107,6 +117,8 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* unread,
                                                            size_t ranges_max, size_t rows_max,
                                                            bool backward) {
+  if (!std::exchange(has_scanned_, true) && plan_.filter_at_shards)
+    CO_RETURN_IF_ERROR(Guarded([&] { filter_at_shards_ = ScanProgram::Make(plan_, context_); }));
   std::vector<txn::ScanQuery> queries = unread->NextQueries(ranges_max, rows_max, backward);
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(

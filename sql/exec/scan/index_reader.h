@@ -58,6 +58,9 @@ class IndexReader {
   bool has_more() const { return !unfollowed_rows_.empty() || !unread_keys_.empty(); }
   runtime::Task<absl::StatusOr<Found>> More();
 
+  // Forgets its reads, for another run (Cursor::Rewind()).
+  void Rewind();
+
  private:
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
   // to `row_keys`. `key` is null if the entry is known to be one of the index, and none needs it.
@@ -82,7 +85,9 @@ class IndexReader {
   // Keys of the entries that More() has yet to follow, and of their rows.
   std::vector<txn::Key> unfollowed_entries_;
   std::vector<txn::Key> unfollowed_rows_;
-  txn::RowProgramPtr filter_at_shards_;  // Null if there is no filter or it must run locally.
+  // The first Scan() of a run makes it, because it has the values of the parameters. It is null if there is no filter or it must run locally.
+  txn::RowProgramPtr filter_at_shards_;
+  bool has_scanned_ = false;
 };
 
 }  // namespace sql

@@ -11,6 +11,7 @@
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/scan/long_scan.h"
 #include "sql/exec/scan/partition_reader.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
 #include "sql/types/internal_error.h"
@@ -62,6 +63,7 @@ class ScanCursor final : public Cursor {
   void ExpectTop(const TopRows& top) override {
     if (plan_.limit == nullptr) hints_.top = top;
   }
+  bool Rewind() override;
 
  private:
   absl::Status Begin();
@@ -105,6 +107,20 @@ class ScanCursor final : public Cursor {
   bool is_long_ = false;
   CursorPtr long_scan_;
 };
+
+bool ScanCursor::Rewind() {
+  long_scan_.reset();
+  ahead_.reset();
+  reader_.Rewind();
+  begun_ = may_stop_early_ = is_long_ = false;
+  left_ = std::numeric_limits<uint64_t>::max();
+  ClearBuffer(&points_);
+  ranges_ = {};
+  next_point_ = range_ = 0;
+  page_rows_ = kBatchRows;
+  hints_ = {};
+  return true;
+}
 
 absl::Status ScanCursor::Begin() {
   begun_ = true;

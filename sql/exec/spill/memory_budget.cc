@@ -70,6 +70,16 @@ MemoryBudget::~MemoryBudget() {
   if (reserved_ > 0) ReleaseBudgeted(limits_.workspace, reserved_);
 }
 
+bool MemoryBudget::Rewind() {
+  if (taken() > 0) return false;
+  if (reserved_ > 0) ReleaseBudgeted(limits_.workspace, reserved_);
+  taken_ = reserved_ = pinned_bytes_ = 0;
+  file_.reset();
+  pinned_.reset();
+  limits_ = {};
+  return true;
+}
+
 absl::Status MemoryBudget::Take(size_t bytes) {
   const size_t total = taken_ + bytes;
   if (limits_.workspace == nullptr) {

@@ -49,6 +49,12 @@ class MemoryBudget {
   size_t taken() const { return taken_ - pinned_bytes_; }
   const MemoryLimits& limits() const { return limits_; }
 
+  // Ends a run: gives up the pinned values, the temporary file and the share of the workspace.
+  // Returns false, and does nothing, if a step still holds memory.
+  bool Rewind();
+  // For the next run, after Rewind().
+  void set_limits(const MemoryLimits& limits) { limits_ = limits; }
+
   // Returns the number of a pinned value. Pins it first if it is worth it and there is room.
   std::optional<size_t> Pin(const Datum& value);
   // Returns null if no value has this number.
@@ -63,7 +69,7 @@ class MemoryBudget {
   uint64_t file_bytes() const;
 
  private:
-  const MemoryLimits limits_;
+  MemoryLimits limits_;
   size_t taken_ = 0;
   size_t reserved_ = 0;  // The statement's share of the workspace.
   std::unique_ptr<BlockFile> file_;
@@ -89,7 +95,9 @@ class MemoryShare {
     budget_.Give(bytes);
     held_ -= bytes;
   }
-  void GiveAll() { Give(held_); }
+  void GiveAll() {
+    if (held_ > 0) Give(held_);
+  }
 
   size_t held() const { return held_; }
   bool ShouldSpill() const { return budget_.ShouldSpill(held_); }

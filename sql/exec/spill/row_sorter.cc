@@ -1,11 +1,13 @@
 #include "sql/exec/spill/row_sorter.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "absl/types/span.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/kept_buffer.h"
 
 namespace sql {
 
@@ -65,6 +67,17 @@ class RowSorter::Merge {
 RowSorter::RowSorter(std::vector<SortColumn> columns, MemoryBudget* budget)
     : columns_(std::move(columns)), memory_(budget) {}
 RowSorter::~RowSorter() = default;
+
+void RowSorter::Rewind() {
+  merge_.reset();
+  open_run_.reset();
+  ClearBuffer(&runs_);
+  ClearBuffer(&rows_);
+  memory_.GiveAll();
+  limit_ = std::numeric_limits<size_t>::max();
+  sorted_ = remaining_ = 0;
+  widest_row_ = 1;
+}
 
 absl::Status RowSorter::Add(Row row) {
   if (sorted_ == limit_ && CompareRows(columns_, row, rows_[sorted_ - 1]) >= 0)

@@ -37,6 +37,8 @@ class RowSorter {
   absl::StatusOr<Row> Take();
   // Takes the next batch, and cuts its rows to `width` columns.
   absl::StatusOr<std::vector<Row>> TakeBatch(size_t width);
+  // Drops all rows and the limit, so that another sort can begin.
+  void Rewind();
 
  private:
   class Merge;

@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "sql/exec/spill/block_file.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
 #include "storage/coding.h"
@@ -80,6 +81,24 @@ void RowStore::Clear() {
   spilled_ = false;
   taker_.Reset();
   memory_.GiveAll();
+}
+
+void RowStore::Rewind() {
+  Clear();
+  ClearBuffer(&rows_);
+  // Only a store that has spilled has used the other buffers.
+  if (encoded_row_.empty() && pages_.capacity() == 0) return;
+  ClearBuffer(&pages_);
+  ClearBuffer(&blocks_);
+  ClearBuffer(&open_page_);
+  ClearBuffer(&encoded_row_);
+  taker_.Rewind();
+}
+
+void RowStore::Reader::Rewind() {
+  ClearBuffer(&encoded_);
+  ClearBuffer(&page_);
+  ClearBuffer(&row_);
 }
 
 absl::StatusOr<Row> RowStore::Take(size_t index) {

@@ -18,6 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "runtime/recycled.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/memory_budget.h"
@@ -25,7 +26,7 @@
 
 namespace sql {
 
-class RowStore {
+class RowStore : public runtime::Recycled {
  public:
   // kOnDisk is for the runs and partitions of a step that has already begun to spill.
   enum class Start : uint8_t { kInMemory, kOnDisk };
@@ -44,6 +45,8 @@ class RowStore {
     }
     // Makes the reader valid again after Clear().
     void Reset() { encoded_.clear(); }
+    // Like Reset(), but keeps little memory.
+    void Rewind();
 
    private:
     friend class RowStore;
@@ -66,6 +69,8 @@ class RowStore {
   // Frees the write buffer of a store that will not be read for a while.
   absl::Status Flush();
   void Clear();
+  // Like Clear(), but keeps little memory (kept_buffer.h).
+  void Rewind();
 
   // Moves a row out, so that it cannot be read again.
   absl::StatusOr<Row> Take(size_t index);
@@ -94,7 +99,7 @@ class RowStore {
   bool spilled_;
   size_t size_ = 0;
   // The list consists of `rows_`, then `pages_`, then `open_page_`.
-  std::vector<Row> rows_;
+  runtime::RecycledVector<Row> rows_;
   std::vector<Page> pages_;
   std::vector<uint64_t> blocks_;
   std::string open_page_;

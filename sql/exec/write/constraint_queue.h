@@ -70,6 +70,10 @@ class ConstraintQueue {
   bool IsOwnChange(const txn::Key& key) const { return own_changes_.contains(key); }
   // Whether the running action must leave this row of its table alone.
   bool Skips(const Row& child) const;
+  // Whether Finish() has nothing to do.
+  bool empty() const {
+    return early_checks_.empty() && actions_.empty() && checks_.empty() && list_ == nullptr;
+  }
   // Fails with 23503 or 23505. Violations of deferred constraints go to the PendingChecks instead.
   runtime::Task<absl::Status> Finish();
 

@@ -25,6 +25,13 @@ class IndexRows {
   // The expressions are immutable, but find configurations of text search through `session`.
   IndexRows(IndexRules rules, const SessionFacts* session);
 
+  // For a writer that serves several runs: each has its session, and learns its rows anew.
+  void BeginRun(const SessionFacts* session) { session_ = session; }
+  void Rewind() {
+    if (!waits_) return;
+    for (auto& learned : learned_) learned.clear();
+  }
+
   // Whether the predicate or an expression calls a routine that is not inlined. The methods below
   // then know only the rows that were last given to Learn() for one of its uses.
   bool waits() const { return waits_; }

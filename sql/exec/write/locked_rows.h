@@ -12,14 +12,20 @@
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/exec/row_access.h"
+#include "sql/exec/spill/kept_buffer.h"
 
 namespace sql {
 
 class LockedRows {
  public:
   // `rows` sees all writes. `statement` gets a read point before a trigger or a function writes.
-  // Both must outlive this object.
-  LockedRows(RowAccess* rows, const RowAccess* statement) : rows_(*rows), statement_(*statement) {}
+  // Both must last until the run ends.
+  void BeginRun(RowAccess* rows, const RowAccess* statement) {
+    rows_ = rows;
+    statement_ = statement;
+  }
+  // Like Forget(), but keeps little memory.
+  void Rewind() { ClearBuffer(&known_); }
 
   // Reads and locks the keys that are not cached yet, or have been written since that point.
   runtime::Task<absl::Status> Read(std::vector<txn::Key> keys);
@@ -31,8 +37,8 @@ class LockedRows {
   void Forget(const txn::Key& key) { known_.erase(key); }
 
  private:
-  RowAccess& rows_;
-  const RowAccess& statement_;
+  RowAccess* rows_ = nullptr;
+  const RowAccess* statement_ = nullptr;
   absl::flat_hash_map<txn::Key, std::optional<std::string>> known_;
 };
 

@@ -5,6 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/pacing.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/on_conflict.h"
 #include "sql/exec/write/row_changer.h"
@@ -49,8 +50,10 @@ class InsertCursor final : public Cursor {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true) && changer_.triggers() != nullptr)
-      CO_RETURN_IF_ERROR(co_await BeginStatement());
+    if (!std::exchange(begun_, true)) {
+      changer_.BeginRun();
+      if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await BeginStatement());
+    }
     for (;;) {
       if (next_ == proposed_.size()) {
         if (input_->ended()) break;
@@ -77,6 +80,15 @@ class InsertCursor final : public Cursor {
     co_return Batch();
   }
   bool Alternate() override { return context_.row_by_row; }
+  bool Rewind() override {
+    if (!changer_.Rewind() || !input_->Rewind()) return false;
+    if (context_.row_by_row) input_->Alternate();
+    if (on_conflict_) on_conflict_->Rewind();
+    begun_ = false;
+    ClearBuffer(&proposed_);
+    next_ = 0;
+    return true;
+  }
 
  private:
   bool updates() const { return on_conflict_ && on_conflict_->updates(); }

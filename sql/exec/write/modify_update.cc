@@ -36,27 +36,34 @@ class ChangeCursor : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     TableTriggers* const triggers = changer_.triggers();
     if (!std::exchange(begun_, true)) {
+      changer_.BeginRun();
       if (triggers != nullptr) CO_RETURN_IF_ERROR(co_await triggers->BeginStatement(event_));
-      input_ = OpenPlan(*plan_.input, &context_);
-      if (context_.row_by_row) input_ = OneByOne(std::move(input_));
+      if (input_ == nullptr) OpenInput();
     }
-    while (input_ != nullptr && next_returned_ == returned_.size()) {
+    while (!input_ended_ && next_returned_ == returned_.size()) {
       if (context_.row_by_row) {
         CO_RETURN_IF_ERROR(co_await ReadOne());
       } else {
         CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &found_));
-        input_.reset();
+        EndInput();
       }
       CO_RETURN_IF_ERROR(co_await WriteAll());
-      if (input_ == nullptr && triggers != nullptr)
+      if (input_ended_ && triggers != nullptr)
         CO_RETURN_IF_ERROR(co_await triggers->EndStatement(event_));
     }
     co_return returned_.TakeBatch(&next_returned_);
   }
-  bool ended() const override {
-    return begun_ && input_ == nullptr && next_returned_ == returned_.size();
-  }
+  bool ended() const override { return input_ended_ && next_returned_ == returned_.size(); }
   bool Alternate() override { return context_.row_by_row; }
+  bool Rewind() override {
+    if (!changer_.Rewind()) return false;
+    if (input_ != nullptr && !input_ended_) RewindOrClose(&input_);
+    begun_ = input_ended_ = false;
+    found_.Rewind();
+    returned_.Rewind();
+    next_found_ = next_returned_ = 0;
+    return true;
+  }
 
  protected:
   virtual Task<absl::Status> WriteAll() = 0;
@@ -89,19 +96,28 @@ class ChangeCursor : public Cursor {
   RowChanger changer_;
 
  private:
+  void OpenInput() {
+    input_ = OpenPlan(*plan_.input, &context_);
+    if (context_.row_by_row) input_ = OneByOne(std::move(input_));
+  }
+  void EndInput() {
+    input_ended_ = true;
+    RewindOrClose(&input_);
+  }
   Task<absl::Status> ReadOne() {
     found_.Clear();
     returned_.Clear();
     next_found_ = next_returned_ = 0;
     CO_ASSIGN_OR_RETURN(Batch one, co_await input_->Next());
     if (!one.empty()) co_return found_.Add(std::move(one.front()));
-    input_.reset();
+    EndInput();
     co_return absl::OkStatus();
   }
 
   const Trigger::Event event_;
   bool begun_ = false;
-  CursorPtr input_;  // Null after its end.
+  CursorPtr input_;  // Each run opens it anew, unless it could be rewound.
+  bool input_ended_ = false;
   RowStore found_;
   size_t next_found_ = 0;
   RowStore returned_;
@@ -115,6 +131,14 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
         old_rows_(context->memory),
         new_rows_(context->memory) {
     changer_.Obey(&plan->policies);
+  }
+
+  bool Rewind() override {
+    if (changer_.moves_unique_keys()) {
+      old_rows_.Rewind();
+      new_rows_.Rewind();
+    }
+    return ChangeCursor::Rewind();
   }
 
  private:

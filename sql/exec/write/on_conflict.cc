@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/partition_changer.h"
 #include "sql/types/error.h"
@@ -46,6 +47,12 @@ OnConflict::OnConflict(const InsertPlan* plan, RowChanger* changer, ExecutionCon
       context_(*context),
       memory_(context),
       marks_updates_(plan->marks_updates) {}
+
+void OnConflict::Rewind() {
+  ClearBuffer(&written_);
+  memory_.GiveAll();
+  batch_size_ = 0;
+}
 
 bool OnConflict::MustGoRowByRow() const {
   if (ArbiterExcludes(table_, conflict_.index) || MovesArbiter()) return true;

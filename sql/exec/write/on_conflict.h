@@ -33,6 +33,8 @@ class OnConflict {
   // Writes `rows`, which the changer has prepared, and replaces them with the rows actually
   // inserted or updated. Fails with 21000 if the command would affect a row twice.
   runtime::Task<absl::Status> Write(Batch* rows);
+  // Forgets the rows that it has written, for another run.
+  void Rewind();
 
  private:
   // What the stored rows say about a proposed row.

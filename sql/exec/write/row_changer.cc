@@ -32,6 +32,14 @@ RowChanger::RowChanger(const TableRules* rules, const std::vector<size_t>* assig
 
 RowChanger::~RowChanger() = default;
 
+bool RowChanger::Rewind() {
+  // The session decides which triggers fire, and the rows decide which partitions are open.
+  if (triggers_ != nullptr || partitions_ != nullptr) return false;
+  writer_.Rewind();
+  has_dropped_row_ = false;
+  return true;
+}
+
 bool RowChanger::Precede(Trigger::Event event) const {
   return partitions_ ? partitions_->Precede(event) : triggers_ && triggers_->Precede(event);
 }

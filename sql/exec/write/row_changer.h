@@ -37,6 +37,10 @@ class RowChanger {
 
   ~RowChanger();
 
+  // See Cursor::Rewind(). BeginRun() must precede all other calls of the next run.
+  [[nodiscard]] bool Rewind();
+  void BeginRun() { writer_.BeginRun(); }
+
   const TableRules& rules() const { return rules_; }
   PartitionChanger* partitions() const { return partitions_.get(); }  // May be null.
   // Makes Prepare() apply the checks of row level security, which must outlive this object.

@@ -45,11 +45,7 @@ bool AreConsecutive(const Table& table, const Index& index, const Row& first, co
 
 TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
-    : table_(*rules->table),
-      rules_(*rules),
-      context_(*context),
-      locked_(context->writes, context->rows),
-      marker_(context->writes) {
+    : table_(*rules->table), rules_(*rules), context_(*context), marker_(context->writes) {
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
   changing_ = MaskOfColumns(table_, changing);
@@ -64,6 +60,24 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
     needs_old_rows_ = needs_old_rows_ || part.touched;
     index_waits_ |= part.rows.waits();
     moves_unique_keys_ |= part.touched && (index.unique || part.primary);
+  }
+  BeginRun();
+}
+
+void TableWriter::BeginRun() {
+  locked_.BeginRun(context_.writes, context_.rows);
+  marker_ = MoveMarker(context_.writes);
+  for (Part& part : parts_) part.rows.BeginRun(context_.session);
+}
+
+void TableWriter::Rewind() {
+  locked_.Rewind();
+  reads_ahead_ = false;
+  for (Part& part : parts_) {
+    part.rows.Rewind();
+    part.ascending = 0;
+    part.peers.reset();
+    part.catalog_of_peers = nullptr;
   }
 }
 

@@ -34,6 +34,10 @@ class TableWriter {
   TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
               ExecutionContext* context);
 
+  // Forgets a run. BeginRun() must follow, once the context is that of the next run.
+  void Rewind();
+  void BeginRun();
+
   struct Change {
     const Row* before = nullptr;  // Null for an insert.
     const Row* after = nullptr;   // Null for a delete.

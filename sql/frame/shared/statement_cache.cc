@@ -147,8 +147,8 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
   const auto plan_with = [&](std::shared_ptr<const Catalog> objects, TableSizes* estimates) {
     return literals != nullptr ? PlanTemplate(statement_, std::move(objects), literals, estimates,
                                               isolation, run.session)
-                               : PlanStatement(statement_, std::move(objects), parameters,
-                                               estimates, isolation, run);
+                               : PlanStatement(planned(), std::move(objects), parameters, estimates,
+                                               isolation, run);
   };
   // The cache holds only plans that were made with all rewrites.
   if (!DisabledRewrites(run.session).empty() || !sizes->AllowsSecondaryIndexes()) {

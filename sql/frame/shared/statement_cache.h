@@ -23,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -53,6 +54,11 @@ class ParsedStatement {
   ParsedStatement& operator=(const ParsedStatement&) = delete;
 
   const syntax::Statement& statement() const { return statement_; }
+  // What Plan() plans: the statement, or for EXECUTE the query that computes its arguments.
+  const syntax::Statement& planned() const {
+    const auto* const execute = std::get_if<syntax::Execute>(&statement_.node);
+    return execute != nullptr && execute->arguments != nullptr ? *execute->arguments : statement_;
+  }
   // The whole text that has the statement. Null for a statement in the body of a routine.
   const std::string* source() const { return source_.get(); }
   const syntax::Fingerprint& fingerprint() const { return fingerprint_; }
@@ -133,7 +139,8 @@ class StatementCache {
   // The work that the cache has not saved.
   struct Counts {
     uint64_t parses = 0;
-    uint64_t checks = 0;  // How often a statement was planned, or checked against the catalog.
+    uint64_t checks = 0;      // How often a statement was planned, or checked against the catalog.
+    uint64_t executions = 0;  // How often a run found no cursors that an earlier one had left.
   };
 
   // Keeps the text at once, and uses no template.

@@ -241,7 +241,8 @@ absl::StatusOr<BoundReference> BindReference(const Catalog& catalog, const Table
                            .parent = parent,
                            .parent_index = index,
                            .child_columns = child.PositionsOf(key.columns),
-                           .parent_columns = parent->PositionsOf(referenced)};
+                           .parent_columns = parent->PositionsOf(referenced),
+                           .catalog = &catalog.unrecorded()};
   if (parent->partitioning) {
     ASSIGN_OR_RETURN(reference.parent_partitions, PartitionTreeOf(catalog, *parent));
   } else {

@@ -88,15 +88,33 @@ class ReferencePlanner {
   Layout keys_;
 };
 
+// Returns the plan in `kept`, a field of `reference`. `make` gets a planner if there is none yet.
+template <typename Make>
+absl::StatusOr<PlanPtr> KeptReferencePlan(const Catalog& catalog, const BoundReference& reference,
+                                          PlanPtr* kept, const Make& make) {
+  // A plan points into its catalog, so the reference keeps only those of its own.
+  const bool is_own = &catalog.unrecorded() == reference.catalog;
+  if (is_own && *kept != nullptr) return *kept;
+  ASSIGN_OR_RETURN(PlanPtr plan, Guarded([&] {
+                     ReferencePlanner planner(catalog.unrecorded(), reference);
+                     return make(planner);
+                   }));
+  if (is_own) *kept = plan;
+  return plan;
+}
+
 }  // namespace
 
 absl::StatusOr<PlanPtr> PlanChildSearch(const Catalog& catalog, const BoundReference& reference) {
-  return Guarded([&] { return ReferencePlanner(catalog, reference).Search(); });
+  return KeptReferencePlan(catalog, reference, &reference.search,
+                           [](ReferencePlanner& planner) { return planner.Search(); });
 }
 
 absl::StatusOr<PlanPtr> PlanReferentialAction(const Catalog& catalog,
                                               const BoundReference& reference, bool on_update) {
-  return Guarded([&] { return ReferencePlanner(catalog, reference).Act(on_update); });
+  return KeptReferencePlan(
+      catalog, reference, on_update ? &reference.on_update : &reference.on_delete,
+      [on_update](ReferencePlanner& planner) { return planner.Act(on_update); });
 }
 
 }  // namespace sql

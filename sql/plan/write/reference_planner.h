@@ -2,6 +2,8 @@
 //
 // Each plan joins the child with a list of keys, which it reads from working table 0. It uses an
 // index on the referencing columns if there is one, and otherwise scans the child once.
+//
+// The reference keeps its plans, which depend on no statistics. Call these on the catalog's loop.
 #ifndef SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
 #define SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
 
