@@ -78,6 +78,7 @@ inline uint8_t Decoder::TakeByte() {
 }
 
 inline uint64_t Decoder::TakeVarint() {
+  if (!rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80) return TakeByte();
   uint64_t value = 0;
   for (int shift = 0; shift < 64; shift += 7) {
     const uint8_t byte = TakeByte();

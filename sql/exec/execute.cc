@@ -41,6 +41,9 @@ class MeasuredCursor final : public Cursor {
   void ExpectTop(const TopRows& top) override { step_->ExpectTop(top); }
   void IgnoreOrder() override { step_->IgnoreOrder(); }
   bool Alternate() override { return step_->Alternate(); }
+  void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
+    step_->Omit(columns, appends_stored);
+  }
 
  private:
   const CursorPtr step_;

@@ -62,7 +62,10 @@ class Cursor : public runtime::Recycled {
   // returns one row at a time, and makes no call for the next row until it is asked for that.
   // Returns whether it does so. Call it before the first Next().
   virtual bool Alternate() { return false; }
-  // Drops all that the run has read or computed, and the hints above. The cursor is then as it was
+  // Allows a scan of whole rows to leave these columns of its table null (write/untouched_columns.h).
+  // With `appends_stored`, each such row ends with its stored value. Rewind() keeps this hint.
+  virtual void Omit(const std::vector<size_t>& /*columns*/, bool /*appends_stored*/) {}
+  // Drops all that the run has read or computed, and its other hints. The cursor is then as it was
   // opened, and serves another run with the same context. If this returns false, the cursor can
   // only be destroyed. No Next() may be under way.
   [[nodiscard]] virtual bool Rewind() { return false; }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 #include <limits>
 #include <utility>
 #include <vector>
@@ -146,10 +147,15 @@ absl::string_view TextOf(const Type& type, absl::string_view text) {
   return WithoutBlanks(text);
 }
 
+// The number of blanks that a char(n) has after this text.
+size_t PaddingOf(const Type& type, absl::string_view text) {
+  const auto length = static_cast<size_t>(std::max(LengthMax(type), 0));
+  return length - std::min(length, CharactersOf(text));
+}
+
 std::string FilledUp(const Type& type, absl::string_view text) {
   text = TextOf(type, text);  // A valid encoding has no trailing blanks.
-  const auto length = static_cast<size_t>(std::max(LengthMax(type), 0));
-  std::string filled(text.size() + length - std::min(length, CharactersOf(text)), ' ');
+  std::string filled(text.size() + PaddingOf(type, text), ' ');
   text.copy(filled.data(), text.size());
   return filled;
 }
@@ -227,6 +233,11 @@ std::vector<RecordField> RangeFields(TypeId range) {
 
 bool IsWhole(const Type& type) { return RepresentationOf(type) == Datum::Kind::kInteger; }
 
+bool IsStoredAsText(const Type& type) {
+  return RepresentationOf(type) == Datum::Kind::kText && type.id != TypeId::kEnum;
+}
+
+// For the types that are not stored as text.
 absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
   if (type.array) {
     ASSIGN_OR_RETURN(Array array, DecodeArray(type, bytes));
@@ -251,8 +262,6 @@ absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
       std::copy(bytes.begin(), bytes.end(), uuid.begin());
       return Datum(uuid);
     }
-    case TypeId::kBpchar:
-      return Datum(FilledUp(type, bytes));
     case TypeId::kEnum:
       return EnumOfKey(type, bytes);
     case TypeId::kRecord: {
@@ -260,8 +269,7 @@ absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
       return Datum(Record{BaseTypeOf(type), std::move(fields)});
     }
     default:
-      if (RepresentationOf(type) != Datum::Kind::kText) return Garbage();
-      return Datum(std::string(bytes));
+      return Garbage();
   }
 }
 
@@ -275,15 +283,35 @@ absl::Status PendingValueUnknown(const Column& column, absl::string_view reader)
 
 // --- Writing ---
 
-ColumnWriter::ColumnWriter() : bytes_(1, kFormat) {}
+ColumnWriter::ColumnWriter(size_t expected_bytes) {
+  if (expected_bytes > bytes_.capacity()) bytes_.reserve(expected_bytes);
+  bytes_.push_back(kFormat);
+}
+
+void ColumnWriter::Begin(ColumnId id, uint8_t form) {
+  CHECK(id.value() > last_) << "column " << id << " after " << last_;
+  const uint64_t step = id.value() - std::exchange(last_, id.value());
+  storage::AppendVarint(step << kFormBits | form, &bytes_);
+}
+
+absl::Status ColumnWriter::Copy(const Type& type, ColumnReader* from) {
+  const ColumnId id(from->last_);
+  // The value of such a column is the start of the old row, which the new one does not share.
+  if (from->form_ == kStamp) {
+    ASSIGN_OR_RETURN(const Datum value, from->Take(type));
+    Append(id, type, value);
+    return absl::OkStatus();
+  }
+  const absl::string_view rest = from->bytes_.rest();
+  from->Skip();
+  if (from->bytes_.failed()) return Garbage();
+  Begin(id, from->form_);
+  bytes_.append(rest.data(), rest.size() - from->bytes_.rest().size());
+  return absl::OkStatus();
+}
 
 void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
-  CHECK(id.value() > last_) << "column " << id << " after " << last_;
-  const uint64_t step = id.value() - last_;
-  last_ = id.value();
-  const auto begin = [this, step](Form form) {
-    storage::AppendVarint(step << kFormBits | form, &bytes_);
-  };
+  const auto begin = [this, id](Form form) { Begin(id, form); };
   const auto bytes = [this, begin](absl::string_view text) {
     begin(kBytes);
     storage::AppendBytes(text, &bytes_);
@@ -364,13 +392,15 @@ void ColumnReader::Fail() {
   if (status_.ok()) status_ = Garbage();
 }
 
+void ColumnReader::Skip() {
+  if (std::exchange(taken_, true)) return;
+  if (form_ == kInteger) bytes_.TakeVarint();
+  if (form_ == kEight) bytes_.TakeFixed64();
+  if (form_ == kBytes) bytes_.TakeBytes();
+}
+
 std::optional<ColumnId> ColumnReader::Next() {
-  if (!taken_) {
-    if (form_ == kInteger) bytes_.TakeVarint();
-    if (form_ == kEight) bytes_.TakeFixed64();
-    if (form_ == kBytes) bytes_.TakeBytes();
-  }
-  taken_ = true;
+  Skip();
   if (bytes_.failed()) Fail();
   if (!status_.ok() || bytes_.at_end()) return std::nullopt;
   const uint64_t header = bytes_.TakeVarint();
@@ -386,28 +416,57 @@ std::optional<ColumnId> ColumnReader::Next() {
 }
 
 absl::StatusOr<Datum> ColumnReader::Take(const Type& type) {
+  Datum value;
+  RETURN_IF_ERROR(Take(type, &value));
+  return value;
+}
+
+absl::Status ColumnReader::Take(const Type& type, Datum* value) {
   CHECK(!taken_) << "the value of column " << last_ << " was taken";
   taken_ = true;
-  if (form_ == kNull) return Datum();
-  if (form_ == kFalse || form_ == kTrue) {
-    if (type.array || type.id != TypeId::kBoolean) return Garbage();
-    return Datum(form_ == kTrue);
-  }
-  if (form_ == kStamp) {
-    if (!stamp_ || type.array || !IsWhole(type)) return Garbage();
-    return Datum(*stamp_);
-  }
   if (form_ == kBytes) {
     const absl::string_view bytes = bytes_.TakeBytes();
     if (bytes_.failed()) return Garbage();
-    return FromBytes(type, bytes);
+    if (IsStoredAsText(type)) {
+      *value = Datum(type.id == TypeId::kBpchar ? FilledUp(type, bytes) : std::string(bytes));
+    } else {
+      ASSIGN_OR_RETURN(*value, FromBytes(type, bytes));
+    }
+  } else if (form_ == kInteger) {
+    *value = Datum(Unzigzag(bytes_.TakeVarint()));
+    if (bytes_.failed() || !IsWhole(type)) return Garbage();
+  } else if (form_ == kEight) {
+    *value = Datum(std::bit_cast<double>(bytes_.TakeFixed64()));
+    if (bytes_.failed() || RepresentationOf(type) != Datum::Kind::kReal) return Garbage();
+  } else if (form_ == kStamp) {
+    if (!stamp_ || !IsWhole(type)) return Garbage();
+    *value = Datum(*stamp_);
+  } else if (form_ == kNull) {
+    *value = Datum();
+  } else {
+    if (type.array || type.id != TypeId::kBoolean) return Garbage();
+    *value = Datum(form_ == kTrue);
   }
-  const uint64_t bits = form_ == kInteger ? bytes_.TakeVarint() : bytes_.TakeFixed64();
-  const bool real = type.id == TypeId::kReal || type.id == TypeId::kDouble;
-  if (bytes_.failed() || type.array || real != (form_ == kEight) || (!real && !IsWhole(type))) {
-    return Garbage();
-  }
-  return real ? Datum(std::bit_cast<double>(bits)) : Datum(Unzigzag(bits));
+  return absl::OkStatus();
+}
+
+absl::string_view ColumnReader::TakeLongText(const Type& type, size_t bytes_min) {
+  if (form_ != kBytes) return {};
+  Decoder rest = bytes_;
+  const absl::string_view text = rest.TakeBytes();
+  if (text.size() <= bytes_min || !IsStoredAsText(type)) return {};
+  bytes_ = rest;
+  taken_ = true;
+  return text;
+}
+
+Datum AdoptText(const Type& type, absl::string_view text, std::string&& buffer) {
+  text = TextOf(type, text);
+  const size_t blanks = type.id == TypeId::kBpchar ? PaddingOf(type, text) : 0;
+  std::memmove(buffer.data(), text.data(), text.size());
+  buffer.resize(text.size());
+  if (blanks > 0) buffer.append(blanks, ' ');
+  return Datum(std::move(buffer));
 }
 
 }  // namespace sql

@@ -5,6 +5,7 @@
 #ifndef SQL_ROWS_COLUMN_CODING_H_
 #define SQL_ROWS_COLUMN_CODING_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -30,14 +31,21 @@ inline bool IsPendingCommitTimestamp(const Type& type, const Datum& value) {
 // The error for a use of that value. `reader` is such as "RETURNING".
 absl::Status PendingValueUnknown(const Column& column, absl::string_view reader);
 
+class ColumnReader;
+
 class ColumnWriter {
  public:
-  ColumnWriter();
+  // `expected_bytes` is an estimate of the result's size.
+  explicit ColumnWriter(size_t expected_bytes = 0);
   // Columns must be appended in ascending order of id.
   void Append(ColumnId id, const Type& type, const Datum& value);
+  // Appends the reader's current column, without decoding it.
+  absl::Status Copy(const Type& type, ColumnReader* from);
   std::string Take() { return std::move(bytes_); }
 
  private:
+  void Begin(ColumnId id, uint8_t form);
+
   std::string bytes_;
   uint32_t last_ = 0;
 };
@@ -55,12 +63,19 @@ class ColumnReader {
   std::optional<ColumnId> Next();
   // Decodes the current column, at most once. Fails with DATA_LOSS if it is not a value of `type`.
   absl::StatusOr<Datum> Take(const Type& type);
+  absl::Status Take(const Type& type, Datum* value);
+  // Takes the current column if it is a string that is stored as it is, and has more than
+  // `bytes_min` bytes. Otherwise it returns an empty view. See AdoptText().
+  absl::string_view TakeLongText(const Type& type, size_t bytes_min);
 
   // DATA_LOSS if the bytes are malformed.
   const absl::Status& status() const { return status_; }
 
  private:
+  friend class ColumnWriter;
+
   void Fail();
+  void Skip();
 
   storage::Decoder bytes_;
   absl::Status status_;
@@ -69,6 +84,10 @@ class ColumnReader {
   uint8_t form_ = 0;  // The encoding of the current column.
   bool taken_ = true;
 };
+
+// Returns the value of a text from TakeLongText(), which lies within `buffer`. The value takes the
+// buffer's memory, and so needs no allocation.
+Datum AdoptText(const Type& type, absl::string_view text, std::string&& buffer);
 
 }  // namespace sql
 

@@ -105,12 +105,6 @@ KeyForm FormOf(const Type& type) {
   }
 }
 
-Ordering OrderingOf(SortOrder order) {
-  return {.direction =
-              order.descending ? storage::Direction::kDescending : storage::Direction::kAscending,
-          .nulls = order.nulls_first ? storage::Nulls::kFirst : storage::Nulls::kLast};
-}
-
 // --- numeric ---
 
 Numeric ToNumeric(const Decimal& value) {

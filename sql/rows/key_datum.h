@@ -13,6 +13,12 @@
 
 namespace sql {
 
+inline storage::Ordering OrderingOf(SortOrder order) {
+  return {.direction =
+              order.descending ? storage::Direction::kDescending : storage::Direction::kAscending,
+          .nulls = order.nulls_first ? storage::Nulls::kFirst : storage::Nulls::kLast};
+}
+
 // Whether this type can be indexed. json, jsonpath, records and pseudo-types cannot.
 bool IsKeyType(const Type& type);
 

@@ -1,6 +1,7 @@
 #include "sql/rows/row_codec.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <limits>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
 #include "sql/rows/key_datum.h"
+#include "sql/types/blanks.h"
 #include "sql/types/internal_error.h"
 #include "storage/key_encoding.h"
 
@@ -24,6 +26,16 @@ using storage::KeyRange;
 constexpr size_t kNone = std::numeric_limits<size_t>::max();
 // What an integer that is not null takes in a key.
 constexpr size_t kIntegerKeyBytes = 1 + sizeof(int64_t);
+
+bool IsIntegerInKey(const Type& type) { return RepresentationOf(type) == Datum::Kind::kInteger; }
+
+// A low estimate of what a column takes in a value, so that few buffers grow and none is too large.
+size_t StoredBytesOf(const Type& type, const Datum& value) {
+  constexpr size_t kSmallValueBytes = 3;
+  if (value.kind() != Datum::Kind::kText) return value.is_null() ? 0 : kSmallValueBytes;
+  return kSmallValueBytes +
+         (type.id == TypeId::kBpchar ? WithoutBlanks(value.text()).size() : value.text().size());
+}
 
 }  // namespace
 
@@ -38,7 +50,8 @@ IndexCodec::IndexCodec(const Catalog& catalog, const Table& table, const Index& 
     // An extent does not give the value back, nor tell rows apart as a primary key must.
     if (!column.by_extent) place.in_key = static_cast<uint16_t>(key_.size());
     place.held = true;
-    key_.push_back({column.column, column.order, column.by_extent});
+    const Type& type = table_.columns[column.column].type;
+    key_.push_back({column.column, column.order, column.by_extent, IsIntegerInKey(type)});
   };
   std::for_each(index.columns.begin(), index.columns.end(), add);
   unique_columns_ = key_.size();
@@ -85,10 +98,13 @@ Key IndexCodec::MakeKey(size_t count, Values values) const {
     }
     if (i == count) break;
     const Type& type = table_.columns[key_[i].column].type;
+    const Datum& value = values(i);
     if (key_[i].by_extent) {
-      AppendExtentToKey(type, values(i), &key);
+      AppendExtentToKey(type, value, &key);
+    } else if (key_[i].is_integer && !value.is_null()) {
+      key.AppendInt64(value.integer(), OrderingOf(key_[i].order));
     } else {
-      AppendToKey(type, key_[i].order, values(i), &key);
+      AppendToKey(type, key_[i].order, value, &key);
     }
   }
   return key.Take();
@@ -104,6 +120,16 @@ size_t IndexCodec::ColumnsInKey(size_t given, Values values) const {
 
 Key IndexCodec::KeyOf(const Row& row) const {
   const auto value = [this, &row](size_t i) -> const Datum& { return row[key_[i].column]; };
+  return MakeKey(ColumnsInKey(key_.size(), value), value);
+}
+
+Key IndexCodec::KeyOf(absl::Span<const size_t> columns, const Row& values) const {
+  const Datum null;
+  const auto value = [&](size_t i) -> const Datum& {
+    const auto position =
+        static_cast<size_t>(std::ranges::find(columns, key_[i].column) - columns.begin());
+    return position < values.size() ? values[position] : null;
+  };
   return MakeKey(ColumnsInKey(key_.size(), value), value);
 }
 
@@ -157,6 +183,15 @@ std::vector<KeyRange> IndexCodec::Overlapping(absl::Span<const Datum> prefix,
 
 // --- Rows ---
 
+bool IndexCodec::IsInValue(size_t column, const Datum& value, size_t columns_in_key) const {
+  const Column& defined = table_.columns[column];
+  const Place& place = places_[column];
+  if (!place.held || (rows_ == nullptr && defined.is_index_expression())) return false;
+  if (value.is_null() && defined.missing.is_null()) return false;
+  if (place.in_key >= columns_in_key) return true;
+  return !key_[place.in_key].is_integer && !KeyHasAll(defined.type, value);
+}
+
 StoredRow IndexCodec::Encode(const Row& row) const {
   if (row.size() < table_.columns.size()) {
     BrokenInvariant("a row has fewer values than its table has columns");
@@ -164,15 +199,38 @@ StoredRow IndexCodec::Encode(const Row& row) const {
   }
   const auto value = [this, &row](size_t i) -> const Datum& { return row[key_[i].column]; };
   const size_t columns_in_key = ColumnsInKey(key_.size(), value);
-  ColumnWriter writer;
-  for (size_t i = 0; i < table_.columns.size(); ++i) {
-    const Column& column = table_.columns[i];
-    if (!places_[i].held || (rows_ == nullptr && column.is_index_expression())) continue;
-    const bool in_key = places_[i].in_key < columns_in_key && KeyHasAll(column.type, row[i]);
-    const bool is_missing = row[i].is_null() && column.missing.is_null();
-    if (!in_key && !is_missing) writer.Append(column.id, column.type, row[i]);
+  absl::InlinedVector<size_t, 32> in_value;
+  size_t bytes = 1;
+  for (size_t i = 0; i < places_.size(); ++i) {
+    if (!IsInValue(i, row[i], columns_in_key)) continue;
+    in_value.push_back(i);
+    bytes += StoredBytesOf(table_.columns[i].type, row[i]);
   }
+  ColumnWriter writer(bytes);
+  for (const size_t i : in_value)
+    writer.Append(table_.columns[i].id, table_.columns[i].type, row[i]);
   return {MakeKey(columns_in_key, value), writer.Take()};
+}
+
+absl::StatusOr<StoredRow> IndexCodec::Rewrite(const Row& row, absl::Span<const size_t> copied,
+                                              absl::string_view stored) const {
+  constexpr size_t kGrowthBytes = 4;
+  ColumnWriter writer(stored.size() + kGrowthBytes);
+  ColumnReader reader(stored);
+  std::optional<ColumnId> id = reader.Next();
+  for (size_t i = 0; i < places_.size(); ++i) {
+    const Column& column = table_.columns[i];
+    if (copied.empty() || copied.front() != i) {
+      if (IsInValue(i, row[i], key_.size())) writer.Append(column.id, column.type, row[i]);
+      continue;
+    }
+    copied.remove_prefix(1);
+    // This also skips the columns that have been dropped.
+    while (id && *id < column.id) id = reader.Next();
+    if (id == column.id) RETURN_IF_ERROR(writer.Copy(column.type, &reader));
+  }
+  RETURN_IF_ERROR(reader.status());
+  return StoredRow{KeyOf(row), writer.Take()};
 }
 
 bool IndexCodec::Covers(absl::Span<const size_t> wanted) const {
@@ -240,15 +298,30 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
 }
 
 absl::Status IndexCodec::DecodeValue(absl::string_view value, absl::Span<const size_t> slots,
-                                     Row* row) const {
+                                     Row* row, std::string* buffer) const {
   ColumnReader reader(value);
+  // A string that takes the buffer should waste less than it uses. A short one needs no buffer.
+  const size_t long_bytes =
+      buffer != nullptr ? std::max(buffer->capacity() / 2, std::string().capacity()) : SIZE_MAX;
+  absl::string_view long_text;
+  size_t long_column = 0;
   size_t i = 0;  // Columns ascend by id in the value, as they do in the table.
   while (const std::optional<ColumnId> id = reader.Next()) {
     while (i < slots.size() && table_.columns[i].id < *id) ++i;
     if (i == slots.size()) break;
     if (table_.columns[i].id != *id || slots[i] == kNone) continue;
-    ASSIGN_OR_RETURN((*row)[slots[i]], reader.Take(table_.columns[i].type));
+    const Type& type = table_.columns[i].type;
+    if (const absl::string_view text = reader.TakeLongText(type, long_bytes); !text.empty()) {
+      long_text = text;
+      long_column = i;
+    } else {
+      RETURN_IF_ERROR(reader.Take(type, &(*row)[slots[i]]));
+    }
     if (i + 1 == slots.size() && slots.size() < table_.columns.size()) break;
+  }
+  if (buffer != nullptr && !long_text.empty()) {
+    (*row)[slots[long_column]] =
+        AdoptText(table_.columns[long_column].type, long_text, std::move(*buffer));
   }
   return reader.status();
 }
@@ -277,11 +350,15 @@ RowDecoder::RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wante
     return slots_[key.column] != kNone;
   });
   // Integers have a fixed size, and the keys of interleaved rows are longer than their parent's.
-  const auto is_integer = [&columns](const IndexCodec::KeyColumn& key) {
-    return RepresentationOf(columns[key.column].type) == Datum::Kind::kInteger;
-  };
-  if (!needs_keys_ && codec_.marks_.empty() && std::ranges::all_of(codec_.key_, is_integer))
+  if (!needs_keys_ && codec_.marks_.empty() &&
+      std::ranges::all_of(codec_.key_, &IndexCodec::KeyColumn::is_integer))
     plain_key_bytes_ = codec_.prefix_.size() + (kIntegerKeyBytes * codec_.unique_columns_);
+}
+
+void RowDecoder::Omit(absl::Span<const size_t> columns) {
+  for (const size_t column : columns) slots_[column] = kNone;
+  std::erase_if(with_defaults_, [this](size_t column) { return slots_[column] == kNone; });
+  while (columns_used_ > 0 && slots_[columns_used_ - 1] == kNone) --columns_used_;
 }
 
 void RowDecoder::Reset(Row* row) const {
@@ -291,22 +368,22 @@ void RowDecoder::Reset(Row* row) const {
     (*row)[slots_[column]] = codec_.table_.columns[column].missing;
 }
 
-absl::StatusOr<bool> RowDecoder::Decode(absl::string_view key, absl::string_view value,
-                                        Row* row) const {
+absl::StatusOr<bool> RowDecoder::Decode(absl::string_view key, absl::string_view value, Row* row,
+                                        std::string* buffer) const {
   Reset(row);
   if (key.size() != plain_key_bytes_) {
     ASSIGN_OR_RETURN(const bool own, codec_.DecodeKey(key, slots_, row));
     if (!own) return false;
   }
   if (columns_used_ > 0) {
-    RETURN_IF_ERROR(codec_.DecodeValue(value, {slots_.data(), columns_used_}, row));
+    RETURN_IF_ERROR(codec_.DecodeValue(value, {slots_.data(), columns_used_}, row, buffer));
   }
   return true;
 }
 
-absl::Status RowDecoder::DecodeValue(absl::string_view value, Row* row) const {
+absl::Status RowDecoder::DecodeValue(absl::string_view value, Row* row, std::string* buffer) const {
   Reset(row);
-  return codec_.DecodeValue(value, {slots_.data(), columns_used_}, row);
+  return codec_.DecodeValue(value, {slots_.data(), columns_used_}, row, buffer);
 }
 
 }  // namespace sql

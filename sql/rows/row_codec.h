@@ -54,7 +54,13 @@ class IndexCodec {
   // Returns the key and value for `row`. Extra values after the table's columns (UPDATE ... FROM)
   // are ignored.
   StoredRow Encode(const Row& row) const;
+  // For the primary index: like Encode(), but the columns in `copied`, which ascend, keep the bytes
+  // that they have in the value `stored`. They must not be in the key.
+  absl::StatusOr<StoredRow> Rewrite(const Row& row, absl::Span<const size_t> copied,
+                                    absl::string_view stored) const;
   storage::Key KeyOf(const Row& row) const;
+  // Like KeyOf() for a row that has `values` in these `columns`, and is otherwise null.
+  storage::Key KeyOf(absl::Span<const size_t> columns, const Row& values) const;
   // For a primary or unique index. `values` are those of Index::columns, and none may be null.
   storage::Key UniqueKeyOf(absl::Span<const Datum> values) const;
 
@@ -97,6 +103,7 @@ class IndexCodec {
     size_t column = 0;
     SortOrder order;
     bool by_extent = false;
+    bool is_integer = false;  // It is held as one, and not in an array.
   };
   // Where the index keeps a column of the table.
   struct Place {
@@ -121,7 +128,11 @@ class IndexCodec {
   // table.
   absl::StatusOr<bool> DecodeKey(absl::string_view key, absl::Span<const size_t> slots,
                                  Row* row) const;
-  absl::Status DecodeValue(absl::string_view value, absl::Span<const size_t> slots, Row* row) const;
+  // If `buffer` is set, it holds `value`, and the row may take its memory.
+  absl::Status DecodeValue(absl::string_view value, absl::Span<const size_t> slots, Row* row,
+                           std::string* buffer = nullptr) const;
+  // Whether the value of an entry has this column, if its key has `columns_in_key` columns.
+  bool IsInValue(size_t column, const Datum& value, size_t columns_in_key) const;
 
   const Table& table_;
   const Index& index_;
@@ -142,12 +153,17 @@ class RowDecoder {
   // `codec` must outlive the decoder. `wanted` is as for IndexCodec::Decode().
   RowDecoder(const IndexCodec* codec, const std::vector<size_t>& wanted);
 
-  // Overwrites `row`. Returns false if the key belongs to another table.
-  absl::StatusOr<bool> Decode(absl::string_view key, absl::string_view value, Row* row) const;
+  // Leaves these columns of the table null from now on. They must not be in the key.
+  void Omit(absl::Span<const size_t> columns);
+
+  // Overwrites `row`. Returns false if the key belongs to another table. If `buffer` is set, it holds
+  // `value`, and a string that fills most of it may take its memory.
+  absl::StatusOr<bool> Decode(absl::string_view key, absl::string_view value, Row* row,
+                              std::string* buffer = nullptr) const;
   // Whether the keys hold a wanted column. If not, DecodeValue() does the work of Decode() for an
   // entry that is known to belong to the index.
   bool needs_keys() const { return needs_keys_; }
-  absl::Status DecodeValue(absl::string_view value, Row* row) const;
+  absl::Status DecodeValue(absl::string_view value, Row* row, std::string* buffer = nullptr) const;
 
  private:
   // Gives the row the values of the columns that an entry does not mention.

@@ -76,7 +76,28 @@ IndexReader::IndexReader(const ScanPlan* plan, ExecutionContext* context, const 
     return;
   }
   rows_codec_.emplace(*context->catalog, *plan->table, plan->table->primary());
+  rows_decoder_.emplace(&*rows_codec_, plan->columns);
   filters_entries_ = CanFilterEntries(plan_, codec_);
+}
+
+void IndexReader::Omit(const std::vector<size_t>& columns, bool appends_stored) {
+  if (covers_ && plan_.index != &plan_.table->primary()) return;
+  (rows_decoder_ ? *rows_decoder_ : decoder_).Omit(columns);
+  appends_stored_ = appends_stored;
+}
+
+absl::StatusOr<bool> IndexReader::DecodeRow(const RowDecoder& decoder, const txn::Key* key,
+                                            std::string* value, Row* row) const {
+  if (appends_stored_) row->reserve(plan_.columns.size() + 1);
+  std::string* const buffer = appends_stored_ ? nullptr : value;
+  if (key == nullptr) {
+    RETURN_IF_ERROR(decoder.DecodeValue(*value, row, buffer));
+  } else {
+    ASSIGN_OR_RETURN(const bool own, decoder.Decode(*key, *value, row, buffer));
+    if (!own) return false;
+  }
+  if (appends_stored_) row->emplace_back(std::move(*value));
+  return true;
 }
 
 void IndexReader::Rewind() {
@@ -100,7 +121,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   std::vector<txn::Key> kept;
   if (!omits_keys_ || decoder_.needs_keys()) kept = keys;
-  CO_ASSIGN_OR_RETURN(const txn::Values values,
+  CO_ASSIGN_OR_RETURN(txn::Values values,
                       co_await ReadAhead::Get(&context_, source, std::move(keys),
                                               ColumnsLockedBy(plan_, *plan_.index, context_)));
   entry_fetch_.Learn(values);
@@ -108,7 +129,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
   for (size_t i = 0; i < values.size(); ++i) {
     if (!values[i]) continue;
     CountFigure(context_, &StepFigures::read);
-    CO_RETURN_IF_ERROR(Add(kept.empty() ? nullptr : &kept[i], *values[i], &found, &row_keys));
+    CO_RETURN_IF_ERROR(Add(kept.empty() ? nullptr : &kept[i], &*values[i], &found, &row_keys));
   }
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
   co_return found;
@@ -136,7 +157,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
     if (!omits_keys_) found.keys.reserve(found.keys.size() + part.rows.size());
     found.rows.reserve(found.rows.size() + part.rows.size());
     for (txn::ScannedRow& row : part.rows) {
-      CO_RETURN_IF_ERROR(Add(&row.key, row.value, &found, &row_keys));
+      CO_RETURN_IF_ERROR(Add(&row.key, &row.value, &found, &row_keys));
     }
   }
   CountEntries(context_.rows, counted_, entries);
@@ -151,16 +172,13 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::More() {
   co_return found;
 }
 
-absl::Status IndexReader::Add(txn::Key* key, absl::string_view value, Found* found,
+absl::Status IndexReader::Add(txn::Key* key, std::string* value, Found* found,
                               std::vector<txn::Key>* row_keys) const {
   if (covers_ || filters_entries_) {
     Row row;
-    if (key == nullptr) {
-      RETURN_IF_ERROR(decoder_.DecodeValue(value, &row));
-    } else {
-      ASSIGN_OR_RETURN(const bool own, decoder_.Decode(*key, value, &row));
-      if (!own) return absl::OkStatus();
-    }
+    ASSIGN_OR_RETURN(const bool own, covers_ ? DecodeRow(decoder_, key, value, &row)
+                                             : decoder_.Decode(*key, *value, &row));
+    if (!own) return absl::OkStatus();
     if (filters_entries_) {
       ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &row)));
       if (!holds) CountFigure(context_, &StepFigures::removed);
@@ -171,7 +189,7 @@ absl::Status IndexReader::Add(txn::Key* key, absl::string_view value, Found* fou
     return absl::OkStatus();
   }
   if (!covers_) {
-    ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(*key, value));
+    ASSIGN_OR_RETURN(txn::Key row_key, codec_.RowKey(*key, *value));
     row_keys->push_back(std::move(row_key));
   }
   if (!omits_keys_) found->keys.push_back(std::move(*key));
@@ -186,31 +204,32 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     const size_t end = std::min(row_keys.size(), begin + row_fetch_.keys());
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
-    CO_ASSIGN_OR_RETURN(const txn::Values values,
+    CO_ASSIGN_OR_RETURN(txn::Values values,
                         co_await ReadAhead::Get(&context_, source, std::move(keys),
                                                 ColumnsLockedBy(plan_, *source.index, context_)));
     fetched += row_fetch_.Learn(values);
     CountUse(context_.rows, *plan_.table, plan_.index, Use::kRowsFetched, CountFound(values));
     for (size_t i = begin; i < end; ++i) {
-      const std::optional<std::string>& value = values[i - begin];
-      std::optional<Row> row;
+      std::optional<std::string>& value = values[i - begin];
+      Row row;
+      bool exists = false;
       if (value) {
         CountFigure(context_, &StepFigures::read);
-        CO_ASSIGN_OR_RETURN(row, rows_codec_->Decode(row_keys[i], *value, plan_.columns));
+        CO_ASSIGN_OR_RETURN(exists, DecodeRow(*rows_decoder_, &row_keys[i], &*value, &row));
       }
       // Without locks, the row may have changed since its entry was read.
-      if (plan_.lock == RowLock::kNone && !row) continue;
-      if (!row) {
+      if (plan_.lock == RowLock::kNone && !exists) continue;
+      if (!exists) {
         co_return SqlError(sqlstate::kDataCorrupted,
                            absl::StrCat("index \"", plan_.index->name, "\" of table \"",
                                         plan_.table->name, "\" has an entry without a row"));
       }
       if (plan_.filter != nullptr && !filters_entries_) {
-        CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &*row)));
+        CO_ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.filter, On(&context_, &row)));
         if (!holds) CountFigure(context_, &StepFigures::removed);
         if (!holds) continue;
       }
-      found->rows.push_back(*std::move(row));
+      found->rows.push_back(std::move(row));
       if (kept != i) found->keys[kept] = std::move(found->keys[i]);
       ++kept;
     }

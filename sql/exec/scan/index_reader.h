@@ -7,11 +7,11 @@
 
 #include <cstddef>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/fetch_size.h"
@@ -45,6 +45,8 @@ class IndexReader {
   };
   // Says that the caller does not use Found::keys, which may then stay empty.
   void OmitKeys() { omits_keys_ = covers_; }
+  // See Cursor::Omit(). It applies to the rows that come from the primary index.
+  void Omit(const std::vector<size_t>& columns, bool appends_stored);
   // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
 
@@ -64,8 +66,12 @@ class IndexReader {
  private:
   // Adds the entry's row to `found`. If the index is not covering, also adds the row's primary key
   // to `row_keys`. `key` is null if the entry is known to be one of the index, and none needs it.
-  absl::Status Add(txn::Key* key, absl::string_view value, Found* found,
+  // It may move from `key` and `value`.
+  absl::Status Add(txn::Key* key, std::string* value, Found* found,
                    std::vector<txn::Key>* row_keys) const;
+  // Returns false if `key`, which may be null as above, is not one of the decoder's index.
+  absl::StatusOr<bool> DecodeRow(const RowDecoder& decoder, const txn::Key* key, std::string* value,
+                                 Row* row) const;
   // Fetches rows by primary key to replace the partial rows in `found`.
   runtime::Task<absl::Status> Follow(std::vector<txn::Key> row_keys, Found* found);
 
@@ -75,10 +81,13 @@ class IndexReader {
   const IndexCodec codec_;
   const KeySpans spans_;
   const bool covers_;
-  const RowDecoder decoder_;
+  RowDecoder decoder_;
   bool omits_keys_ = false;
-  std::optional<IndexCodec> rows_codec_;  // Set only if the index is not covering.
-  bool filters_entries_ = false;          // The index has all columns that the filter uses.
+  bool appends_stored_ = false;
+  // These two are set only if the index is not covering.
+  std::optional<IndexCodec> rows_codec_;
+  std::optional<RowDecoder> rows_decoder_;
+  bool filters_entries_ = false;  // The index has all columns that the filter uses.
   FetchSize entry_fetch_;
   FetchSize row_fetch_;
   std::vector<txn::Key> unread_keys_;  // The keys that Get() has left for More().

@@ -63,6 +63,9 @@ class ScanCursor final : public Cursor {
   void ExpectTop(const TopRows& top) override {
     if (plan_.limit == nullptr) hints_.top = top;
   }
+  void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
+    reader_.Omit(columns, appends_stored);
+  }
   bool Rewind() override;
 
  private:

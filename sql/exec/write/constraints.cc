@@ -1,6 +1,7 @@
 #include "sql/exec/write/constraints.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -34,6 +35,14 @@ RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* 
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].not_null) not_null_.push_back(i);
   }
+}
+
+void RowConstraints::IgnoreColumns(const std::vector<size_t>& columns) {
+  ignored_ = columns;
+  const auto is_ignored = [this](size_t column) {
+    return std::ranges::binary_search(ignored_, column);
+  };
+  not_null_.erase(std::remove_if(not_null_.begin(), not_null_.end(), is_ignored), not_null_.end());
 }
 
 absl::Status RowConstraints::GenerateAtOnce(Row* row) const {
@@ -117,10 +126,16 @@ absl::Status RowConstraints::Judge(size_t check, const absl::StatusOr<Datum>& re
 
 std::string RowConstraints::FailingRow(const Row& row) const {
   constexpr size_t kShownBytesMax = 64;
+  Row whole = row;
+  if (Row stored;
+      !ignored_.empty() && row.size() > table_.columns.size() &&
+      RowDecoder(&rules_.codecs.front(), ignored_).DecodeValue(row.back().text(), &stored).ok()) {
+    for (size_t i = 0; i < ignored_.size(); ++i) whole[ignored_[i]] = std::move(stored[i]);
+  }
   std::vector<std::string> values;
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].hidden) continue;
-    std::string value = TextOf(table_.columns[i], row[i], context_.session->format());
+    std::string value = TextOf(table_.columns[i], whole[i], context_.session->format());
     if (value.size() > kShownBytesMax) {
       // Truncate at a UTF-8 character boundary.
       size_t end = kShownBytesMax;

@@ -24,6 +24,9 @@ class RowConstraints {
   // Both arguments must outlive this object.
   RowConstraints(const TableRules* rules, const ExecutionContext* context);
 
+  // Says that rows may lack these columns, as for TableWriter::CopyColumns().
+  void IgnoreColumns(const std::vector<size_t>& columns);
+
   // Computes the generated columns of a new row.
   runtime::Task<absl::Status> Generate(Row* row) const;
   // Fails with 23502 (NOT NULL) or 23514 (CHECK, or the bound of a partition).
@@ -47,6 +50,7 @@ class RowConstraints {
   const ExecutionContext& context_;
   const bool waits_;
   absl::InlinedVector<size_t, 16> not_null_;
+  std::vector<size_t> ignored_;
 };
 
 // Returns the error 23505 for duplicate values of the columns of `index`.

@@ -13,6 +13,7 @@
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/row_changer.h"
+#include "sql/exec/write/untouched_columns.h"
 
 namespace sql {
 
@@ -30,8 +31,11 @@ class ChangeCursor : public Cursor {
         context_(*context),
         changer_(plan->rules, assigned, context),
         event_(event),
+        untouched_(UntouchedColumns(*plan, changer_.writer())),
         found_(context->memory),
-        returned_(context->memory) {}
+        returned_(context->memory) {
+    if (event == Trigger::kUpdate) changer_.CopyColumns(untouched_);
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     TableTriggers* const triggers = changer_.triggers();
@@ -98,6 +102,8 @@ class ChangeCursor : public Cursor {
  private:
   void OpenInput() {
     input_ = OpenPlan(*plan_.input, &context_);
+    if (!untouched_.empty())
+      input_->Omit(untouched_, /*appends_stored=*/event_ == Trigger::kUpdate);
     if (context_.row_by_row) input_ = OneByOne(std::move(input_));
   }
   void EndInput() {
@@ -115,6 +121,7 @@ class ChangeCursor : public Cursor {
   }
 
   const Trigger::Event event_;
+  const std::vector<size_t> untouched_;
   bool begun_ = false;
   CursorPtr input_;  // Each run opens it anew, unless it could be rewound.
   bool input_ended_ = false;

@@ -61,6 +61,11 @@ class RowChanger {
   TableTriggers* triggers() const { return triggers_.get(); }
   TableWriter& writer() { return writer_; }
   const RowConstraints& constraints() const { return constraints_; }
+  // For an update whose rows may lack these columns (untouched_columns.h).
+  void CopyColumns(const std::vector<size_t>& columns) {
+    constraints_.IgnoreColumns(columns);
+    writer_.CopyColumns(columns);
+  }
   // Makes the transition tables show a move between partitions as a delete and an insert, and not
   // as an update. PostgreSQL does so for MERGE.
   void SplitMoves() { splits_moves_ = true; }
@@ -116,7 +121,7 @@ class RowChanger {
   ExecutionContext& context_;
   const std::unique_ptr<TableTriggers> triggers_;
   const std::unique_ptr<PartitionChanger> partitions_;
-  const RowConstraints constraints_;
+  RowConstraints constraints_;
   TableWriter writer_;
   const PolicyChecks* policies_ = nullptr;
   bool splits_moves_ = false;

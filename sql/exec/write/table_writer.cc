@@ -90,6 +90,12 @@ bool TableWriter::IsTouched(const Part& part, const std::vector<size_t>& assigne
   });
 }
 
+bool TableWriter::Needs(size_t column) const {
+  return std::ranges::any_of(parts_, [&](const Part& part) {
+    return (part.primary || part.touched) && IsTouched(part, {column});
+  });
+}
+
 // Whether uniqueness applies to `row`. By default, keys that contain a null never conflict.
 bool TableWriter::IsUniqueIn(const Part& part, const Row& row) {
   if (part.primary || (part.index->unique && part.index->nulls_not_distinct)) return true;
@@ -123,12 +129,18 @@ bool TableWriter::MovesRow(const Change& change) const {
          (change.after != nullptr && KeyOf(*change.before) != KeyOf(*change.after));
 }
 
+absl::StatusOr<StoredRow> TableWriter::Encode(const Part& part, const Row& row) const {
+  if (!part.primary || copied_.empty() || row.size() <= table_.columns.size())
+    return part.codec.Encode(row);
+  return part.codec.Rewrite(row, copied_, row.back().text());
+}
+
 absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
                                    std::vector<Entry>* entries) const {
   Entry entry = {.part = &part, .change = &change};
   if (change.before != nullptr && change.after != nullptr && !part.touched) {
     if (!part.primary) return absl::OkStatus();
-    entry.added = part.codec.Encode(*change.after);
+    ASSIGN_OR_RETURN(entry.added, Encode(part, *change.after));
     entry.columns = changing_;
     entries->push_back(std::move(entry));
     return absl::OkStatus();
@@ -143,7 +155,7 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
     return absl::OkStatus();
   }
   if (after != nullptr) {
-    entry.added = part.codec.Encode(*after);
+    ASSIGN_OR_RETURN(entry.added, Encode(part, *after));
     entry.is_checked = IsUniqueIn(part, *after);
   }
   if (before != nullptr) entry.removed = part.codec.KeyOf(*before);

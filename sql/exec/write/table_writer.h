@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -46,6 +47,12 @@ class TableWriter {
   };
   // Whether an update must pass the old row as Change::before. Otherwise it may pass the new row.
   bool needs_old_rows() const { return needs_old_rows_; }
+
+  // Whether it needs the value of a column that an update does not change, or that a delete removes.
+  bool Needs(size_t column) const;
+  // Says that a new row which has one value more than the table lacks these columns, and that this
+  // value has their bytes (untouched_columns.h).
+  void CopyColumns(std::vector<size_t> columns) { copied_ = std::move(columns); }
 
   // Applies the changes as one set, so a row may take a key that another row gives up. A unique
   // violation (23505) writes nothing. The rows must outlive the call.
@@ -130,6 +137,7 @@ class TableWriter {
   std::vector<txn::Key> KeepToPass(Pass pass, std::vector<Entry>* entries);
   // Whether the change is an update, or a part of one, that gives a row another key.
   bool MovesRow(const Change& change) const;
+  absl::StatusOr<StoredRow> Encode(const Part& part, const Row& row) const;
   absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
   // `rows` are the rows of `change` with the index's expressions, or null where it has no entries.
   void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
@@ -156,6 +164,7 @@ class TableWriter {
   ExecutionContext& context_;
   std::vector<Part> parts_;
   txn::ColumnMask changing_ = txn::kAllColumns;  // The assigned and the generated columns.
+  std::vector<size_t> copied_;
   bool needs_old_rows_ = false;
   bool moves_unique_keys_ = false;
   bool reads_ahead_ = false;
