@@ -54,6 +54,13 @@ absl::StatusOr<KeyTable::Added> KeyTable::Add(Row* key) {
   return Added{.number = number, .is_new = true};
 }
 
+void KeyTable::Expect(size_t keys) {
+  if (!keys_.empty()) return;
+  keys_.reserve(keys);
+  first_.reserve(keys);
+  next_.reserve(keys);
+}
+
 void KeyTable::Clear() {
   keys_.clear();
   first_.clear();

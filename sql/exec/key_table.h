@@ -36,6 +36,8 @@ class KeyTable {
     size_t number = 0;
     bool is_new = false;
   };
+  // Makes room for the first keys, if the table is empty.
+  void Expect(size_t keys);
   // Moves the key into the table if it is new.
   absl::StatusOr<Added> Add(Row* key);
   std::optional<size_t> Find(const Row& key) const { return Find(HashOf(key), key); }

@@ -69,6 +69,7 @@ Task<absl::Status> SortCursor::ReadAll() {
 }
 
 absl::Status SortCursor::Add(Batch batch) {
+  sorter_.Expect(batch.size());
   for (Row& row : batch) {
     RETURN_IF_ERROR(order_.AddKeys(&row));
     RETURN_IF_ERROR(sorter_.Add(std::move(row)));

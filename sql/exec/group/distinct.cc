@@ -63,6 +63,7 @@ class DistinctCursor final : public Cursor {
   absl::Status KeepFirsts(Batch* batch) {
     Row key;
     size_t kept = 0;
+    rows_.Expect(batch->size());
     for (Row& row : *batch) {
       RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &row, &key));
       ASSIGN_OR_RETURN(const bool first, rows_.Add(&key, row));

@@ -25,6 +25,8 @@ class DistinctRows {
   DistinctRows(std::vector<Type> key_types, const ExecutionContext* context, int level = 0)
       : context_(*context), level_(level), seen_(std::move(key_types), context) {}
 
+  // See KeyTable::Expect().
+  void Expect(size_t rows) { seen_.Expect(rows); }
   // Returns true if `row` is the first with its key, and false if it is a duplicate or was
   // deferred. May move from `key`.
   absl::StatusOr<bool> Add(Row* key, const Row& row);

@@ -158,7 +158,15 @@ absl::StatusOr<Row> RowSorter::Take() {
 }
 
 absl::StatusOr<std::vector<Row>> RowSorter::TakeBatch(size_t width) {
-  ASSIGN_OR_RETURN(std::vector<Row> batch, CollectBatch(remaining_, [this] { return Take(); }));
+  std::vector<Row> batch;
+  if (merge_ == nullptr && remaining_ == rows_.size() && remaining_ < kBatchRows &&
+      !BatchMeter().IsFull(rows_)) {
+    batch.swap(rows_);
+    remaining_ = 0;
+    memory_.GiveAll();
+  } else {
+    ASSIGN_OR_RETURN(batch, CollectBatch(remaining_, [this] { return Take(); }));
+  }
   for (Row& row : batch) row.resize(width);
   return batch;
 }

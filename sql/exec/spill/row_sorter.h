@@ -25,6 +25,10 @@ class RowSorter {
 
   // Keeps only the first `rows` rows of the result, which must be at least 1. Call it before Add().
   void set_limit(size_t rows) { limit_ = rows; }
+  // Makes room for the first rows.
+  void Expect(size_t rows) {
+    if (rows_.empty() && rows <= limit_) rows_.reserve(rows);
+  }
   absl::Status Add(Row row);
 
   // A caller whose rows form sorted runs already uses these instead of Add().

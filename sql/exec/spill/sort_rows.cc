@@ -71,21 +71,34 @@ uint64_t Abbreviate(const SortColumn& column, const Datum& value, size_t shared_
 // A stable merge sort. Unlike std::stable_sort(), it can be interrupted. `spare` is scratch space.
 absl::Status MergeSort(absl::Span<const SortColumn> columns, absl::Span<SortEntry> entries,
                        SortEntry* spare) {
-  if (entries.size() < 2) return absl::OkStatus();
+  constexpr size_t kInsertedMax = 7;  // So few entries are sorted by insertion.
   const auto less = [columns](const SortEntry& a, const SortEntry& b) {
     if (a.abbreviation != b.abbreviation) return a.abbreviation < b.abbreviation;
     return CompareRows(columns, *a.row, *b.row) < 0;
   };
+  if (entries.size() <= kInsertedMax) {
+    for (size_t i = 1; i < entries.size(); ++i) {
+      const SortEntry entry = entries[i];
+      size_t place = i;
+      for (; place > 0 && less(entry, entries[place - 1]); --place)
+        entries[place] = entries[place - 1];
+      entries[place] = entry;
+    }
+    return absl::OkStatus();
+  }
   const size_t half = entries.size() / 2;
   RETURN_IF_ERROR(MergeSort(columns, entries.first(half), spare));
   RETURN_IF_ERROR(MergeSort(columns, entries.subspan(half), spare));
-  if (entries.size() >= 8) RETURN_IF_ERROR(runtime::CheckInterrupt());
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (!less(entries[half], entries[half - 1])) return absl::OkStatus();
   std::copy_n(entries.begin(), half, spare);
   for (size_t left = 0, right = half, out = 0; left < half; ++out) {
     if (out % 256 == 255) RETURN_IF_ERROR(runtime::CheckInterrupt());
     const bool from_right = right < entries.size() && less(entries[right], spare[left]);
-    entries[out] = from_right ? entries[right++] : spare[left++];
+    // The processor cannot foresee the result, so the code does not branch on it.
+    entries[out] = *(from_right ? entries.data() + right : spare + left);
+    right += static_cast<size_t>(from_right);
+    left += static_cast<size_t>(!from_right);
   }
   return absl::OkStatus();
 }

@@ -96,7 +96,7 @@ absl::StatusOr<const Catalog*> UsePresentPartitions(const ExecutionContext& cont
 
 absl::Status ConstraintQueue::AddToSet(const Subject& subject, Row key) {
   const bool is_action = subject.kind <= Kind::kUpdateAction;
-  std::vector<Work>& list = is_action ? actions_ : checks_;
+  WorkList& list = is_action ? actions_ : checks_;
   const size_t source = is_action ? source_ : 0;
   for (auto work = list.rbegin(); work != list.rend() && work->source == source; ++work) {
     // The partitions of a referenced table share one action, so that keys may shift between them.
@@ -154,6 +154,8 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
                                    const Row* moved_to) {
   keeps_order_ |= (rules.ordered_events & EventOf(before, after)) != 0;
   const Table& table = *rules.table;
+  // The update has changed no key (TableWriter::needs_old_rows()).
+  if (before == after) return NoteMove(table, before, after);
   const bool ignores_keys = context_.session->ignores_foreign_keys();
   for (const BoundReference& reference : rules.children) {
     const bool follows = moved_to != nullptr && reference.definition->referenced_table != table.id;
@@ -185,8 +187,9 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
   return absl::OkStatus();
 }
 
-std::vector<txn::Lock> ConstraintQueue::TakeParentLocks() {
+std::vector<txn::Lock> ConstraintQueue::TakeParentLocks(size_t room) {
   std::vector<txn::Lock> locks;
+  locks.reserve(parents_.size() + room);
   for (auto& [reference, key] : std::exchange(parents_, {})) {
     if (std::optional<txn::Key> entry = ParentEntries(context_.catalog, reference).Of(key))
       locks.push_back({txn::PointRange(*std::move(entry)), txn::LockMode::kExistence});
@@ -390,6 +393,7 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
       CO_RETURN_IF_ERROR(Violated(subject, std::move(keys)));
     }
   }
+  if (orphans.empty()) co_return absl::OkStatus();
   const KeySink violated = [&](Batch keys) { return Violated(subject, std::move(keys)); };
   co_return co_await FindChildren(context, subject.reference, &orphans, violated);
 }

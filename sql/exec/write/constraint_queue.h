@@ -30,6 +30,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/status/status.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/write/foreign_key_check.h"
@@ -60,8 +61,8 @@ class ConstraintQueue {
   ChangeSet& ChangesOf(const TableRules& rules, Trigger::Event event);
   absl::Status AddTrigger(ChangeSet* changes, const Trigger* trigger, Row values);
   bool keeps_order() const { return keeps_order_; }
-  // Returns the existence locks for the parents of the last few rows that were noted, once.
-  std::vector<txn::Lock> TakeParentLocks();
+  // Returns the existence locks for the parents of the last few rows that were noted, once. The list has `room` for more.
+  std::vector<txn::Lock> TakeParentLocks(size_t room);
   // Remembers a row that a part of the statement has updated or deleted (RowChanger).
   absl::Status NoteOwnChange(txn::Key key) {
     const size_t bytes = sizeof(txn::Key) + key.size();
@@ -107,6 +108,7 @@ class ConstraintQueue {
     std::vector<std::string> moved_from = {};
     std::vector<std::string> moved_to = {};
   };
+  using WorkList = runtime::RecycledVector<Work>;
 
   absl::Status Add(const Subject& subject, Row key) {
     return keeps_order_ ? AddToList(subject, std::move(key)) : AddToSet(subject, std::move(key));
@@ -128,14 +130,15 @@ class ConstraintQueue {
 
   ExecutionContext& context_;
   RowAccess* const statement_rows_;  // It has the read point.
-  std::vector<Work> early_checks_;
-  std::vector<Work> round_;
-  size_t running_ = 0;         // A position in `round_`.
-  std::vector<Work> actions_;  // The next round.
-  std::vector<Work> checks_;
+  WorkList early_checks_;
+  WorkList round_;
+  size_t running_ = 0;  // A position in `round_`.
+  WorkList actions_;    // The next round.
+  WorkList checks_;
   // Grows after an action that has changed keys, because the next one may change them again.
   size_t source_ = 0;
-  std::vector<std::pair<const BoundReference*, Row>> parents_;  // For TakeParentLocks().
+  runtime::RecycledVector<std::pair<const BoundReference*, Row>>
+      parents_;  // For TakeParentLocks().
   bool acted_ = false;
   bool keeps_order_ = false;
   RowStorePtr list_;  // Each row ends with a position in `subjects_`.

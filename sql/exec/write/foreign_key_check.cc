@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/interrupt.h"
+#include "runtime/recycled.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
@@ -83,6 +84,7 @@ absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, c
                                               const SessionFacts* session) {
   const Evaluation in{.row = &row, .session = session};
   Row key;
+  key.reserve(reference.child_key.size());
   for (const ExpressionPtr& part : reference.child_key) {
     ASSIGN_OR_RETURN(key.emplace_back(), Evaluate(*part, in));
   }
@@ -99,10 +101,10 @@ absl::StatusOr<std::optional<Row>> ChildKeyOf(const BoundReference& reference, c
 }
 
 std::optional<txn::Key> ParentEntries::Of(const Row& key) {
+  const PartitionTree* const tree = reference_.parent_partitions;
+  if (tree == nullptr) return reference_.parent_codec->KeyOf(reference_.parent_columns, key);
   Row parent(reference_.parent->columns.size());
   for (size_t i = 0; i < key.size(); ++i) parent[reference_.parent_columns[i]] = key[i];
-  const PartitionTree* const tree = reference_.parent_partitions;
-  if (tree == nullptr) return reference_.parent_codec->KeyOf(parent);
   // A unique key has the partition keys of all levels, and these are plain columns.
   const std::optional<size_t> leaf = tree->Find(parent).value_or(std::nullopt);
   const Index* const index = leaf ? tree->IndexOf(*reference_.parent_index, *leaf) : nullptr;
@@ -121,21 +123,24 @@ Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundR
   Batch missing;
   for (size_t next = 0; next < keys.size();) {
     std::vector<txn::Key> entries;
-    Batch asked;
-    for (Row& key : TakeBatch(&keys, &next)) {
+    runtime::RecycledVector<Row*> asked;
+    for (size_t bytes = 0;
+         next < keys.size() && asked.size() < kBatchRows && bytes < kBatchBytes;) {
+      Row& key = keys[next++];
       std::optional<txn::Key> entry = parents.Of(key);
       if (!entry) {
         missing.push_back(std::move(key));
-      } else if (seen.insert(*entry).second) {
+      } else if (keys.size() == 1 || seen.insert(*entry).second) {
+        bytes += entry->size();
         entries.push_back(*std::move(entry));
-        asked.push_back(std::move(key));
+        asked.push_back(&key);
       }
     }
     if (entries.empty()) continue;
     CO_ASSIGN_OR_RETURN(const std::vector<bool> exist,
                         co_await context.rows->LockExistence(std::move(entries)));
     for (size_t i = 0; i < asked.size(); ++i) {
-      if (!exist[i]) missing.push_back(std::move(asked[i]));
+      if (!exist[i]) missing.push_back(std::move(*asked[i]));
     }
   }
   co_return missing;

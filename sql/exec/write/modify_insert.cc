@@ -136,7 +136,7 @@ class InsertCursor final : public Cursor {
       co_return absl::OkStatus();
     }
     if (on_conflict_) co_return co_await on_conflict_->Write(rows);
-    std::vector<RowChanger::Change> changes;
+    RowChanger::Changes changes;
     changes.reserve(rows->size());
     for (const Row& row : *rows) changes.push_back({.after = &row});
     co_return co_await changer_.Write(std::move(changes));

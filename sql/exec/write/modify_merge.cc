@@ -117,7 +117,7 @@ class MergeCursor final : public Cursor {
   Task<absl::Status> Write() {
     const Batch before = std::exchange(before_, {});
     const Batch after = std::exchange(after_, {});
-    std::vector<RowChanger::Change> changes;
+    RowChanger::Changes changes;
     changes.reserve(before.size());
     for (size_t i = 0; i < before.size(); ++i) {
       changes.push_back({.before = before[i].empty() ? nullptr : &before[i],

@@ -216,7 +216,7 @@ class UpdateCursor final : public ChangeCursor<UpdatePlan> {
 
   Task<absl::Status> Write(const Batch* old, const Batch* rows, Pass pass) {
     if (!changer_.needs_old_rows()) old = rows;
-    std::vector<RowChanger::Change> changes;
+    RowChanger::Changes changes;
     changes.reserve(rows->size());
     for (size_t i = 0; i < rows->size(); ++i) changes.push_back({&(*old)[i], &(*rows)[i]});
     return changer_.Write(std::move(changes), pass);
@@ -242,7 +242,7 @@ class DeleteCursor final : public ChangeCursor<DeletePlan> {
         if (!kept) continue;
       }
       CO_RETURN_IF_ERROR(CheckUnchanged(rows));
-      std::vector<RowChanger::Change> changes;
+      RowChanger::Changes changes;
       changes.reserve(rows.size());
       for (const Row& row : rows) changes.push_back({.before = &row});
       CO_RETURN_IF_ERROR(co_await changer_.Write(std::move(changes)));

@@ -249,7 +249,7 @@ Task<absl::Status> OnConflict::Write(Batch* rows) {
     rows->push_back(*std::move(updated));
     replaced.push_back(&finding.existing);
   }
-  std::vector<RowChanger::Change> changes;
+  RowChanger::Changes changes;
   changes.reserve(rows->size());
   for (size_t i = 0; i < rows->size(); ++i) changes.push_back({replaced[i], &(*rows)[i]});
   CO_RETURN_IF_ERROR(co_await changer_.Write(std::move(changes)));

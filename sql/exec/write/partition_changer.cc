@@ -156,7 +156,7 @@ Task<absl::Status> PartitionChanger::Remove(const Row* before, const Row* after)
   CO_ASSIGN_OR_RETURN(const Row old, rows_.AsStored(*before));
   CO_RETURN_IF_ERROR(changer->CheckUnchanged(old, Trigger::kDelete));
   const Row moved = rows_.ValuesFor(leaf, *after);
-  std::vector<RowChanger::Change> removal = {{.before = &old, .moved_to = &moved}};
+  RowChanger::Changes removal = {{.before = &old, .moved_to = &moved}};
   has_removed_ = true;
   marker_.BeginWrite(/*removes=*/true, /*adds=*/false);
   co_return co_await changer->Write(std::move(removal), RowChanger::Pass::kRemovals);
@@ -204,8 +204,7 @@ Task<absl::Status> PartitionChanger::WriteRuns(Runs runs, RowChanger::Pass pass)
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> PartitionChanger::Write(std::vector<RowChanger::Change> changes,
-                                           RowChanger::Pass pass) {
+Task<absl::Status> PartitionChanger::Write(RowChanger::Changes changes, RowChanger::Pass pass) {
   if (std::exchange(has_removed_, false)) pass = RowChanger::Pass::kAdditions;
   const bool adds = pass != RowChanger::Pass::kRemovals;
   marker_.BeginWrite(pass != RowChanger::Pass::kAdditions, adds);

@@ -52,7 +52,7 @@ class PartitionChanger {
   bool has_removed() const { return has_removed_; }
   absl::Status PrepareAtOnce(Row* after);
   runtime::Task<absl::Status> ReadAhead(const Batch* rows);
-  runtime::Task<absl::Status> Write(std::vector<RowChanger::Change> changes, RowChanger::Pass pass);
+  runtime::Task<absl::Status> Write(RowChanger::Changes changes, RowChanger::Pass pass);
 
  private:
   struct Leaf {
@@ -71,7 +71,7 @@ class PartitionChanger {
   absl::StatusOr<Routed> RouteAgain(Row left, Row* after);
   runtime::Task<absl::Status> Remove(const Row* before, const Row* after);
   // The changes of each leaf, by their run and the leaf's number.
-  using Runs = std::map<std::pair<size_t, size_t>, std::vector<RowChanger::Change>>;
+  using Runs = std::map<std::pair<size_t, size_t>, RowChanger::Changes>;
   runtime::Task<absl::Status> WriteRuns(Runs runs, RowChanger::Pass pass);
   // Whether one leaf may take a key across partitions that another one gives up.
   bool MayPassKeys(const Runs& runs);

@@ -159,14 +159,14 @@ absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event)
                "to other rows."});
 }
 
-Task<absl::Status> RowChanger::Write(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> RowChanger::Write(Changes changes, Pass pass) {
   if (partitions_ && triggers_ == nullptr) return partitions_->Write(std::move(changes), pass);
   if (partitions_) return CaptureAndRoute(std::move(changes), pass);
   if (notes_own_changes() && !is_view()) return NoteAndWrite(std::move(changes), pass);
   return WriteToTable(std::move(changes), pass);
 }
 
-Task<absl::Status> RowChanger::NoteAndWrite(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> RowChanger::NoteAndWrite(Changes changes, Pass pass) {
   for (const Change& change : changes) {
     if (change.before != nullptr)
       CO_RETURN_IF_ERROR(context_.constraints->NoteOwnChange(KeyOf(*change.before)));
@@ -174,7 +174,7 @@ Task<absl::Status> RowChanger::NoteAndWrite(std::vector<Change> changes, Pass pa
   co_return co_await WriteToTable(std::move(changes), pass);
 }
 
-Task<absl::Status> RowChanger::WriteToTable(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> RowChanger::WriteToTable(Changes changes, Pass pass) {
   if (triggers_ != nullptr && pass != Pass::kRemovals)
     return WriteAndQueue(std::move(changes), pass);
   return writer_.Write(std::move(changes), pass, /*notes=*/pass != Pass::kRemovals);
@@ -184,7 +184,7 @@ Task<absl::Status> RowChanger::WriteToTable(std::vector<Change> changes, Pass pa
 Task<absl::Status> RowChanger::DropMovingRow(const Row* before) {
   has_dropped_row_ = true;
   if (triggers_ != nullptr) CO_RETURN_IF_ERROR(CaptureMove(before, nullptr));
-  std::vector<Change> removal = {{.before = before}};
+  Changes removal = {{.before = before}};
   co_return co_await partitions_->Write(std::move(removal), Pass::kBoth);
 }
 
@@ -195,7 +195,7 @@ absl::Status RowChanger::CaptureMove(const Row* before, const Row* after) {
 }
 
 // The leaves fire the row triggers, but the transition tables are those of the named table.
-Task<absl::Status> RowChanger::CaptureAndRoute(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> RowChanger::CaptureAndRoute(Changes changes, Pass pass) {
   const PartitionTree& tree = partitions_->tree();
   for (size_t i = 0; pass != Pass::kRemovals && i < changes.size(); ++i) {
     const Row* const before = changes[i].before;
@@ -209,7 +209,7 @@ Task<absl::Status> RowChanger::CaptureAndRoute(std::vector<Change> changes, Pass
 }
 
 // If the rows are queued first, the writer's read also locks the rows that they reference.
-Task<absl::Status> RowChanger::WriteAndQueue(std::vector<Change> changes, Pass pass) {
+Task<absl::Status> RowChanger::WriteAndQueue(Changes changes, Pass pass) {
   const bool writes_first = triggers_->conditions_wait();
   if (writes_first) CO_RETURN_IF_ERROR(co_await writer_.Write(changes, pass, /*notes=*/false));
   for (const Change& change : changes)

@@ -28,6 +28,7 @@ class PartitionChanger;
 class RowChanger {
  public:
   using Change = TableWriter::Change;
+  using Changes = TableWriter::Changes;
   using Pass = TableWriter::Pass;
 
   // `assigned` lists the columns of SET, and is null without updates. All arguments must outlive
@@ -102,20 +103,20 @@ class RowChanger {
   // Going on would lose that change, and leave its index entries behind. Call it before Write().
   absl::Status CheckUnchanged(const Row& before, Trigger::Event event) const;
   // See TableWriter::Write().
-  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass = Pass::kBoth);
+  runtime::Task<absl::Status> Write(Changes changes, Pass pass = Pass::kBoth);
 
  private:
   bool Precede(Trigger::Event event) const;
   bool is_view() const { return rules_.table->kind == Table::Kind::kView; }
   // Whether the statement's own changes must be told from those of its triggers and functions.
   bool notes_own_changes() const { return context_.changes_overlap && context_.row_by_row; }
-  runtime::Task<absl::Status> NoteAndWrite(std::vector<Change> changes, Pass pass);
-  runtime::Task<absl::Status> WriteToTable(std::vector<Change> changes, Pass pass);
+  runtime::Task<absl::Status> NoteAndWrite(Changes changes, Pass pass);
+  runtime::Task<absl::Status> WriteToTable(Changes changes, Pass pass);
   runtime::Task<absl::Status> DropMovingRow(const Row* before);
   // `after` is null if the new partition has skipped the row.
   absl::Status CaptureMove(const Row* before, const Row* after);
-  runtime::Task<absl::Status> CaptureAndRoute(std::vector<Change> changes, Pass pass);
-  runtime::Task<absl::Status> WriteAndQueue(std::vector<Change> changes, Pass pass);
+  runtime::Task<absl::Status> CaptureAndRoute(Changes changes, Pass pass);
+  runtime::Task<absl::Status> WriteAndQueue(Changes changes, Pass pass);
 
   const TableRules& rules_;
   ExecutionContext& context_;

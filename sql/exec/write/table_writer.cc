@@ -49,7 +49,9 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
   changing_ = MaskOfColumns(table_, changing);
-  needs_old_rows_ = !rules->parents.empty();
+  needs_old_rows_ = std::ranges::any_of(rules->parents, [&](const BoundReference& reference) {
+    return std::ranges::find_first_of(changing, reference.child_columns) != changing.end();
+  });
   parts_.reserve(table_.indexes.size());
   for (const Index& index : table_.indexes) {
     Part& part = parts_.emplace_back(Part{.index = &index,
@@ -135,8 +137,7 @@ absl::StatusOr<StoredRow> TableWriter::Encode(const Part& part, const Row& row) 
   return part.codec.Rewrite(row, copied_, row.back().text());
 }
 
-absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
-                                   std::vector<Entry>* entries) const {
+absl::Status TableWriter::AddEntry(const Part& part, const Change& change, Entries* entries) const {
   Entry entry = {.part = &part, .change = &change};
   if (change.before != nullptr && change.after != nullptr && !part.touched) {
     if (!part.primary) return absl::OkStatus();
@@ -172,7 +173,7 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change,
 }
 
 void TableWriter::AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
-                                     std::vector<Entry>* entries) const {
+                                     Entries* entries) const {
   const InvertedIndex codec(table_, *part.index);
   const auto keys_of = [&](const Row* row) {
     return row != nullptr ? codec.KeysOf(*row, KeyOf(*row)) : std::vector<txn::Key>();
@@ -188,7 +189,7 @@ void TableWriter::AddInvertedEntries(const Part& part, const Change& change, con
   }
 }
 
-Task<absl::Status> TableWriter::LearnChanges(const std::vector<Change>* changes) {
+Task<absl::Status> TableWriter::LearnChanges(const Changes* changes) {
   for (Part& part : parts_) {
     if (!part.rows.waits()) continue;
     std::vector<const Row*> rows;
@@ -211,10 +212,10 @@ Task<absl::Status> TableWriter::LearnProposed(const std::vector<Row>* proposed) 
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bool notes) {
+Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   CO_RETURN_IF_ERROR(rules_.writable);
   if (index_waits_) CO_RETURN_IF_ERROR(co_await LearnChanges(&changes));
-  std::vector<Entry> entries;
+  Entries entries;
   entries.reserve(changes.size() * parts_.size());
   const auto add_entries = [&]() -> absl::Status {
     for (const Change& change : changes) {
@@ -268,7 +269,7 @@ Task<absl::Status> TableWriter::Write(std::vector<Change> changes, Pass pass, bo
   co_return absl::OkStatus();
 }
 
-absl::Status TableWriter::NotePassage(const std::vector<Entry>& entries) const {
+absl::Status TableWriter::NotePassage(const Entries& entries) const {
   const auto inserts = [](const Entry& entry) {
     return entry.added && entry.change->before == nullptr;
   };
@@ -287,7 +288,7 @@ absl::Status TableWriter::NotePassage(const std::vector<Entry>& entries) const {
   return absl::OkStatus();
 }
 
-std::vector<txn::Key> TableWriter::KeepToPass(Pass pass, std::vector<Entry>* entries) {
+std::vector<txn::Key> TableWriter::KeepToPass(Pass pass, Entries* entries) {
   std::vector<txn::Key> keys;
   for (Entry& entry : *entries) {
     if (pass == Pass::kAdditions) entry.removed.reset();
@@ -305,7 +306,7 @@ std::vector<txn::Key> TableWriter::KeepToPass(Pass pass, std::vector<Entry>* ent
   return keys;
 }
 
-void TableWriter::CountChanges(const std::vector<Change>& changes) const {
+void TableWriter::CountChanges(const Changes& changes) const {
   if (parts_.empty()) return;  // A view stores nothing.
   const auto inserts = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::before));
   const auto deletes = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::after));
@@ -363,7 +364,7 @@ Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {
 
 // With the removed entries locked, the constraint checks of other transactions wait for this one's
 // outcome, as they do in PostgreSQL.
-Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, Pass pass,
+Task<absl::Status> TableWriter::LockChanges(const Entries* entries, Pass pass,
                                             std::vector<txn::Key>* unchanged) const {
   const bool repeatable = context_.rows->isolation() == Isolation::kRepeatableRead;
   const bool action = context_.is_referential_action;
@@ -384,9 +385,9 @@ Task<absl::Status> TableWriter::LockChanges(const std::vector<Entry>* entries, P
   co_return (co_await context_.rows->Get(std::move(removed), RowLock::kDelete)).status();
 }
 
-void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) const {
+void TableWriter::ForeseeLocks(const Entries& entries) const {
   if (entries.size() > kForeseenLocksMax) return;
-  std::vector<txn::Lock> locks = context_.constraints->TakeParentLocks();
+  std::vector<txn::Lock> locks = context_.constraints->TakeParentLocks(entries.size() - 1);
   for (const Entry& entry : entries) {
     if (entry.removed) locks.push_back({txn::PointRange(*entry.removed), txn::LockMode::kDelete});
     if (!entry.added || entry.is_checked) continue;
@@ -395,7 +396,7 @@ void TableWriter::ForeseeLocks(const std::vector<Entry>& entries) const {
   if (!locks.empty()) context_.rows->Foresee(std::move(locks));
 }
 
-Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* entries) {
+Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
   std::vector<Entry*> checked;
   for (Entry& entry : *entries) {
     if (entry.part != part || !entry.is_checked) continue;
@@ -425,7 +426,7 @@ Task<absl::Status> TableWriter::CheckAsRange(Part* part, std::vector<Entry>* ent
   co_return absl::OkStatus();
 }
 
-absl::Status TableWriter::Check(const std::vector<Entry>& entries) {
+absl::Status TableWriter::Check(const Entries& entries) {
   for (const Entry& entry : entries) {
     if (entry.removed) locked_.NoteWrite(*entry.removed, false);
   }

@@ -17,6 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "sql/catalog/table.h"
 #include "sql/exec/execute.h"
@@ -45,6 +46,7 @@ class TableWriter {
     // For the delete of a row that moves to another partition: its new values.
     const Row* moved_to = nullptr;
   };
+  using Changes = runtime::RecycledVector<Change>;
   // Whether an update must pass the old row as Change::before. Otherwise it may pass the new row.
   bool needs_old_rows() const { return needs_old_rows_; }
 
@@ -60,7 +62,7 @@ class TableWriter {
   // A set of several batches is written in two passes: first all removals, then all additions.
   // Unless `notes` is set, the caller passes the changes to the ConstraintQueue.
   enum class Pass : uint8_t { kBoth, kRemovals, kAdditions };
-  runtime::Task<absl::Status> Write(std::vector<Change> changes, Pass pass, bool notes);
+  runtime::Task<absl::Status> Write(Changes changes, Pass pass, bool notes);
   // Reads the unique keys of `rows` in one call, for rows that will be written one by one.
   runtime::Task<absl::Status> ReadAhead(const std::vector<Row>* rows);
   // Whether an update may change a unique key. Otherwise each batch can be written on its own.
@@ -116,8 +118,9 @@ class TableWriter {
     std::vector<txn::Key> in_peers = {};  // The keys of other partitions that must be absent.
     txn::ColumnMask columns = txn::kAllColumns;  // Those that `added` may change (TX-COLUMNS).
   };
+  using Entries = runtime::RecycledVector<Entry>;
 
-  runtime::Task<absl::Status> LearnChanges(const std::vector<Change>* changes);
+  runtime::Task<absl::Status> LearnChanges(const Changes* changes);
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
   static bool IsUniqueIn(const Part& part, const Row& row);
   // Returns null if the index has no peers.
@@ -134,30 +137,30 @@ class TableWriter {
   runtime::Task<absl::Status> DropConflictsAtHome(std::vector<const Row*>* rows,
                                                   const Index* arbiter);
   // Drops what the pass does not write, and returns the keys that Check() then needs.
-  std::vector<txn::Key> KeepToPass(Pass pass, std::vector<Entry>* entries);
+  std::vector<txn::Key> KeepToPass(Pass pass, Entries* entries);
   // Whether the change is an update, or a part of one, that gives a row another key.
   bool MovesRow(const Change& change) const;
   absl::StatusOr<StoredRow> Encode(const Part& part, const Row& row) const;
-  absl::Status AddEntry(const Part& part, const Change& change, std::vector<Entry>* entries) const;
+  absl::Status AddEntry(const Part& part, const Change& change, Entries* entries) const;
   // `rows` are the rows of `change` with the index's expressions, or null where it has no entries.
   void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
-                          std::vector<Entry>* entries) const;
+                          Entries* entries) const;
 
   // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
-  runtime::Task<absl::Status> CheckAsRange(Part* part, std::vector<Entry>* entries);
+  runtime::Task<absl::Status> CheckAsRange(Part* part, Entries* entries);
   // Takes the locks that the weaker isolation levels need before the statement ends, and adds to
   // `unchanged` the keys that REPEATABLE READ has yet to check.
-  runtime::Task<absl::Status> LockChanges(const std::vector<Entry>* entries, Pass pass,
+  runtime::Task<absl::Status> LockChanges(const Entries* entries, Pass pass,
                                           std::vector<txn::Key>* unchanged) const;
   // Lets the read of the unique keys also lock the other entries, and the rows that they reference.
-  void ForeseeLocks(const std::vector<Entry>& entries) const;
+  void ForeseeLocks(const Entries& entries) const;
   // Checks that the added entries are unique once the removed entries are gone.
-  absl::Status Check(const std::vector<Entry>& entries);
+  absl::Status Check(const Entries& entries);
   // Tells the transaction of the rows that come and go (CS-EVENT). Call it before the removals.
-  absl::Status NotePassage(const std::vector<Entry>& entries) const;
+  absl::Status NotePassage(const Entries& entries) const;
   // Writes the marks that an added row needs (TX-MOVED). Call it after the removals.
   absl::Status MarkArrival(const Entry& entry);
-  void CountChanges(const std::vector<Change>& changes) const;
+  void CountChanges(const Changes& changes) const;
 
   const Table& table_;
   const TableRules& rules_;
