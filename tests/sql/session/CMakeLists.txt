@@ -18,6 +18,7 @@ add_isochron_test(
     follower_clients_test.cc
     hot_rows_test.cc
     isolation_test.cc
+    kept_cursors_test.cc
     logic_story.cc
     logic_test.cc
     long_statements_test.cc

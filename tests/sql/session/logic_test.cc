@@ -1,6 +1,6 @@
 // Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
 // the files are overwritten with the actual output; review the diff.
-// All files run a second time through templates, and those about writes on partitioned tables.
+// All files run a second time through templates, and some with cursors that have run before, or on partitioned tables.
 #include <gtest/gtest.h>
 
 #include <istream>
@@ -49,6 +49,28 @@ TEST_P(TemplateLogicTest, MatchesTheOutputOfTheTexts) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Files, TemplateLogicTest, testing::ValuesIn(Files()),
+                         [](const auto& test) { return test.param; });
+
+class KeptCursorsLogicTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(KeptCursorsLogicTest, MatchesTheOutputOfFirstRuns) {
+  const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + GetParam() + ".slt";
+  tests::TellAgain(path, [](std::istream& original) {
+    std::stringstream file;
+    file << original.rdbuf();
+    SqlCluster cluster;
+    cluster.UseCursorsAgain();
+    EXPECT_EQ(LogicStory(&cluster).Retell(file), file.str());
+    EXPECT_GT(cluster.runs_with_kept_cursors(), 0);
+    return file.str();
+  });
+}
+
+// These files show no effect that a rollback leaves, such as that of nextval().
+INSTANTIATE_TEST_SUITE_P(Files, KeptCursorsLogicTest,
+                         testing::Values("aggregates", "grouping", "joins", "select", "sets",
+                                         "subqueries", "ties", "untouched_columns",
+                                         "update_delete"),
                          [](const auto& test) { return test.param; });
 
 // Returns what follows the columns of CREATE TABLE to partition it by its first column. Returns

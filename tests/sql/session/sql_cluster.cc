@@ -10,6 +10,8 @@
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/syntax/parse.h"
 #include "sql/syntax/text_template.h"
 #include "sql/system/session_builtins.h"
 #include "sql/types/format.h"
@@ -207,11 +209,29 @@ void SqlCluster::MakeTemplate(const std::string& name, const std::string& text) 
   }
 }
 
+bool SqlCluster::TryOut(const std::string& name, const std::string& text) {
+  const Connection& connection = connections_[name];
+  if (!uses_cursors_again_ || connection.session->state() != TransactionState::kIdle) return false;
+  const auto parsed = syntax::Parse(text);
+  if (!parsed.ok() || parsed->size() != 1 || !syntax::IsQuery(parsed->front())) return false;
+  // The cache keeps a text when it comes a second time.
+  for (int i = 0; i < 2; ++i) {
+    for (const std::string& step : {std::string("BEGIN"), text, std::string("ROLLBACK")})
+      CHECK(cluster_.Await(connection.node, connection.client->Run(step))) << step;
+  }
+  return true;
+}
+
 Client& SqlCluster::Run(const std::string& name, const std::string& text,
                         const std::string& copy_data) {
   Client* const found = client(name);
   MakeTemplate(name, text);
-  CHECK(cluster_.Await(connections_[name].node, found->Run(text, copy_data))) << text;
+  const int node = connections_[name].node;
+  const bool tried = TryOut(name, text);
+  const uint64_t& built = database(node)->core().statements().counts().executions;
+  const uint64_t built_before = built;
+  CHECK(cluster_.Await(node, found->Run(text, copy_data))) << text;
+  if (tried && found->status().ok() && built == built_before) ++runs_with_kept_cursors_;
   return *found;
 }
 

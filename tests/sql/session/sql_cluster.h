@@ -77,6 +77,11 @@ class SqlCluster {
   // From now on, Run() and Begin() first have the session describe two texts with other literals.
   // So a query runs through a template, and with the plan of another text if that suits it.
   void UseTemplatesAtOnce() { uses_templates_ = true; }
+  // From now on, Run() first runs a lone query outside a block twice, each time in a block that it
+  // rolls back. So the query itself gets cursors that have been used, if they can be rewound.
+  void UseCursorsAgain() { uses_cursors_again_ = true; }
+  // The number of such queries that have built no cursors.
+  int runs_with_kept_cursors() const { return runs_with_kept_cursors_; }
   // Starts a query text without waiting for it to finish.
   void Begin(const std::string& name, const std::string& text, const std::string& copy_data = {});
   // Waits for the text that Begin() started. Returns false if it does not finish.
@@ -90,9 +95,13 @@ class SqlCluster {
   };
 
   void MakeTemplate(const std::string& name, const std::string& text);
+  // Returns whether it has run the text.
+  bool TryOut(const std::string& name, const std::string& text);
 
   txn::TransactionCluster cluster_;
   bool uses_templates_ = false;
+  bool uses_cursors_again_ = false;
+  int runs_with_kept_cursors_ = 0;
   std::array<std::unique_ptr<Database>, txn::TransactionCluster::kNodes + 1> databases_;
   std::map<std::string, Connection> connections_;
 };

@@ -29,7 +29,7 @@ class Allocations : public testing::Test {
   static constexpr int kRuns = 12;
 
   Allocations() {
-    reply_.reserve(4096);
+    reply_.reserve(64 << 10);
     CHECK(cluster_.Await(kGateway, Open()));
     Ask("Startup user=isochron");
   }
@@ -44,14 +44,20 @@ class Allocations : public testing::Test {
     CHECK(cluster_.Await(kGateway, Exchange(ClientBytes(messages))));
     return DescribeServerBytes(reply_);
   }
-  uint64_t AllocationsOf(const std::string& messages) {
+  // `before` is sent ahead of each run, and does not count.
+  uint64_t AllocationsOf(const std::string& messages, const std::string& before = "") {
     uint64_t least = UINT64_MAX;
-    for (int i = 0; i < kRuns; ++i)
+    for (int i = 0; i < kRuns; ++i) {
+      if (!before.empty()) Ask(before);
       least = std::min(least, cluster_.Await(kGateway, Exchange(ClientBytes(messages))).value());
+    }
     return least;
   }
-  // What the layers below SQL allocate when a transaction reads its own write.
-  uint64_t AllocationsOfTransaction() { return cluster_.Await(kGateway, ReadOneKey()).value(); }
+  // What the layers below SQL allocate when a transaction reads its own write. A read for a write
+  // sends a message to the leader.
+  uint64_t AllocationsOfTransaction(txn::LockMode lock = txn::LockMode::kShared) {
+    return cluster_.Await(kGateway, ReadOneKey(lock)).value();
+  }
   std::string reply() const { return DescribeServerBytes(reply_); }
 
  private:
@@ -88,13 +94,13 @@ class Allocations : public testing::Test {
     co_return AllocationsOfThread() - before;
   }
 
-  runtime::Task<uint64_t> ReadOneKey() {
+  runtime::Task<uint64_t> ReadOneKey(txn::LockMode lock) {
     const std::unique_ptr<txn::Transaction> transaction = cluster_.gateway(kGateway)->Begin();
     CHECK((co_await transaction->Get({"key"}, txn::LockMode::kExclusive)).ok());
     CHECK(transaction->Put("key", "value").ok());
     uint64_t least = UINT64_MAX;
     for (int i = 0; i < kRuns; ++i) {
-      txn::ReadQuery query{.keys = {"key"}, .lock = txn::LockMode::kShared};
+      txn::ReadQuery query{.keys = {"key"}, .lock = lock};
       const uint64_t before = AllocationsOfThread();
       CHECK((co_await transaction->Read(std::move(query))).ok());
       least = std::min(least, AllocationsOfThread() - before);
@@ -129,6 +135,42 @@ TEST_F(Allocations, OfAReadByKeyInABlock) {
       AllocationsOf(R"(Bind "" read text 7 | Describe portal "" | Execute "" | Sync)");
   EXPECT_THAT(reply(), testing::HasSubstr("4242"));
   EXPECT_LE(count, 9 + AllocationsOfTransaction());
+}
+
+// The columns that it does not touch cost nothing.
+TEST_F(Allocations, OfAnUpdateByKeyInABlock) {
+  Ask("Query create table t (id int primary key, n int, a text, b text, c text, d numeric[]);"
+      " insert into t select 7, 0, v, v, v, '{1.5}' from repeat('x', 40) v");
+  Ask(R"(Parse add "update t set n = n + 1 where id = $1" | Sync)");
+  Ask("Query begin; update t set n = 1 where id = 7");
+  const uint64_t count = AllocationsOf(R"(Bind "" add text 7 | Execute "" | Sync)");
+  EXPECT_THAT(reply(), testing::HasSubstr("UPDATE 1"));
+  EXPECT_LE(count, 14 + AllocationsOfTransaction(txn::LockMode::kExclusive));
+}
+
+TEST_F(Allocations, OfAnInsertWithAnIndexAndAForeignKey) {
+  Ask("Query create table p (id int primary key);"
+      " create table c (id int primary key, p int references p, n int); create index on c (n)");
+  Ask(R"sql(Parse add "insert into c values ($1, 1, 5)" | Sync)sql");
+  Ask("Query begin; insert into p values (1); insert into c values (7, 1, 5)");
+  const uint64_t count = AllocationsOf(R"(Bind "" add text 7 | Execute "" | Sync)",
+                                       "Query delete from c where id = 7");
+  EXPECT_THAT(reply(), testing::HasSubstr("INSERT 0 1"));
+  EXPECT_LE(count, 30 + AllocationsOfTransaction(txn::LockMode::kExclusive));
+}
+
+// A query without columns has the same cost below SQL. The rows and their strings add none, and
+// the reply grows a few times.
+TEST_F(Allocations, OfARangeOfAHundredRows) {
+  Ask("Query create table t (id int primary key, n int, c char(60));"
+      " insert into t select g, g, repeat('x', 59) from generate_series(1, 100) g");
+  Ask(R"(Parse none "select from t where id between $1 and $2" | Sync)");
+  Ask(R"(Parse all "select c from t where id between $1 and $2" | Sync)");
+  Ask("Query begin");
+  const uint64_t below = AllocationsOf(R"(Bind "" none text 1 text 100 | Execute "" | Sync)");
+  const uint64_t count = AllocationsOf(R"(Bind "" all text 1 text 100 | Execute "" | Sync)");
+  EXPECT_THAT(reply(), testing::HasSubstr("SELECT 100"));
+  EXPECT_LE(count, below + 8);
 }
 
 }  // namespace
