@@ -51,17 +51,17 @@ TEST(DatumTest, Compares) {
 
 TEST(DatumTest, NullsSortFirstOrLastAsRequested) {
   const Datum null, one(int64_t{1}), two(int64_t{2});
-  struct Row {
+  struct Case {
     SortOrder order;
     Row sorted;
   };
-  const Row rows[] = {
+  const Case rows[] = {
       {{.descending = false, .nulls_first = false}, {one, two, null}},
       {{.descending = false, .nulls_first = true}, {null, one, two}},
       {{.descending = true, .nulls_first = false}, {two, one, null}},
       {{.descending = true, .nulls_first = true}, {null, two, one}},
   };
-  for (const Row& row : rows) {
+  for (const Case& row : rows) {
     for (size_t i = 0; i < row.sorted.size(); ++i) {
       for (size_t j = 0; j < row.sorted.size(); ++j) {
         const int order = CompareForSort(kBigintType, row.order, row.sorted[i], row.sorted[j]);
