@@ -18,7 +18,7 @@ add_floor(
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
           write/modify_merge.cc
           write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
-          write/partition_changer.cc
+          write/partition_changer.cc write/table_conflicts.cc
           write/table_triggers.cc write/table_writer.cc write/untouched_columns.cc
           pacing.cc moved_rows.cc open_partitions.cc stream_events.cc write/peer_indexes.cc
           usage_tally.cc described_row.cc execution.cc
