@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <functional>
+#include <variant>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -118,6 +119,13 @@ ParsedStatement::ParsedStatement(syntax::Statement statement,
       fingerprint_(syntax::FingerprintOf(statement_.text, statement_.parameters)),
       may_name_monitoring_view_(MayNameMonitoringView(fingerprint_.text)),
       source_(std::move(source)) {}
+
+const syntax::Statement& ParsedStatement::planned() const {
+  if (const auto* const prepare = std::get_if<syntax::Prepare>(&statement_.node))
+    return *prepare->statement;
+  const auto* const execute = std::get_if<syntax::Execute>(&statement_.node);
+  return execute != nullptr && execute->arguments != nullptr ? *execute->arguments : statement_;
+}
 
 absl::InlinedVector<PlannedPtr, 2> ParsedStatement::ValidPlans(const Catalog& catalog,
                                                                const std::vector<Type>& parameters,

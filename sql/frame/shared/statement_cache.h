@@ -23,7 +23,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "absl/container/flat_hash_map.h"
@@ -54,11 +53,9 @@ class ParsedStatement {
   ParsedStatement& operator=(const ParsedStatement&) = delete;
 
   const syntax::Statement& statement() const { return statement_; }
-  // What Plan() plans: the statement, or for EXECUTE the query that computes its arguments.
-  const syntax::Statement& planned() const {
-    const auto* const execute = std::get_if<syntax::Execute>(&statement_.node);
-    return execute != nullptr && execute->arguments != nullptr ? *execute->arguments : statement_;
-  }
+  // What Plan() plans. It is the statement itself, but for PREPARE the statement that it prepares,
+  // and for EXECUTE the query that computes its arguments.
+  const syntax::Statement& planned() const;
   // The whole text that has the statement. Null for a statement in the body of a routine.
   const std::string* source() const { return source_.get(); }
   const syntax::Fingerprint& fingerprint() const { return fingerprint_; }

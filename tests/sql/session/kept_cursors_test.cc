@@ -58,13 +58,15 @@ TEST_F(KeptCursors, ServeTheCommonStatementsOfAllSessions) {
 }
 
 TEST_F(KeptCursors, AreDroppedAfterAnErrorOrASchemaChange) {
-  const auto divide = [](int id) { return absl::StrCat("SELECT 6 / n FROM c WHERE id = ", id); };
-  Repeat(divide(1));
-  EXPECT_FALSE(cluster_.Run("ada", divide(2)).status().ok());
-  EXPECT_EQ(BuildsOf(divide(1)), 1u);
-  EXPECT_EQ(BuildsOf(divide(1)), 0u);
+  const std::string divide = "SELECT 6 / n FROM c WHERE id = 1";
+  Repeat(divide);
+  Run("UPDATE c SET n = 0");
+  EXPECT_FALSE(cluster_.Run("ada", divide).status().ok());
+  Run("UPDATE c SET n = 2");
+  EXPECT_EQ(BuildsOf(divide), 1u);
+  EXPECT_EQ(BuildsOf(divide), 0u);
   Run("ALTER TABLE c ADD COLUMN more int");
-  EXPECT_EQ(BuildsOf(divide(1)), 1u);
+  EXPECT_EQ(BuildsOf(divide), 1u);
 }
 
 TEST_F(KeptCursors, AreLimitedForEachPlan) {
@@ -72,14 +74,17 @@ TEST_F(KeptCursors, AreLimitedForEachPlan) {
       SELECT CASE WHEN i > 1 THEN down(i - 1) END INTO r FROM p WHERE id = 1; RETURN r; END $$)");
   const auto down = [](size_t depth) { return absl::StrCat("SELECT down(", depth, ")"); };
   Repeat(down(IdleExecutions::kMax + 3));
+  Repeat(down(IdleExecutions::kMax));
   EXPECT_EQ(BuildsOf(down(IdleExecutions::kMax)), 0u);
   EXPECT_EQ(BuildsOf(down(IdleExecutions::kMax + 3)), 3u);
 }
 
-TEST_F(KeptCursors, ServeTheArgumentsOfExecute) {
+TEST_F(KeptCursors, ServeExecuteAndItsArguments) {
   Run("PREPARE get (int) AS SELECT name FROM p WHERE id = $1");
   Repeat("EXECUTE get(1 + 1)");
   EXPECT_EQ(BuildsOf("EXECUTE get(1 + 1)"), 0u);
+  // Only the arguments of a new text are planned.
+  EXPECT_EQ(BuildsOf("EXECUTE get(1)"), 1u);
 }
 
 }  // namespace
