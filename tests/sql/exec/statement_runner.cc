@@ -7,6 +7,7 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "sql/plan/step_parts.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -84,6 +85,7 @@ std::string StatementRunner::Run(const PlanPtr& plan) {
   PlannedStatement planned;
   planned.plan = plan;
   planned.catalog = catalog_;
+  planned.changes_rows = IsWriteStep(*plan);
   return Run(planned, {});
 }
 
