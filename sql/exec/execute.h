@@ -8,7 +8,8 @@
 //   }
 //
 // A statement that changes rows makes all its changes and checks in the first call. A cursor may be
-// destroyed early, or be rewound for another run (execution.h). Make one call at a time, on the loop that owns the RowAccess.
+// destroyed early, or be rewound for another run (execution.h). Make one call at a time, on the
+// loop that owns the RowAccess.
 #ifndef SQL_EXEC_EXECUTE_H_
 #define SQL_EXEC_EXECUTE_H_
 
@@ -62,7 +63,8 @@ class Cursor : public runtime::Recycled {
   // returns one row at a time, and makes no call for the next row until it is asked for that.
   // Returns whether it does so. Call it before the first Next().
   virtual bool Alternate() { return false; }
-  // Allows a scan of whole rows to leave these columns of its table null (write/untouched_columns.h).
+  // Allows a scan of whole rows to leave these columns of its table null
+  // (write/untouched_columns.h).
   // With `appends_stored`, each such row ends with its stored value. Rewind() keeps this hint.
   virtual void Omit(const std::vector<size_t>& /*columns*/, bool /*appends_stored*/) {}
   // Drops all that the run has read or computed, and its other hints. The cursor is then as it was

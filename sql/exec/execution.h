@@ -7,8 +7,9 @@
 //   ... co_await execution->cursor().Next() ...
 //   Execution::Keep(std::move(execution));
 //
-// Guarantees:  between two runs it depends on the plan alone. It has no row, parameter, result,
-//              memory budget or pointer of a run, so any session and transaction may be the next.
+// Guarantees:  between two runs it depends on the plan alone. It has no row, parameter or result of
+//              a run, and uses none of its pointers. So any session and transaction may be the
+//              next.
 // Owner:       a run, and between runs the plan (sql/plan/idle_executions.h). The plan must
 //              outlive it. Runs that overlap each have their own.
 // Concurrency: call For() and Keep() on the loop of the plan.

@@ -112,8 +112,8 @@ class QueryRun : public runtime::Recycled {
   std::weak_ptr<const TransitionTables> transition_tables_;
   std::vector<StepFigures> figures_;
   std::unique_ptr<Execution> execution_;
-  bool may_keep_ =
-      false;  // The execution is an ordinary one, and no call of it has failed or is under way.
+  // The execution is an ordinary one, and no call of it has failed or is under way.
+  bool may_keep_ = false;
   uint64_t stamp_ = 0;
   bool is_checked_ = false;  // The plan had passed all checks under `stamp_` before this run.
   bool started_ = false;

@@ -2,7 +2,7 @@
 // (sql/exec/execution.h).
 //
 // Owner:       the PlannedStatement, into which they point. A copy of the plan starts without any.
-// Bounds:      kMax for each plan. Each is smaller than the plan and its statement together.
+// Bounds:      kMax for each plan. Each has a few dozen steps at most, and small buffers.
 // Concurrency: the loop whose sessions share the plan. Any thread may destroy them.
 #ifndef SQL_PLAN_IDLE_EXECUTIONS_H_
 #define SQL_PLAN_IDLE_EXECUTIONS_H_

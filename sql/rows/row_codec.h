@@ -156,8 +156,8 @@ class RowDecoder {
   // Leaves these columns of the table null from now on. They must not be in the key.
   void Omit(absl::Span<const size_t> columns);
 
-  // Overwrites `row`. Returns false if the key belongs to another table. If `buffer` is set, it holds
-  // `value`, and a string that fills most of it may take its memory.
+  // Overwrites `row`. Returns false if the key belongs to another table. If `buffer` is set, it
+  // holds `value`, and a string that fills most of it may take its memory.
   absl::StatusOr<bool> Decode(absl::string_view key, absl::string_view value, Row* row,
                               std::string* buffer = nullptr) const;
   // Whether the keys hold a wanted column. If not, DecodeValue() does the work of Decode() for an

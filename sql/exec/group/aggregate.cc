@@ -42,7 +42,7 @@ class SortedAggregateCursor final : public Cursor {
     ClearBuffer(&rows_);
     next_ = 0;
     input_ended_ = false;
-    return input_->Rewind();
+    return !plan_.at_shards && input_->Rewind();  // See HashAggregateCursor.
   }
 
  private:
@@ -97,8 +97,8 @@ class HashAggregateCursor final : public Cursor {
     return groups_ != nullptr && groups_->size() == 0 && pending_.empty();
   }
   bool Rewind() override {
-    // The program of `sums_` has the parameters of its run.
-    if (sums_ != nullptr || !input_->Rewind()) return false;
+    // The parameters of a run decide whether the shards can sum, and are part of their program.
+    if (plan_.at_shards || !input_->Rewind()) return false;
     if (takes_any_order_) input_->IgnoreOrder();
     groups_.reset();
     overflow_.reset();

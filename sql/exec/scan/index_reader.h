@@ -94,7 +94,8 @@ class IndexReader {
   // Keys of the entries that More() has yet to follow, and of their rows.
   std::vector<txn::Key> unfollowed_entries_;
   std::vector<txn::Key> unfollowed_rows_;
-  // The first Scan() of a run makes it, because it has the values of the parameters. It is null if there is no filter or it must run locally.
+  // The first Scan() of a run makes it, because it has the values of the parameters. It is null if
+  // there is no filter or it must run locally.
   txn::RowProgramPtr filter_at_shards_;
   bool has_scanned_ = false;
 };

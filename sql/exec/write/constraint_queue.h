@@ -61,7 +61,8 @@ class ConstraintQueue {
   ChangeSet& ChangesOf(const TableRules& rules, Trigger::Event event);
   absl::Status AddTrigger(ChangeSet* changes, const Trigger* trigger, Row values);
   bool keeps_order() const { return keeps_order_; }
-  // Returns the existence locks for the parents of the last few rows that were noted, once. The list has `room` for more.
+  // Returns the existence locks for the parents of the last few rows that were noted, once. The
+  // list has `room` for more.
   std::vector<txn::Lock> TakeParentLocks(size_t room);
   // Remembers a row that a part of the statement has updated or deleted (RowChanger).
   absl::Status NoteOwnChange(txn::Key key) {
@@ -137,8 +138,8 @@ class ConstraintQueue {
   WorkList checks_;
   // Grows after an action that has changed keys, because the next one may change them again.
   size_t source_ = 0;
-  runtime::RecycledVector<std::pair<const BoundReference*, Row>>
-      parents_;  // For TakeParentLocks().
+  // For TakeParentLocks().
+  runtime::RecycledVector<std::pair<const BoundReference*, Row>> parents_;
   bool acted_ = false;
   bool keeps_order_ = false;
   RowStorePtr list_;  // Each row ends with a position in `subjects_`.

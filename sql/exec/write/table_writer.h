@@ -50,7 +50,8 @@ class TableWriter {
   // Whether an update must pass the old row as Change::before. Otherwise it may pass the new row.
   bool needs_old_rows() const { return needs_old_rows_; }
 
-  // Whether it needs the value of a column that an update does not change, or that a delete removes.
+  // Whether it needs the value of a column that an update does not change, or that a delete
+  // removes.
   bool Needs(size_t column) const;
   // Says that a new row which has one value more than the table lacks these columns, and that this
   // value has their bytes (untouched_columns.h).

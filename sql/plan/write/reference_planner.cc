@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/physical_planner.h"
@@ -99,6 +100,8 @@ absl::StatusOr<PlanPtr> KeptReferencePlan(const Catalog& catalog, const BoundRef
                      ReferencePlanner planner(catalog.unrecorded(), reference);
                      return make(planner);
                    }));
+  // An interrupted planner may have stopped early.
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (is_own) *kept = plan;
   return plan;
 }

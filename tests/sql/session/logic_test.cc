@@ -1,6 +1,7 @@
 // Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
 // the files are overwritten with the actual output; review the diff.
-// All files run a second time through templates, and some with cursors that have run before, or on partitioned tables.
+// All files run a second time through templates, and some with cursors that have run before, or on
+// partitioned tables.
 #include <gtest/gtest.h>
 
 #include <istream>
