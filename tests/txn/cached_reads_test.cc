@@ -307,6 +307,20 @@ TEST_F(CachedNeighbours, AColdCacheMissesOnceInTwentyRows) {
   EXPECT_EQ(Count("txn.wait.locked_rows"), misses + 3);
 }
 
+// After a crash, the store has versions of slots that the replica has yet to apply again.
+TEST_F(CachedNeighbours, LeaveOutVersionsThatAreNotApplied) {
+  const int follower = cluster.FollowerOf(1);
+  const Timestamp at = MustCommit(1, {Put("c1", "1"), Put("c2", "2"), Put("c3", "3")});
+  cluster.RunFor(1s);
+  storage::Store* const store = cluster.program(follower)->host()->store();
+  storage::ApplyBatch batch(store->epoch());
+  batch.Delete("c2", at + 1h);
+  ASSERT_EQ(cluster.Await(follower, store->Write(std::move(batch))), absl::OkStatus());
+  EXPECT_EQ(Row(follower, 1, "c1", at), "1");
+  EXPECT_TRUE(calls.MachineAt(follower, 1).cache().Peek("c3"));
+  EXPECT_EQ(Row(follower, 1, "c2", at), "2");
+}
+
 TEST_F(CachedNeighbours, AFullCacheTakesOnlyWhatIsRead) {
   Read({.scans = {{.range = {"b100", "b260"}}}});
   Read({.keys = {"b290"}});

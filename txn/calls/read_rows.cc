@@ -143,7 +143,11 @@ class RowReader {
   };
 
   void PlanNeighbours(const ShardMachine& machine, const Key& from) {
-    if (auto request = machine.NeighboursFrom(from)) neighbours_.push_back({*std::move(request)});
+    std::optional<storage::ScanRequest> request = machine.NeighboursFrom(from);
+    if (!request) return;
+    // After a crash, the store may have later versions that the replica has yet to apply.
+    request->at = *fills_since_;
+    neighbours_.push_back({*std::move(request)});
   }
 
   // Nobody has asked for these rows, so they are left out if they take long or cannot be read.

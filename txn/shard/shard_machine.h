@@ -160,7 +160,8 @@ class ShardMachine final : public paxos::StateMachine {
   // Returns the timestamp for the RowCache::Fill of a read at `at` that opens its view now. Returns
   // nullopt if that read may not see the newest rows.
   std::optional<Timestamp> FillsSince(Timestamp at) const;
-  // Returns the scan for the rows from `key` on that such a read should cache too, if any.
+  // Returns the scan for the rows from `key` on that such a read should cache too, if any. The
+  // caller sets its timestamp to that of the fill.
   std::optional<storage::ScanRequest> NeighboursFrom(const Key& key) const;
   RowCache& cache() { return cache_; }
 

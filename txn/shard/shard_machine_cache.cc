@@ -63,7 +63,7 @@ std::optional<storage::ScanRequest> ShardMachine::NeighboursFrom(const Key& key)
     return std::nullopt;
   }
   return storage::ScanRequest{.range = descriptor_.keys.Within({key, ""})[0],
-                              .at = Timestamp::Max(),
+                              .at = {},
                               .rows_max = options_.neighbours_max,
                               .bytes_max = kNeighbourBytesMax};
 }
