@@ -174,8 +174,15 @@ Fingerprint LockClients::fingerprint() const {
   // Constants, counters, caches, and the reasons for wounds. The clients know who is wounded.
   static constexpr std::string_view kIgnored[] = {"options_",     "counts_", "wound",
                                                   "wound_number", "wounds_", "last_wound_",
-                                                  "last_found_",  "spare_"};
-  return Fingerprinter(kIgnored).Of(table_, clients_);
+                                                  "last_found_",  "spare_",  "words_"};
+  Fingerprinter fingerprinter(kIgnored);
+  // The places of the words depend on their hashes and their past, so they are taken by key.
+  for (const txn::Lock& lock : plan_.menu) {
+    if (!txn::IsPoint(lock.range)) continue;
+    table_.segments().ForEach(lock.range,
+                              [&](const txn::LockSegment& segment) { fingerprinter.Of(segment); });
+  }
+  return fingerprinter.Of(table_, clients_);
 }
 
 }  // namespace simulation::explorer
