@@ -156,5 +156,27 @@ TEST(SessionLoopTest, ABorrowedLoopHasNoOtherOwner) {
   EXPECT_GT(increments, 4 * kRounds) << "a task must suspend after a few calls";
 }
 
+// Posts an increment to `first`, and returns whether a plain call has come before it. A timer of
+// that loop may spoil a try.
+Task<bool> OvertakePost(Executor* first, int* counter) {
+  const runtime::LoopBorrower borrower(first);
+  bool overtook = false;
+  for (int tries = 0; tries < 1000 && !overtook; ++tries) {
+    const int before = *counter;
+    first->Post([counter] { ++*counter; });
+    borrower.TryRun([&] { overtook = *counter == before; });
+    co_await runtime::RunOn(first, IncrementHere(counter));
+    EXPECT_EQ(*counter, before + 2);
+  }
+  co_return overtook;
+}
+
+TEST(SessionLoopTest, ABorrowerOvertakesAPostWhichStillRuns) {
+  const auto world = WorldWithSessionLoops();
+  int counter = 0;
+  EXPECT_TRUE(world->RunUntilDone(
+      runtime::RunOn(&world->loop(1), OvertakePost(&world->loop(0), &counter))));
+}
+
 }  // namespace
 }  // namespace real
