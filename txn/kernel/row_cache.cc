@@ -131,6 +131,16 @@ std::optional<storage::Cell> RowCache::Peek(absl::string_view key) const {
   return storage::Cell{entry->since, std::string(entry->value())};
 }
 
+std::optional<Key> RowCache::NextKnownGap(absl::string_view key) const {
+  constexpr int kPassedEntriesMax = 32;
+  const Entry* entry = tree_.Next(tree_.AtOrBefore(key));
+  for (int passed = 0; entry != nullptr && passed < kPassedEntriesMax; ++passed) {
+    if (entry->gap_since != kNotCached) return Key(entry->key());
+    entry = tree_.Next(entry);
+  }
+  return std::nullopt;
+}
+
 struct RowCache::Found {
   // Takes an entry within the range. Returns false on a miss.
   bool Take(const Entry& entry) {

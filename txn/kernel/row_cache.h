@@ -95,6 +95,8 @@ class RowCache : public internal::UnlinksItself {
   std::optional<storage::ScanResult> Scan(const storage::ScanRequest& request);
   // Returns the key's row if it is cached. It does not count as a read.
   std::optional<storage::Cell> Peek(absl::string_view key) const;
+  // Returns the first key after `key` that begins a known gap, unless many entries come before it.
+  std::optional<Key> NextKnownGap(absl::string_view key) const;
 
   // --- Changes ---
 

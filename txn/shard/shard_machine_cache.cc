@@ -62,7 +62,8 @@ std::optional<storage::ScanRequest> ShardMachine::NeighboursFrom(const Key& key)
   if (options_.neighbours_max == 0 || !cache_.HasRoom() || !descriptor_.keys.Contains(key)) {
     return std::nullopt;
   }
-  return storage::ScanRequest{.range = descriptor_.keys.Within({key, ""})[0],
+  const KeyRange unknown{key, cache_.NextKnownGap(key).value_or("")};
+  return storage::ScanRequest{.range = descriptor_.keys.Within(unknown)[0],
                               .at = {},
                               .rows_max = options_.neighbours_max,
                               .bytes_max = kNeighbourBytesMax};

@@ -43,6 +43,14 @@ TEST_F(RowCacheTest, KnowsTheGapsOfARangeFromTheTimeOfItsFill) {
   EXPECT_EQ(Known("e", Timestamp(9)) + Known("e", Timestamp(10)), "?-");
 }
 
+TEST_F(RowCacheTest, FindsTheNextKnownGapBeyondSingleRows) {
+  FillRange();
+  RowCache::Fill(&cache_, Timestamp(10)).AddKey("a1", Cell{Timestamp(5), "alone"});
+  EXPECT_EQ(cache_.NextKnownGap("a"), "b");
+  EXPECT_EQ(cache_.NextKnownGap("b"), "c");
+  EXPECT_EQ(cache_.NextKnownGap("c"), std::nullopt);
+}
+
 TEST_F(RowCacheTest, AWriteChangesOnlyWhatIsKnown) {
   cache_.Write("c", Timestamp(5), "old", RowCache::Writes::kFew);
   EXPECT_EQ(pool_->bytes(), 0u);
