@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -22,18 +23,33 @@
 namespace sql::wire {
 namespace {
 
+// While it lives, this thread recycles no memory, so each coroutine frame is an allocation too.
+class WithoutRecycling {
+ public:
+  WithoutRecycling() : lists_(std::exchange(runtime::internal::free_lists, {})) {}
+  ~WithoutRecycling() { runtime::internal::free_lists = lists_; }
+  WithoutRecycling(const WithoutRecycling&) = delete;
+  WithoutRecycling& operator=(const WithoutRecycling&) = delete;
+
+ private:
+  const decltype(runtime::internal::free_lists) lists_;
+};
+
 class Allocations : public testing::Test {
  protected:
-  static constexpr int kGateway = 4;
+  static constexpr int kWithoutReplicas = 4;
+  static constexpr int kGroupOfTables = 2;
   // The least count of these runs has no background work in it, and no growth of a list.
   static constexpr int kRuns = 12;
 
-  Allocations() {
+  // The sessions run on a node without replicas, or else on the one that leads the tables' rows.
+  explicit Allocations(bool on_leader = false)
+      : gateway_(on_leader ? cluster_.AwaitLeader(kGroupOfTables) : kWithoutReplicas) {
     reply_.reserve(64 << 10);
-    CHECK(cluster_.Await(kGateway, Open()));
+    CHECK(cluster_.Await(gateway_, Open()));
     Ask("Startup user=isochron");
   }
-  ~Allocations() override { CHECK(cluster_.Await(kGateway, Close())); }
+  ~Allocations() override { CHECK(cluster_.Await(gateway_, Close())); }
 
   void SetUp() override {
     if (!runtime::kRecyclesMemory) GTEST_SKIP() << "a sanitizer's build recycles no memory";
@@ -41,31 +57,41 @@ class Allocations : public testing::Test {
 
   // Sends messages in the notation of message_text.h, and returns the reply.
   std::string Ask(const std::string& messages) {
-    CHECK(cluster_.Await(kGateway, Exchange(ClientBytes(messages))));
+    CHECK(cluster_.Await(gateway_, Exchange(ClientBytes(messages))));
     return DescribeServerBytes(reply_);
   }
   // `before` is sent ahead of each run, and does not count.
   uint64_t AllocationsOf(const std::string& messages, const std::string& before = "") {
     uint64_t least = UINT64_MAX;
     for (int i = 0; i < kRuns; ++i) {
-      if (!before.empty()) Ask(before);
-      least = std::min(least, cluster_.Await(kGateway, Exchange(ClientBytes(messages))).value());
+      if (!before.empty()) {
+        Ask(before);
+        cluster_.RunFor(std::chrono::milliseconds(5));  // Its messages to other nodes end.
+      }
+      least = std::min(least, cluster_.Await(gateway_, Exchange(ClientBytes(messages))).value());
     }
     return least;
+  }
+  // The blocks that the server takes from recycled memory. These are coroutine frames and rows.
+  uint64_t RecycledBlocksOf(const std::string& messages, const std::string& before = "") {
+    const uint64_t allocations = AllocationsOf(messages, before);
+    const WithoutRecycling counted;
+    const uint64_t all = AllocationsOf(messages, before);
+    return all - allocations - client_frames_;
   }
   // What the layers below SQL allocate when a transaction reads its own write. A read for a write
   // sends a message to the leader.
   uint64_t AllocationsOfTransaction(txn::LockMode lock = txn::LockMode::kShared) {
-    return cluster_.Await(kGateway, ReadOneKey(lock)).value();
+    return cluster_.Await(gateway_, ReadOneKey(lock)).value();
   }
   std::string reply() const { return DescribeServerBytes(reply_); }
 
  private:
   runtime::Task<bool> Open() {
-    txn::TransactionNode* const node = cluster_.program(kGateway);
-    database_ = std::make_unique<Database>(&cluster_.world(kGateway), &node->truetime(),
+    txn::TransactionNode* const node = cluster_.program(gateway_);
+    database_ = std::make_unique<Database>(&cluster_.world(gateway_), &node->truetime(),
                                            node->gateway(), /*cluster=*/nullptr, DatabaseOptions());
-    server_ = std::make_unique<ClientServer>(&cluster_.world(kGateway), database_.get(),
+    server_ = std::make_unique<ClientServer>(&cluster_.world(gateway_), database_.get(),
                                              ClientServerOptions{.secret = std::string(32, 's')});
     server_->Serve(&listener_);
     client_ = listener_.Connect();
@@ -85,17 +111,19 @@ class Allocations : public testing::Test {
     const std::string ready("Z\0\0\0\5", 5);
     const uint64_t before = AllocationsOfThread();
     CHECK((co_await client_->Write(std::move(request))).ok());
+    client_frames_ = 1;
     for (reply_.clear(); reply_.size() <= ready.size() ||
                          !absl::EndsWith({reply_.data(), reply_.size() - 1}, ready);) {
       const absl::StatusOr<std::string> part = co_await client_->Read(std::string().capacity());
       CHECK(part.ok() && !part->empty()) << DescribeServerBytes(reply_);
       reply_ += *part;
+      ++client_frames_;
     }
     co_return AllocationsOfThread() - before;
   }
 
   runtime::Task<uint64_t> ReadOneKey(txn::LockMode lock) {
-    const std::unique_ptr<txn::Transaction> transaction = cluster_.gateway(kGateway)->Begin();
+    const std::unique_ptr<txn::Transaction> transaction = cluster_.gateway(gateway_)->Begin();
     CHECK((co_await transaction->Get({"key"}, txn::LockMode::kExclusive)).ok());
     CHECK(transaction->Put("key", "value").ok());
     uint64_t least = UINT64_MAX;
@@ -108,24 +136,31 @@ class Allocations : public testing::Test {
     co_return least;
   }
 
-  txn::TransactionCluster cluster_{/*seed=*/1};
+  txn::TransactionCluster cluster_{/*seed=*/1,
+                                   {.universe = {.buggify = false}, .checks_cache = false}};
+  const int gateway_;
   std::unique_ptr<Database> database_;
   runtime::MemoryListener listener_;
   std::unique_ptr<ClientServer> server_;
   std::unique_ptr<runtime::MemoryStream> client_;
   std::string reply_;
+  uint64_t client_frames_ = 0;  // In the last Exchange().
 };
 
-// The bytes from the client and to it, the batch, and its row.
+class AllocationsOnLeader : public Allocations {
+ protected:
+  AllocationsOnLeader() : Allocations(/*on_leader=*/true) {}
+};
+
 TEST_F(Allocations, OfAConstant) {
   Ask(R"(Parse one "select 1" | Sync)");
-  const uint64_t count = AllocationsOf(R"(Bind "" one | Describe portal "" | Execute "" | Sync)");
+  const std::string run = R"(Bind "" one | Describe portal "" | Execute "" | Sync)";
+  const uint64_t count = AllocationsOf(run);
   EXPECT_THAT(reply(), testing::HasSubstr("SELECT 1"));
-  EXPECT_LE(count, 4u);
+  EXPECT_LE(count, 2u);
+  EXPECT_LE(RecycledBlocksOf(run), 21u);
 }
 
-// Besides those four: the parameters, their copies for the plan and for a replay, the list of keys,
-// and the outcome that a replay would compare.
 TEST_F(Allocations, OfAReadByKeyInABlock) {
   Ask("Query create table t (id int primary key, n int); insert into t values (7, 0)");
   Ask(R"(Parse read "select n from t where id = $1" | Sync)");
@@ -134,7 +169,18 @@ TEST_F(Allocations, OfAReadByKeyInABlock) {
   const uint64_t count =
       AllocationsOf(R"(Bind "" read text 7 | Describe portal "" | Execute "" | Sync)");
   EXPECT_THAT(reply(), testing::HasSubstr("4242"));
-  EXPECT_LE(count, 9 + AllocationsOfTransaction());
+  EXPECT_LE(count, 5 + AllocationsOfTransaction());
+}
+
+// This counts all layers: the block locks a row that it has not seen, and reads it from the cache.
+TEST_F(AllocationsOnLeader, OfAReadByKeyFromTheClientToTheRow) {
+  Ask("Query create table t (id int primary key, n int); insert into t values (7, 4242), (9, 0)");
+  Ask(R"(Parse read "select n from t where id = $1" | Sync)");
+  const std::string read = R"(Bind "" read text 7 | Describe portal "" | Execute "" | Sync)";
+  const std::string begin = "Query rollback; begin; select n from t where id = 9";
+  EXPECT_LE(AllocationsOf(read, begin), 6u);
+  EXPECT_THAT(reply(), testing::HasSubstr("4242"));
+  EXPECT_LE(RecycledBlocksOf(read, begin), 24u);
 }
 
 // The columns that it does not touch cost nothing.
