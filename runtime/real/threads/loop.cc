@@ -230,7 +230,8 @@ void Loop::Leave() {
 
 void Loop::Return() {
   MutexLock lock(&mutex_);
-  if (!owned_ && (stopping_ || !HasWork())) {
+  // A due timer goes first too. The resident would hear of it only when the loop is taken again.
+  if (!owned_ && (stopping_ || (!HasWork() && NextTimer() > Now()))) {
     owned_ = true;
     return;
   }

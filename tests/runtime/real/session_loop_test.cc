@@ -60,6 +60,28 @@ TEST(SessionLoopTest, TimersEndMoreComputationsThanThereAreCores) {
   for (const absl::Status& result : results) EXPECT_TRUE(absl::IsDeadlineExceeded(result));
 }
 
+// Each step outlasts a time slice. Returns how many steps ended after `deadline`.
+Task<int> CountStepsAfter(runtime::MonotonicTime deadline) {
+  int late = 0;
+  while (late < 100 && !runtime::Interrupted()) {
+    const runtime::MonotonicTime end = runtime::Now() + 1ms;
+    while (runtime::Now() <= end) continue;
+    if (end >= deadline) ++late;
+  }
+  co_return late;
+}
+
+TEST(SessionLoopTest, ALoneComputationThatNeedsTheLoopLetsADueTimerFire) {
+  const auto world = WorldWithSessionLoops();
+  Executor* const loop = &world->loop(1);
+  for (int i = 0; i < 10; ++i) {
+    const runtime::MonotonicTime deadline = loop->Now() + 5ms;
+    EXPECT_LE(world->RunUntilDone(
+                  runtime::RunOn(loop, runtime::WithDeadline(deadline, CountStepsAfter(deadline)))),
+              2);
+  }
+}
+
 // Waits without checks, so it ends only if the other task runs at the same time.
 Task<Executor*> Meet(std::atomic<int>* arrived) {
   SpinUntilOffLoop();
