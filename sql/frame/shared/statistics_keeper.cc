@@ -30,6 +30,8 @@ constexpr int kGatheringMax = 8;
 // How long statistics wait for the transaction that has created their table.
 constexpr Duration kUncommittedLife = std::chrono::minutes(10);
 
+Duration RestAfterRows(double rows) { return kGatherRest * kGatherPerRow * std::llround(rows); }
+
 bool DifferTwofold(double a, double b) {
   return std::max(a, b) > 2 * std::min(a, b) + kTableRowsMin;
 }
@@ -65,8 +67,7 @@ void StatisticsKeeper::Entry::TakeLoaded(StatisticsPtr statistics, Duration age)
   Take(std::move(statistics));
   // The error of the count must not pass for a change of the table.
   if (age < kStatisticsYouth && !DifferTwofold(count, rows)) count_before = count;
-  const Duration rest =
-      std::max<Duration>(kGatherEvery, kGatherRest * kGatherPerRow * std::llround(rows));
+  const Duration rest = std::max(kGatherEvery, RestAfterRows(rows));
   rests_until = std::max(rests_until, runtime::Now() + rest - std::max(age, Duration(0)));
 }
 
@@ -268,7 +269,9 @@ Task<void> StatisticsKeeper::Gather(std::shared_ptr<const Catalog> catalog, Tabl
   entry.failed = fresh.empty();
   const Duration rest = kGatherRest * (runtime::Now() - began);
   entry.rests_until = runtime::Now() + std::max(kGatherEvery, rest);
-  rests_until_ = std::max(rests_until_, runtime::Now() + rest);
+  // The other tables rest only for the work, and not for the time that a shard kept it waiting.
+  const double rows = entry.failed ? 0 : fresh[table]->rows;
+  rests_until_ = std::max(rests_until_, runtime::Now() + std::min(rest, RestAfterRows(rows)));
   entry.gathering = false;
   --gathering_;
   // The table may have changed again meanwhile.

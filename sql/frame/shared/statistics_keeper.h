@@ -4,8 +4,8 @@
 // same time the keeper loads what other nodes have gathered. It gathers statistics itself for a
 // table of at least 1,000 rows that has none, or has doubled, halved or mostly changed. A table is
 // *settled* unless that is under way. After a tenth of the rows plus 500 have changed, the keeper
-// gathers them again, the oldest first. It then rests for fifty times as long as that took, whatever
-// the number of tables. A table also rests after another node has gathered its statistics.
+// gathers them again, the oldest first. It then rests for fifty times as long as that took,
+// whatever the number of tables. A table also rests after another node has gathered its statistics.
 //
 // Place:       one per node, on the loop of its primary Database. Other loops call it through
 //              RunOn(). The constructor's arguments must outlive it.
