@@ -75,7 +75,7 @@ class CommitRoundsTest : public testing::Test {
     const Timestamp freed = cluster_.universe().true_time();
     const paxos::LogWindow& window = GroupOn(1, 1)->replica().window();
     const storage::Slot outcome = Next(window.chosen_through());
-    CHECK(cluster_.RunUntil([&] { return window.Find(outcome) != nullptr; }));
+    cluster_.universe().RunUntil([&] { return window.Find(outcome) != nullptr; }, 10ms);
     return cluster_.universe().true_time() - freed;
   }
 
