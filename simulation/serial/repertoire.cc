@@ -103,6 +103,12 @@ std::vector<Piece> PiecesWithRows() {
        .text = "UPDATE accounts SET n = (3 * n + {k}) % 100, site = {site} "
                "WHERE id IN ({a}, {b}) AND n % 3 > 0 RETURNING id, n"},
       {.name = "select", .place = kInBlock, .text = "SELECT site, n FROM accounts WHERE id = {a}"},
+      // A node that does not lead these rows defers the locks of the later reads (TX-DEFER).
+      {.name = "run",
+       .place = kInBlock,
+       .text = "SELECT site FROM prices; SELECT site, n FROM items WHERE id = {g}; "
+               "SELECT site, n FROM tills WHERE id = {h}; SELECT count(*) FROM notes",
+       .turns = kManyTurns},
       {.name = "scan",
        .place = kInBlock,
        .text = "SELECT count(*), sum(p.n) FROM notes, prices p WHERE account = {a}"},

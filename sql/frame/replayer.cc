@@ -196,6 +196,7 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
   const bool finished = step != &step_;
   const size_t old_notices = state.notices.size();
   const bool may_learn = state.settings.effects().replay && !block_.log().obstacle();
+  if (!may_learn || !state.settings.effects().defer_locks) transaction().StopDeferring();
   using Mode = StepInputs::Mode;
   const Mode first_run = may_learn ? Mode::kLogged : Mode::kUnlogged;
   state.inputs.Begin(&step->inputs, finished ? Mode::kRepetition : first_run);

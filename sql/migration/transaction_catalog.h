@@ -67,6 +67,8 @@ class TransactionCatalog : public TransactionPart {
   // absence. Any of them may be a schema, and any the name of an object in such a schema.
   void UseNames(ObjectId database, std::set<std::string> names);
   bool uses_names() const { return !used_names_.empty(); }
+  // Whether the transaction has moved from its first catalog to a newer one.
+  bool has_advanced() const { return advanced_; }
   // For a transaction that has had no effect and holds no lock.
   void ForgetUses() { uses_.clear(); }
 

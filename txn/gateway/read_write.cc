@@ -168,6 +168,11 @@ absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value, ColumnMask column
   return spilled;
 }
 
+void ReadWrite::PromiseLocks() {
+  locks_promised_ = true;
+  StopDeferring();  // A deferred read that fails would take all locks with it.
+}
+
 bool ReadWrite::StartOver() {
   if (state_ != State::kOpen || IsSpeculative() || sender_ != nullptr || !staged_.empty() ||
       spiller_.outgrown()) {
@@ -178,8 +183,7 @@ bool ReadWrite::StartOver() {
   lock_wait_max_ = runtime::Duration::max();
   waited_past_deadline_ = false;
   started_over_ = true;
-  defers_locks_ = false;
-  run_.reset();
+  StopDeferring();
   return true;
 }
 

@@ -64,6 +64,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> ConfirmReads() override;
   bool follows() const override { return !followed_.empty(); }
   bool defers() const override { return run_ || reads_.Count(Ground::kDeferred) > 0; }
+  void StopDeferring() override;
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
 
@@ -75,7 +76,7 @@ class ReadWrite final : public Transaction {
   ReadPoint TakeReadPoint() override { return writes_.TakeReadPoint(); }
   void ReadAt(const ReadPoint& point) override { writes_.ReadAt(point); }
 
-  void PromiseLocks() override { locks_promised_ = true; }
+  void PromiseLocks() override;
   bool StartOver() override;
 
   runtime::Task<absl::Status> Flush() override;

@@ -139,7 +139,9 @@ Task<absl::Status> ReadWrite::LockForCommit(PendingCommit* commit) {
 Task<absl::Status> ReadWrite::LockPlan(Plan* plan, MonotonicTime deadline) {
   // The keys that were read without their locks are locked and checked in the same round trip.
   std::vector<Duty> duties = reads_.Duties(Ground::kNone, kForGood);
-  std::ranges::move(reads_.Duties(Ground::kDeferred, kForGood), std::back_inserter(duties));
+  if (!plan->empty()) {
+    std::ranges::move(reads_.Duties(Ground::kDeferred, kForGood), std::back_inserter(duties));
+  }
   for (Duty& duty : duties) {
     std::vector<Lock> locks;
     for (const auto& [group, writes] : *plan) {

@@ -104,6 +104,11 @@ void ReadWrite::AdvanceRun(const LockedRead& read, const LockedRows& reply) {
   }
 }
 
+void ReadWrite::StopDeferring() {
+  defers_locks_ = false;
+  run_.reset();
+}
+
 bool ReadWrite::MustLockDeferred() const {
   const Timestamp through = reads_.HoldsThrough(Ground::kDeferred);
   return through != Timestamp::Max() && (!run_ || through < reads_.newest());

@@ -20,6 +20,8 @@ using storage::GroupId;
 
 Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
   CO_RETURN_IF_ERROR(CheckOpen());
+  // Such a read only asks whether the transaction is open, and must not wait for deferred locks.
+  if (lookup.keys.empty()) co_return ReadResult();
   Spend(TimelineStep::Kind::kSession);
   const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   MonotonicTime deadline = core_.Deadline();

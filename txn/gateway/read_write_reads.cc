@@ -397,7 +397,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::ScanUnderSafeTime(ScanQuery query) {
 
 void ReadWrite::Speculate(Speculation speculation) {
   speculation_ = speculation;
-  defers_locks_ = false;
+  StopDeferring();
   // A leader of release 0.1.0 would commit without the check.
   if (!core_.world().level().Allows(runtime::feature::kReadAhead)) speculation_.reads_ahead = false;
 }

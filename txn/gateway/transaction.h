@@ -197,7 +197,8 @@ class Transaction {
 
   // --- Locks on which a client relies ---
 
-  // From now on, the loss of a lock aborts the transaction. It takes none again (TX-RECLAIM).
+  // From now on, the loss of a lock aborts the transaction. It takes none again (TX-RECLAIM), and
+  // defers none.
   virtual void PromiseLocks() = 0;
   // Drops all writes, savepoints and limits, and keeps the locks for a new attempt of the caller.
   // Returns false, and does nothing, if the transaction has ended or its writes are large.
@@ -222,6 +223,8 @@ class Transaction {
   // with its writes, and has no commit deadline.
   virtual runtime::Task<bool> Reopen() = 0;
   virtual runtime::Task<void> Rollback() = 0;
+  // Makes all further reads lock at once. The next one also takes the deferred locks.
+  virtual void StopDeferring() = 0;
 
  protected:
   Transaction() = default;

@@ -45,7 +45,7 @@ txn::Transaction& LazyTransaction::Begin() {
                                      .delegation = options_.delegation,
                                      .patient_owner = describe,
                                      .spares_locks = serializable,
-                                     .defers_locks = serializable && options_.defers_locks,
+                                     .defers_locks = serializable && defers_locks_,
                                      .keeps_timeline = options_.timeline != nullptr || is_sampled});
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
@@ -83,6 +83,11 @@ runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
     co_return absl::OkStatus();
   co_return NoteLoss(
       co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
+}
+
+void LazyTransaction::StopDeferring() {
+  defers_locks_ = false;
+  if (transaction_ != nullptr) transaction_->StopDeferring();
 }
 
 txn::ReadPoint LazyTransaction::TakeReadPoint() {

@@ -45,6 +45,7 @@ class LazyTransaction : public TransactionPart {
   void Speculate();
   bool speculates() const { return speculates_; }
   runtime::Task<absl::Status> ConfirmReads();
+  void StopDeferring();
   txn::ReadPoint TakeReadPoint();
 
   // The limit on the lock waits of one call. Nullopt means no limit.
@@ -64,6 +65,7 @@ class LazyTransaction : public TransactionPart {
   // A savepoint or a read point is older than `transaction_`. Without one, writes need no undo
   // records, and a load can send them early (TX-STAGE-AHEAD).
   bool saves_beginning_ = false;
+  bool defers_locks_ = options_.defers_locks;
   std::unique_ptr<txn::Transaction> transaction_;
   std::unique_ptr<txn::Transaction> inherited_;  // Null after Begin().
 };

@@ -116,6 +116,8 @@ class SqlTransaction final : public RowAccess {
   // Commit() or Reconsider().
   void Speculate();
   runtime::Task<absl::Status> ConfirmReads() { return core_.transaction.ConfirmReads(); }
+  // Makes all further reads take their locks at once (TX-DEFER).
+  void StopDeferring() { core_.transaction.StopDeferring(); }
   // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
   void SetLockTimeout(std::optional<runtime::Duration> timeout) {
     core_.transaction.set_lock_timeout(timeout);

@@ -17,7 +17,7 @@ using runtime::Timestamp;
 
 void TransactionBlock::MakeTransaction() {
   options_.shown_id = &record_.transaction;
-  options_.defers_locks = settings_.effects().defer_locks && settings_.effects().replay;
+  options_.defers_locks = true;
   transaction_.emplace(&database_.schema(), options_);
   transaction_->RefuseWrites(writes_refused_);
   for (Savepoint& savepoint : savepoints_) *savepoint.writes = transaction_->Save();

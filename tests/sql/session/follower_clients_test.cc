@@ -149,5 +149,44 @@ TEST_F(FollowerClientsTest, LockingClausesAndAdvisoryLocksTakeTheDeferredLocks) 
   }
 }
 
+TEST_F(FollowerClientsTest, TheSettingsCountFromTheNextStatement) {
+  for (const char* const text :
+       {"SET isochron.defer_locks = off; BEGIN", "BEGIN; SET LOCAL isochron.defer_locks = off",
+        "BEGIN; SET LOCAL isochron.replay = off"}) {
+    Run("ada", absl::StrCat(text, "; SELECT c FROM t WHERE id = 1; SELECT c FROM t WHERE id = 2"));
+    EXPECT_TRUE(IsLocked()) << text;
+    Run("ada", "COMMIT; RESET ALL");
+    cluster_.cluster().RunFor(100ms);
+  }
+}
+
+TEST_F(FollowerClientsTest, NoLockIsDeferredAfterAnExplicitLockOrASchemaChange) {
+  for (const char* const text :
+       {"SELECT n FROM u WHERE id = 1 FOR UPDATE", "CREATE INDEX ON u (n)", "SELECT 1"}) {
+    Run("ada", absl::StrCat("BEGIN; SELECT n FROM u WHERE id = 9; ", text));
+    // The replica may lack the rows of another's change, too.
+    if (text == std::string("SELECT 1")) Run("ben", "TRUNCATE history");
+    cluster_.cluster().RunFor(200ms);
+    EXPECT_EQ(Run("ada", "SELECT c FROM t WHERE id = 1; SELECT c FROM t WHERE id = 2"), "old");
+    EXPECT_TRUE(IsLocked()) << text;
+    Run("ada", "ROLLBACK");
+    cluster_.cluster().RunFor(100ms);
+  }
+}
+
+TEST_F(FollowerClientsTest, ATimeoutEndsTheWaitForADeferredLock) {
+  Run("ben", "BEGIN; UPDATE t SET c = 'new' WHERE id = 2");
+  Run("ada", "SET statement_timeout = 200");
+  Run("ada", "BEGIN; SAVEPOINT s; SELECT c FROM t WHERE id = 1; SELECT c FROM t WHERE id = 2");
+  EXPECT_EQ(Run("ada", "UPDATE u SET n = 1 WHERE id = 1"), "57014");
+  Run("ben", "ROLLBACK");
+  EXPECT_EQ(Run("ada", "ROLLBACK TO s; UPDATE u SET n = 1 WHERE id = 1; COMMIT"), "COMMIT");
+}
+
+TEST_F(FollowerClientsTest, ALockTimeoutMakesNoReaderTakeItsLocks) {
+  Run("ada", "SET lock_timeout = '5s'");
+  EXPECT_EQ(CallsOf(Reads()), 2);
+}
+
 }  // namespace
 }  // namespace sql

@@ -87,6 +87,8 @@ absl::Status LockingReader::NoteReads(absl::Span<const txn::Key> keys) {
   // A refused read is no use of its table, or the commit after a ROLLBACK TO would be refused too.
   RETURN_IF_ERROR(CheckReach(keys));
   Migration* const migration = core_.migration.get();
+  // TX-DEFER: this node's replica may lack the rows that belong to a new definition.
+  if (migration != nullptr || core_.catalog.has_advanced()) core_.transaction.StopDeferring();
   for (const txn::Key& key : keys) {
     const TableId table = TableOfKey(key);
     if (TransactionCatalog::Usage* const usage = core_.Use(table)) usage->read = true;
