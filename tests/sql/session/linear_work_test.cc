@@ -2,6 +2,7 @@
 // the work. The work of all nodes is counted as allocated bytes, because every copy allocates.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -99,6 +100,8 @@ TEST_F(LinearWork, ChangesOfManyPartitions) {
         size);
     Run(ForEach("CREATE TABLE p@_# PARTITION OF p@ FOR VALUES IN (#)"), size);
     for (size_t i = 0; i < statements.size(); ++i) {
+      // The removal of what the last statement has replaced must not count for this one.
+      cluster_.cluster().RunFor(std::chrono::seconds(2));
       const CountedWork work = Run(statements[i], size);
       EXPECT_GE(work.checks, size) << statements[i];
       if (small.size() == i) {
