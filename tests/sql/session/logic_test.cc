@@ -68,11 +68,16 @@ TEST_P(KeptCursorsLogicTest, MatchesTheOutputOfFirstRuns) {
 }
 
 // These files show no effect that a rollback leaves, such as that of nextval().
-INSTANTIATE_TEST_SUITE_P(Files, KeptCursorsLogicTest,
-                         testing::Values("aggregates", "grouping", "joins", "select", "sets",
-                                         "subqueries", "ties", "untouched_columns",
-                                         "update_delete"),
-                         [](const auto& test) { return test.param; });
+INSTANTIATE_TEST_SUITE_P(
+    Files, KeptCursorsLogicTest,
+    testing::Values("aggregates", "changed_twice", "citext", "collations", "computed_indexes",
+                    "deferred_constraints", "exclusion_constraints", "expressions", "grouping",
+                    "index_methods", "insert", "joins", "locking_cursors", "nested_exists", "nulls",
+                    "ordered_sets", "query_levels", "returning", "routine_effects", "row_security",
+                    "select", "set_returning", "sets", "subqueries", "ties", "unasked_rows",
+                    "untouched_columns", "update_delete", "upsert_outcome", "view_writes",
+                    "whole_rows", "with_changes"),
+    [](const auto& test) { return test.param; });
 
 // Returns what follows the columns of CREATE TABLE to partition it by its first column. Returns
 // nothing if a key may lack that column.

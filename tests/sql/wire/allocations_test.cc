@@ -79,8 +79,7 @@ class Allocations : public testing::Test {
     const uint64_t all = AllocationsOf(messages, before);
     return all - allocations - client_frames_;
   }
-  // What the layers below SQL allocate when a transaction reads its own write. A read for a write
-  // sends a message to the leader.
+  // What the layers below SQL allocate when a transaction reads its own write.
   uint64_t AllocationsOfTransaction(txn::LockMode lock = txn::LockMode::kShared) {
     return cluster_.Await(gateway_, ReadOneKey(lock)).value();
   }
@@ -191,7 +190,7 @@ TEST_F(Allocations, OfAnUpdateByKeyInABlock) {
   Ask("Query begin; update t set n = 1 where id = 7");
   const uint64_t count = AllocationsOf(R"(Bind "" add text 7 | Execute "" | Sync)");
   EXPECT_THAT(reply(), testing::HasSubstr("UPDATE 1"));
-  EXPECT_LE(count, 14 + AllocationsOfTransaction(txn::LockMode::kExclusive));
+  EXPECT_LE(count, 8 + AllocationsOfTransaction(txn::LockMode::kExclusive));
 }
 
 TEST_F(Allocations, OfAnInsertWithAnIndexAndAForeignKey) {
@@ -202,11 +201,10 @@ TEST_F(Allocations, OfAnInsertWithAnIndexAndAForeignKey) {
   const uint64_t count = AllocationsOf(R"(Bind "" add text 7 | Execute "" | Sync)",
                                        "Query delete from c where id = 7");
   EXPECT_THAT(reply(), testing::HasSubstr("INSERT 0 1"));
-  EXPECT_LE(count, 30 + AllocationsOfTransaction(txn::LockMode::kExclusive));
+  EXPECT_LE(count, 17 + AllocationsOfTransaction(txn::LockMode::kExclusive));
 }
 
-// A query without columns has the same cost below SQL. The rows and their strings add none, and
-// the reply grows a few times.
+// A query without columns has the same cost below SQL. The rows and their strings add none.
 TEST_F(Allocations, OfARangeOfAHundredRows) {
   Ask("Query create table t (id int primary key, n int, c char(60));"
       " insert into t select g, g, repeat('x', 59) from generate_series(1, 100) g");
@@ -216,7 +214,7 @@ TEST_F(Allocations, OfARangeOfAHundredRows) {
   const uint64_t below = AllocationsOf(R"(Bind "" none text 1 text 100 | Execute "" | Sync)");
   const uint64_t count = AllocationsOf(R"(Bind "" all text 1 text 100 | Execute "" | Sync)");
   EXPECT_THAT(reply(), testing::HasSubstr("SELECT 100"));
-  EXPECT_LE(count, below + 8);
+  EXPECT_LE(count, below + 2);
 }
 
 }  // namespace
