@@ -34,8 +34,8 @@ endif()
 set(ISOCHRON_HOT_SOURCES
     import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
     shard_table.cc gauge.cc
-    # The simulator's nodes and watchers run at every event.
-    frame/ paxos/ servers/ steered/ transactions/)
+    # The simulator's watchers run at every event.
+    ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc)
 
 # gather_sources(<out> <target> <source> ...)
 #
@@ -77,7 +77,8 @@ function(take_hot_sources out sources target)
   list(FILTER ${sources} EXCLUDE REGEX "^(${names})")
   gather_sources(gathered ${target}_hot ${hot})
   # The floor's precompiled header fits only unoptimised code.
-  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS -O2 SKIP_PRECOMPILE_HEADERS ON)
+  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS "-O2;-g1"
+                                                     SKIP_PRECOMPILE_HEADERS ON)
   set(${out} ${gathered} PARENT_SCOPE)
   set(${sources} ${${sources}} PARENT_SCOPE)
 endfunction()
