@@ -67,8 +67,9 @@ SECTIONS = {
     ),
     "small-transactions": Section(
         "standbys",
-        f"--only {','.join(tables.WORKLOADS)} --levels serializable,all-nodes --seconds 3"
-        " --rounds 5 --warm-up 4 --rest 10 --scale 10 --rows 100000 --warehouses 1 --budget",
+        f"--only {','.join(tables.WORKLOADS)} --levels serializable,all-nodes,deferred"
+        " --seconds 3 --rounds 5 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1"
+        " --budget",
         tables.small_transactions, (POSTGRESQL, SYSBENCH, PERF),
         {
             "single-row updates, against PostgreSQL with two synchronous standbys":

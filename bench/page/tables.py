@@ -82,13 +82,14 @@ def small_transactions(lines: Lines) -> str:
         rates.append([
             f"`{name}`", work, number(ours["rate"]), times(ours["ratio"]),
             times(ours["first_cpu_ratio"]), times(ours["cpu_ms"] / theirs["cpu_ms"]),
-            f"{ours['messages']:.1f}", times(find(lines, work=name, server="all-nodes")["ratio"]),
+            f"{ours['messages']:.1f}",
+            *(times(find(lines, work=name, server=s)["ratio"]) for s in ("all-nodes", "deferred")),
         ])
     loads = []
     for name, work in LOADS.items():
         ours = find(lines, work=name, server="Isochron")
         loads.append([work, number(ours["seconds"]), times(ours["ratio"])])
-    headings = ["a second", "rate", "leader's CPU", "all CPU", "messages", "rate on all nodes"]
+    headings = ["a second", "rate", "leader's CPU", "all CPU", "messages", "all nodes", "deferred"]
     return "\n\n".join([
         table(["name", "work", *headings], rates), budgets(lines),
         table(["load", "seconds", "against PostgreSQL's time"], loads),

@@ -6,8 +6,9 @@ In both systems a commit is durable on two of three servers. PostgreSQL runs at 
 READ COMMITTED. Isochron runs at that level and at its own default, SERIALIZABLE. They take turns,
 and all servers and clients share this machine, so only the ratios are meaningful. The CPU time of
 the leading node, against the primary's, says what separate machines would do. The clients use one
-node, except in the line "all-nodes", which is at SERIALIZABLE too. The benchmark needs root and
-Debian's packages postgresql and sysbench, and for --budget also linux-perf.
+node, except in the lines "all-nodes" and "deferred", which are at SERIALIZABLE too. In the latter
+they defer locks. The benchmark needs root and Debian's packages postgresql and sysbench, and for
+--budget also linux-perf.
 """
 
 import argparse
@@ -35,6 +36,7 @@ LEVELS = {
         r"-c isochron.isolation_levels=on -c default_transaction_isolation=read\ committed"
     ),
     "all-nodes": "",
+    "deferred": "-c isochron.defer_locks=on",
 }
 # The loads that are timed, each with its key in LOADS.
 TIMED_LOADS = {f"{load}-load": load for load in ("sysbench", "pgbench", "tpcc")}
@@ -79,7 +81,8 @@ class Comparison:
             theirs.name, theirs, Client(flags.isochron, theirs.port, theirs.user, sizes)
         )
         self._ours = Contender("Isochron", ours, client)
-        others = {"all-nodes": tuple(node.sql_port for node in ours.nodes[1:])}
+        ports = tuple(node.sql_port for node in ours.nodes[1:])
+        others = {"all-nodes": ports, "deferred": ports}
         self._levels = [
             Contender(level, ours, replace(client, options=LEVELS[level]), others.get(level, ()))
             for level in flags.levels
@@ -117,7 +120,8 @@ class Comparison:
     def _compare(self, name: str) -> None:
         contenders = [self._theirs, *self._levels]
         if self._flags.warm_up:
-            for one in (self._theirs, self._levels[0]):
+            # The followers have caches of their own to fill.
+            for one in contenders[:2] + contenders[2:][-1:]:
                 self._sample(name, one, self._flags.warm_up)
         rounds = [
             [self._sample(name, one, self._flags.seconds) for one in contenders]

@@ -89,6 +89,7 @@ Task<void> Client::Connect() {
   last_commit_.clear();
   std::string settings = PrepareSession();
   if (seat_ == Seat::kHome) settings += "; SET isochron.forward = off";
+  if (random_.Chance(0.7)) settings += "; SET isochron.defer_locks = on";
   if (random_.Chance(0.15)) settings += "; SET lock_timeout = 100";
   // Learned locks prevent many of the deadlocks that cause replays.
   if (random_.Chance(0.7)) settings += "; SET isochron.learn_locks = off";

@@ -35,7 +35,7 @@ def figures(*flags):
 class Standbys(unittest.TestCase):
     def test_all_figures_are_reported(self):
         lines = figures()
-        self.assertEqual(len(lines), 11 * 4 + 3 * 2)
+        self.assertEqual(len(lines), 11 * 5 + 3 * 2)
         for line in lines:
             wanted = ["ratio", "cpu_ms"]
             if not line["work"].endswith("-load"):

@@ -391,7 +391,7 @@ constexpr SettingDefinition kSettings[] = {
      "postgres, postgres_verbose, sql_standard, iso_8601"},
     {"is_superuser", "on", "Whether the current user is a superuser", nullptr, true},
     {"isochron.commit_timestamp", "", "The timestamp of the session's last commit", nullptr},
-    {"isochron.defer_locks", "on",
+    {"isochron.defer_locks", "off",
      "Whether a block reads tables that seldom change on its own node, and locks the rows later",
      Boolean},
     {"isochron.disabled_rewrites", "",

@@ -50,7 +50,7 @@ struct SettingEffects {
   bool keep_timeline = false;
   bool replay = true;
   bool learn_locks = true;
-  bool defer_locks = true;
+  bool defer_locks = false;
   bool forward = true;
   LoggedStatements log_statement = LoggedStatements::kNone;
   size_t work_mem = 0;  // In bytes.

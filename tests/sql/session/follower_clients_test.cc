@@ -36,6 +36,7 @@ class FollowerClientsTest : public testing::Test {
     cluster_.client("ben", nodes.AwaitLeader(group));
     cluster_.client("ada", follower_ = nodes.FollowerOf(group));
     nodes.RunFor(4s);
+    Run("ada", "SET isochron.defer_locks = on");
     RunBlock(Reads());
   }
 
@@ -92,8 +93,8 @@ class FollowerClientsTest : public testing::Test {
 
 TEST_F(FollowerClientsTest, SysbenchReadOnlyMakesTwoCalls) {
   EXPECT_EQ(CallsOf(Reads()), 2);
-  Run("ada", "SET isochron.defer_locks = off");
-  EXPECT_EQ(CallsOf(Reads()), 15);
+  Run("ada", "RESET isochron.defer_locks");
+  EXPECT_EQ(CallsOf(Reads()), 15) << "by default, a read locks at once";
 }
 
 TEST_F(FollowerClientsTest, ABlockMakesOneCallForEachRowThatItWritesAndOneToCommit) {
@@ -155,7 +156,7 @@ TEST_F(FollowerClientsTest, TheSettingsCountFromTheNextStatement) {
         "BEGIN; SET LOCAL isochron.replay = off"}) {
     Run("ada", absl::StrCat(text, "; SELECT c FROM t WHERE id = 1; SELECT c FROM t WHERE id = 2"));
     EXPECT_TRUE(IsLocked()) << text;
-    Run("ada", "COMMIT; RESET ALL");
+    Run("ada", "COMMIT; SET isochron.defer_locks = on");
     cluster_.cluster().RunFor(100ms);
   }
 }
