@@ -19,6 +19,7 @@ add_floor(
     nesting.cc
     parse.cc
     resolved.cc
+    schema_statement.cc
     pg_tree.cc
     convert_role.cc
     convert_routine.cc

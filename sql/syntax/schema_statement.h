@@ -535,9 +535,7 @@ struct SchemaCommand {
   Node node;
 };
 
-inline SchemaChange MakeSchemaChange(std::string tag, SchemaCommand command) {
-  return {std::move(tag), std::make_shared<SchemaCommand>(std::move(command))};
-}
+SchemaChange MakeSchemaChange(std::string tag, SchemaCommand command);
 
 // Returns null unless the statement is a schema change of type T.
 template <typename T>
