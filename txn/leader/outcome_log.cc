@@ -29,7 +29,7 @@ bool HasRoom(const GroupPtr& group, const OutcomeBatch& outcomes) {
 
 }  // namespace
 
-Task<absl::Status> OutcomeLog::Write(const GroupPtr& group, paxos::Ballot ballot, Decide decide) {
+Task<absl::Status> OutcomeLog::Write(GroupPtr group, paxos::Ballot ballot, Decide decide) {
   BatchPtr batch = Join(group, ballot);
   batch->outcomes.decides.push_back(std::move(decide));
   return AwaitApplied(std::move(batch));

@@ -43,7 +43,7 @@ class OutcomeLog {
 
   // Logs the outcome of a prepared transaction that this group coordinates. The outcome joins its
   // batch before this returns.
-  runtime::Task<absl::Status> Write(const GroupPtr& group, paxos::Ballot ballot, Decide decide);
+  runtime::Task<absl::Status> Write(GroupPtr group, paxos::Ballot ballot, Decide decide);
   // Logs outcomes from other coordinators. The caller omits those already known here.
   runtime::Task<absl::Status> Write(GroupPtr group, std::optional<paxos::Ballot> ballot,
                                     std::vector<Resolve> resolves);
