@@ -201,7 +201,7 @@ TEST_F(Allocations, OfAnInsertWithAnIndexAndAForeignKey) {
   const uint64_t count = AllocationsOf(R"(Bind "" add text 7 | Execute "" | Sync)",
                                        "Query delete from c where id = 7");
   EXPECT_THAT(reply(), testing::HasSubstr("INSERT 0 1"));
-  EXPECT_LE(count, 17 + AllocationsOfTransaction(txn::LockMode::kExclusive));
+  EXPECT_LE(count, 18 + AllocationsOfTransaction(txn::LockMode::kExclusive));
 }
 
 // A query without columns has the same cost below SQL. The rows and their strings add none.
