@@ -6,7 +6,6 @@ of their callers.
 """
 
 import re
-import signal
 import subprocess
 import tempfile
 from collections import Counter
@@ -37,6 +36,11 @@ LAYERS = {
     OTHER: (),
 }
 FRAME = re.compile(r"^\s+\w+ (\S+?)(?:\+0x(\w+))? \((.*)\)$", re.MULTILINE)
+# `perf script` prints a sample as a line with its process, and a line for each frame.
+EVENT = re.compile(
+    r"PERF_RECORD_FORK\((?P<child>\d+):\d+\):\((?P<parent>\d+):"
+    r"|^ *(?P<process>\d+) *\n(?P<stack>(?:\t.*\n)+)", re.MULTILINE,
+)
 Frame = tuple[str, str, str]  # The symbol, the offset from it, and the file of the code.
 
 
@@ -50,19 +54,31 @@ def record(processes: list[int], work: Callable[[], object]) -> list[list[Frame]
     """Returns the call stacks of these processes and of the children that they start."""
     with tempfile.TemporaryDirectory() as folder:
         file = f"{folder}/samples"
+        # With a list of processes, perf would fail if one of them had just ended.
         with subprocess.Popen([
             "perf", "record", "--quiet", "-g", "--event", "cpu-clock", "--freq", "1000",
-            "--pid", ",".join(map(str, processes)), "--output", file,
-        ]) as perf:
-            try:
-                work()
-            finally:
-                perf.send_signal(signal.SIGTERM)
+            "--all-cpus", "--output", file, "--", "sh", "-c", "echo; cat",
+        ], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as perf:
+            # It records from the start of that command until its input is closed.
+            assert perf.stdout is not None
+            perf.stdout.readline()
+            work()
         text = output_of(
             "perf", "script", "--input", file, "--no-demangle", "--no-inline",
-            "--fields", "ip,sym,symoff,dso",
+            "--show-task-events", "--fields", "pid,ip,sym,symoff,dso",
         )
-    return [stack for sample in text.split("\n\n") if (stack := FRAME.findall(sample))]
+    return stacks_of(processes, text)
+
+
+def stacks_of(processes: list[int], script: str) -> list[list[Frame]]:
+    watched = set(map(str, processes))
+    stacks = []
+    for event in EVENT.finditer(script):
+        if event["parent"] in watched:
+            watched.add(event["child"])
+        elif event["process"] in watched:
+            stacks.append(FRAME.findall(event["stack"]))
+    return stacks
 
 
 def places_of(frames: set[Frame], executable: str) -> dict[Frame, list[str]]:
