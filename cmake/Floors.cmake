@@ -21,19 +21,21 @@ set(ISOCHRON_FLOORS
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
-      sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby
-      sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster server/http server
-      workload simulation/playground simulation cli)
+      sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
+      sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
+      server/http server workload simulation/playground simulation cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
          sql/catalog sql/plan sql/migration sql/check sql/coordination sql/frame sql/changes
-         sql/system sql/session sql/wire sql/backup sql/expression sql/exec)
+         sql/system sql/session sql/wire sql/expression sql/exec)
   endif()
 endif()
 set(ISOCHRON_HOT_SOURCES
     import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
     shard_table.cc gauge.cc
+    # These handle each row of a backup, a restore or a subscription.
+    worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc
     # The simulator's watchers run at every event.
     ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc)
 
