@@ -17,9 +17,9 @@ SKIPPED = 77
 
 
 @contextlib.contextmanager
-def start_servers(binary: str) -> Iterator[Servers]:
+def start_servers(binary: str, together: bool = False) -> Iterator[Servers]:
     # Tables in different shards put more of the protocol to the test.
-    node = databases.isochron(binary, 1, "--spread-tables")
+    node = databases.isochron(binary, 1, *([] if together else ["--spread-tables"]))
     with node as (ours,), databases.postgresql() as theirs:
         for database in ours, theirs:
             with database.cursor() as cursor:
@@ -27,10 +27,11 @@ def start_servers(binary: str) -> Iterator[Servers]:
         yield Servers(ours, theirs)
 
 
-def run_seeds(binary: str, seeds: range, deadline: float, without: frozenset[str]) -> None:
+def run_seeds(flags: argparse.Namespace, seeds: range, deadline: float) -> None:
     """Goes on past differences, and then exits with status 1."""
     tally: Counter[str] = Counter()
-    with start_servers(binary) as servers:
+    without = frozenset(flags.without.split(","))
+    with start_servers(flags.binary, flags.together) as servers:
         for seed in seeds:
             case = cases.draw(seed, without)
             if found := compare(servers, cases.script(case)[1], tally):
@@ -64,17 +65,16 @@ def main() -> int:
     parser.add_argument("--minutes", type=float, default=float("inf"), help="begin no later seed")
     parser.add_argument("--jobs", type=int, default=1, help="the number of pairs of servers")
     parser.add_argument("--without", default="", help="draw no entry with these marks or facts")
+    parser.add_argument("--together", action="store_true", help="put all tables into one shard")
     flags = parser.parse_args()
     if not databases.HAS_POSTGRESQL:
         print("PostgreSQL 15 is not installed, so there is nothing to compare with.")
         return SKIPPED
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     deadline = time.monotonic() + flags.minutes * 60
-    without = frozenset(flags.without.split(","))
     shares = [flags.seeds[job :: flags.jobs] for job in range(min(flags.jobs, len(flags.seeds)))]
     jobs = [
-        multiprocessing.Process(target=run_seeds, args=(flags.binary, seeds, deadline, without))
-        for seeds in shares
+        multiprocessing.Process(target=run_seeds, args=(flags, seeds, deadline)) for seeds in shares
     ]
     try:
         for job in jobs:
