@@ -23,6 +23,7 @@ class Peer:
 POSTGRESQL = Peer("root and Debian's package postgresql", PostgreSql.binaries)
 SYSBENCH = Peer("Debian's package sysbench", lambda: shutil.which("sysbench"))
 PERF = Peer("Debian's package linux-perf", lambda: shutil.which("perf"))
+HAPROXY = Peer("Debian's package haproxy", lambda: shutil.which("haproxy"))
 ETCD = Peer("Debian's package etcd-server", lambda: shutil.which("etcd"))
 
 
@@ -67,10 +68,10 @@ SECTIONS = {
     ),
     "small-transactions": Section(
         "standbys",
-        f"--only {','.join(tables.WORKLOADS)} --levels serializable,all-nodes,deferred"
-        " --seconds 3 --rounds 5 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1"
+        f"--only {','.join(tables.WORKLOADS)} --levels serializable,proxies,all-nodes,deferred"
+        " --seconds 3 --rounds 4 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1"
         " --budget",
-        tables.small_transactions, (POSTGRESQL, SYSBENCH, PERF),
+        tables.small_transactions, (POSTGRESQL, SYSBENCH, PERF, HAPROXY),
         {
             "single-row updates, against PostgreSQL with two synchronous standbys":
                 rate_of("write"),

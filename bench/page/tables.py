@@ -83,17 +83,32 @@ def small_transactions(lines: Lines) -> str:
             f"`{name}`", work, number(ours["rate"]), times(ours["ratio"]),
             times(ours["first_cpu_ratio"]), times(ours["cpu_ms"] / theirs["cpu_ms"]),
             f"{ours['messages']:.1f}",
-            *(times(find(lines, work=name, server=s)["ratio"]) for s in ("all-nodes", "deferred")),
         ])
     loads = []
     for name, work in LOADS.items():
         ours = find(lines, work=name, server="Isochron")
         loads.append([work, number(ours["seconds"]), times(ours["ratio"])])
-    headings = ["a second", "rate", "leader's CPU", "all CPU", "messages", "all nodes", "deferred"]
+    headings = ["a second", "rate", "leader's CPU", "all CPU", "messages"]
     return "\n\n".join([
-        table(["name", "work", *headings], rates), budgets(lines),
+        table(["name", "work", *headings], rates), all_nodes(lines), budgets(lines),
         table(["load", "seconds", "against PostgreSQL's time"], loads),
     ])
+
+
+def all_nodes(lines: Lines) -> str:
+    def row(work: str) -> list[str]:
+        alone, spread, deferred, proxies = (
+            find(lines, work=work, server=level)
+            for level in ("serializable", "all-nodes", "deferred", "proxies")
+        )
+        return [
+            f"`{work}`", times(spread["ratio"]), times(spread["first_cpu_ratio"]),
+            f"{spread['messages']:.1f}",
+            *(f"{100 * one['rate'] / alone['rate']:.0f} %" for one in (spread, deferred, proxies)),
+        ]
+
+    headings = ["rate", "leader's CPU", "messages", "kept", "with deferred locks", "with proxies"]
+    return table(["clients on all nodes", *headings], map(row, WORKLOADS))
 
 
 def budgets(lines: Lines) -> str:

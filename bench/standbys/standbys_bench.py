@@ -7,8 +7,9 @@ READ COMMITTED. Isochron runs at that level and at its own default, SERIALIZABLE
 and all servers and clients share this machine, so only the ratios are meaningful. The CPU time of
 the leading node, against the primary's, says what separate machines would do. The clients use one
 node, except in the lines "all-nodes" and "deferred", which are at SERIALIZABLE too. In the latter
-they defer locks. The benchmark needs root and Debian's packages postgresql and sysbench, and for
---budget also linux-perf.
+they defer locks. In the line "proxies", two HAProxy processes take the place of the other nodes.
+The benchmark needs root and Debian's packages postgresql and sysbench. For --budget it also needs
+linux-perf, and for "proxies" haproxy.
 """
 
 import argparse
@@ -27,6 +28,7 @@ from pathlib import Path
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sql", "profile")]
 import layers  # noqa: E402
 from costs import measured  # noqa: E402
+from proxy import Proxy  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
 from workloads import LOADS, WORKLOADS, Client, Sample, Sizes, Workload  # noqa: E402
 
@@ -35,6 +37,7 @@ LEVELS = {
     "read-committed": (
         r"-c isochron.isolation_levels=on -c default_transaction_isolation=read\ committed"
     ),
+    "proxies": "",
     "all-nodes": "",
     "deferred": "-c isochron.defer_locks=on",
 }
@@ -73,7 +76,9 @@ class Contender:
 
 
 class Comparison:
-    def __init__(self, ours: Isochron, theirs: PostgreSql, flags: argparse.Namespace) -> None:
+    def __init__(
+        self, ours: Isochron, theirs: PostgreSql, proxies: list[Proxy], flags: argparse.Namespace
+    ) -> None:
         sizes = Sizes(flags.scale, flags.rows, flags.warehouses, flags.items)
         client = Client(flags.isochron, ours.port, ours.user, sizes)
         self._flags = flags
@@ -82,7 +87,7 @@ class Comparison:
         )
         self._ours = Contender("Isochron", ours, client)
         ports = tuple(node.sql_port for node in ours.nodes[1:])
-        others = {"all-nodes": ports, "deferred": ports}
+        others = {"all-nodes": ports, "deferred": ports, "proxies": tuple(p.port for p in proxies)}
         self._levels = [
             Contender(level, ours, replace(client, options=LEVELS[level]), others.get(level, ()))
             for level in flags.levels
@@ -175,7 +180,8 @@ def parse_flags() -> argparse.Namespace:
     parser.add_argument("isochron")
     for flag, names in lists.items():
         parser.add_argument(
-            f"--{flag}", default=names, type=lambda text: text.split(","), help=", ".join(names)
+            f"--{flag}", default=[name for name in names if name != "proxies"],
+            type=lambda text: text.split(","), help=", ".join(names),
         )
     numbers = [  # Flag, default, least value, meaning.
         ("seconds", 10, 1, "length of a sample"),
@@ -207,6 +213,8 @@ def parse_flags() -> argparse.Namespace:
         parser.error("install Debian's package sysbench, or choose other workloads with --only")
     if flags.budget and not shutil.which("perf"):
         parser.error("--budget needs Debian's package linux-perf")
+    if "proxies" in flags.levels and not shutil.which("haproxy"):
+        parser.error("the level 'proxies' needs Debian's package haproxy")
     return flags
 
 
@@ -218,7 +226,12 @@ def main() -> None:
         ends.callback(ours.end)
         theirs = PostgreSql(folder, standbys=2, serializable=False)
         ends.callback(theirs.end)
-        comparison = Comparison(ours, theirs, flags)
+        proxies: list[Proxy] = []
+        for _ in ours.nodes[1:] if "proxies" in flags.levels else ():
+            proxies.append(Proxy(folder, ours.port))
+            ends.callback(proxies[-1].end)
+            proxies[-1].wait_until_ready()
+        comparison = Comparison(ours, theirs, proxies, flags)
         comparison.run()
     if flags.json:
         with open(flags.json, "w", encoding="utf-8") as out:

@@ -43,6 +43,12 @@ class Standbys(unittest.TestCase):
                 wanted += ["messages"] * (line["server"] != "PostgreSQL")
             self.assertTrue(all(line[key] > 0 for key in wanted), line)
 
+    @unittest.skipUnless(shutil.which("haproxy"), "needs HAProxy")
+    def test_clients_reach_the_leader_through_proxies(self):
+        _, ours = figures("--only=read", "--levels=proxies", "--clients=3")
+        self.assertEqual(ours["server"], "proxies")
+        self.assertGreater(ours["rate"], 0)
+
     @unittest.skipUnless(shutil.which("perf"), "needs perf")
     def test_a_budget_divides_the_time_of_the_leader(self):
         theirs, ours = figures("--only=write", "--levels=serializable", "--budget")
