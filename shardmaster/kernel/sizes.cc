@@ -46,7 +46,7 @@ Key FindEdge(const Picture& picture, const KeyRange& range) {
 bool HasOwnRules(const Picture& picture, const KeyRange& range) {
   const auto place = FirstPlaceFrom(picture, range.start);
   if (place != picture.places.end() && place->range.Contains(range.start)) return true;
-  // The edges are the start and the end of each table with local reads.
+  // Each pair of edges encloses a table with local reads, or nothing.
   const auto edges = std::ranges::upper_bound(picture.edges, range.start) - picture.edges.begin();
   return edges % 2 == 1 || !FindEdge(picture, range).empty();
 }

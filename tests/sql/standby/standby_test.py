@@ -188,6 +188,14 @@ class Objects(Case):
         self.assertRegex(self.standby("status", standby), "^promoted at")
         self.assertIn("promoted", self.standby("start", standby, "--from", place(first), status=1))
 
+    def test_split_at_holds_on_the_standby(self):
+        (first,), (standby,) = self.cluster(), self.cluster()
+        ask(self.connect(first), "CREATE TABLE cut (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        self.standby("start", standby, "--from", place(first))
+        reader = self.connect(standby)
+        shards = "SELECT count(*) FROM isochron.shards WHERE tables = 'cut'"
+        until("the split", lambda: ask(reader, shards) == 2, every=0.5)
+
     def test_counters_in_the_shards_of_a_table_follow(self):
         (first,), (standby,) = self.cluster(), self.cluster()
         source, creator = self.connect(first), self.connect(first)
