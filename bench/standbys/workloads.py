@@ -2,6 +2,7 @@
 
 import json
 import os
+import random
 import re
 import subprocess
 from dataclasses import dataclass
@@ -131,7 +132,9 @@ def prepared(script: str) -> Runner:
 
 def sysbench(test: str) -> Runner:
     def run(client: Client, clients: int, seconds: int) -> Sample:
-        said = client.sysbench(test, f"--threads={clients}", f"--time={seconds}", "run")
+        # Its own seed is the time in seconds, so the clients of all nodes would draw the same keys.
+        seed = f"--rand-seed={random.randrange(1, 2**31)}"
+        said = client.sysbench(test, f"--threads={clients}", f"--time={seconds}", seed, "run")
         return Sample(
             int(figure(r"transactions: +(\d+)", said)),
             figure(r"transactions: +\d+ +\(([\d.]+)", said),
