@@ -11,7 +11,7 @@ import hashlib
 import re
 import subprocess
 import sys
-from collections import Counter
+from collections import Counter, defaultdict
 from pathlib import Path
 from typing import NamedTuple
 
@@ -21,6 +21,8 @@ HEADING = "# Written by scripts/profile: percent of a node's time, digest of the
 CLIENTS = ("bench/", "cli/", "workload/")  # They are in the same executable as the node.
 PERCENT_MIN = 0.02
 STALE_PERCENT = 10
+# Scans take most of the recorded time, so the folders of small transactions count by themselves.
+FOLDER_PERCENT_MIN = 1
 
 
 class Source(NamedTuple):
@@ -96,14 +98,31 @@ def read_list(root: Path) -> list[Source]:
     return [Source(float(percent), digest, path) for percent, digest, path in map(str.split, lines)]
 
 
+def percent_by_folder(sources: list[Source]) -> dict[str, float]:
+    percents: dict[str, float] = defaultdict(float)
+    for one in sources:
+        percents[str(Path(one.path).parent)] += one.percent
+    return percents
+
+
 def warning(root: Path) -> str:
     """Returns "" if the profile is fresh enough."""
-    stale = sum(one.percent for one in read_list(root) if digest_of(root / one.path) != one.digest)
-    if stale < STALE_PERCENT:
+    sources = read_list(root)
+    edited = [one for one in sources if digest_of(root / one.path) != one.digest]
+    changed = percent_by_folder(edited)
+    folders = [
+        folder for folder, percent in percent_by_folder(sources).items()
+        if percent >= FOLDER_PERCENT_MIN and changed.get(folder, 0) > percent / 2
+    ]
+    if (stale := sum(changed.values())) >= STALE_PERCENT:
+        what = f"{stale:.0f} % of a node's time"
+    elif folders:
+        what = f"most of the time of {', '.join(folders)}"
+    else:
         return ""
     return (
-        f"warning: the profile is stale: {stale:.0f} % of a node's time is in sources that have"
-        " changed. Run scripts/profile.\n"
+        f"warning: the profile is stale: {what} is in sources that have changed."
+        " Run scripts/profile.\n"
     )
 
 

@@ -44,6 +44,14 @@ class HotSources(unittest.TestCase):
         (root / "c.cc").unlink()
         self.assertIn("stale: 12 %", hot_sources.warning(root))
 
+    def test_a_profile_is_stale_when_most_of_a_folder_has_changed(self):
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (root / "cmake").mkdir()
+        (root / "a.cc").write_text("int x = 1;\n")
+        lines = f"98 {hot_sources.digest_of(root / 'a.cc')} a.cc\n2 0123456789ab paxos/gone.cc\n"
+        (root / hot_sources.LIST).write_text(hot_sources.HEADING + lines)
+        self.assertIn("most of the time of paxos", hot_sources.warning(root))
+
 
 if __name__ == "__main__":
     unittest.main()
