@@ -124,6 +124,15 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k3, "Index", 81, 81, "a key across partitions"},
 });
 
+// Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.
+constexpr auto kSettingsOfLevel3 =
+    std::to_array<const char*>({"isochron.defer_locks", "isochron.disabled_rewrites"});
+
+void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* need) {
+  if (std::ranges::count(kSettingsOfLevel3, setting.name()) > 0)
+    need->Add(Level::k3, "a stored value of " + setting.name());
+}
+
 // Returns null if no release knows the field with this value.
 const KnownFields* FindKnown(const FieldDescriptor& field, uint32_t value) {
   const auto* const found = std::ranges::find_if(kKnownFields, [&](const KnownFields& known) {
@@ -169,6 +178,8 @@ LevelNeed NeedOfRecord(absl::string_view record) {
     return {runtime::kNewestLevel, "a record that cannot be parsed"};
   LevelNeed need;
   AddNeedOfFields(message, &need);
+  for (const auto& setting : message.settings()) AddNeedOfSetting(setting, &need);
+  for (const auto& setting : message.routine().settings()) AddNeedOfSetting(setting, &need);
   for (const isochron::sql::Acl& acl : message.acls()) {
     for (const ClusterPrivilege which : kAllClusterPrivileges) {
       if (acl.key() == WithheldKey(which)) need.Add(runtime::feature::kClusterPrivileges);

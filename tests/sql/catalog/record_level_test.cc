@@ -39,6 +39,17 @@ TEST(RecordLevel, DependsOnTheNumberOfAnOption) {
   EXPECT_EQ(NeedOfMessage(record).what, "the stored field Index.method");
 }
 
+TEST(RecordLevel, DependsOnTheNameOfASetting) {
+  isochron::sql::Table database;
+  database.add_settings()->set_name("isochron.learn_locks");
+  EXPECT_EQ(NeedOfMessage(database).level, Level::k2);
+  database.add_settings()->set_name("isochron.defer_locks");
+  EXPECT_EQ(NeedOfMessage(database).level, Level::k3);
+  isochron::sql::Table routine;
+  routine.mutable_routine()->add_settings()->set_name("isochron.disabled_rewrites");
+  EXPECT_EQ(NeedOfMessage(routine).level, Level::k3);
+}
+
 TEST(RecordLevel, IsTheNewestForANewKindOfObject) {
   isochron::sql::Table record;
   record.set_kind(99);
