@@ -78,6 +78,10 @@ class GroupCaller {
                                                 MonotonicTime deadline, Repeat repeat) {
     return Try<Reply>(group, std::move(send), deadline, repeat, AttemptMax());
   }
+  // The same for CallPatiently(). It copies `send`.
+  template <typename Reply, typename Send>
+  runtime::Task<absl::StatusOr<Reply>> CallPatientlyWith(storage::GroupId group, Send send,
+                                                         MonotonicTime deadline);
 
   // Returns the last known leader, or else any member; nullopt if the map lacks the group.
   std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
@@ -162,11 +166,17 @@ template <typename Request, typename Reply>
 runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatiently(
     runtime::Method<Request, Reply> method, storage::GroupId group, Request request,
     MonotonicTime deadline) {
-  auto first = Try<Reply>(group, SenderOf(method, group, request), deadline, Repeat::kSafe,
-                          runtime::Duration::max());
-  auto second = [this, method, group, request = std::move(request), deadline]() mutable {
+  return CallPatientlyWith<Reply>(group, SenderOf(method, group, std::move(request)), deadline);
+}
+
+template <typename Reply, typename Send>
+runtime::Task<absl::StatusOr<Reply>> GroupCaller::CallPatientlyWith(storage::GroupId group,
+                                                                    Send send,
+                                                                    MonotonicTime deadline) {
+  auto first = Try<Reply>(group, send, deadline, Repeat::kSafe, runtime::Duration::max());
+  auto second = [this, group, send = std::move(send), deadline]() mutable {
     if (const std::optional<runtime::NodeId> silent = LeaderOf(group)) PassBy(group, *silent);
-    return Call(method, group, std::move(request), deadline);
+    return CallWith<Reply>(group, std::move(send), deadline, Repeat::kSafe);
   };
   return WithSecondTry(std::move(first), AttemptMax(), std::move(second));
 }

@@ -76,9 +76,13 @@ Task<absl::StatusOr<LockedRows>> GatewayCore::Access(LockedRead* read, Monotonic
     // The caller below finds the new leader, or waits until this one serves again.
     if (!MayBeRepeated(Translate(rows.status()).kind)) co_return rows;
   }
+  const auto send = [this, read](NodeId node, Duration wait_max, Duration timeout) {
+    read->wait_max = wait_max;
+    return CallNode(&world_.network(), kAccess, node, wire::Encode(*read), timeout);
+  };
   CO_ASSIGN_OR_RETURN(
       proto::AccessReply reply,
-      co_await caller_.CallPatiently(kAccess, read->group, wire::Encode(*read), deadline));
+      co_await caller_.CallPatientlyWith<proto::AccessReply>(read->group, send, deadline));
   co_return wire::Decode(read->wanted, &reply);
 }
 
