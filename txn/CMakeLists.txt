@@ -17,6 +17,7 @@ add_floor(
           leader/shard_server.cc shard/commands.cc shard/errors.cc shard/refusal.cc
           shard/shard_machine.cc shard/shard_read.cc shard/shard_records.cc shard/shard_state.cc
           shard/shard_state_merge.cc shard/shard_state_split.cc shard/wire.cc calls/leader_watch.cc
+          calls/packed_rows.cc
           calls/value_shelf.cc gateway/part_cutter.cc gateway/range_cover.cc leader/commit_calls.cc
           gateway/part_sender.cc leader/read_requests.cc
           gateway/transaction.cc gateway/read_write_extend.cc leader/local_reads.cc

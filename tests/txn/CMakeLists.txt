@@ -11,6 +11,7 @@ add_isochron_test(
     lagging_reads_test.cc
     leader_locks_test.cc
     outcome_records_test.cc
+    packed_rows_test.cc
     lock_ledger_test.cc
     reshaping_test.cc
     read_walk_test.cc

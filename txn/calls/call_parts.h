@@ -7,6 +7,8 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/kernel/ballot.h"
+#include "runtime/status_macros.h"
+#include "txn/calls/packed_rows.h"
 #include "txn/calls/read_rows.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/transaction_id.h"
@@ -42,6 +44,7 @@ template <typename Request>
 void SetWanted(const RowsWanted& wanted, Request* request) {
   for (const Key& key : wanted.get) request->add_get(key);
   if (wanted.scan) Encode(*wanted.scan, request->mutable_scan());
+  request->set_may_pack(wanted.scan.has_value());
 }
 
 // Extracts a request's `get` and `scan`. Returns INVALID_ARGUMENT if the scan's range is empty.
@@ -56,10 +59,12 @@ absl::StatusOr<RowsWanted> TakeWanted(Request* request) {
   return wanted;
 }
 
-// Moves the result of a read into a reply's `cells` and `rest`.
+// Moves the result of a read into a reply's `cells` or `packed_rows`, and its `rest`.
 void Encode(RowsFound found, Cells* cells, std::optional<KeyRange>* rest);
 template <typename Reply>
-void SetFound(RowsFound found, Reply* reply) {
+void SetFound(RowsFound found, bool may_pack, Reply* reply) {
+  if (may_pack) reply->set_packed_rows(PackRows(found.scanned.rows));
+  if (!reply->packed_rows().empty()) found.scanned.rows.clear();
   std::optional<KeyRange> rest;
   Encode(std::move(found), reply->mutable_cells(), &rest);
   if (rest) Encode(*rest, reply->mutable_rest());
@@ -70,8 +75,11 @@ absl::StatusOr<RowsFound> Decode(const RowsWanted& wanted, Cells* cells,
                                  std::optional<KeyRange> rest);
 template <typename Reply>
 absl::StatusOr<RowsFound> TakeFound(const RowsWanted& wanted, Reply* reply) {
-  return Decode(wanted, reply->mutable_cells(),
-                reply->has_rest() ? std::optional(Decode(reply->rest())) : std::nullopt);
+  auto rest = reply->has_rest() ? std::optional(Decode(reply->rest())) : std::nullopt;
+  ASSIGN_OR_RETURN(RowsFound found, Decode(wanted, reply->mutable_cells(), std::move(rest)));
+  if (reply->packed_rows().empty()) return found;
+  ASSIGN_OR_RETURN(found.scanned.rows, UnpackRows(reply->packed_rows()));
+  return found;
 }
 
 }  // namespace txn::wire

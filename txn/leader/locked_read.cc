@@ -55,14 +55,14 @@ absl::StatusOr<LockedRead> Decode(proto::AccessRequest* request) {
   return read;
 }
 
-proto::AccessReply Encode(LockedRows rows) {
+proto::AccessReply Encode(LockedRows rows, bool may_pack) {
   proto::AccessReply reply;
   Encode(rows.ballot, reply.mutable_ballot());
   reply.set_generation(rows.generation);
   reply.set_held_at(rows.held_at.nanoseconds());
   reply.set_promised(rows.promised.nanoseconds());
   reply.mutable_skipped()->Add(rows.skipped.begin(), rows.skipped.end());
-  SetFound(std::move(rows.found), &reply);
+  SetFound(std::move(rows.found), may_pack, &reply);
   reply.set_read_through(rows.read_through.nanoseconds());
   Encode(rows.follows, reply.mutable_follows());
   reply.set_doubtful_columns(rows.doubtful);

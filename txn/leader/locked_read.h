@@ -69,7 +69,7 @@ namespace wire {
 isochron::txn::AccessRequest Encode(const LockedRead& read);
 // Returns INVALID_ARGUMENT if a range is empty.
 absl::StatusOr<LockedRead> Decode(isochron::txn::AccessRequest* request);
-isochron::txn::AccessReply Encode(LockedRows rows);
+isochron::txn::AccessReply Encode(LockedRows rows, bool may_pack);
 // Returns DATA_LOSS if the reply does not fit `wanted`.
 absl::StatusOr<LockedRows> Decode(const RowsWanted& wanted, isochron::txn::AccessReply* reply);
 

@@ -40,12 +40,12 @@ absl::StatusOr<ReplicaRead> DecodeRead(const RowProgramReader& programs,
   return read;
 }
 
-proto::ReadReply EncodeReadReply(ReplicaRows rows) {
+proto::ReadReply EncodeReadReply(ReplicaRows rows, bool may_pack) {
   proto::ReadReply reply;
   reply.set_timestamp(rows.timestamp.nanoseconds());
   reply.set_safe_time(rows.safe_time.nanoseconds());
   reply.set_leader(rows.leader.value());
-  wire::SetFound(std::move(rows.found), &reply);
+  wire::SetFound(std::move(rows.found), may_pack, &reply);
   return reply;
 }
 
@@ -54,9 +54,10 @@ proto::ReadReply EncodeReadReply(ReplicaRows rows) {
 Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
                                                   const RowProgramReader* programs,
                                                   proto::ReadRequest request) {
+  const bool may_pack = request.may_pack();
   CO_ASSIGN_OR_RETURN(ReplicaRead read, DecodeRead(*programs, std::move(request)));
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
-  co_return EncodeReadReply(std::move(rows));
+  co_return EncodeReadReply(std::move(rows), may_pack);
 }
 
 Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
@@ -69,7 +70,7 @@ Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
   proto::ReadEachReply reply;
   for (absl::StatusOr<ReplicaRows>& rows : found) {
     if (rows.ok()) {
-      *reply.add_reads() = EncodeReadReply(*std::move(rows));
+      *reply.add_reads() = EncodeReadReply(*std::move(rows), /*may_pack=*/false);
     } else {
       Encode(Translate(rows.status()), reply.add_reads()->mutable_refusal());
     }

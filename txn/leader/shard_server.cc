@@ -297,7 +297,7 @@ Task<absl::StatusOr<proto::AccessReply>> AnswerAccess(std::shared_ptr<Shard> sha
   CO_ASSIGN_OR_RETURN(LockedRows rows,
                       co_await shard->participant().Access(group, std::move(read)));
   if (pin) rows.log_end = PinLogEnd(group.get(), *pin);
-  co_return wire::Encode(std::move(rows));
+  co_return wire::Encode(std::move(rows), request.may_pack());
 }
 
 Task<absl::StatusOr<proto::PrepareReply>> AnswerPrepare(std::shared_ptr<Shard> shard,
