@@ -2,9 +2,11 @@
 
 import socket
 import subprocess
+import sys
 from pathlib import Path
 
-from servers import free_port, until
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests" / "cluster"))
+from node_process import free_port, until  # noqa: E402
 
 SETTINGS = """global
   nbthread 1
