@@ -44,7 +44,7 @@ void AddStandbyEdges(const sql::Catalog& catalog, std::vector<storage::Key>* edg
   if (!catalog.is_standby()) return;
   std::vector<storage::Key> cuts;
   AddTableCuts(catalog, &cuts);
-  // Edges come in pairs that enclose the keys with local reads. These pairs enclose none.
+  // Keys between a pair of edges have local reads. So each cut is added twice, as an empty pair.
   for (const storage::Key& cut : cuts) edges->insert(edges->end(), {cut, cut});
   std::ranges::sort(*edges);
 }

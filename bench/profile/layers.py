@@ -59,7 +59,7 @@ def record(processes: list[int], work: Callable[[], object]) -> list[list[Frame]
             "perf", "record", "--quiet", "-g", "--event", "cpu-clock", "--freq", "1000",
             "--all-cpus", "--output", file, "--", "sh", "-c", "echo; cat",
         ], stdin=subprocess.PIPE, stdout=subprocess.PIPE) as perf:
-            # It records from the start of that command until its input is closed.
+            # The shell prints a line once perf records, and ends when its input is closed.
             assert perf.stdout is not None
             perf.stdout.readline()
             work()

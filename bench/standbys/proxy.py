@@ -1,4 +1,4 @@
-"""HAProxy before one server: it shows what a hop costs that only passes the bytes on."""
+"""Runs HAProxy in front of one server, to measure the cost of one more network hop."""
 
 import socket
 import subprocess

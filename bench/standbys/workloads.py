@@ -132,7 +132,7 @@ def prepared(script: str) -> Runner:
 
 def sysbench(test: str) -> Runner:
     def run(client: Client, clients: int, seconds: int) -> Sample:
-        # Its own seed is the time in seconds, so the clients of all nodes would draw the same keys.
+        # Sysbench seeds by the second, so programs that start together would draw the same keys.
         seed = f"--rand-seed={random.randrange(1, 2**31)}"
         said = client.sysbench(test, f"--threads={clients}", f"--time={seconds}", seed, "run")
         return Sample(

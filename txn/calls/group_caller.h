@@ -78,7 +78,7 @@ class GroupCaller {
                                                 MonotonicTime deadline, Repeat repeat) {
     return Try<Reply>(group, std::move(send), deadline, repeat, AttemptMax());
   }
-  // The same for CallPatiently(). It copies `send`.
+  // Like CallPatiently(), but with a `send` as in CallWith(). The second try uses a copy of it.
   template <typename Reply, typename Send>
   runtime::Task<absl::StatusOr<Reply>> CallPatientlyWith(storage::GroupId group, Send send,
                                                          MonotonicTime deadline);

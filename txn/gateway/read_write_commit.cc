@@ -372,7 +372,7 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::Decide(CommitCall* call, MonotonicTim
   const bool held_locks = call->attempt.ballot.has_value();
   call->commit_by = std::min(commit_by_, reads_.HoldsThrough(Ground::kSafeTime));
   call->timed = timeline_.has_value();
-  // The node that has forwarded it may learn of a finalize first, and then relies on this flag.
+  // The node that forwarded the statement may learn of a finalize first, and then needs this flag.
   call->forwarded =
       fixed_coordinator_ && core_.world().level().MayAllow(runtime::feature::kFollowingBlocks);
   for (const Duty& duty : reads_.Duties(Ground::kProposedCommit, kForGood)) {
