@@ -39,16 +39,6 @@ void AddTableCuts(const sql::Catalog& catalog, std::vector<storage::Key>* cuts) 
   }
 }
 
-// A standby creates a single shard for a table with split_at, so the master must split it.
-void AddStandbyEdges(const sql::Catalog& catalog, std::vector<storage::Key>* edges) {
-  if (!catalog.is_standby()) return;
-  std::vector<storage::Key> cuts;
-  AddTableCuts(catalog, &cuts);
-  // Keys between a pair of edges have local reads. So each cut is added twice, as an empty pair.
-  for (const storage::Key& cut : cuts) edges->insert(edges->end(), {cut, cut});
-  std::ranges::sort(*edges);
-}
-
 // Adjusts the split keys so that no split separates a row from its interleaved children.
 void CutBetweenFamilies(const sql::Catalog& catalog, Picture::Shard* shard) {
   ShardLoad& load = shard->load;
@@ -228,7 +218,9 @@ void AddWants(const isochron::server::ShardWishes& wishes, const sql::Catalog& c
   for (const storage::KeyRange& range : sql::RangesWithLocalReads(catalog)) {
     picture->edges.insert(picture->edges.end(), {range.start, range.end});
   }
-  AddStandbyEdges(catalog, &picture->edges);
+  // A standby creates a single shard for a table with split_at, so the master must split it.
+  if (catalog.is_standby()) AddTableCuts(catalog, &picture->due_cuts);
+  std::ranges::sort(picture->due_cuts);
   std::sort(cuts.begin(), cuts.end());
   cuts.erase(std::unique(cuts.begin(), cuts.end()), cuts.end());
 }

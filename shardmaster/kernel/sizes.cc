@@ -32,10 +32,12 @@ auto FirstPlaceFrom(const Picture& picture, const Key& key) {
   });
 }
 
-// Returns one of the picture's edges or a boundary of a Place inside `range`, or an empty key.
+// Returns an edge, a due cut or a boundary of a Place inside `range`, or an empty key.
 Key FindEdge(const Picture& picture, const KeyRange& range) {
-  const auto edge = std::ranges::upper_bound(picture.edges, range.start);
-  if (edge != picture.edges.end() && Cuts(range, *edge)) return *edge;
+  for (const std::vector<Key>* keys : {&picture.edges, &picture.due_cuts}) {
+    const auto edge = std::ranges::upper_bound(*keys, range.start);
+    if (edge != keys->end() && Cuts(range, *edge)) return *edge;
+  }
   const auto place = FirstPlaceFrom(picture, range.start);
   if (place == picture.places.end()) return {};
   if (Cuts(range, place->range.start)) return place->range.start;
@@ -46,7 +48,7 @@ Key FindEdge(const Picture& picture, const KeyRange& range) {
 bool HasOwnRules(const Picture& picture, const KeyRange& range) {
   const auto place = FirstPlaceFrom(picture, range.start);
   if (place != picture.places.end() && place->range.Contains(range.start)) return true;
-  // Each pair of edges encloses a table with local reads, or nothing.
+  // The edges are the start and the end of each table with local reads.
   const auto edges = std::ranges::upper_bound(picture.edges, range.start) - picture.edges.begin();
   return edges % 2 == 1 || !FindEdge(picture, range).empty();
 }
