@@ -13,6 +13,12 @@ option(ISOCHRON_FUZZ "Build the fuzzers (libFuzzer)" OFF)
 set(ISOCHRON_SANITIZE "" CACHE STRING "Sanitizers: address,undefined or thread")
 set(ISOCHRON_GATHERED 6 CACHE STRING "Sources per unity file; 1 rebuilds a single change faster")
 set(ISOCHRON_COLD_OPTIONS "" CACHE STRING "Compiler options for code that is rarely run, like -O0")
+option(ISOCHRON_OPTIMISE_QUICKLY "Leave out the optimisations that take longest to compile" OFF)
+if(ISOCHRON_OPTIMISE_QUICKLY)
+  # Optimised code compiles a fifth faster without vector loops and with less inlining.
+  set(ISOCHRON_HOT_OPTIONS -fno-vectorize -fno-slp-vectorize -mllvm=-inline-threshold=100
+                           -mllvm=-inlinehint-threshold=150)
+endif()
 
 find_library(JEMALLOC jemalloc REQUIRED)
 find_program(CCACHE_PROGRAM ccache)

@@ -79,7 +79,8 @@ function(take_hot_sources out sources target)
   list(FILTER ${sources} EXCLUDE REGEX "^(${names})")
   gather_sources(gathered ${target}_hot ${hot})
   # The floor's precompiled header fits only unoptimised code.
-  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS "-O2;-g1"
+  set(options -O2 -g1 ${ISOCHRON_HOT_OPTIONS})
+  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS "${options}"
                                                      SKIP_PRECOMPILE_HEADERS ON)
   set(${out} ${gathered} PARENT_SCOPE)
   set(${sources} ${${sources}} PARENT_SCOPE)
@@ -108,6 +109,7 @@ function(add_floor folder)
   elseif(folder IN_LIST ISOCHRON_COLD_FLOORS)
     make_cold(${target})
   else()
+    target_compile_options(${target} PRIVATE ${ISOCHRON_HOT_OPTIONS})
     target_precompile_headers(${target} REUSE_FROM isochron_precompiled)
     set_property(GLOBAL APPEND PROPERTY ISOCHRON_HOT_LIBRARIES ${target})
   endif()
