@@ -70,13 +70,14 @@ class HotRowTest : public testing::Test {
     cluster_.RunUntil([&] { return result->has_value(); });
     return result->value();
   }
-  Task<Transaction*> BeginOn(int node) {
-    std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin();
+  Task<Transaction*> BeginOn(int node, TransactionOptions options = {}) {
+    std::unique_ptr<Transaction> transaction = cluster_.gateway(node)->Begin(std::move(options));
     Transaction* const begun = transaction.get();
     cluster_.Begin(node, BeOwner(std::move(transaction)));
     co_return begun;
   }
   Transaction* Begin(int node = 1) { return Await(BeginOn(node), node); }
+  Task<TransactionId> NewIdOn(int node) { co_return cluster_.gateway(node)->NewId().value(); }
   Transaction* BeginFollowing() {
     Transaction* const transaction = Begin();
     transaction->Speculate({.follows_writers = true});
@@ -441,6 +442,32 @@ TEST_F(ColumnsTest, ABlockWaitsOutACommitThatHasReadAnotherClock) {
   EXPECT_EQ(Await(TimeToPass(1, /*forwarded=*/false)), Timestamp::Min());
   EXPECT_EQ(Await(TimeToPass(2, /*forwarded=*/false)), Timestamp(5));
   EXPECT_EQ(Await(TimeToPass(1, /*forwarded=*/true)), Timestamp(5));
+}
+
+// Node 2 forwards a statement to node 1, and has learned of the finalize before that node.
+TEST_F(ColumnsTest, AForwardedCommitIsMarkedOnceAFinalizeIsPromised) {
+  cluster_.world(1).level().Set(runtime::Level::k2);
+  const auto time_to_pass = [this](const Key& key) {
+    Transaction* const block = Begin(2);
+    const Delegation delegation{Await(NewIdOn(2), 2), GroupId(1)};
+    Transaction* const writer = Await(BeginOn(1, {.delegation = delegation}));
+    CHECK(writer->Update(key, "1", kTotal).ok());
+    const auto written = Start(writer->Commit());
+    const auto read = Start(
+        block->Read({.keys = {key}, .lock = LockMode::kExclusive, .columns = kTotal, .shown = 0}),
+        2);
+    const ProposedCommits& proposed =
+        cluster_.program(1)->shards().FindShard(GroupId(1))->participant().proposed();
+    CHECK(cluster_.RunUntil([&] { return proposed.IsUnlocked(delegation.id); }));
+    const Timestamp to_pass = proposed.Under(block->id(), {.shown = kRowPresence}).to_pass;
+    EXPECT_EQ(Finish(read).value().values, Values{"1"});
+    return std::pair(to_pass, Finish(written).value());
+  };
+  // Until the promise, the leader may be of a release that lacks the mark.
+  EXPECT_EQ(time_to_pass("a").first, Timestamp::Min());
+  cluster_.world(1).level().SetPromised(runtime::Level::k3);
+  const auto [to_pass, committed] = time_to_pass("b");
+  EXPECT_EQ(to_pass, committed);
 }
 
 // --- An outcome that only a participant has logged ---
