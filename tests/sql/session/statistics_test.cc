@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -36,11 +37,13 @@ class ScanningCounter final : public RowCounter {
         rest = std::move(page.rest);
       }
     }
+    for (const uint64_t count : counts) largest = std::max(largest, count);
     co_return counts;
   }
 
   SqlCluster* cluster = nullptr;
   uint64_t percent = 100;  // Any other value makes the counts wrong, as estimates are.
+  uint64_t largest = 0;    // The largest count so far.
 };
 
 class StatisticsTest : public testing::Test {
@@ -231,6 +234,35 @@ TEST_F(StatisticsTest, AreSharedAndRefreshThemselves) {
   EXPECT_EQ(Run(kinds, "far"), "0.0625|2|{y,x}|{0.75,0.1875}");
   Run("ALTER TABLE t ALTER kind TYPE int USING length(kind)");
   EXPECT_THAT(Run(kinds, "far"), testing::Not(testing::HasSubstr("y")));
+}
+
+TEST_F(StatisticsTest, AFailedGatheringHoldsUpNoOtherTable) {
+  using namespace std::chrono_literals;
+  txn::TransactionCluster& nodes = cluster_.cluster();
+  const auto delay_scans = [&nodes](runtime::Duration delay) {
+    for (int node = 1; node <= 3; ++node) nodes.program(node)->client_work().delay = delay;
+  };
+  // Node 4 has no replica, so its scans can time out.
+  cluster_.client("a", 4);
+  LoadNumbers();
+  nodes.RunFor(1s);
+  Run("CREATE TABLE stuck (id int PRIMARY KEY, kind text)");
+  Run("INSERT INTO stuck SELECT n, 'z' FROM generate_series(1, 1300) n");
+  // The keeper counts the new table, and then waits in vain for a sample of it.
+  ASSERT_TRUE(nodes.RunUntil([this] { return counter_.largest == 1300; }));
+  delay_scans(20s);
+  nodes.RunFor(15s);
+  delay_scans(0s);
+  const std::string kinds =
+      "SELECT tablename, most_common_vals FROM pg_stats WHERE attname = 'kind'";
+  ASSERT_EQ(Run(kinds), "t|{x}");
+
+  Run("UPDATE t SET kind = 'y' WHERE id <= 900");
+  for (int i = 0; i < 6; ++i) {
+    nodes.RunFor(5s);
+    Run("SELECT FROM t WHERE id = 1");
+  }
+  EXPECT_EQ(Run(kinds), "t|{y,x}");
 }
 
 TEST_F(StatisticsTest, AnInexactCountMakesNoOtherNodeGatherThemAgain) {
