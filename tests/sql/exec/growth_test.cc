@@ -17,8 +17,10 @@
 #include "runtime/simulated/memory_scratch.h"
 #include "sql/catalog/builtins.h"
 #include "sql/exec/spill/workspace.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/plan/explain.h"
 #include "sql/plan/system_view.h"
+#include "sql/plan/write/reference_planner.h"
 #include "sql/syntax/parse.h"
 #include "tests/sql/exec/statement_runner.h"
 #include "tests/sql/exec/work_meter.h"
@@ -249,6 +251,24 @@ TEST(ExponentialPlan, StopsSoonAfterAnInterrupt) {
     EXPECT_LT(interrupt.checks_since(), 32) << checks;
   }
   EXPECT_GT(stops, 20);
+}
+
+// A kept plan serves all sessions, and after some checks the planner stops early without an error.
+TEST(ForeignKeyPlan, IsNotKeptAfterAnInterrupt) {
+  const StatementRunner runner(GrowthTables());
+  const Catalog& catalog = runner.catalog();
+  const BoundReference& reference =
+      RulesOf(catalog, *catalog.FindTable(TableId(1))).value()->children.at(0);
+  int checks = 0;
+  for (;; ++checks) {
+    LateInterrupt interrupt(checks);
+    const absl::Status status = PlanChildSearch(catalog, reference).status();
+    if (interrupt.checks_since() <= 0) break;
+    ASSERT_EQ(status.message(), "interrupted") << checks;
+    ASSERT_EQ(reference.search, nullptr) << checks;
+  }
+  EXPECT_GT(checks, 0);
+  EXPECT_NE(reference.search, nullptr);
 }
 
 constexpr bool EachStepHasAGrowthCase() {

@@ -79,6 +79,15 @@ TEST_F(KeptCursors, AreLimitedForEachPlan) {
   EXPECT_EQ(BuildsOf(down(IdleExecutions::kMax + 3)), 3u);
 }
 
+TEST_F(KeptCursors, DoNotStopALaterRunFromSummingAtTheShards) {
+  // The oldest release lacks asinh(), so the shards sum only if the parameter folds the call away.
+  Run("PREPARE total (bool) AS SELECT count(*) FROM p WHERE $1 OR asinh(id) > 1");
+  Repeat("EXECUTE total(true)");
+  Repeat("EXECUTE total(false)");
+  // A run that sums at the shards builds its cursors, because their program has its parameters.
+  EXPECT_EQ(BuildsOf("EXECUTE total(true)"), 1u);
+}
+
 TEST_F(KeptCursors, ServeExecuteAndItsArguments) {
   Run("PREPARE get (int) AS SELECT name FROM p WHERE id = $1");
   Repeat("EXECUTE get(1 + 1)");
