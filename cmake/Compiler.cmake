@@ -15,7 +15,7 @@ set(ISOCHRON_GATHERED 6 CACHE STRING "Sources per unity file; 1 rebuilds a singl
 set(ISOCHRON_COLD_OPTIONS "" CACHE STRING "Compiler options for code that is rarely run, like -O0")
 option(ISOCHRON_OPTIMISE_QUICKLY "Leave out the optimisations that take longest to compile" OFF)
 if(ISOCHRON_OPTIMISE_QUICKLY)
-  # Optimised code compiles a fifth faster without vector loops and with less inlining.
+  # The first build is shorter if the compiler inlines less and vectorises nothing.
   set(ISOCHRON_HOT_OPTIONS -fno-vectorize -fno-slp-vectorize -mllvm=-inline-threshold=100
                            -mllvm=-inlinehint-threshold=150)
 endif()

@@ -103,7 +103,7 @@ struct Picture {
   std::vector<Move> moves = {};
   // Requested shard boundaries, sorted. Automatic merges never remove them.
   std::vector<storage::Key> cuts = {};
-  // Those of `cuts` that the master must make, because no statement does. They are sorted too.
+  // On a standby, the sorted split_at keys of its tables. The master splits the shards there.
   std::vector<storage::Key> due_cuts = {};
   // Sorted keys that no shard may span, because the table on one side has local_reads.
   std::vector<storage::Key> edges = {};

@@ -32,7 +32,7 @@ auto FirstPlaceFrom(const Picture& picture, const Key& key) {
   });
 }
 
-// Returns an edge, a due cut or a boundary of a Place inside `range`, or an empty key.
+// Returns a key inside `range` at which the master must split it, or an empty key.
 Key FindEdge(const Picture& picture, const KeyRange& range) {
   for (const std::vector<Key>* keys : {&picture.edges, &picture.due_cuts}) {
     const auto edge = std::ranges::upper_bound(*keys, range.start);
