@@ -11,7 +11,7 @@ STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
 # The subfolders (rooms) of each floor, lowest first.
 ROOMS = {
     "runtime/real": ["threads", "process", "files", "tls", "sockets", "network", "objects"],
-    "storage": ["log", "store", "repair"],
+    "storage": ["log", "files", "store", "repair"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
     "sql/expression": ["patterns", "terms", "casts", "functions", "json", "search", "resolver"],
     "sql/plan": ["bind", "optimize", "write"],

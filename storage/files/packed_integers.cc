@@ -1,0 +1,112 @@
+#include "storage/files/packed_integers.h"
+
+#include <algorithm>
+#include <bit>
+
+#include "storage/coding.h"
+#include "storage/files/field.h"
+
+namespace storage {
+namespace {
+
+// One load of eight bytes gets this number of bits, wherever in a byte they start.
+constexpr uint32_t kUnalignedBitsMax = 56;
+// Integers that span less than this cannot overflow while a line is fitted to them.
+constexpr uint64_t kSlopedSpanEnd = uint64_t{1} << 50;
+
+uint32_t PackedBitsFor(uint64_t span) {
+  const auto bits = static_cast<uint32_t>(std::bit_width(span));
+  return bits > kUnalignedBitsMax ? 64 : bits;
+}
+
+size_t PackedBytesFor(size_t count, uint32_t bits) { return ((count * bits) + 7) / 8; }
+
+}  // namespace
+
+void PackedIntegers::Pack(absl::Span<const int64_t> integers, BlockBytes* out) {
+  const size_t count = integers.size();
+  int64_t min = integers.front();
+  int64_t max = min;
+  for (const int64_t integer : integers) {
+    min = std::min(min, integer);
+    max = std::max(max, integer);
+  }
+  const uint64_t span = static_cast<uint64_t>(max) - static_cast<uint64_t>(min);
+  uint32_t bits = PackedBitsFor(span);
+  uint64_t slope = 0;
+  int64_t shift = 0;  // The distance of the line's start from `min`.
+  if (span > 0 && span < kSlopedSpanEnd) {
+    const int64_t rise = (integers.back() - integers.front()) * (1 << kSlopeFractionBits);
+    const auto tried = static_cast<uint64_t>(rise / static_cast<int64_t>(count - 1));
+    int64_t lowest = INT64_MAX;
+    int64_t highest = INT64_MIN;
+    for (size_t i = 0; i < count; ++i) {
+      const int64_t distance = integers[i] - min - static_cast<int64_t>(Rise(tried, i));
+      lowest = std::min(lowest, distance);
+      highest = std::max(highest, distance);
+    }
+    if (const uint32_t fewer = PackedBitsFor(static_cast<uint64_t>(highest - lowest));
+        fewer < bits) {
+      bits = fewer;
+      slope = tried;
+      shift = lowest;
+    }
+  }
+  for (const uint64_t number : {uint64_t{bits}, ToZigzag(min), span,
+                                ToZigzag(static_cast<int64_t>(slope)), ToZigzag(shift)}) {
+    AppendVarint(number, &out->head);
+  }
+  if (bits == 0) return;
+
+  const size_t offset = out->body.size();
+  out->body.resize(offset + PackedBytesFor(count, bits) + sizeof(uint64_t));
+  char* next = &out->body[offset];
+  const uint64_t base = static_cast<uint64_t>(min) + static_cast<uint64_t>(shift);
+  uint64_t word = 0;
+  uint32_t used = 0;  // The bits of `word` that belong to earlier integers: fewer than eight.
+  for (size_t i = 0; i < count; ++i) {
+    word |= (static_cast<uint64_t>(integers[i]) - base - Rise(slope, i)) << used;
+    std::memcpy(next, &word, sizeof(word));
+    used += bits;
+    next += used / 8;
+    word = used == 64 ? 0 : word >> (used & ~7U);
+    used %= 8;
+  }
+  out->body.resize(offset + PackedBytesFor(count, bits));
+}
+
+PackedIntegers::PackedIntegers(size_t count, HeadReader* head) : PackedIntegers(count) {
+  bits_ = static_cast<uint32_t>(head->TakeCount(0, 64));
+  min_ = FromZigzag(head->TakeVarint());
+  max_ = static_cast<int64_t>(static_cast<uint64_t>(min_) + head->TakeVarint());
+  slope_ = static_cast<uint64_t>(FromZigzag(head->TakeVarint()));
+  base_ = static_cast<uint64_t>(min_) + static_cast<uint64_t>(FromZigzag(head->TakeVarint()));
+  mask_ = bits_ == 64 ? UINT64_MAX : (uint64_t{1} << bits_) - 1;
+  offset_ = head->TakeFromBody(PackedBytesFor(count, bits_));
+  head->Require(min_ <= max_ && (bits_ <= kUnalignedBitsMax || bits_ == 64));
+}
+
+void PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
+  for (size_t i = 0; i < count_; ++i) out[i] = At(body, i);
+}
+
+absl::Status PackedIntegers::ReadBelow(size_t end, const BlockBody& body,
+                                       uint16_t* __restrict out) const {
+  uint64_t highest = 0;
+  for (size_t i = 0; i < count_; ++i) {
+    const auto integer = static_cast<uint64_t>(At(body, i));
+    highest = std::max(highest, integer);
+    out[i] = static_cast<uint16_t>(integer);
+  }
+  return highest < end ? absl::OkStatus() : MalformedBlock();
+}
+
+bool PackedIntegers::KeepsBounds(const BlockBody& body) const {
+  for (size_t i = 0; i < count_; ++i) {
+    const int64_t integer = At(body, i);
+    if (integer < min_ || integer > max_) return false;
+  }
+  return true;
+}
+
+}  // namespace storage

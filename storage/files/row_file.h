@@ -1,0 +1,124 @@
+// RowFile: reads an immutable, sorted file of rows, which has one version of each key.
+//
+//   ASSIGN_OR_RETURN(const auto file, RowFile::Open(source, size, {.adopted = s, .cache = cache}));
+//   ASSIGN_OR_RETURN(std::optional<FileRow> row, file->Get(key));
+//
+// Guarantees:  nothing is used before it has matched its checksum. Damaged or malformed bytes give
+//              DATA_LOSS. A file whose checksums are right may still contradict itself, for example
+//              with a filter that lacks a key. Verify() proves that it does not.
+// Memory:      an open file holds its index. Outlines and blocks live in the cache, and for as
+//              long as a caller holds them, even after the file is closed.
+// Concurrency: thread-safe. Reads are synchronous, and may wait for the disk.
+#ifndef STORAGE_FILES_ROW_FILE_H_
+#define STORAGE_FILES_ROW_FILE_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/time.h"
+#include "storage/files/block_outline.h"
+#include "storage/files/file_index.h"
+#include "storage/files/file_limits.h"
+#include "storage/files/row_block.h"
+
+namespace leveldb {
+class Cache;
+class RandomAccessFile;
+class Status;
+}  // namespace leveldb
+
+namespace storage {
+
+struct FileRow {
+  runtime::Timestamp timestamp;
+  std::string value;
+
+  friend bool operator==(const FileRow&, const FileRow&) = default;
+};
+
+// Whether a block that is read from the file enters the cache. Long scans leave the cache alone.
+enum class BlockCaching : uint8_t { kFill, kLeave };
+
+class RowFile {
+ public:
+  struct Options {
+    // The timestamp of the rows that have none.
+    runtime::Timestamp adopted = kNoTimestamp;
+    std::shared_ptr<leveldb::Cache> cache = nullptr;
+    // A result of the cache's NewId(). A file that is opened again with the same id and `adopted`
+    // finds its blocks in the cache. With 0 it gets a new id.
+    uint64_t cache_id = 0;
+    // Converts the error of a read. Without it, all such errors are UNAVAILABLE.
+    std::function<absl::Status(const leveldb::Status&)> convert_error = {};
+  };
+
+  // These read and check the index. They fail like ParseFileIndex().
+  static absl::StatusOr<std::shared_ptr<const RowFile>> Open(
+      std::shared_ptr<const leveldb::RandomAccessFile> source, uint64_t bytes, Options options);
+  static absl::StatusOr<std::shared_ptr<const RowFile>> InMemory(std::string bytes,
+                                                                 Options options);
+  // Use one of those.
+  RowFile(std::shared_ptr<const leveldb::RandomAccessFile> source, uint64_t bytes, Options options);
+  RowFile(const RowFile&) = delete;
+  RowFile& operator=(const RowFile&) = delete;
+
+  uint64_t bytes() const { return bytes_; }
+  // It covers the checksums of all blocks, and so tells this file from others.
+  uint32_t checksum() const;
+  size_t MemoryBytes() const;
+
+  // The blocks, in the order of their keys. Their timestamps include that of the adoption.
+  const std::vector<BlockEntry>& blocks() const { return blocks_; }
+  // Returns the first block whose last key is at or after `key`, or the number of blocks.
+  size_t FindBlock(absl::string_view key) const;
+  // Reads only the head of a block, so that a scan can skip the block by its bounds.
+  absl::StatusOr<std::shared_ptr<const BlockOutline>> ReadOutline(size_t number,
+                                                                  BlockCaching caching) const;
+  // `outline` may be the result of ReadOutline() for this block, which saves reading it again.
+  absl::StatusOr<std::shared_ptr<const RowBlock>> ReadBlock(
+      size_t number, BlockCaching caching,
+      std::shared_ptr<const BlockOutline> outline = nullptr) const;
+
+  // Returns false only if the file lacks the key. It reads at most the head of one block.
+  absl::StatusOr<bool> MayContain(absl::string_view key) const;
+  absl::StatusOr<std::optional<FileRow>> Get(absl::string_view key,
+                                             BlockCaching caching = BlockCaching::kFill) const;
+
+  // These read the source, and never the cache. Afterwards only new damage can fail a read.
+  absl::Status VerifyBlock(size_t number) const;
+  absl::Status Verify() const;
+
+ private:
+  absl::Status ReadIndex();
+  // The result has room for the padding of a body.
+  absl::StatusOr<std::string> ReadBytes(uint64_t offset, size_t size) const;
+  absl::StatusOr<std::shared_ptr<const BlockOutline>> LoadOutline(size_t number) const;
+  absl::StatusOr<std::shared_ptr<const RowBlock>> LoadBlock(
+      size_t number, std::shared_ptr<const BlockOutline> outline) const;
+  // Returns the block between whose first and last key `key` lies.
+  std::optional<size_t> BlockAround(absl::string_view key) const;
+
+  // `Part` is BlockOutline or RowBlock.
+  template <typename Part>
+  std::shared_ptr<const Part> FindCached(size_t number) const;
+  template <typename Part>
+  void AddToCache(size_t number, const std::shared_ptr<const Part>& part) const;
+
+  const std::shared_ptr<const leveldb::RandomAccessFile> source_;
+  const uint64_t bytes_;
+  Options options_;
+  std::string index_;
+  std::vector<BlockEntry> blocks_;
+};
+
+}  // namespace storage
+
+#endif  // STORAGE_FILES_ROW_FILE_H_

@@ -1,0 +1,101 @@
+#include "storage/files/row_file_builder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/check.h"
+#include "runtime/status_macros.h"
+#include "storage/coding.h"
+
+namespace storage {
+namespace {
+
+absl::Status FileKeysOutOfOrder() {
+  return absl::InvalidArgumentError("the keys of a row file must ascend");
+}
+
+}  // namespace
+
+RowFileBuilder::RowFileBuilder(Options options)
+    : block_rows_(options.block_rows), block_(options.cutter) {
+  CHECK(block_rows_ >= 1 && block_rows_ <= kBlockRowsMax) << block_rows_ << " rows in a block";
+}
+
+absl::Status RowFileBuilder::Add(absl::string_view key, absl::string_view value,
+                                 runtime::Timestamp timestamp) {
+  if (!FitsInRowFile(key, value))
+    return absl::InvalidArgumentError("a row is too large for a file");
+  if (!empty() && key <= last_key_) return FileKeysOutOfOrder();
+  const auto shared = static_cast<size_t>(std::ranges::mismatch(key, last_key_).in1 - key.begin());
+  // All rows of a block wait for the timestamp of an adoption, or none does.
+  if ((timestamp == kNoTimestamp) != (oldest_ == kNoTimestamp)) FinishBlock();
+  while (!block_.Add(key, shared, value, timestamp)) FinishBlock();
+  if (block_.rows() == 1) {
+    first_key_.assign(key.data(), key.size());
+    oldest_ = newest_ = timestamp;
+  }
+  oldest_ = std::min(oldest_, timestamp);
+  newest_ = std::max(newest_, timestamp);
+  last_key_.assign(key.data(), key.size());
+  ++rows_;
+  if (block_.rows() == block_rows_ || block_.weight() >= kBlockWeightMax ||
+      block_.row_bytes() + kFileRowBytesMax > kBlockRowBytesMax) {
+    FinishBlock();
+  }
+  return absl::OkStatus();
+}
+
+absl::Status RowFileBuilder::AddBlock(const RowBlock& block) {
+  std::string first_buffer;
+  std::string last_buffer;
+  ASSIGN_OR_RETURN(const absl::string_view first, block.ReadKey(0, &first_buffer));
+  ASSIGN_OR_RETURN(const absl::string_view last, block.ReadKey(block.rows() - 1, &last_buffer));
+  if (last < first) return MalformedBlock();
+  if (!empty() && first <= last_key_) return FileKeysOutOfOrder();
+  FinishBlock();
+  AppendBlock(block.outline().head(), block.body().bytes(),
+              {.first_key = first,
+               .last_key = last,
+               .oldest = block.oldest(),
+               .newest = block.newest(),
+               .rows = block.rows(),
+               .row_bytes = block.outline().row_bytes()});
+  last_key_.assign(last.data(), last.size());
+  rows_ += block.rows();
+  return absl::OkStatus();
+}
+
+void RowFileBuilder::FinishBlock() {
+  if (block_.rows() == 0) return;
+  const BlockEntry entry = {.first_key = first_key_,
+                            .last_key = last_key_,
+                            .oldest = oldest_,
+                            .newest = newest_,
+                            .rows = block_.rows(),
+                            .row_bytes = block_.row_bytes()};
+  const BlockBytes block = block_.Finish();
+  AppendBlock(block.head, block.body, entry);
+}
+
+void RowFileBuilder::AppendBlock(absl::string_view head, absl::string_view body, BlockEntry entry) {
+  CHECK(head.size() <= kBlockPartBytesMax && body.size() <= kBlockPartBytesMax);
+  entry.head_bytes = head.size();
+  entry.body_bytes = body.size();
+  entry.checksum = ReadFixed32(&head[head.size() - sizeof(entry.checksum)]);
+  AppendBlockEntry(entry, &index_);
+  blocks_.append(head.data(), head.size()).append(body.data(), body.size());
+}
+
+std::string RowFileBuilder::TakeBytes() {
+  taken_bytes_ += blocks_.size();
+  return std::exchange(blocks_, {});
+}
+
+std::string RowFileBuilder::Finish() {
+  FinishBlock();
+  FinishFileIndex(&index_);
+  blocks_ += std::exchange(index_, {});
+  return TakeBytes();
+}
+
+}  // namespace storage
