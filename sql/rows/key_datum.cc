@@ -33,7 +33,7 @@ enum class KeyForm : uint8_t {
   kInteger,
   kDouble,
   kNumeric,
-  kText,
+  kText,  // This form and the next three are texts in the key.
   kBlankPadded,
   kFolded,
   kCollated,
@@ -289,6 +289,21 @@ absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* 
       break;
   }
   CHECK(false) << "no key has values of type " << type;
+}
+
+absl::Status SkipInKey(const Type& type, SortOrder order, KeyReader* key) {
+  const KeyForm form = FormOf(type);
+  const absl::string_view rest = key->rest();
+  // A text that is not null starts with the byte 2, and most have no zero but that of their end.
+  if (form >= KeyForm::kText && form <= KeyForm::kCollated && !rest.empty() && rest[0] == 2) {
+    const absl::string_view end = order.descending ? "\xff\xfe" : absl::string_view("\0\1", 2);
+    const size_t at = rest.find(end[0], 1);
+    if (at < rest.size() - 1 && rest[at + 1] == end[1]) {
+      *key = KeyReader(rest.substr(at + end.size()));
+      return absl::OkStatus();
+    }
+  }
+  return TakeFromKey(type, order, key).status();
 }
 
 bool KeyHasAll(const Type& type, const Datum& value) {

@@ -25,6 +25,8 @@ bool IsKeyType(const Type& type);
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, storage::KeyBuilder* key);
 // Fails with DATA_LOSS if the key is malformed.
 absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, storage::KeyReader* key);
+// Like TakeFromKey() without its result. It makes no copy of a text.
+absl::Status SkipInKey(const Type& type, SortOrder order, storage::KeyReader* key);
 // Whether TakeFromKey() gives back exactly this value.
 bool KeyHasAll(const Type& type, const Datum& value);
 

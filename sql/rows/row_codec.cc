@@ -286,9 +286,12 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
       RETURN_IF_ERROR(SkipExtentInKey(&reader));
       continue;
     }
-    ASSIGN_OR_RETURN(Datum value,
-                     TakeFromKey(table_.columns[column.column].type, column.order, &reader));
-    if (slots[column.column] != kNone) (*row)[slots[column.column]] = std::move(value);
+    const Type& type = table_.columns[column.column].type;
+    if (slots[column.column] == kNone) {
+      RETURN_IF_ERROR(SkipInKey(type, column.order, &reader));
+      continue;
+    }
+    ASSIGN_OR_RETURN((*row)[slots[column.column]], TakeFromKey(type, column.order, &reader));
   }
   if (reader.at_end()) return true;
   // Extra bytes after a row's key mean an interleaved row. After a secondary index key, they mean
