@@ -1,12 +1,12 @@
 add_floor(
   sql/rows
   SOURCES
-    column_coding.cc extent.cc index_classes.cc
-         
+    block_decoder.cc column_coding.cc extent.cc index_classes.cc
     key_datum.cc
     key_names.cc
     row_codec.cc
     row_family.cc
+    sql_cutter.cc
     nested_key.cc
           inverted_codec.cc
   FLOORS storage txn sql/types sql/catalog

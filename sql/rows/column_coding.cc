@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/rows/value_format.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/blanks.h"
 #include "sql/types/decimal.h"
@@ -26,30 +27,12 @@ namespace sql {
 namespace {
 
 using storage::Decoder;
+using value_format::Form;
+using value_format::kFormat;
+using value_format::kFormBits;
+using value_format::NumericForm;
+using enum value_format::Form;
 
-constexpr char kFormat = 1;
-
-// The encoding of a value. It lets a reader skip the value without knowing its type.
-enum Form : uint8_t {
-  kNull = 0,
-  kFalse = 1,
-  kTrue = 2,
-  kInteger = 3,  // A zigzag varint.
-  kEight = 4,    // A fixed-width value of eight bytes.
-  kBytes = 5,    // Length-prefixed bytes.
-  kStamp = 6,    // No data: the column has the commit timestamp that the value starts with.
-};
-constexpr int kFormBits = 3;
-
-// The tag that starts a numeric. The scale and the digits follow.
-enum class NumericForm : uint8_t {
-  kNegativeInfinity = 0,
-  kInfinity = 1,
-  kNaN = 2,
-  kSmall = 3,     // A zigzag varint.
-  kPositive = 4,  // A positive number, with its digits stored as text.
-  kNegative = 5,
-};
 constexpr size_t kSmallDigits = 18;
 
 uint64_t Zigzag(int64_t value) {
@@ -405,7 +388,7 @@ std::optional<ColumnId> ColumnReader::Next() {
   if (!status_.ok() || bytes_.at_end()) return std::nullopt;
   const uint64_t header = bytes_.TakeVarint();
   const uint64_t step = header >> kFormBits;
-  form_ = static_cast<uint8_t>(header & ((1 << kFormBits) - 1));
+  form_ = value_format::FormInHeader(header);
   if (form_ > kStamp || step == 0 || step > std::numeric_limits<uint32_t>::max() - last_) {
     Fail();
     return std::nullopt;

@@ -97,6 +97,7 @@ class IndexCodec {
                                              const std::optional<KeyExtent>& extent) const;
 
  private:
+  friend class BlockDecoder;
   friend class RowDecoder;
 
   struct KeyColumn {
