@@ -446,8 +446,7 @@ Task<void> Disk::UpdateRoom(bool ran_out) {
     const int64_t stored = co_await runtime::RunBlocking(
         &world_.blocking(), [database = *store_->database()]() mutable {
           // The last owner of a database blocks, so it is released here.
-          return static_cast<int64_t>(
-              std::exchange(database, nullptr)->TableBytes(storage::StoredData({})));
+          return static_cast<int64_t>(std::exchange(database, nullptr)->DiskBytes({}));
         });
     options_.work_reserve->AddStored(stored - std::exchange(stored_bytes_, stored));
   }

@@ -87,6 +87,7 @@ inline constexpr Feature kColumnLocks{Level::k3, "a lock on some columns"};
 inline constexpr Feature kFollowingBlocks{Level::k3, "a block that follows a proposed commit"};
 inline constexpr Feature kDeferredLocks{Level::k3, "a read that defers its lock"};
 inline constexpr Feature kLaggingFollowers{Level::k3, "a follower that gets its entries late"};
+inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 inline constexpr Feature kOutcomePages{Level::k3, "a page of outcomes"};
 
 }  // namespace feature

@@ -8,7 +8,10 @@ add_floor(
           log/disk_reserve.cc log/log_cleaner.cc log/log_committer.cc log/log_format.cc
           log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc
-          repair/generation_writer.cc repair/salvage.cc repair/table_walk.cc
+          repair/generation_writer.cc repair/salvage.cc repair/salvage_files.cc repair/table_walk.cc
+          store/block_scan.cc store/extent_set.cc store/file_opener.cc store/file_rows.cc
+          store/fold.cc store/fold_plan.cc store/merged_iterator.cc store/row_files.cc
+          store/store_files.cc
           store/apply_batch.cc store/bloom_filter.cc store/damage.cc store/database.cc
           store/dead_stretches.cc store/generation.cc store/key_order.cc store/key_walk.cc
           store/manifest.cc store/manifest_twins.cc store/memory_overlay.cc store/range_scan.cc

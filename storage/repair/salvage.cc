@@ -11,6 +11,7 @@
 #include "storage/coding.h"
 #include "storage/log/write_ahead_log.h"
 #include "storage/store/database.h"
+#include "storage/store/file_opener.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/write_chain.h"
@@ -128,8 +129,11 @@ absl::StatusOr<std::unique_ptr<Salvage>> Salvage::Open(leveldb::Env* files,
   if (misses_batches || !manifest.IsUsable()) {
     salvage->damage_.push_back({AllStoredKeys(), manifest.IsUsable() ? generation : manifest.path});
   }
+  RETURN_IF_ERROR(salvage->AddRowFiles(generation));
   return salvage;
 }
+
+Salvage::Salvage(leveldb::Env* files) : files_(*files) {}
 
 Salvage::~Salvage() {
   if (lock_ != nullptr) files_.UnlockFile(lock_);
@@ -226,11 +230,11 @@ absl::StatusOr<bool> Salvage::MissesBatches() {
   // Damage already found in the batch chain accounts for any missing link.
   if (!DamageIn(damage_, StoredChain()).empty()) return false;
   std::vector<ChainLink> links;
-  RETURN_IF_ERROR(
-      ForEach(StoredChain(), [&](const std::string&, absl::string_view value) -> absl::Status {
-        ASSIGN_OR_RETURN(links.emplace_back(), DecodeChainLink(value));
-        return absl::OkStatus();
-      }));
+  RETURN_IF_ERROR(ForEachInTables(StoredChain(),
+                                  [&](const std::string&, absl::string_view value) -> absl::Status {
+                                    ASSIGN_OR_RETURN(links.emplace_back(), DecodeChainLink(value));
+                                    return absl::OkStatus();
+                                  }));
   return !WriteChain(0).Continue(std::move(links)).ok();
 }
 
@@ -260,8 +264,10 @@ absl::Status CheckTables(leveldb::Env* files, const std::string& generation) {
   if (!manifest.IsUsable()) {
     return absl::DataLossError(absl::StrCat("the store is damaged: ", manifest.path));
   }
+  Salvage salvage(files);
   for (const auto& [number, keys] : manifest.tables) {
     const std::string path = TablePath(generation, number);
+    salvage.tables_.push_back({files, path, keys});
     bool intact = false;
     for (int read = 0; read < kTableReads && !intact; ++read) {
       TableWalk walk(files, path, keys);
@@ -272,12 +278,17 @@ absl::Status CheckTables(leveldb::Env* files, const std::string& generation) {
     }
     if (!intact) return absl::DataLossError(absl::StrCat("the store is damaged: ", path));
   }
-  return absl::OkStatus();
+  std::ranges::sort(salvage.tables_, {}, [](const auto& table) { return table.keys.start; });
+  RETURN_IF_ERROR(salvage.AddLogs(manifest, Salvage::Logs::kPrefix));
+  salvage.damage_.clear();  // The logs have a check of their own.
+  RETURN_IF_ERROR(salvage.AddRowFiles(generation));
+  if (salvage.damage_.empty()) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat("the store is damaged: ", salvage.damage_.front().file));
 }
 
 // --- Reading ---
 
-absl::Status Salvage::ForEach(const KeyRange& stored, const Visitor& visit) {
+absl::Status Salvage::ForEachInTables(const KeyRange& stored, const Visitor& visit) {
   Merge merge(this, stored);
   std::string previous;  // The previous key. It starts empty, which matches no stored key.
   while (true) {

@@ -5,7 +5,7 @@
 //              reappear. It changes no file, unlike leveldb::RepairDB, which also drops data
 //              silently.
 // Memory:      the write-ahead logs, tables that lost their index (up to a bound), and one block
-//              and the index of each table that overlaps the current key.
+//              and the index of each table or row file that overlaps the current key.
 // Concurrency: one thread. It blocks on the disk and holds LevelDB's lock on the generation.
 #ifndef STORAGE_REPAIR_SALVAGE_H_
 #define STORAGE_REPAIR_SALVAGE_H_
@@ -26,8 +26,14 @@
 #include "storage/repair/table_walk.h"
 #include "storage/store/damage.h"
 #include "storage/store/manifest.h"
+#include "storage/store/row_file_options.h"
 
 namespace storage {
+
+class ExtentSet;
+class FileOpener;
+struct Extent;
+struct FileEdit;
 
 class Salvage {
  public:
@@ -50,12 +56,19 @@ class Salvage {
   // The first write-ahead log with a bad record. Empty if there is none.
   const std::string& bad_log() const { return bad_log_; }
 
-  // Visits the keys of a stored range in order. The values come without their checksums.
+  // Visits the keys of a stored range in order. The values come without their checksums. The rows
+  // of row files come as the versions that they stand for.
   using Visitor = std::function<absl::Status(const std::string& key, absl::string_view value)>;
   absl::Status ForEach(const KeyRange& stored, const Visitor& visit);
   absl::StatusOr<std::optional<std::string>> Find(const std::string& stored_key);
+  // These two together give the same: LevelDB's entries, and new row files with the other rows.
+  absl::Status ForEachInTables(const KeyRange& stored, const Visitor& visit);
+  absl::Status ForEachFile(const KeyRange& stored, const RowFileOptions& options,
+                           const std::function<absl::Status(std::string)>& visit);
 
  private:
+  friend absl::Status CheckTables(leveldb::Env* files, const std::string& generation);
+
   struct Table {
     leveldb::Env* files;
     std::string path;
@@ -64,7 +77,7 @@ class Salvage {
   };
   class Merge;
 
-  explicit Salvage(leveldb::Env* files) : files_(*files) {}
+  explicit Salvage(leveldb::Env* files);
   absl::Status AddTables(const std::string& generation, const Manifest& manifest);
   absl::Status AddTable(const std::string& path, const KeyRange& keys);
   static absl::Status Verify(const KeyRange& keys, Table* table);
@@ -73,12 +86,22 @@ class Salvage {
   void AddBatch(absl::string_view batch, const std::string& path);
   absl::StatusOr<bool> MissesBatches();
 
+  // --- Row files: salvage_files.cc ---
+
+  absl::Status AddRowFiles(const std::string& generation);
+  // Notes the extent's damage, and cuts it out in `unreadable`.
+  absl::Status VerifyExtent(const Extent& extent, FileEdit* unreadable);
+  // The keys that a file may hold, whose record is lost.
+  absl::StatusOr<KeyRange> KeysOfUnrecorded(uint64_t number) const;
+
   leveldb::Env& files_;
   std::unique_ptr<leveldb::Env> reindexed_;  // Holds rebuilt tables in memory.
   size_t reindexed_bytes_ = 0;
   leveldb::FileLock* lock_ = nullptr;
   std::vector<Table> tables_;               // Sorted by first key.
   std::map<std::string, RawEntry> logged_;  // The last write to each key in the logs.
+  std::unique_ptr<FileOpener> opener_;
+  std::unique_ptr<ExtentSet> extents_;  // All their blocks are intact.
   Damage damage_;
   std::string bad_log_;
 };
@@ -86,7 +109,7 @@ class Salvage {
 // DATA_LOSS if a write-ahead log of the generation has intact batches after a bad one. Opening the
 // store would delete them.
 absl::Status CheckWriteAheadLogs(leveldb::Env* files, const std::string& generation);
-// Reads the tables of a closed generation, and returns DATA_LOSS at the first damaged one.
+// Reads the tables and row files of a closed generation. Returns DATA_LOSS if one is damaged.
 absl::Status CheckTables(leveldb::Env* files, const std::string& generation);
 
 }  // namespace storage

@@ -3,7 +3,10 @@
 #include <algorithm>
 
 #include "runtime/check.h"
+#include "runtime/status_macros.h"
 #include "storage/coding.h"
+#include "storage/store/extent_set.h"
+#include "storage/store/file_rows.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {
@@ -43,6 +46,27 @@ void ApplyBatch::PutRowInPieces(absl::string_view key, runtime::Timestamp timest
 
 void ApplyBatch::Delete(absl::string_view key, runtime::Timestamp timestamp) {
   PutVersion(key, timestamp, VersionKind::kDeletion, {});
+}
+
+absl::Status ApplyBatch::AdoptFile(std::string bytes, runtime::Timestamp committed) {
+  if (!has_rows_) return absl::OkStatus();
+  ASSIGN_OR_RETURN(UnplacedFile file, OpenUnplaced(std::move(bytes), committed));
+  if (file.reader->blocks().empty()) return absl::OkStatus();
+  StoredFile described = DescribeFile(*file.reader, committed);
+  if (described.oldest == kNoTimestamp) {
+    return absl::InvalidArgumentError("a row of an adopted file has no timestamp");
+  }
+  versions_ += described.rows;
+  newest_ = std::max(newest_, described.newest);
+  adopted_ranges_.push_back(std::move(described.keys));
+  unplaced_bytes_ += described.bytes;
+  unplaced_.push_back(std::move(file));
+  return absl::OkStatus();
+}
+
+std::vector<UnplacedFile> ApplyBatch::TakeUnplaced() {
+  unplaced_bytes_ = 0;
+  return std::exchange(unplaced_, {});
 }
 
 void ApplyBatch::PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
@@ -87,7 +111,16 @@ void ApplyBatch::Append(const ApplyBatch& other) {
   versions_ += other.versions_;
   versioned_keys_.Append(other.versioned_keys_);
   newest_ = std::max(newest_, other.newest_);
-  dead_.insert(dead_.end(), other.dead_.begin(), other.dead_.end());
+  unplaced_bytes_ += other.unplaced_bytes_;
+  const auto append = [](const auto& more, auto* list) {
+    list->insert(list->end(), more.begin(), more.end());
+  };
+  append(other.dead_, &dead_);
+  append(other.adopted_ranges_, &adopted_ranges_);
+  append(other.unplaced_, &unplaced_);
+  // A later cut would not apply to the files that this batch adds.
+  CHECK(other.file_edit_.cuts.empty());
+  append(other.file_edit_.added, &file_edit_.added);
 }
 
 }  // namespace storage

@@ -23,10 +23,12 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "runtime/strong_id.h"
 #include "runtime/time.h"
 #include "storage/ids.h"
+#include "storage/store/file_edit.h"
 #include "storage/store/key_list.h"
 #include "storage/store/stored_key.h"
 
@@ -45,7 +47,7 @@ class ApplyBatch {
  public:
   explicit ApplyBatch(StoreEpoch epoch) : epoch_(epoch) {}
 
-  // Makes the batch ignore the versions and pieces that are added from now on.
+  // Makes the batch ignore the versions, pieces and files that are added from now on.
   void LeaveOutRows() { has_rows_ = false; }
 
   // Writes a version of the row `key` at `timestamp`.
@@ -56,6 +58,10 @@ class ApplyBatch {
   void PutRowInPieces(absl::string_view key, runtime::Timestamp timestamp, uint32_t pieces);
   // Writes a tombstone for `key` at `timestamp`.
   void Delete(absl::string_view key, runtime::Timestamp timestamp);
+  // Writes a version of each row of a row file (files/row_file.h), at `committed` unless the row
+  // has its own timestamp. Reads see what they would after a Put() of each. It reads only the
+  // index, and fails if that is malformed. The caller vouches for the rest (RowFile::Verify()).
+  absl::Status AdoptFile(std::string bytes, runtime::Timestamp committed);
 
   // Changes the group's unversioned state, such as the locks of prepared transactions. Snapshots
   // include this state.
@@ -74,21 +80,27 @@ class ApplyBatch {
   }
   std::vector<DeadRange> TakeDead() { return std::exchange(dead_, {}); }
 
-  // Appends the changes of `other`, which must have the same epoch.
+  // Appends the changes of `other`, which must have the same epoch, and cut no file.
   void Append(const ApplyBatch& other);
 
   StoreEpoch epoch() const { return epoch_; }
-  // The number of row versions, including tombstones.
+  // The number of row versions, including tombstones and the rows of adopted files.
   size_t versions() const { return versions_; }
   // The highest timestamp of those versions.
   runtime::Timestamp newest() const { return newest_; }
-  // Their keys, as a KeyList.
+  // Their keys, as a KeyList. It lacks those of adopted files.
   const std::string& versioned_keys() const { return versioned_keys_.bytes(); }
-  // The batch's size in memory and in LevelDB's log.
-  size_t bytes() const { return changes_->ApproximateSize(); }
+  // For each adopted file, the range from its first key through its last.
+  const std::vector<KeyRange>& adopted_ranges() const { return adopted_ranges_; }
+  // The batch's size in memory.
+  size_t bytes() const { return changes_->ApproximateSize() + unplaced_bytes_; }
   // Internal to storage/: the underlying LevelDB batch, and a raw write that adds the checksum.
   leveldb::WriteBatch& changes() { return *changes_; }
   void PutStored(absl::string_view stored_key, absl::string_view value);
+  // Internal to storage/: adopted files wait here until PlaceFiles() puts them into the edit.
+  bool has_unplaced() const { return !unplaced_.empty(); }
+  std::vector<UnplacedFile> TakeUnplaced();
+  FileEdit& file_edit() { return file_edit_; }
 
  private:
   void PutVersion(absl::string_view key, runtime::Timestamp timestamp, VersionKind kind,
@@ -102,6 +114,10 @@ class ApplyBatch {
   runtime::Timestamp newest_ = runtime::Timestamp::Min();
   KeyList versioned_keys_;
   std::vector<DeadRange> dead_;
+  std::vector<KeyRange> adopted_ranges_;
+  std::vector<UnplacedFile> unplaced_;
+  size_t unplaced_bytes_ = 0;
+  FileEdit file_edit_;
   // Scratch buffers, reused to avoid allocations.
   std::string stored_key_;
   std::string sealed_;

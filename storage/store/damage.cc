@@ -66,6 +66,13 @@ KeyRange RowsIn(const KeyRange& stored) {
   return rows;
 }
 
+std::optional<KeyRange> RowsOfStored(const KeyRange& stored) {
+  const KeyRange data = StoredData({});
+  const KeyRange both{std::max(stored.start, data.start), std::min(stored.end, data.end)};
+  if (both.empty()) return std::nullopt;
+  return RowsIn(both);
+}
+
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows) {
   if (damage.empty()) return absl::OkStatus();
   const Damage found = DamageIn(damage, StoredData(rows));

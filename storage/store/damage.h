@@ -5,6 +5,7 @@
 #ifndef STORAGE_STORE_DAMAGE_H_
 #define STORAGE_STORE_DAMAGE_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -34,6 +35,8 @@ Damage DamageIn(const Damage& damage, const KeyRange& stored);
 Damage DamageOutside(const Damage& damage, const KeyRange& stored);
 // Covers the rows that can have a version in `stored`, which lies within StoredData({}).
 KeyRange RowsIn(const KeyRange& stored);
+// The same for any stored keys. Nullopt if none of them is a data key.
+std::optional<KeyRange> RowsOfStored(const KeyRange& stored);
 // OK, or DATA_LOSS that names the file and the damaged keys among `rows`.
 absl::Status CheckRows(const Damage& damage, const KeyRange& rows);
 absl::Status CheckAllRows(const Damage& damage, const KeySet& rows);

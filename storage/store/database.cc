@@ -18,16 +18,18 @@
 #include "storage/store/key_order.h"
 #include "storage/store/manifest.h"
 #include "storage/store/memory_overlay.h"
+#include "storage/store/row_files.h"
 
 namespace storage {
 namespace {
 
 constexpr uint32_t kFormat = 3;
-// The format of a store with damaged ranges. Releases that would serve those rows refuse it.
-constexpr uint32_t kFormatWithDamage = 0x103;
+// A store gets this format with its first row file. Until then, earlier releases can open it.
+constexpr uint32_t kFormatWithFiles = 4;
+// It is added for a store with damaged ranges. Releases that would serve those rows refuse it.
+constexpr uint32_t kFormatHasDamage = 0x100;
 // Format 2 has no staged parts and no rows in pieces, and is otherwise the same.
 constexpr uint32_t kOldFormat = 2;
-constexpr uint32_t kOldFormatWithDamage = 0x102;
 constexpr char kFormatName[] = "format";
 // The number of WriteChain links per memtable.
 constexpr size_t kLinksPerBuffer = 64;
@@ -43,6 +45,13 @@ leveldb::ReadOptions Checked(const leveldb::Snapshot* snapshot) {
   options.verify_checksums = true;
   options.snapshot = snapshot;
   return options;
+}
+
+std::string FormatRecord(bool has_files, const Damage& damage) {
+  std::string record;
+  AppendFixed32((has_files ? kFormatWithFiles : kFormat) | (damage.empty() ? 0 : kFormatHasDamage),
+                &record);
+  return record;
 }
 
 // Reads a numeric LevelDB property.
@@ -102,6 +111,8 @@ Database::Database(leveldb::Env* files, DatabaseOptions options)
       cache_(options_.block_cache != nullptr ? options_.block_cache
                                              : std::shared_ptr<leveldb::Cache>(leveldb::NewLRUCache(
                                                    options_.block_cache_bytes))),
+      row_files_(
+          std::make_unique<RowFiles>(&files_, options_.directory, cache_, options_.files.open_max)),
       chain_(options_.write_buffer_bytes / kLinksPerBuffer),
       dead_stretches_(options_.heavy_stretch) {}
 
@@ -128,6 +139,9 @@ absl::Status Database::OpenAndCheck() {
   RETURN_IF_ERROR(OpenLevelDb());
   RETURN_IF_ERROR(CheckFormat());
   RETURN_IF_ERROR(CheckChain());
+  RETURN_IF_ERROR(row_files_->Load(leveldb_.get()));
+  // LevelDB has synced all that it has recovered, unless it works in memory.
+  if (!in_memory()) row_files_->RemoveLeftovers();
   return UpgradeFormat();
 }
 
@@ -159,11 +173,13 @@ absl::Status Database::CheckFormat() {
   if (found.has_value()) {
     Decoder decoder(*found);
     const uint32_t format = decoder.TakeFixed32();
-    if (format == kFormat || format == kOldFormat) return absl::OkStatus();
-    if (format == kFormatWithDamage || format == kOldFormatWithDamage) return ReadDamage();
-    return absl::FailedPreconditionError(
-        absl::StrCat("the store in ", options_.directory, " has format ", format,
-                     ", and this program knows only formats ", kOldFormat, " and ", kFormat));
+    const uint32_t base = format & ~kFormatHasDamage;
+    if (base >= kOldFormat && base <= kFormatWithFiles) {
+      return base == format ? absl::OkStatus() : ReadDamage();
+    }
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the store in ", options_.directory, " has format ", format,
+        ", and this program knows only formats ", kOldFormat, " to ", kFormatWithFiles));
   }
   const std::unique_ptr<leveldb::Iterator> any(leveldb_->NewIterator(Checked(nullptr)));
   any->SeekToFirst();
@@ -182,8 +198,7 @@ absl::Status Database::CheckFormat() {
 absl::Status Database::UpgradeFormat() {
   const std::string key = MetaKey(kFormatName);
   ASSIGN_OR_RETURN(const std::optional<std::string> found, ReadRecord(nullptr, key));
-  std::string format;
-  AppendFixed32(recorded_damage_.empty() ? kFormat : kFormatWithDamage, &format);
+  std::string format = FormatRecord(row_files_->current().number > 0, recorded_damage_);
   if (found == format) return absl::OkStatus();
   Seal(key, &format);
   leveldb::WriteBatch batch;
@@ -199,10 +214,8 @@ absl::Status Database::ReadDamage() {
   return absl::OkStatus();
 }
 
-void Database::RecordDamage(const Damage& damage, ApplyBatch* batch) {
-  std::string format;
-  AppendFixed32(damage.empty() ? kFormat : kFormatWithDamage, &format);
-  batch->PutStored(MetaKey(kFormatName), format);
+void Database::RecordDamage(const Damage& damage, ApplyBatch* batch) const {
+  batch->PutStored(MetaKey(kFormatName), FormatRecord(row_files_->current().number > 0, damage));
   batch->PutStored(MetaKey(kDamageRecord), EncodeDamage(damage));
 }
 
@@ -222,10 +235,25 @@ absl::Status Database::CheckChain() {
   return chain_.Continue(std::move(links));
 }
 
-absl::Status Database::Write(leveldb::WriteBatch* changes) {
+absl::Status Database::Write(leveldb::WriteBatch* changes) { return WriteChanges(changes, {}); }
+
+absl::Status Database::Write(ApplyBatch* batch) {
+  CHECK(!batch->has_unplaced());
+  RETURN_IF_ERROR(Readable());
+  const bool edits = row_files_->BeginEdit(batch->file_edit(), &batch->changes());
+  if (edits && row_files_->current().number == 0) {
+    batch->PutStored(MetaKey(kFormatName), FormatRecord(/*has_files=*/true, recorded_damage_));
+  }
+  RETURN_IF_ERROR(WriteChanges(&batch->changes(), batch->adopted_ranges()));
+  if (edits) row_files_->EndEdit();
+  return absl::OkStatus();
+}
+
+absl::Status Database::WriteChanges(leveldb::WriteBatch* changes,
+                                    const std::vector<KeyRange>& adopted) {
   RETURN_IF_ERROR(Readable());
   chain_.Append(changes);
-  dead_stretches_.BeginWrite(*changes);
+  dead_stretches_.BeginWrite(*changes, adopted);
   const leveldb::Status written = leveldb_->Write(leveldb::WriteOptions(), changes);
   dead_stretches_.EndWrite();
   return Judge(FromLevelDb(written));
@@ -248,6 +276,18 @@ uint64_t Database::TableBytes(const KeyRange& stored) const {
   const leveldb::Range range(stored.start, stored.end);
   uint64_t bytes = 0;
   leveldb_->GetApproximateSizes(&range, 1, &bytes);
+  return bytes;
+}
+
+uint64_t Database::DiskBytes(const KeyRange& range) const {
+  uint64_t bytes = TableBytes(StoredData(range));
+  const std::shared_ptr<const ExtentSet> extents = row_files_->current().extents;
+  if (extents == nullptr) return bytes;
+  for (const std::shared_ptr<const Extent>& extent : extents->Overlapping(range)) {
+    const absl::StatusOr<FileShare> share =
+        row_files_->opener().Measure(*extent, range, FileOpener::Precision::kRough);
+    bytes += share.ok() ? share->bytes : extent->file->bytes;
+  }
   return bytes;
 }
 
@@ -282,8 +322,16 @@ absl::StatusOr<View> Database::NewView(std::shared_ptr<Database> database, Group
                                        Installing installing) {
   RETURN_IF_ERROR(database->Readable());
   const uint64_t writes_ended = database->dead_stretches_.writes_ended();
-  View view(database, database->leveldb_->GetSnapshot(), group);
+  RowFiles::Pinned pinned = database->row_files_->Pin(database->leveldb_.get());
+  View view(database, pinned.snapshot, group);
+  view.extents_ = std::move(pinned.current.extents);
   view.writes_ = {.min = writes_ended, .max = database->dead_stretches_.writes_begun()};
+  if (pinned.next.number > 0) {
+    ASSIGN_OR_RETURN(const auto edition, database->ReadRecord(view.snapshot_, EditionKey()));
+    if (edition && Decoder(*edition).TakeFixed64() == pinned.next.number) {
+      view.extents_ = std::move(pinned.next.extents);
+    }
+  }
   ASSIGN_OR_RETURN(const GroupRecord record, database->ReadGroupRecord(view.snapshot_, group));
   if (record.install.has_value() && installing == Installing::kRefused) {
     return absl::FailedPreconditionError(

@@ -1,4 +1,4 @@
-// Database: one opening of a store's LevelDB, checked when it is opened and at every read.
+// Database: one opening of a store's LevelDB and row files, checked then and at every read.
 //
 // Place:       internal to storage/. The Store and its Views share it, and it closes when the last
 //              owner releases it.
@@ -25,6 +25,7 @@
 #include "storage/store/dead_stretches.h"
 #include "storage/store/manifest_twins.h"
 #include "storage/store/read_errors.h"
+#include "storage/store/row_file_options.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/view.h"
 #include "storage/store/write_chain.h"
@@ -35,6 +36,8 @@ class Env;
 }  // namespace leveldb
 
 namespace storage {
+
+class RowFiles;
 
 struct DatabaseOptions {
   std::string directory;
@@ -47,6 +50,7 @@ struct DatabaseOptions {
   // The files are only read, and all changes stay in memory.
   bool in_memory = false;
   uint64_t heavy_stretch = DeadStretches::kHeavy;
+  RowFileOptions files = {};
 };
 
 // Converts a LevelDB status: DATA_LOSS for corrupt or missing data, RESOURCE_EXHAUSTED for a full
@@ -64,6 +68,8 @@ class Database {
 
   // Adds the WriteChain record to `changes` and writes them. No write may follow an error.
   absl::Status Write(leveldb::WriteBatch* changes);
+  // The same for a batch that may edit the files. It must have no unplaced ones.
+  absl::Status Write(ApplyBatch* batch);
   // Call TakeUnsynced() between writes and pass its result to Sync(), to make all earlier writes
   // durable. Writes may continue during Sync(). Backlogs must be synced one at a time, in order.
   runtime::UnsyncedLogs::Backlog TakeUnsynced() { return leveldb_files_.Take(); }
@@ -74,8 +80,10 @@ class Database {
 
   // The size of the range of stored keys in LevelDB's tables, including deleted entries.
   uint64_t TableBytes(const KeyRange& stored) const;
-  // Rewrites those tables without deleted entries. It first starts a new memtable, and counts as
-  // a Write() until memtables() has grown or the call has returned. The next write reports errors.
+  // Estimates the size of the range's rows on the disk, in tables and in row files.
+  uint64_t DiskBytes(const KeyRange& range) const;
+  // Rewrites the range's tables without deleted entries. It first starts a new memtable, and counts
+  // as a Write() until memtables() has grown or the call returns. The next write reports errors.
   void Compact(const KeyRange& stored);
   uint64_t memtables() const { return leveldb_files_.created(); }
 
@@ -107,10 +115,13 @@ class Database {
   // The ranges that a salvage could not read. Refusing them does not make this database damaged.
   const Damage& recorded_damage() const { return recorded_damage_; }
   // Adds a record to `batch` that replaces recorded_damage() at the next opening.
-  static void RecordDamage(const Damage& damage, ApplyBatch* batch);
+  // The batch must not add the store's first file.
+  void RecordDamage(const Damage& damage, ApplyBatch* batch) const;
   bool in_memory() const { return options_.in_memory; }
 
   DeadStretches& dead_stretches() { return dead_stretches_; }
+  RowFiles& row_files() { return *row_files_; }
+  const RowFileOptions& file_options() const { return options_.files; }
   leveldb::DB& leveldb() { return *leveldb_; }
   // Bytes that were cut off the log when it was opened.
   uint64_t log_bytes_dropped() const { return log_bytes_dropped_; }
@@ -123,6 +134,7 @@ class Database {
   absl::Status UpgradeFormat();
   absl::Status CheckChain();
   absl::Status ReadDamage();
+  absl::Status WriteChanges(leveldb::WriteBatch* changes, const std::vector<KeyRange>& adopted);
 
   const std::unique_ptr<leveldb::Env> overlay_;  // Null unless in_memory().
   WatchedReads files_;
@@ -131,6 +143,7 @@ class Database {
   const DatabaseOptions options_;
   std::shared_ptr<leveldb::Cache> cache_;
   std::unique_ptr<leveldb::DB> leveldb_;
+  const std::unique_ptr<RowFiles> row_files_;
   WriteChain chain_;
   DeadStretches dead_stretches_;
   Damage recorded_damage_;

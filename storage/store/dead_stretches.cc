@@ -76,17 +76,27 @@ std::vector<DeadStretch> WithoutHoles(std::vector<DeadStretch> stretches,
 
 // --- Writes ---
 
-void DeadStretches::BeginWrite(const leveldb::WriteBatch& changes) {
+size_t DeadStretches::Written::bytes() const {
+  size_t sum = sizeof(Written) + prefixes.size();
+  for (const KeyRange& stored : adopted) sum += MemoryOfRange(stored.start, stored.end);
+  return sum;
+}
+
+void DeadStretches::BeginWrite(const leveldb::WriteBatch& changes,
+                               const std::vector<KeyRange>& adopted) {
   const uint64_t number = ++writes_begun_;
   WrittenPrefixes written;
-  if (!changes.Iterate(&written).ok() || written.prefixes().empty()) return;
+  if (!changes.Iterate(&written).ok() || (written.prefixes().empty() && adopted.empty())) return;
   {
     // From here on, Add() cuts these keys out of what it adds.
     const std::lock_guard lock(mutex_);
-    written_.push_back({number, written.prefixes()});
-    written_bytes_ += sizeof(Written) + written.prefixes().size();
+    written_.push_back({number, written.prefixes(), {}});
+    for (const KeyRange& keys : adopted) {
+      CutOutRange(written_.back().adopted.emplace_back(StoredData(keys)));
+    }
+    written_bytes_ += written_.back().bytes();
     for (; written_bytes_ > bytes_max_; written_.pop_front()) {
-      written_bytes_ -= sizeof(Written) + written_.front().prefixes.size();
+      written_bytes_ -= written_.front().bytes();
       unlisted_write_ = written_.front().number;
     }
     if (stretches_.empty()) return;
@@ -113,6 +123,20 @@ void DeadStretches::CutOut(absl::string_view prefix) {
   if (after < upper.end) Insert(std::move(after), std::move(upper));
 }
 
+void DeadStretches::CutOutRange(const KeyRange& stored) {
+  auto next = Containing(stored.start);
+  if (next == stretches_.end()) next = stretches_.lower_bound(stored.start);
+  while (next != stretches_.end() && next->first < stored.end) {
+    std::string start = next->first;
+    Stretch upper = next->second;
+    next = Erase(next);
+    if (start < stored.start) {
+      Insert(std::move(start), {stored.start, upper.weight, upper.since, upper.used});
+    }
+    if (stored.end < upper.end) Insert(stored.end, std::move(upper));
+  }
+}
+
 // --- What reads have found ---
 
 void DeadStretches::Add(const std::vector<DeadStretch>& found, uint64_t writes_seen) {
@@ -127,6 +151,7 @@ void DeadStretches::Add(const std::vector<DeadStretch>& found, uint64_t writes_s
   }
   // The read has not seen the writes that followed its view.
   for (auto it = written_.rbegin(); it != written_.rend() && it->number > writes_seen; ++it) {
+    for (const KeyRange& stored : it->adopted) CutOutRange(stored);
     for (absl::string_view prefixes = it->prefixes; !prefixes.empty();) {
       const absl::string_view prefix = TakeWrittenPrefix(&prefixes);
       if (all.Contains(prefix)) CutOut(prefix);

@@ -67,8 +67,8 @@ class DeadStretches {
   // The weight from which a stretch is heavy, and so worth recording.
   uint64_t heavy() const { return heavy_; }
 
-  // Call these before and after each write to LevelDB.
-  void BeginWrite(const leveldb::WriteBatch& changes);
+  // Call these before and after each write to LevelDB. `adopted` has the keys of its new files.
+  void BeginWrite(const leveldb::WriteBatch& changes, const std::vector<KeyRange>& adopted = {});
   void EndWrite() { ++writes_ended_; }
   // A snapshot has all writes that ended before it was taken, and none that began afterwards.
   uint64_t writes_ended() const { return writes_ended_; }
@@ -104,7 +104,10 @@ class DeadStretches {
   };
   struct Written {
     uint64_t number = 0;
-    std::string prefixes;  // The data prefixes of its keys, each after its length.
+    std::string prefixes;           // The data prefixes of its keys, each after its length.
+    std::vector<KeyRange> adopted;  // The stored ranges of its files.
+
+    size_t bytes() const;
   };
 
   // These need the lock.
@@ -113,6 +116,7 @@ class DeadStretches {
   Stretches::iterator Erase(Stretches::iterator stretch);
   void Join(const DeadStretch& found);
   void CutOut(absl::string_view prefix);
+  void CutOutRange(const KeyRange& stored);
   void ListPart(const DeadStretch& found);
   // Returns the listed parts that overlap `stored` and are too new for `read`, sorted by start.
   std::vector<KeyRange> PartsAfter(StoreMoment read, const KeyRange& stored) const;

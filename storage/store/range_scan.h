@@ -5,15 +5,21 @@
 #define STORAGE_STORE_RANGE_SCAN_H_
 
 #include <cstddef>
+#include <cstdint>
+#include <memory>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "runtime/time.h"
 #include "storage/key_range.h"
 #include "storage/store/view.h"
 
 namespace storage {
+
+class BlockOutline;
+class RowBlock;
 
 // Takes one row, whose bytes are valid only during the call. Returns false to end the scan.
 using RowVisitor = absl::FunctionRef<bool(absl::string_view key, runtime::Timestamp timestamp,
@@ -28,6 +34,32 @@ inline constexpr size_t kDeadKeysPerPage = 16'384;
 // the only row of the result instead. After an error, discard all that the visitor has seen.
 absl::StatusOr<ScanResult> VisitRows(View* view, const ScanRequest& request, RowVisitor visit,
                                      size_t dead_keys_max = kDeadKeysPerPage);
+
+// Takes the rows that a scan finds in row files, a block at a time.
+class BlockVisitor {
+ public:
+  virtual ~BlockVisitor() = default;
+
+  // Returns false if no row of the block can matter. Its rows are then left out of the scan.
+  virtual bool Wants(const BlockOutline& outline) = 0;
+  // Takes some rows of a block. Their numbers ascend, and there is at least one. The others are
+  // outside the range, overridden, or not yet written. Returns false to end the scan.
+  virtual bool Take(const std::shared_ptr<const RowBlock>& block,
+                    absl::Span<const uint16_t> rows) = 0;
+};
+
+// How the rows that lie between the keys of a block, but are stored elsewhere, are visited.
+enum class BlockOrder : uint8_t {
+  kByKey,   // At their place. The block is then taken in several parts.
+  kByBlock  // After the block, which is taken once. They follow even if a visitor ends the scan.
+};
+
+// Like VisitRows(), but rows in files go to `blocks`, and only the others to `rows`. Each row goes
+// to one of them. A reverse scan, and a block that is mostly overridden, go to `rows` entirely.
+// `rows_max` is exact, and the block that reaches `bytes_max` is still visited. Unwanted blocks
+// count toward neither, but many of them end the scan as dead keys do.
+absl::StatusOr<ScanResult> VisitBlocks(View* view, const ScanRequest& request, BlockOrder order,
+                                       BlockVisitor* blocks, RowVisitor rows);
 
 // Takes one version of a key. The key's bytes are valid only during the call.
 using VersionVisitor = absl::FunctionRef<void(absl::string_view key, Version version)>;

@@ -7,10 +7,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "storage/coding.h"
 #include "storage/store/database.h"
+#include "storage/store/file_rows.h"
+#include "storage/store/row_files.h"
 #include "storage/store/snapshot_chunk.h"
 #include "storage/store/stored_key.h"
 
@@ -24,23 +28,38 @@ constexpr size_t kEntriesAtAStretch = 256;
 
 absl::string_view KeyOf(const leveldb::Iterator& it) { return {it.key().data(), it.key().size()}; }
 
+// The position of the rows from `key` on, in the snapshot's extent with this index.
+std::string PositionInExtent(size_t index, absl::string_view key) {
+  std::string position = StoredData({}).end;
+  AppendVarint(index, &position);
+  AppendBytes(key, &position);
+  return position;
+}
+
 // Adds changes to `batch` that replace the chunk's key span with its entries. No old data remains
 // below `*empty_until`, which advances to the next existing key. That avoids a seek for each chunk:
 // one seek may walk over the tombstones of the whole range.
 absl::Status ReplaceSpan(View* view, const SnapshotChunk& chunk, std::string* empty_until,
                          ApplyBatch* batch) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->leveldb_iterator(View::Caching::kLeave));
   const std::vector<KeyRange> ranges = StoredStateAndRows(chunk.group, chunk.keys);
+  if (chunk.begin.chunks == 0) {
+    for (const KeyRange& range : chunk.keys) batch->file_edit().cuts.push_back({range});
+  }
   auto entry = chunk.entries.begin();
   for (const KeyRange& range : ranges) {
     const std::string begin = std::max(range.start, chunk.begin.stored_key);
     const std::string end = std::min(range.end, chunk.end.stored_key);
     if (begin >= end || end <= *empty_until) continue;
+    size_t deleted = 0;
     for (it->Seek(begin); it->Valid() && KeyOf(*it) < end; it->Next()) {
       while (entry != chunk.entries.end() && entry->stored_key < KeyOf(*it)) ++entry;
       const bool stays = entry != chunk.entries.end() && entry->stored_key == KeyOf(*it);
       if (!stays) batch->changes().Delete(it->key());
+      deleted += stays ? 0 : 1;
     }
+    // The rows may come back in files, whose reads would pass all these deletions.
+    if (deleted > chunk.entries.size()) batch->MarkDead({begin, end}, deleted);
     *empty_until = it->Valid() ? it->key().ToString() : ranges.back().end;
   }
   for (const SnapshotEntry& put : chunk.entries) {
@@ -85,6 +104,9 @@ absl::StatusOr<Prepared> Prepare(const std::shared_ptr<Database>& database,
   Prepared prepared{
       ApplyBatch(expected.epoch), EncodeSnapshotPosition(chunk.end), expected.empty_until, {}};
   RETURN_IF_ERROR(ReplaceSpan(&view, chunk, &prepared.empty_until, &prepared.batch));
+  if (!chunk.file.empty()) {
+    RETURN_IF_ERROR(prepared.batch.AdoptFile(std::string(chunk.file), kNoTimestamp));
+  }
   GroupRecord record{.install = InstallMark{chunk.snapshot, chunk.keys, prepared.resume_token}};
   if (chunk.last.has_value()) {
     record.horizon = chunk.last->horizon;
@@ -114,10 +136,17 @@ absl::StatusOr<SnapshotReader> SnapshotReader::Create(View view, KeySet keys, ui
 }
 
 SnapshotReader::SnapshotReader(View view, KeySet keys, uint64_t id, SnapshotOptions options)
-    : view_(std::move(view)), keys_(std::move(keys)), id_(id), options_(options) {}
+    : view_(std::move(view)), keys_(std::move(keys)), id_(id), options_(options) {
+  for (const KeyRange& range : keys_) {
+    for (const std::shared_ptr<const Extent>& extent : view_.extents().Overlapping(range)) {
+      extents_.push_back(std::make_shared<Extent>(extent->file, extent->Within(range)));
+    }
+  }
+}
 
 void SnapshotReader::LeaveOutRows(std::string applied) {
   has_rows_ = false;
+  extents_.clear();
   applied_ = std::move(applied);
 }
 
@@ -133,7 +162,9 @@ absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_t
   // The chunk extends to the end of the snapshot, unless it fills up earlier.
   chunk.end.stored_key = ranges.back().end;
   if (!has_rows_) ranges = {StoredState(chunk.group)};
-  ASSIGN_OR_RETURN(std::string bytes, CollectEntries(ranges, &chunk));
+  const bool in_files = chunk.begin.stored_key > StoredData({}).end;
+  ASSIGN_OR_RETURN(std::string bytes,
+                   in_files ? CollectFile(&chunk) : CollectEntries(ranges, &chunk));
   next_token_ = chunk.last ? "" : EncodeSnapshotPosition(chunk.end);
   return bytes;
 }
@@ -141,7 +172,7 @@ absl::StatusOr<std::string> SnapshotReader::ReadChunk(absl::string_view resume_t
 // Copies the entries, because an iterator's keys and values are invalid once it moves.
 absl::StatusOr<std::string> SnapshotReader::CollectEntries(const std::vector<KeyRange>& ranges,
                                                            SnapshotChunk* chunk) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.iterator(View::Caching::kLeave));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.leveldb_iterator(View::Caching::kLeave));
   std::string copies;
   std::vector<std::pair<size_t, size_t>> sizes;
   bool full = false;
@@ -169,9 +200,39 @@ absl::StatusOr<std::string> SnapshotReader::CollectEntries(const std::vector<Key
     if (chunk->entries.size() % kEntriesAtAStretch == 0) runtime::GiveWay();
     next += key_size + value_size;
   }
+  if (!full && !extents_.empty()) {
+    chunk->end.stored_key = PositionInExtent(0, "");
+    full = true;
+  }
+  return EndChunk(chunk, full);
+}
+
+absl::StatusOr<std::string> SnapshotReader::CollectFile(SnapshotChunk* chunk) {
+  Decoder position(absl::string_view(chunk->begin.stored_key).substr(1));
+  size_t index = position.TakeVarint();
+  const Key from(position.TakeBytes());
+  if (!position.Finish("a position").ok() || index >= extents_.size()) {
+    return absl::InvalidArgumentError("the snapshot has no such extent");
+  }
+  Database& database = view_.database();
+  RETURN_IF_ERROR(database.Readable());
+  KeyRange keys = extents_[index]->Within({from, ""});
+  ASSIGN_OR_RETURN(const auto file,
+                   database.Judge(database.row_files().opener().Open(*extents_[index]->file)));
+  ASSIGN_OR_RETURN(const std::string copy,
+                   database.Judge(CopyFileRows(*file, database.file_options(),
+                                               options_.chunk_bytes_max, &keys)));
+  chunk->file = copy;
+  if (keys.empty()) ++index;
+  const bool full = index < extents_.size();
+  if (full) chunk->end.stored_key = PositionInExtent(index, keys.empty() ? "" : keys.start);
+  return EndChunk(chunk, full);
+}
+
+std::string SnapshotReader::EndChunk(SnapshotChunk* chunk, bool full) const {
   chunk->end.chunks = chunk->begin.chunks + 1;
   chunk->end.entries = chunk->begin.entries + chunk->entries.size();
-  chunk->end.checksum = ExtendSnapshotChecksum(chunk->begin.checksum, chunk->entries);
+  chunk->end.checksum = ExtendSnapshotChecksum(chunk->begin.checksum, chunk->entries, chunk->file);
   if (!full) chunk->last = SnapshotChunk::End{applied_, view_.horizon()};
   return EncodeSnapshotChunk(*chunk);
 }

@@ -14,6 +14,7 @@
 // applied state, all from one View. It is sent in chunks, each identified by a resume token
 // (initially ""). Any chunk can be read again, even over another connection. A chunk has its own
 // checksum and a running checksum of all earlier chunks; each row has a checksum too.
+// Rows that lie in row files come last, as files whose blocks are copied without decoding them.
 #ifndef STORAGE_STORE_RANGE_SNAPSHOT_H_
 #define STORAGE_STORE_RANGE_SNAPSHOT_H_
 
@@ -35,6 +36,7 @@
 
 namespace storage {
 
+struct Extent;
 struct SnapshotChunk;
 
 struct SnapshotOptions {
@@ -74,6 +76,10 @@ class SnapshotReader {
   // Fills `chunk` with the view's entries from its start until it is full, and sets its end.
   absl::StatusOr<std::string> CollectEntries(const std::vector<KeyRange>& ranges,
                                              SnapshotChunk* chunk);
+  // Fills `chunk` with the next part of an extent, and sets its end.
+  absl::StatusOr<std::string> CollectFile(SnapshotChunk* chunk);
+  // Completes a chunk, and encodes it. `full` says that others follow.
+  std::string EndChunk(SnapshotChunk* chunk, bool full) const;
 
   View view_;
   KeySet keys_;
@@ -81,6 +87,8 @@ class SnapshotReader {
   SnapshotOptions options_;
   std::string applied_;
   bool has_rows_ = true;
+  // The parts of the view's extents that lie in the keys.
+  std::vector<std::shared_ptr<const Extent>> extents_;
   std::string next_token_;
   runtime::MonotonicTime last_used_;
 };

@@ -3,8 +3,9 @@
 //   RangeSurvey survey(*store->NewView(group), range);
 //   while (!survey.done()) RETURN_IF_ERROR(survey.Step());
 //
-// It scans all versions in the range. The counts are exact for its view, and the middle is off by
-// at most 1/256 of the bytes. Each step examines a bounded number of versions and blocks on the
+// It scans all versions in the range, but counts most blocks of row files from their index. The
+// counts are exact for its view. The middle is off by at most 1/256 of the bytes, or by 1/64 in
+// files. Each step examines a bounded number of versions and blocks on the
 // disk, so call it through runtime::RunBlocking. The view pins disk space, so finish or drop the
 // survey promptly. One thread at a time.
 #ifndef STORAGE_STORE_RANGE_SURVEY_H_
@@ -23,6 +24,10 @@
 #include "storage/store/view.h"
 
 namespace storage {
+
+class RowFile;
+struct Cover;
+struct LooseVersion;
 
 struct RangeStatistics {
   uint64_t rows = 0;        // Keys whose newest version is not a tombstone.
@@ -55,12 +60,26 @@ class RangeSurvey {
     Key key;
   };
 
+  // Counts the versions up to `end`, or until the step has done enough.
+  absl::Status Walk(const Key& end, bool with_files);
+  // Counts the keys from the position to the next edge of a block. Returns false if a walk must do
+  // that instead. In both cases it narrows the cover to those keys.
+  absl::StatusOr<bool> CountBlock(Cover* cover);
+  // Corrects the counts of a block by the versions that LevelDB has among its keys.
+  absl::Status CountLoose(const RowFile& file, size_t number,
+                          const std::vector<LooseVersion>& loose);
+  void MovePast(const Key& end);
   absl::Status Count(absl::string_view stored_key, absl::string_view sealed);
   void TakeSample(Key key);
 
   View view_;
-  std::string position_;  // The stored key at which the next step starts.
-  const std::string end_;
+  std::string position_;     // The stored key at which the next step starts.
+  KeyRange rest_;            // It begins with the key at that position.
+  uint64_t file_bytes_ = 0;  // The size of the rows in the files that lie within the range.
+  bool counts_files_ = true;
+  uint64_t keys_ = 0;
+  uint64_t work_ = 0;  // What the current step has examined, in versions.
+  uint64_t work_bytes_ = 0;
   bool done_ = false;
   RangeStatistics counts_;
   runtime::Timestamp newest_;  // The timestamp of the current key's newest version.
@@ -71,7 +90,8 @@ class RangeSurvey {
 };
 
 // Estimates the number of rows in a range, within milliseconds. It is exact up to a few thousand
-// rows, and otherwise extrapolates from the first rows and LevelDB's size estimate. Blocks on the
+// rows, and otherwise extrapolates from the first rows, LevelDB's size estimate and the indexes of
+// row files. A key that lies in two files counts twice. Blocks on the
 // disk.
 absl::StatusOr<uint64_t> EstimateRows(View view, const KeyRange& range);
 

@@ -9,6 +9,8 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
+#include "storage/store/extent_set.h"
+#include "storage/store/file_rows.h"
 #include "storage/store/key_order.h"
 #include "storage/store/key_walk.h"
 #include "storage/store/stored_key.h"
@@ -28,9 +30,9 @@ absl::string_view CurrentKey(const leveldb::Iterator& it) {
 // Collects the garbage of one key after the other.
 class GarbageWalk {
  public:
-  GarbageWalk(leveldb::Iterator* iterator, std::string end, runtime::Timestamp horizon,
+  GarbageWalk(View* view, leveldb::Iterator* iterator, std::string end, runtime::Timestamp horizon,
               RangeWork* work)
-      : it_(*iterator), end_(std::move(end)), horizon_(horizon), work_(*work) {}
+      : view_(*view), it_(*iterator), end_(std::move(end)), horizon_(horizon), work_(*work) {}
 
   absl::Status Run(const std::string& start) {
     it_.Seek(start);
@@ -78,9 +80,22 @@ class GarbageWalk {
       if (version.kind == VersionKind::kDeletion) deletion = it_.key().ToString();
     }
     if (!deletion.has_value()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(const bool hides_row, HidesFileRow(*deletion));
+    if (hides_row) return absl::OkStatus();
     Delete(*deletion);
     ++removed_keys_;
     return absl::OkStatus();
+  }
+
+  // Whether a file has a version of the current key below this one.
+  absl::StatusOr<bool> HidesFileRow(const std::string& stored_key) {
+    bool found = false;
+    if (view_.extents().empty()) return found;
+    ASSIGN_OR_RETURN(const Key key, KeyOfDataPrefix(prefix_));
+    RETURN_IF_ERROR(VisitFileVersions(&view_, key, runtime::Timestamp::Min(),
+                                      TimestampOfDataKey(stored_key), BlockCaching::kFill,
+                                      [&found](const FileRow&) { found = true; }));
+    return found;
   }
 
   // Deletes the version at the iterator's position, with its pieces.
@@ -104,6 +119,7 @@ class GarbageWalk {
     deleted_bytes_ += stored_key.size();
   }
 
+  View& view_;
   leveldb::Iterator& it_;
   const std::string end_;
   const runtime::Timestamp horizon_;
@@ -123,32 +139,43 @@ absl::Status NarrowToResume(const std::string& resume, Key* end) {
   return absl::OkStatus();
 }
 
-// TX-DEAD-KEYS: records the dead stretches among the keys of a step. A read cannot stop within a
-// run of LevelDB's tombstones, so it must not be the first to find one.
-absl::Status RecordDeadStretches(View* view, leveldb::Iterator* it, KeyRange range,
-                                 const std::string& from, const std::string& to) {
-  RETURN_IF_ERROR(NarrowToResume(from, &range.start));
-  RETURN_IF_ERROR(NarrowToResume(to, &range.end));
+// Records the dead stretches among the keys of a step. It leaves out the extents, which may have
+// any number of rows between two of LevelDB's entries.
+absl::Status RecordDeadStretchesOfStep(View* view, KeyRange range, const std::string& from,
+                                       const std::string& to) {
+  RETURN_IF_ERROR(view->database().Judge(NarrowToResume(from, &range.start)));
+  RETURN_IF_ERROR(view->database().Judge(NarrowToResume(to, &range.end)));
   // An empty key as the end would mean infinity.
-  if (range.empty() || (!to.empty() && range.end.empty())) return absl::OkStatus();
-  KeyWalk walk(view, it, range, runtime::Timestamp::Max(), ScanOrder::kForward);
-  for (bool more = true; more;) {
-    ASSIGN_OR_RETURN(more, walk.Next());
+  if (!to.empty() && range.end.empty()) return absl::OkStatus();
+  while (!range.empty()) {
+    Cover cover = view->extents().CoverAt(range);
+    if (cover.extents.empty()) RETURN_IF_ERROR(RecordDeadStretches(view, cover.keys));
+    if (cover.keys.end.empty()) break;
+    range.start = std::move(cover.keys.end);
   }
-  walk.Finish();
   return absl::OkStatus();
 }
 
 }  // namespace
 
+absl::Status RecordDeadStretches(View* view, const KeyRange& range) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  KeyWalk walk(view, it, range, runtime::Timestamp::Max(), ScanOrder::kForward);
+  absl::StatusOr<bool> more = true;
+  while (more.ok() && *more) more = walk.Next();
+  if (more.ok()) walk.Finish();
+  RETURN_IF_ERROR(view->IteratorStatus());
+  return view->database().Judge(more.status());
+}
+
 absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
                          const std::string& resume, RangeWork* work) {
   if (range.empty()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->leveldb_iterator(View::Caching::kLeave));
   const KeyRange stored = StoredData(range);
   const uint64_t comparisons = KeyComparisons();
-  GarbageWalk garbage(it, stored.end, horizon, work);
-  absl::Status walked = garbage.Run(std::max(resume, stored.start));
+  GarbageWalk garbage(view, it, stored.end, horizon, work);
+  const absl::Status walked = garbage.Run(std::max(resume, stored.start));
   RETURN_IF_ERROR(view->IteratorStatus());
   const uint64_t heavy = view->database().dead_stretches().heavy();
   const bool passed_tombstones =
@@ -158,16 +185,15 @@ absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp h
                          /*tombstones=*/0);
   }
   if (walked.ok() && (garbage.removed_keys() >= heavy || passed_tombstones)) {
-    walked = RecordDeadStretches(view, it, range, resume > stored.start ? resume : "",
-                                 work->step.resume.value_or(""));
-    RETURN_IF_ERROR(view->IteratorStatus());
+    return RecordDeadStretchesOfStep(view, range, resume > stored.start ? resume : "",
+                                     work->step.resume.value_or(""));
   }
   return view->database().Judge(walked);
 }
 
 absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,
                      RangeWork* work) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->iterator(View::Caching::kLeave));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, view->leveldb_iterator(View::Caching::kLeave));
   size_t bytes = 0;
   for (const KeyRange& range : stored) {
     const KeyRange rest{std::max(resume, range.start), range.end};

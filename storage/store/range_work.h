@@ -32,11 +32,16 @@ struct RangeWork {
 
 // Deletes the versions that no read at or above `horizon` needs. Each key keeps only its newest
 // version at or below the horizon, unless that is a tombstone. A tombstone is deleted only with the
-// last older version, which would otherwise reappear.
+// last older version, which would otherwise reappear. It deletes only from LevelDB, so a tombstone
+// above a row in a file is left to folding (fold.h).
 absl::Status FindGarbage(View* view, const KeyRange& range, runtime::Timestamp horizon,
                          const std::string& resume, RangeWork* work);
 
-// Deletes all entries in `stored`, a sorted list of ranges of stored keys.
+// TX-DEAD-KEYS: walks all keys of a range, and records the dead stretches among them. A read cannot
+// stop within a run of LevelDB's tombstones, so it must not be the first to find one.
+absl::Status RecordDeadStretches(View* view, const KeyRange& range);
+
+// Deletes all of LevelDB's entries in `stored`, a sorted list of ranges of stored keys.
 absl::Status FindAll(View* view, const std::vector<KeyRange>& stored, const std::string& resume,
                      RangeWork* work);
 

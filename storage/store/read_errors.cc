@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "storage/log/write_ahead_log.h"
 #include "storage/store/database.h"
+#include "storage/store/file_opener.h"
 
 namespace storage {
 namespace {
@@ -98,7 +99,7 @@ std::optional<std::string> UnreadableFile(const absl::Status& error) {
 
 absl::Status ReadThrough(leveldb::Env* files, const std::string& path) {
   std::string content;
-  const leveldb::Status read = absl::EndsWith(path, ".ldb")
+  const leveldb::Status read = absl::EndsWith(path, ".ldb") || absl::EndsWith(path, kRowFileSuffix)
                                    ? ReadAsTable(files, path, [](const leveldb::Slice&) {})
                                    : ReadWholeFile(files, path, &content);
   return read.IsIOError() ? FromRead(read, path) : absl::OkStatus();

@@ -3,6 +3,8 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
+#include "storage/store/extent_set.h"
+#include "storage/store/file_rows.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {
@@ -10,6 +12,7 @@ namespace {
 
 constexpr uint8_t kChunkFormat = 1;
 constexpr uint8_t kChunkFormatOfSets = 2;  // For a group with several ranges.
+constexpr uint8_t kChunkFormatOfFile = 3;
 constexpr size_t kSealBytes = 4;
 
 absl::Status Refused(absl::string_view why) {
@@ -39,10 +42,20 @@ absl::Status CheckEntries(const SnapshotChunk& chunk) {
   return absl::OkStatus();
 }
 
+absl::Status CheckChunkFile(const SnapshotChunk& chunk) {
+  ASSIGN_OR_RETURN(const UnplacedFile file, OpenUnplaced(std::string(chunk.file), kNoTimestamp));
+  if (file.reader->blocks().empty()) return Refused("has a file without rows");
+  const StoredFile described = DescribeFile(*file.reader, kNoTimestamp);
+  if (described.oldest == kNoTimestamp) return Refused("has a row without a timestamp");
+  if (!chunk.keys.Contains(described.keys)) return Refused("has a file that is not of its group");
+  return file.reader->Verify();
+}
+
 absl::Status CheckChunk(const SnapshotChunk& chunk) {
   if (chunk.end.chunks != chunk.begin.chunks + 1 ||
       chunk.end.entries != chunk.begin.entries + chunk.entries.size() ||
-      chunk.end.checksum != ExtendSnapshotChecksum(chunk.begin.checksum, chunk.entries)) {
+      chunk.end.checksum !=
+          ExtendSnapshotChecksum(chunk.begin.checksum, chunk.entries, chunk.file)) {
     return Refused("does not lead from its beginning to its end");
   }
   const std::string all = StoredStateAndRows(chunk.group, chunk.keys).back().end;
@@ -52,7 +65,7 @@ absl::Status CheckChunk(const SnapshotChunk& chunk) {
   if (chunk.begin.chunks == 0 && chunk.begin != SnapshotPosition()) {
     return Refused("does not begin where it says");
   }
-  return CheckEntries(chunk);
+  return chunk.file.empty() ? CheckEntries(chunk) : CheckChunkFile(chunk);
 }
 
 }  // namespace
@@ -80,8 +93,9 @@ absl::StatusOr<SnapshotPosition> DecodeSnapshotPosition(absl::string_view token)
   return position;
 }
 
-uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries) {
-  uint32_t checksum = before;
+uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries,
+                                absl::string_view file) {
+  uint32_t checksum = file.empty() ? before : ExtendCrc32c(before, file);
   for (const SnapshotEntry& entry : entries) {
     checksum = ExtendCrc32c(ExtendCrc32c(checksum, entry.stored_key), entry.sealed);
   }
@@ -91,12 +105,14 @@ uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
   std::string bytes;
   const bool several = chunk.keys.size() > 1;
-  bytes.push_back(static_cast<char>(several ? kChunkFormatOfSets : kChunkFormat));
+  uint8_t format = several ? kChunkFormatOfSets : kChunkFormat;
+  if (!chunk.file.empty()) format = kChunkFormatOfFile;
+  bytes.push_back(static_cast<char>(format));
   AppendFixed64(chunk.snapshot, &bytes);
   AppendFixed64(chunk.group.value(), &bytes);
   AppendBytes(chunk.keys.span().start, &bytes);
   AppendBytes(chunk.keys.span().end, &bytes);
-  if (several) AppendBytes(chunk.keys.EncodeInner(), &bytes);
+  if (format != kChunkFormat) AppendBytes(chunk.keys.EncodeInner(), &bytes);
   AppendBytes(EncodeSnapshotPosition(chunk.begin), &bytes);
   AppendBytes(EncodeSnapshotPosition(chunk.end), &bytes);
   bytes.push_back(chunk.last.has_value() ? 1 : 0);
@@ -108,6 +124,7 @@ std::string EncodeSnapshotChunk(const SnapshotChunk& chunk) {
     AppendBytes(entry.stored_key, &bytes);
     AppendBytes(entry.sealed, &bytes);
   }
+  if (!chunk.file.empty()) AppendBytes(chunk.file, &bytes);
   AppendFixed32(MaskCrc32c(Crc32c(bytes)), &bytes);
   return bytes;
 }
@@ -120,14 +137,14 @@ absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes) {
   }
   Decoder decoder(body);
   const uint8_t format = decoder.TakeByte();
-  if (format != kChunkFormat && format != kChunkFormatOfSets)
+  if (format < kChunkFormat || format > kChunkFormatOfFile)
     return Refused("has a format that this program does not know");
   SnapshotChunk chunk;
   chunk.snapshot = decoder.TakeFixed64();
   chunk.group = GroupId(decoder.TakeFixed64());
   KeyRange span{Key(decoder.TakeBytes()), Key(decoder.TakeBytes())};
   const absl::string_view inner = format == kChunkFormat ? "" : decoder.TakeBytes();
-  if (inner.empty() != (format == kChunkFormat)) return Refused("lacks its ranges");
+  if (inner.empty() && format == kChunkFormatOfSets) return Refused("lacks its ranges");
   ASSIGN_OR_RETURN(chunk.keys, KeySet::Decode(std::move(span), inner));
   ASSIGN_OR_RETURN(chunk.begin, DecodeSnapshotPosition(decoder.TakeBytes()));
   ASSIGN_OR_RETURN(chunk.end, DecodeSnapshotPosition(decoder.TakeBytes()));
@@ -139,7 +156,11 @@ absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes) {
     end.horizon = runtime::Timestamp(static_cast<int64_t>(decoder.TakeFixed64()));
     chunk.last = std::move(end);
   }
-  while (!decoder.at_end()) {
+  if (format == kChunkFormatOfFile) {
+    chunk.file = decoder.TakeBytes();
+    if (chunk.file.empty()) return Refused("lacks its file");
+  }
+  while (chunk.file.empty() && !decoder.at_end()) {
     const absl::string_view stored_key = decoder.TakeBytes();
     chunk.entries.push_back({stored_key, decoder.TakeBytes()});
   }

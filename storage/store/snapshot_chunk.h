@@ -22,7 +22,8 @@ namespace storage {
 
 // Where in a snapshot one chunk ends and the next begins.
 struct SnapshotPosition {
-  // The stored key at which the next chunk starts; "" for the first chunk.
+  // The stored key at which the next chunk starts; "" for the first chunk. Files follow all
+  // entries, and have positions above all stored keys.
   std::string stored_key;
   // Totals over all earlier chunks.
   uint64_t chunks = 0;
@@ -59,15 +60,18 @@ struct SnapshotChunk {
   SnapshotPosition end;
   // In order, at or after begin.stored_key and before end.stored_key.
   std::vector<SnapshotEntry> entries;
+  // A row file with rows of `keys`, or nothing. Such a chunk has no entries.
+  absl::string_view file;
   std::optional<End> last;  // Set only in the snapshot's last chunk.
 };
 
-// The running checksum after a chunk with these entries.
-uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries);
+// The running checksum after a chunk with these entries, and this file.
+uint32_t ExtendSnapshotChecksum(uint32_t before, const std::vector<SnapshotEntry>& entries,
+                                absl::string_view file = {});
 
 std::string EncodeSnapshotChunk(const SnapshotChunk& chunk);
 // Decodes a chunk, whose entries point into `bytes`. Verifies the chunk's checksums, and the order,
-// range and checksum of each entry.
+// range and checksum of each entry, and all of a file.
 absl::StatusOr<SnapshotChunk> DecodeSnapshotChunk(absl::string_view bytes);
 
 }  // namespace storage

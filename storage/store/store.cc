@@ -149,6 +149,7 @@ Task<absl::Status> Store::OpenDatabase() {
   options.block_cache_bytes = options_.block_cache_bytes;
   options.block_cache = options_.block_cache;
   options.open_files_max = options_.open_files_max;
+  options.files = options_.files;
   options.in_memory = medium_ == Medium::kMemory;
   // Simulated workloads delete too few rows to make a heavy stretch.
   if (world_.experiments().Buggify("storage.short_dead_stretches")) options.heavy_stretch = 1;
@@ -275,17 +276,20 @@ Task<void> Store::WriteQueued() {
   PendingWrites to_sync;
   std::vector<ApplyBatch> batches;
   size_t bytes = 0;
+  bool edits_files = false;
   do {
     std::shared_ptr<PendingWrite> next = std::move(queue_.front());
     queue_.pop_front();
     bytes += next->batch.bytes();
+    edits_files = edits_files || !next->batch.file_edit().empty();
     NoteDead(next->batch.TakeDead());
     batches.push_back(std::move(next->batch));
     (next->durability == Durability::kSynced ? to_sync : written).push_back(std::move(next));
-  } while (!queue_.empty() && bytes + queue_.front()->batch.bytes() <= options_.write_bytes_max);
+  } while (!queue_.empty() && queue_.front()->batch.file_edit().cuts.empty() &&
+           bytes + queue_.front()->batch.bytes() <= options_.write_bytes_max);
   queued_bytes_ -= bytes;
   // A small batch only touches memory, which is cheaper than a hand-off to another thread.
-  const bool in_memory = bytes <= kBriefBytesMax && database_->HasRoomFor(bytes);
+  const bool in_memory = bytes <= kBriefBytesMax && !edits_files && database_->HasRoomFor(bytes);
   // Sync early, so that a later SyncApplied() has little to wait for. Bulk writes do not count:
   // they are soon flushed to tables, and their log is deleted.
   if (bytes <= kBriefBytesMax) unsynced_bytes_ += bytes;
@@ -299,12 +303,13 @@ Task<void> Store::WriteQueued() {
        sync]() mutable -> absl::StatusOr<runtime::UnsyncedLogs::Backlog> {
         ApplyBatch& merged = batches.front();
         for (size_t i = 1; i < batches.size(); ++i) merged.Append(batches[i]);
-        RETURN_IF_ERROR(database->Write(&merged.changes()));
+        RETURN_IF_ERROR(database->Write(&merged));
         return sync ? database->TakeUnsynced() : runtime::UnsyncedLogs::Backlog();
       },
       in_memory ? runtime::Blocks::kSeldom : runtime::Blocks::kOften);
   if (!unsynced.ok()) Failed(unsynced.status());
   End(written, unsynced.status());
+  if (edits_files) NoteUnusedFiles();
   if (!sync) co_return;
   if (state_ != StoreState::kOpen) {
     End(to_sync, status_);
@@ -366,6 +371,7 @@ Task<absl::Status> Store::Write(ApplyBatch batch) {
 Task<absl::Status> Store::SyncApplied() { return WriteAs(ApplyBatch(epoch_), Durability::kSynced); }
 
 Task<absl::Status> Store::WriteAs(ApplyBatch batch, Durability durability) {
+  if (batch.has_unplaced()) CO_RETURN_IF_ERROR(co_await WriteFilesOf(&batch));
   if (state_ != StoreState::kOpen) co_return status_;
   if (batch.epoch() != epoch_) {
     co_return absl::AbortedError("the store was opened again: read the applied state and replay");
@@ -414,7 +420,7 @@ Task<absl::StatusOr<std::vector<StoredGroup>>> Store::Groups() {
 
 absl::StatusOr<uint64_t> Store::ApproximateBytes(const KeyRange& range) const {
   ASSIGN_OR_RETURN(const std::shared_ptr<Database> opened, database());
-  return opened->TableBytes(StoredData(range));
+  return opened->DiskBytes(range);
 }
 
 // ---- Long work, by steps.
@@ -424,7 +430,8 @@ Task<absl::StatusOr<WorkStep>> Store::CollectGarbage(GroupId group, KeyRange ran
                                                      std::string resume) {
   CO_ASSIGN_OR_RETURN(View view, NewView(group));
   const bool raised = horizon > view.horizon();
-  horizon = std::max(horizon, view.horizon());
+  // The group's stored horizon may be higher. But a replay could still bring back a version below
+  // that, in a file, after this step has deleted the tombstone that hides it.
   RangeWork work(epoch_);
   work.marks_tombstones = short_of_space_;
   if (raised) work.batch.PutStored(GroupKey(group), EncodeGroupRecord({horizon, std::nullopt}));
@@ -445,6 +452,7 @@ Task<absl::StatusOr<WorkStep>> Store::RemoveGroup(GroupId group, KeySet keys, st
     mark.PutStored(GroupKey(group),
                    EncodeGroupRecord({runtime::Timestamp::Min(), InstallMark{0, keys, ""}}));
     mark.changes().Delete(AppliedKey(group));
+    for (const KeyRange& range : keys) mark.file_edit().cuts.push_back({range});
     CO_RETURN_IF_ERROR(co_await WriteAs(std::move(mark), Durability::kSynced));
   }
   co_return co_await DeleteStored(group, StoredStateAndRows(group, keys), std::move(resume));

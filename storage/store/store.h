@@ -1,4 +1,4 @@
-// Store: the rows and the state of all groups of one event loop, in LevelDB.
+// Store: the rows and the state of all groups of one event loop, in LevelDB and row files.
 //
 //   ASSIGN_OR_RETURN(std::unique_ptr<Store> store, co_await Store::Open(&world, {"store"}));
 //   ApplyBatch batch(store->epoch()); ... co_await store->Write(std::move(batch)) ...
@@ -9,6 +9,8 @@
 //              written in the same batch as its state; rows may be newer. After a crash the store
 //              holds a prefix of its batches, and each group replays its log from its stored slot.
 //              Call SyncApplied() before truncating the log.
+// Row files:   they are another physical form of versions (row_files.h). A batch may adopt one,
+//              and Fold() makes them from cold rows.
 // Damage:      all reads are verified (PX-CHECKSUM). Once any data is found corrupt or missing, the
 //              store serves nothing. Its owner closes it, sets it aside and opens the next
 //              generation (paxos/store_rescue.h). Votes are safe in the log store meanwhile. A
@@ -44,6 +46,7 @@
 #include "storage/ids.h"
 #include "storage/key_set.h"
 #include "storage/store/apply_batch.h"
+#include "storage/store/row_file_options.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/view.h"
 #include "storage/store/work_step.h"
@@ -85,6 +88,7 @@ struct StoreOptions {
   // The interval at which mostly deleted ranges are compacted; 0 leaves that to LevelDB. It must be
   // 0 in the simulated world, because such a compaction waits for another thread.
   runtime::Duration compact_period{0};
+  RowFileOptions files = {};
   // Called on the store's loop when state() has changed.
   std::function<void()> state_changed = {};
 };
@@ -126,7 +130,8 @@ class Store {
   StoreEpoch epoch() const { return epoch_; }
 
   // Writes a batch, in the order of the calls, not synced. ABORTED if the batch is of another
-  // epoch.
+  // epoch. A batch that adopts files takes its place once they are synced, so that it delays no
+  // other. Wait for its result before a write that must follow it.
   runtime::Task<absl::Status> Write(ApplyBatch batch);
   // Makes all earlier writes durable.
   runtime::Task<absl::Status> SyncApplied();
@@ -146,13 +151,19 @@ class Store {
   runtime::Task<absl::StatusOr<WorkStep>> CollectGarbage(GroupId group, KeyRange range,
                                                          runtime::Timestamp horizon,
                                                          std::string resume);
+  // Runs one step of folding (fold.h), in the same way. It does not raise the horizon. It must not
+  // overlap the group's garbage collection, its removal or an install.
+  runtime::Task<absl::StatusOr<FoldStep>> Fold(GroupId group, FoldRequest request);
+  // Whether Fold() can have anything to do.
+  bool MayFold() const;
+  const RowFileOptions& file_options() const { return options_.files; }
   // Runs one step of removing a group's rows, state and records. From the first step on, even after
   // a crash, the group counts as not installed. Repeat until WorkStep::resume is nullopt.
   runtime::Task<absl::StatusOr<WorkStep>> RemoveGroup(GroupId group, KeySet keys,
                                                       std::string resume);
 
-  // Returns LevelDB's estimate, which omits recent writes and includes deleted data until it is
-  // compacted. RangeSurvey gives exact figures.
+  // Estimates the space on the disk. It omits recent writes, and includes deleted data until that
+  // is compacted or folded. RangeSurvey gives exact figures.
   absl::StatusOr<uint64_t> ApproximateBytes(const KeyRange& range) const;
 
   // While this is set, the store compacts even small dead ranges at once, and garbage collection
@@ -196,6 +207,15 @@ class Store {
   runtime::Task<absl::StatusOr<WorkStep>> FinishStep(absl::StatusOr<RangeWork> work,
                                                      bool must_write);
 
+  // --- Row files: store_files.cc ---
+
+  // Writes the files that the batch adopts.
+  runtime::Task<absl::Status> WriteFilesOf(ApplyBatch* batch);
+  bool MakesFiles() const;
+  // Starts RemoveUnusedFiles(), unless it runs or has nothing to do.
+  void NoteUnusedFiles();
+  runtime::Task<void> RemoveUnusedFiles();
+
   // --- Freeing disk space: store_compaction.cc ---
 
   void NoteDead(std::vector<DeadRange> ranges);
@@ -221,6 +241,7 @@ class Store {
   std::deque<PendingSync> syncs_;  // Written, and still to be synced.
   runtime::Event to_sync_;
   bool syncing_ = false;
+  bool removing_files_ = false;
   bool short_of_space_ = false;
   Medium medium_ = Medium::kDisk;
   size_t unsynced_bytes_ = 0;           // An estimate of the bytes written since the last sync.

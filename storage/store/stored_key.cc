@@ -66,6 +66,14 @@ std::string MetaKey(absl::string_view name) {
   return key;
 }
 
+std::string EditionKey() { return MetaKey("rows"); }
+
+std::string FileKey(uint64_t number) {
+  std::string key = EditionKey();
+  AppendBigEndian64(number, &key);
+  return key;
+}
+
 std::string ChainKey(uint32_t position) {
   std::string key(1, kChain);
   for (int i = 3; i >= 0; --i) key.push_back(static_cast<char>(position >> (8 * i)));
@@ -147,6 +155,7 @@ KeyRange StoredPieces(absl::string_view prefix) {
   return PrefixRange(prefix.substr(0, prefix.size() - kPieceSuffixBytes + 1));
 }
 
+KeyRange StoredFiles() { return PrefixRange(EditionKey()); }
 KeyRange StoredChain() { return AllOf(kChain); }
 KeyRange StoredApplied() { return AllOf(kApplied); }
 KeyRange StoredGroups() { return AllOf(kGroup); }
@@ -204,6 +213,16 @@ absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix) {
   prefix.remove_prefix(1);
   ASSIGN_OR_RETURN(Key key, TakeEscaped(&prefix));
   if (!prefix.empty()) return BadKey();
+  return key;
+}
+
+Key KeyNear(absl::string_view stored_key) {
+  Key key;
+  for (size_t i = 1; i < stored_key.size(); ++i) {
+    const char byte = stored_key[i];
+    if (byte == '\0' && (++i == stored_key.size() || stored_key[i] != '\xff')) break;
+    key.push_back(byte);
+  }
   return key;
 }
 

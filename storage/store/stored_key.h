@@ -1,6 +1,6 @@
 // The layout of a store inside LevelDB: its keys, and the checksum in every value.
 //
-//   meta | name                       store metadata: the format version
+//   meta | name                       store metadata: the format version, and the row files
 //   chain | position                  see WriteChain
 //   applied | group                   ApplyBatch::SetApplied
 //   group | group                     GroupRecord
@@ -30,6 +30,9 @@
 namespace storage {
 
 std::string MetaKey(absl::string_view name);
+// The record of a row file, and that of the edition of all of them (row_files.h).
+std::string FileKey(uint64_t number);
+std::string EditionKey();
 std::string ChainKey(uint32_t position);
 std::string AppliedKey(GroupId group);
 std::string GroupKey(GroupId group);
@@ -57,6 +60,7 @@ bool IsPiecePrefix(absl::string_view prefix);
 KeyRange StoredPieces(absl::string_view prefix);
 
 // The ranges of stored keys that hold each kind of record.
+KeyRange StoredFiles();  // It includes EditionKey().
 KeyRange StoredChain();
 KeyRange StoredApplied();
 KeyRange StoredGroups();
@@ -77,7 +81,10 @@ bool IsDataKey(absl::string_view stored_key);
 runtime::Timestamp TimestampOfDataKey(absl::string_view stored_key);
 // The key whose versions or pieces begin with `prefix`.
 absl::StatusOr<Key> KeyOfDataPrefix(absl::string_view prefix);
-// The size of that key, without a copy. SplitDataKey() must have returned `prefix`.
+// For any bytes that begin like a data key. The versions of all smaller keys sort before these
+// bytes, and those of all greater keys after them.
+Key KeyNear(absl::string_view stored_key);
+// The size of KeyOfDataPrefix(), without a copy. SplitDataKey() must have returned `prefix`.
 size_t KeyBytesOfDataPrefix(absl::string_view prefix);
 absl::StatusOr<GroupId> GroupOfStoredKey(absl::string_view stored_key);
 // The key of a group's state entry.

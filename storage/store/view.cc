@@ -9,9 +9,12 @@
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
+#include "storage/store/file_rows.h"
 #include "storage/store/key_order.h"
 #include "storage/store/key_walk.h"
+#include "storage/store/merged_iterator.h"
 #include "storage/store/range_scan.h"
+#include "storage/store/row_files.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {
@@ -54,6 +57,8 @@ View::View(View&& other) noexcept
     : database_(std::move(other.database_)),
       snapshot_(std::exchange(other.snapshot_, nullptr)),
       iterator_(std::move(other.iterator_)),
+      extents_(std::move(other.extents_)),
+      merged_(std::move(other.merged_)),
       group_(other.group_),
       horizon_(other.horizon_),
       writes_(other.writes_),
@@ -65,6 +70,8 @@ View& View::operator=(View&& other) noexcept {
   database_ = std::move(other.database_);
   snapshot_ = std::exchange(other.snapshot_, nullptr);
   iterator_ = std::move(other.iterator_);
+  extents_ = std::move(other.extents_);
+  merged_ = std::move(other.merged_);
   group_ = other.group_;
   horizon_ = other.horizon_;
   writes_ = other.writes_;
@@ -75,6 +82,8 @@ View& View::operator=(View&& other) noexcept {
 View::~View() { Release(); }
 
 void View::Release() {
+  merged_.reset();
+  extents_.reset();
   iterator_.reset();
   if (snapshot_ != nullptr) database_->leveldb().ReleaseSnapshot(snapshot_);
   snapshot_ = nullptr;
@@ -88,7 +97,23 @@ absl::Status View::CheckHorizon(runtime::Timestamp at) const {
       horizon_.nanoseconds(), "ns: versions that it needs may have been collected"));
 }
 
+const ExtentSet& View::extents() const {
+  static const ExtentSet* const kNone = new ExtentSet();
+  return extents_ == nullptr ? *kNone : *extents_;
+}
+
 absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(caching));
+  if (extents_ == nullptr) return it;
+  if (merged_ == nullptr) {
+    merged_ = std::make_unique<MergedIterator>(
+        it, extents_.get(), &database_->row_files().opener(),
+        caching == Caching::kFill ? BlockCaching::kFill : BlockCaching::kLeave);
+  }
+  return merged_.get();
+}
+
+absl::StatusOr<leveldb::Iterator*> View::leveldb_iterator(Caching caching) {
   RETURN_IF_ERROR(database_->Readable());
   if (iterator_ == nullptr) {
     leveldb::ReadOptions options;
@@ -101,27 +126,41 @@ absl::StatusOr<leveldb::Iterator*> View::iterator(Caching caching) {
 }
 
 absl::Status View::IteratorStatus() {
-  absl::Status status = database_->Judge(FromLevelDb(iterator_->status()));
+  absl::Status status = FromLevelDb(iterator_->status());
+  if (merged_ != nullptr) status.Update(merged_->file_status());
+  if (status.ok()) return status;
   // An iterator never forgets an error, though the disk may have recovered.
-  if (!status.ok()) iterator_.reset();
-  return status;
+  merged_.reset();
+  iterator_.reset();
+  return database_->Judge(std::move(status));
 }
 
 absl::StatusOr<std::optional<Version>> View::VersionAt(absl::string_view key,
                                                        runtime::Timestamp at) {
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(Caching::kFill));
   RETURN_IF_ERROR(CheckRow(database_->recorded_damage(), key));
   const std::string sought = DataKey(key, at);
   it->Seek(sought);
   RETURN_IF_ERROR(IteratorStatus());
-  if (!it->Valid()) return std::optional<Version>();
-  const absl::StatusOr<DataKeyParts> parts = SplitDataKey(sought);
-  const absl::string_view found = ToView(it->key());
-  if (found.size() != sought.size() || !absl::StartsWith(found, parts->prefix)) {
-    return std::optional<Version>();
+  std::optional<Version> newest;
+  if (it->Valid() && it->key().size() == sought.size() &&
+      absl::StartsWith(ToView(it->key()), SplitDataKey(sought)->prefix)) {
+    ASSIGN_OR_RETURN(newest, CurrentVersion(*it, key));
   }
-  ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
-  return std::optional<Version>(std::move(version));
+  if (extents_ != nullptr) RETURN_IF_ERROR(FindInFiles(key, at, &newest));
+  return newest;
+}
+
+absl::Status View::FindInFiles(absl::string_view key, runtime::Timestamp at,
+                               std::optional<Version>* newest) {
+  if (*newest && (*newest)->timestamp == at) return absl::OkStatus();
+  const runtime::Timestamp oldest =
+      *newest ? (*newest)->timestamp + runtime::Duration(1) : runtime::Timestamp::Min();
+  const auto keep = [newest](FileRow row) {
+    if (*newest && (*newest)->timestamp >= row.timestamp) return;
+    *newest = Version{row.timestamp, std::move(row.value)};
+  };
+  return database_->Judge(VisitFileVersions(this, key, oldest, at, BlockCaching::kFill, keep));
 }
 
 absl::StatusOr<std::optional<Cell>> View::Get(absl::string_view key, runtime::Timestamp at) {
@@ -154,7 +193,7 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
   std::vector<Version> versions;
   for (it->Seek(DataKey(key, from)); it->Valid() && versions.size() < count_max; it->Next()) {
     if (!absl::StartsWith(ToView(it->key()), prefix)) break;
-    ASSIGN_OR_RETURN(Version version, CurrentVersion(key));
+    ASSIGN_OR_RETURN(Version version, CurrentVersion(*it, key));
     versions.push_back(std::move(version));
   }
   RETURN_IF_ERROR(IteratorStatus());
@@ -191,11 +230,11 @@ absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Ti
   return database_->Judge(std::move(search));
 }
 
-absl::StatusOr<Version> View::CurrentVersion(absl::string_view key) {
-  const absl::string_view stored_key = ToView(iterator_->key());
+absl::StatusOr<Version> View::CurrentVersion(const leveldb::Iterator& it, absl::string_view key) {
+  const absl::string_view stored_key = ToView(it.key());
   ASSIGN_OR_RETURN(const DataKeyParts parts, database_->Judge(SplitDataKey(stored_key)));
   ASSIGN_OR_RETURN(const StoredVersion stored,
-                   database_->Judge(UnsealVersion(stored_key, ToView(iterator_->value()))));
+                   database_->Judge(UnsealVersion(stored_key, ToView(it.value()))));
   Version version{parts.timestamp, std::nullopt};
   if (stored.kind == VersionKind::kDeletion) return version;
   std::string& row = version.value.emplace(stored.row);
@@ -241,7 +280,7 @@ absl::StatusOr<std::optional<std::string>> View::Applied() {
 
 absl::StatusOr<std::vector<StateEntry>> View::ScanState(const KeyRange& range, size_t count_max) {
   // Most state is scanned once. The staged parts of a load would displace all rows from the cache.
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, leveldb_iterator(Caching::kLeave));
   const KeyRange stored = StoredState(group_, range);
   std::vector<StateEntry> entries;
   for (it->Seek(stored.start); it->Valid() && entries.size() < count_max; it->Next()) {

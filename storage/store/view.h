@@ -6,6 +6,7 @@
 // Guarantees:  later writes are invisible. Every value is verified against a checksum that covers
 //              its key and timestamp (PX-CHECKSUM). A mismatch returns DATA_LOSS and marks the
 //              store as damaged.
+// Row files:   a view keeps the files that belong to its snapshot. No read shows where a row lies.
 // Horizon:     reads at a timestamp below the group's horizon are refused as OUT_OF_RANGE: versions
 //              that they need may have been collected. The newest version can always be read.
 // Cost:        cheap to create, and movable. It pins disk space, so do not keep it long. After the
@@ -39,6 +40,8 @@ class Snapshot;
 namespace storage {
 
 class Database;
+class ExtentSet;
+class MergedIterator;
 
 // A row's value and the timestamp at which it was written.
 struct Cell {
@@ -147,6 +150,9 @@ class View {
   Writes writes() const { return writes_; }
   enum class Caching { kFill, kLeave };
   absl::StatusOr<leveldb::Iterator*> iterator(Caching caching);
+  // The same without the rows of files. Moving either iterator moves the other.
+  absl::StatusOr<leveldb::Iterator*> leveldb_iterator(Caching caching);
+  const ExtentSet& extents() const;
   // Returns the iterator's error, if any. Check it before using any result: LevelDB's iterators
   // silently skip a corrupt block.
   absl::Status IteratorStatus();
@@ -156,8 +162,11 @@ class View {
   View(std::shared_ptr<Database> database, const leveldb::Snapshot* snapshot, GroupId group);
   // Seeks to the newest version of `key` at or below `at`, and returns it if there is one.
   absl::StatusOr<std::optional<Version>> VersionAt(absl::string_view key, runtime::Timestamp at);
-  // Decodes the version of `key` at the iterator's position.
-  absl::StatusOr<Version> CurrentVersion(absl::string_view key);
+  // Replaces `*newest` if a file has a later version at or below `at`.
+  absl::Status FindInFiles(absl::string_view key, runtime::Timestamp at,
+                           std::optional<Version>* newest);
+  // Decodes the version of `key` at an iterator's position.
+  absl::StatusOr<Version> CurrentVersion(const leveldb::Iterator& it, absl::string_view key);
   // Replaces `row`, the encoded number of pieces, with their contents.
   absl::Status JoinPieces(absl::string_view key, runtime::Timestamp timestamp, std::string* row);
   void Release();
@@ -165,6 +174,8 @@ class View {
   std::shared_ptr<Database> database_;
   const leveldb::Snapshot* snapshot_ = nullptr;
   std::unique_ptr<leveldb::Iterator> iterator_;  // Made by the first read that needs it.
+  std::shared_ptr<const ExtentSet> extents_;     // Null if the store has no files.
+  std::unique_ptr<MergedIterator> merged_;       // It uses the two above.
   GroupId group_;
   runtime::Timestamp horizon_;
   Writes writes_;

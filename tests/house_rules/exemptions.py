@@ -25,6 +25,11 @@ EXEMPTIONS: List[Exemption] = [
         "reads on any thread share what they find, as they share LevelDB's cache",
     ),
     Exemption(
+        "storage/store/row_files.*",
+        {"lock"},
+        "a view on any thread takes LevelDB's snapshot and the list of files in one step",
+    ),
+    Exemption(
         "runtime/random.h",
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",

@@ -28,7 +28,12 @@ constexpr GroupId kSnapshotGroup = StoreRig::kGroup;
 // A machine with a group that has applied something.
 class Source {
  public:
-  explicit Source(uint64_t seed) : rig_(seed), random_(seed) { EXPECT_TRUE(rig_.Open().ok()); }
+  explicit Source(uint64_t seed, bool with_files = false)
+      : rig_(seed), random_(seed), with_files_(with_files) {
+    if (with_files) rig_.options().files = TinyFileOptions(&random_);
+    rig_.world().level().Set(runtime::Level::k3);
+    EXPECT_TRUE(rig_.Open().ok());
+  }
   ~Source() {
     reader_ = nullptr;
     rig_.Close();
@@ -36,7 +41,13 @@ class Source {
 
   void Apply(int batches, size_t value_bytes_max = 400) {
     for (int i = 0; i < batches; ++i) {
-      const ModelBatch batch = RandomBatch(&random_, value_bytes_max);
+      if (with_files_ && random_.Chance(0.02)) {
+        const Timestamp now = TimestampOfBatch(model_.applied());
+        CollectGarbage(now - 100ns);
+        ASSERT_TRUE(rig_.Fold({}, now, now).ok());
+      }
+      const auto draw = with_files_ && random_.Chance(0.1) ? RandomFileBatch : RandomBatch;
+      const ModelBatch batch = draw(&random_, value_bytes_max);
       model_.Apply(batch);
       ASSERT_TRUE(
           rig_.Write(ToApplyBatch(batch, model_.applied(), kSnapshotGroup, rig_.store().epoch()))
@@ -70,6 +81,7 @@ class Source {
  private:
   StoreRig rig_;
   runtime::Random random_;
+  const bool with_files_;
   RowModel model_;
   RowModel snapshot_model_;
   std::unique_ptr<SnapshotReader> reader_;
@@ -239,11 +251,12 @@ TEST(RangeSnapshotTest, AnInstallIsAtomicAcrossCrashes) {
   for (uint64_t seed = 0; seed < tests::Trials(60); ++seed) {
     SCOPED_TRACE(seed);
     runtime::Random random(seed);
-    Source source(seed);
+    Source source(seed, /*with_files=*/seed % 2 == 1);
     StoreRig target(seed + 1000);
+    if (seed % 3 == 0) target.options().files.overlap_max = 1;
     ASSERT_TRUE(target.Open().ok());
     if (random.Chance(0.5)) {  // The target starts with an older copy.
-      Source old_source(seed + 2000);
+      Source old_source(seed + 2000, /*with_files=*/seed % 4 > 1);
       old_source.Apply(60);
       old_source.Snapshot(1, 3000);
       ASSERT_TRUE(Install(&old_source, &target, 1).ok());

@@ -3,7 +3,12 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "storage/files/row_file_builder.h"
+#include "storage/store/extent_set.h"
+#include "storage/store/range_scan.h"
+#include "storage/store/version_scan.h"
 
 namespace storage {
 namespace {
@@ -46,17 +51,43 @@ ModelBatch RandomBatch(runtime::Random* random, size_t value_bytes_max) {
   return batch;
 }
 
+ModelBatch RandomFileBatch(runtime::Random* random, size_t value_bytes_max) {
+  ModelBatch batch = RandomBatch(random, value_bytes_max);
+  if (random->Chance(0.7)) batch.rows.clear();
+  const Key prefix = random->Chance(0.7) ? RandomKey(random).substr(0, 1) : "";
+  for (int64_t left = random->Uniform(1, 40); left > 0; --left) {
+    batch.rows[(prefix + RandomKey(random)).substr(0, 3)] = RandomCell(random, value_bytes_max);
+  }
+  batch.block_rows = static_cast<size_t>(random->Uniform(1, 24));
+  return batch;
+}
+
+RowFileOptions TinyFileOptions(runtime::Random* random) {
+  return {.block_rows = static_cast<size_t>(random->Uniform(1, 24)),
+          .overlap_max = static_cast<size_t>(random->Uniform(1, 6)),
+          .open_max = random->Chance(0.5) ? 1u : 1000u,
+          .folds = random->Chance(0.8),
+          .cold_after = runtime::Duration(random->Uniform(0, 30)),
+          .overdue_after = runtime::Duration(random->Uniform(0, 1000)),
+          .fold_bytes_min = 100,
+          .fold_bytes = static_cast<size_t>(random->Uniform(500, 20'000))};
+}
+
 Timestamp TimestampOfBatch(uint64_t number) { return Timestamp(static_cast<int64_t>(number) * 10); }
 
 ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group, StoreEpoch epoch) {
   ApplyBatch apply(epoch);
+  RowFileBuilder file({.block_rows = std::max<size_t>(batch.block_rows, 1)});
   for (const auto& [key, value] : batch.rows) {
-    if (value.has_value()) {
+    if (value.has_value() && batch.block_rows > 0) {
+      CHECK(file.Add(key, *value).ok());
+    } else if (value.has_value()) {
       apply.Put(key, TimestampOfBatch(number), *value);
     } else {
       apply.Delete(key, TimestampOfBatch(number));
     }
   }
+  if (!file.empty()) CHECK(apply.AdoptFile(file.Finish(), TimestampOfBatch(number)).ok());
   for (const auto& [key, value] : batch.state) {
     if (value.has_value()) {
       apply.PutState(group, key, *value);
@@ -133,6 +164,87 @@ absl::StatusOr<std::vector<Row>> ScanAll(View* view, ScanRequest request) {
 
 namespace {
 
+// Collects the rows of VisitBlocks(). It ends pages at random, and may want only some blocks.
+class BlockRows final : public BlockVisitor {
+ public:
+  BlockRows(runtime::Random* random, bool skips) : random_(*random), skips_(skips) {}
+
+  bool Wants(const BlockOutline&) override { return !skips_ || random_.Chance(0.5); }
+  bool Take(const std::shared_ptr<const RowBlock>& block,
+            absl::Span<const uint16_t> taken) override {
+    std::string key;
+    std::string value;
+    for (const uint16_t row : taken) {
+      rows.push_back({Key(block->ReadKey(row, &key).value()), block->TimestampOf(row),
+                      std::string(block->ReadValue(row, &value).value())});
+    }
+    return random_.Chance(0.9);
+  }
+
+  std::vector<Row> rows;
+
+ private:
+  runtime::Random& random_;
+  const bool skips_;
+};
+
+absl::StatusOr<std::string> DifferenceOfBlocks(View* view, ScanRequest request,
+                                               const std::vector<Row>& expected,
+                                               runtime::Random* random) {
+  const BlockOrder order = random->Chance(0.5) ? BlockOrder::kByKey : BlockOrder::kByBlock;
+  const bool skips = random->Chance(0.2);
+  if (random->Chance(0.5)) request.bytes_max = request.rows_max = 1 << 20;
+  BlockRows found(random, skips);
+  const auto keep = [&](absl::string_view key, Timestamp at, absl::string_view value) {
+    found.rows.push_back({Key(key), at, std::string(value)});
+    return random->Chance(0.9);
+  };
+  for (std::optional<KeyRange> rest = request.range; rest;) {
+    request.range = *rest;
+    const auto before = static_cast<ptrdiff_t>(found.rows.size());
+    ASSIGN_OR_RETURN(const ScanResult result, VisitBlocks(view, request, order, &found, keep));
+    if (found.rows.size() - before > request.rows_max) return "a page of blocks is too long";
+    if (order == BlockOrder::kByBlock && request.order == ScanOrder::kForward) {
+      std::ranges::sort(found.rows.begin() + before, found.rows.end(), {}, &Row::key);
+    }
+    rest = result.rest;
+  }
+  auto next = expected.begin();
+  for (const Row& row : found.rows) {
+    next = std::find(next, expected.end(), row);
+    if (next++ == expected.end()) return "a scan by blocks has a wrong row";
+  }
+  return skips || found.rows.size() == expected.size() ? "" : "a scan by blocks lacks a row";
+}
+
+// Compares the history above a timestamp, as change streams and validation read it.
+absl::StatusOr<std::string> DifferenceOfChanges(View* view, const RowModel& model,
+                                                runtime::Random* random) {
+  const auto last = static_cast<int64_t>(model.applied()) * 10;
+  const Timestamp after = std::max(view->horizon(), Timestamp(random->Uniform(last - 100, last)));
+  std::vector<KeyVersion> expected;
+  for (const Key& key : model.Keys()) {
+    const std::vector<Version> versions = model.Versions(key);
+    for (size_t i = 0; i < versions.size() && versions[i].timestamp > after; ++i) {
+      expected.push_back({key, versions[i].timestamp, versions[i].value,
+                          i + 1 < versions.size() ? versions[i + 1].value : std::nullopt});
+    }
+  }
+  std::vector<KeyVersion> found;
+  std::optional<VersionQuery> query =
+      VersionQuery{.ranges = {KeyRange()}, .after = after, .with_previous = true, .rows_max = 7};
+  while (query) {
+    ASSIGN_OR_RETURN(const VersionPage page, ScanVersions(view, *query, Timestamp::Max()));
+    found.insert(found.end(), page.versions.begin(), page.versions.end());
+    query = page.rest;
+  }
+  if (found != expected) return "the pages of versions differ";
+  size_t steps = 1'000'000;
+  ASSIGN_OR_RETURN(const ChangeSearch search, view->FindChange({}, after, false, &steps));
+  const auto first = expected.empty() ? std::nullopt : std::optional(expected.front().key);
+  return search.changed == first ? "" : "the first change differs";
+}
+
 absl::StatusOr<std::string> DifferenceOfScan(View* view, const RowModel& model,
                                              runtime::Random* random) {
   ScanRequest request;
@@ -144,7 +256,10 @@ absl::StatusOr<std::string> DifferenceOfScan(View* view, const RowModel& model,
   request.rows_max = static_cast<size_t>(random->Uniform(1, 20));
   request.bytes_max = static_cast<size_t>(random->Uniform(1, 1000));
   ASSIGN_OR_RETURN(const std::vector<Row> rows, ScanAll(view, request));
-  if (rows == model.Scan(request.range, request.at, request.order)) return std::string();
+  if (rows == model.Scan(request.range, request.at, request.order)) {
+    return view->extents().empty() ? std::string()
+                                   : DifferenceOfBlocks(view, request, rows, random);
+  }
   return absl::StrCat("a scan at ", request.at.nanoseconds(), " gave ", rows.size(), " rows");
 }
 
@@ -205,7 +320,7 @@ absl::StatusOr<std::string> Difference(View* view, const RowModel& model, runtim
     ASSIGN_OR_RETURN(std::string different, DifferenceOfKey(view, model, key, random));
     if (!different.empty()) return different;
   }
-  return std::string();
+  return view->extents().empty() ? std::string() : DifferenceOfChanges(view, model, random);
 }
 
 }  // namespace storage

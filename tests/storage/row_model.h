@@ -11,6 +11,7 @@
 #include "runtime/random.h"
 #include "runtime/time.h"
 #include "storage/store/apply_batch.h"
+#include "storage/store/row_file_options.h"
 #include "storage/store/view.h"
 
 namespace storage {
@@ -20,9 +21,13 @@ namespace storage {
 struct ModelBatch {
   std::map<Key, std::optional<std::string>> rows;
   std::map<Key, std::optional<std::string>> state;
+  // If it is not 0, the batch adopts its puts as a row file, with this number of rows in a block.
+  size_t block_rows = 0;
 };
 
 ModelBatch RandomBatch(runtime::Random* random, size_t value_bytes_max);
+// A batch with a file, whose keys lie close together or all over.
+ModelBatch RandomFileBatch(runtime::Random* random, size_t value_bytes_max);
 runtime::Timestamp TimestampOfBatch(uint64_t number);
 ApplyBatch ToApplyBatch(const ModelBatch& batch, uint64_t number, GroupId group, StoreEpoch epoch);
 
@@ -47,6 +52,9 @@ class RowModel {
 // Describes any difference between view and model at or above the view's horizon; "" if there is
 // none. Returns the view's error if a read fails.
 absl::StatusOr<std::string> Difference(View* view, const RowModel& model, runtime::Random* random);
+
+// Options with which a model's few rows are folded, and overlap too much.
+RowFileOptions TinyFileOptions(runtime::Random* random);
 
 // Reads a whole range, continuing the scan as often as needed.
 absl::StatusOr<std::vector<Row>> ScanAll(View* view, ScanRequest request);

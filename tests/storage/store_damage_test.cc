@@ -17,7 +17,10 @@
 #include "runtime/simulated/simulated_disk.h"
 #include "runtime/simulated/simulated_env.h"
 #include "storage/log/write_ahead_log.h"
+#include "storage/repair/generation_writer.h"
+#include "storage/repair/salvage.h"
 #include "storage/store/database.h"
+#include "storage/store/file_rows.h"
 #include "tests/storage/row_model.h"
 #include "tests/trials.h"
 
@@ -57,7 +60,8 @@ class Machine {
     return absl::OkStatus();
   }
   absl::Status Write(ApplyBatch batch) {
-    const absl::Status written = database_->Write(&batch.changes());
+    absl::Status written = PlaceFiles(database_.get(), &batch);
+    if (written.ok()) written = database_->Write(&batch);
     disk_.RunBackgroundWork();
     return written;
   }
@@ -94,7 +98,9 @@ Written WriteStore(uint64_t seed, int openings) {
     EXPECT_TRUE(machine.Open().ok());
     const int64_t count = random.Uniform(50, 250);
     for (int64_t i = 0; i < count; ++i) {
-      written.batches.push_back(RandomBatch(&random, 300));
+      // Every second store has row files.
+      const auto draw = seed % 2 == 1 && random.Chance(0.02) ? RandomFileBatch : RandomBatch;
+      written.batches.push_back(draw(&random, 300));
       EXPECT_TRUE(machine
                       .Write(ToApplyBatch(written.batches.back(), written.batches.size(),
                                           kDamagedGroup, StoreEpoch(1)))
@@ -212,6 +218,76 @@ TEST(StoreDamageTest, AMissingOrTruncatedFileIsDetectedOrLeavesAPrefix) {
   }
 }
 
+// Salvages the image into a new generation. Returns the number of keys that it has given up.
+size_t ExpectExactSalvage(const Image& image, const std::vector<ModelBatch>& batches) {
+  Machine machine(image);
+  const auto salvage = Salvage::Open(&machine.env(), kDirectory, Salvage::Logs::kPrefix).value();
+  const Damage& damage = salvage->damage();
+  {
+    GenerationWriter to = GenerationWriter::Open(&machine.env(), "copy", {}).value();
+    EXPECT_TRUE(to.Copy(salvage.get(), StoredData({})).ok());
+    EXPECT_TRUE(to.Finish(damage).ok());
+  }
+  View view = Database::NewView(Database::Open(&machine.env(), {.directory = "copy"}).value(),
+                                kDamagedGroup, Database::Installing::kAllowed)
+                  .value();
+  RowModel model;
+  for (const ModelBatch& batch : batches) model.Apply(batch);
+  size_t lost = 0;
+  for (const Key& key : model.Keys()) {
+    const KeyRange rows{key, KeyAfter(key)};
+    const auto versions = view.Versions(key, runtime::Timestamp::Max(), 1'000'000);
+    lost += versions.ok() ? 0 : 1;
+    EXPECT_EQ(versions.ok(), CheckRows(damage, rows).ok());
+    if (!versions.ok()) continue;
+    EXPECT_EQ(*versions, model.Versions(key));
+    size_t visited = 0;
+    EXPECT_TRUE(salvage
+                    ->ForEach(StoredData(rows),
+                              [&visited](const std::string&, absl::string_view) {
+                                ++visited;
+                                return absl::OkStatus();
+                              })
+                    .ok());
+    EXPECT_EQ(visited, versions->size());
+  }
+  return lost;
+}
+
+TEST(StoreDamageTest, ASalvageKeepsTheIntactBlocksOfRowFiles) {
+  runtime::Random random(5);
+  const Written written = WriteStore(7, 2);
+  EXPECT_EQ(ExpectExactSalvage(written.image, written.batches), 0u);
+  EXPECT_TRUE(CheckTables(&Machine(written.image).env(), kDirectory).ok());
+  int smaller_losses = 0;
+  for (const auto& [path, content] : written.image) {
+    if (!absl::EndsWith(path, ".rows")) continue;
+    SCOPED_TRACE(path);
+    Image flipped = written.image;
+    flipped[path][random.Uniform(0, static_cast<int64_t>(content.size()) - 1)] ^= 1;
+    Image gone = written.image;
+    gone.erase(path);
+    for (const Image* image : {&flipped, &gone}) {
+      EXPECT_TRUE(absl::IsDataLoss(CheckTables(&Machine(*image).env(), kDirectory)));
+    }
+    const size_t lost = ExpectExactSalvage(flipped, written.batches);
+    EXPECT_GT(lost, 0u);
+    smaller_losses += lost < ExpectExactSalvage(gone, written.batches) ? 1 : 0;
+  }
+  EXPECT_GT(smaller_losses, 0);
+}
+
+// The table with the records of the files is lost, and the files are not.
+TEST(StoreDamageTest, ASalvageGivesUpTheKeysOfAFileWithoutItsRecord) {
+  const Written written = WriteStore(7, 3);
+  for (const auto& [path, content] : written.image) {
+    if (!absl::EndsWith(path, ".ldb")) continue;
+    Image image = written.image;
+    image[path][0] ^= 1;
+    ExpectExactSalvage(image, written.batches);
+  }
+}
+
 TEST(StoreDamageTest, AnUnknownFormatIsRefusedWithAMessage) {
   Machine machine;
   ASSERT_TRUE(machine.Open().ok());
@@ -222,7 +298,7 @@ TEST(StoreDamageTest, AnUnknownFormatIsRefusedWithAMessage) {
   const absl::Status opened = machine.Open();
   EXPECT_TRUE(absl::IsFailedPrecondition(opened)) << opened;
   EXPECT_THAT(std::string(opened.message()),
-              HasSubstr("has format 9, and this program knows only formats 2 and 3"));
+              HasSubstr("has format 9, and this program knows only formats 2 to 4"));
 }
 
 // A row moved under another key with all its bytes: LevelDB's checksums are right, ours is not.

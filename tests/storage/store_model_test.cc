@@ -1,5 +1,6 @@
-// Tests the store against a model, with random batches, garbage collection, old views, crashes and
-// disk failures. It must always hold the prefix of the batches that its applied state names.
+// Tests the store against a model, with random batches, row files, garbage collection, folding, old
+// views, crashes and full disks. It must always hold the prefix of the batches that its applied
+// state names.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -10,6 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/random.h"
+#include "runtime/sleep.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 
@@ -21,15 +23,19 @@ using namespace std::chrono_literals;
 
 class ModelRun {
  public:
-  explicit ModelRun(uint64_t seed) : rig_(seed), random_(seed) {}
+  ModelRun(uint64_t seed, bool with_files) : rig_(seed), random_(seed), with_files_(with_files) {}
+
+  uint64_t folded() const { return folded_; }
 
   std::string Run(int crashes) {
     for (int crash = 0; crash < crashes; ++crash) {
+      if (with_files_) rig_.options().files = TinyFileOptions(&random_);
       if (random_.Chance(0.2)) {  // Crash during Open().
         rig_.BeginOpen();
         rig_.RunFor(random_.Uniform(0ns, 2ms));
         rig_.Crash();
       }
+      rig_.world().level().Set(runtime::Level::k3);
       if (const absl::Status opened = rig_.Open(); !opened.ok()) return opened.ToString();
       std::string wrong = CheckRecovered();
       for (int step = 0; wrong.empty() && step < 60; ++step) wrong = Step();
@@ -55,7 +61,18 @@ class ModelRun {
     batches_.resize(number);
     model_ = RowModel();
     for (const ModelBatch& batch : batches_) model_.Apply(batch);
+    if (with_files_) Replay();
     return Compare(&view, model_);
+  }
+
+  // A group's rows may be newer than its applied state, so it writes some batches again.
+  void Replay() {
+    const size_t count = std::min<size_t>(batches_.size(), random_.Uniform(0, 10));
+    for (size_t i = batches_.size() - count; i < batches_.size(); ++i) {
+      CHECK(rig_.Write(ToApplyBatch(batches_[i], i + 1, StoreRig::kGroup, rig_.store().epoch()))
+                .ok());
+    }
+    CHECK(rig_.Run(rig_.store().SyncApplied()).ok());
   }
 
   std::string Compare(View* view, const RowModel& model) {
@@ -64,7 +81,8 @@ class ModelRun {
   }
 
   ApplyBatch NextBatch() {
-    batches_.push_back(RandomBatch(&random_, random_.Chance(0.1) ? 20'000 : 300));
+    const auto draw = with_files_ && random_.Chance(0.2) ? RandomFileBatch : RandomBatch;
+    batches_.push_back(draw(&random_, random_.Chance(0.1) ? 20'000 : 300));
     return ToApplyBatch(batches_.back(), batches_.size(), StoreRig::kGroup, rig_.store().epoch());
   }
 
@@ -101,23 +119,57 @@ class ModelRun {
     const absl::Status collected = rig_.RunSteps([&](std::string resume) {
       return rig_.store().CollectGarbage(StoreRig::kGroup, {}, horizon, std::move(resume));
     });
-    return collected.ok() ? "" : collected.ToString();
+    if (!collected.ok()) return collected.ToString();
+    return with_files_ && random_.Chance(0.7) ? Fold() : "";
+  }
+
+  Timestamp Now() const { return TimestampOfBatch(batches_.size() + 2); }
+
+  // Folds all keys or some of them, while a batch is written.
+  std::string Fold() {
+    rig_.store().SetShortOfSpace(random_.Chance(0.1));
+    const KeyRange range = random_.Chance(0.7) ? KeyRange() : KeyRange{"\x01", "a\xfe"};
+    std::optional<absl::Status> written;
+    rig_.Spawn(WriteLater(NextBatch(), random_.Uniform(0ns, 2ms), &written));
+    const absl::StatusOr<uint64_t> folded = rig_.Fold(range, horizon_, Now());
+    CHECK(rig_.universe().RunUntil([&] { return written.has_value(); }, 10s));
+    if (!written->ok()) return written->ToString();
+    model_.Apply(batches_.back());
+    if (!folded.ok()) return folded.status().ToString();
+    folded_ += *folded;
+    if (random_.Chance(0.5)) rig_.RunFor(1s);  // Unused files are removed.
+    return "";
+  }
+
+  runtime::Task<void> WriteLater(ApplyBatch batch, runtime::Duration pause,
+                                 std::optional<absl::Status>* written) {
+    (co_await runtime::SleepFor(pause)).IgnoreError();
+    *written = co_await rig_.store().Write(std::move(batch));
   }
 
   // Ends a round by crashing the machine with writes in flight.
   void End() {
     if (random_.Chance(0.1)) rig_.Close();
+    if (with_files_ && rig_.is_open()) {
+      if (random_.Chance(0.2))
+        rig_.disk().SetCapacity(rig_.disk().used_bytes() + random_.Uniform(0, 5000));
+      rig_.Begin(rig_.store().Fold(StoreRig::kGroup, {{}, horizon_, Now()}));
+    }
     const int64_t writes = random_.Uniform(0, 20);
     for (int64_t i = 0; i < writes && rig_.is_open(); ++i) {
       rig_.Begin(rig_.store().Write(NextBatch()));
       if (random_.Chance(0.1)) rig_.Begin(rig_.store().SyncApplied());
+      if (batches_.back().block_rows > 0) break;  // A later batch could overtake this one.
     }
-    rig_.RunFor(random_.Uniform(0ns, 1ms));
+    rig_.RunFor(random_.Uniform(0ns, with_files_ ? 10ms : 1ms));
     rig_.Crash();
+    rig_.disk().SetCapacity(simulated::DiskOptions().capacity_bytes);
   }
 
   StoreRig rig_;
   runtime::Random random_;
+  const bool with_files_;
+  uint64_t folded_ = 0;
   std::vector<ModelBatch> batches_;  // All batches that may have been written.
   RowModel model_;                   // The result of the batches known to be written.
   uint64_t synced_ = 0;
@@ -129,7 +181,15 @@ class StoreModelTest : public testing::TestWithParam<uint64_t> {};
 TEST_P(StoreModelTest, TheContentsMatchAPrefixOfTheBatches) {
   for (uint64_t i = 0; i < 4; ++i) {
     const uint64_t seed = GetParam() * 4 + i;
-    ASSERT_EQ(ModelRun(seed).Run(8), "") << "seed " << seed;
+    ASSERT_EQ(ModelRun(seed, /*with_files=*/false).Run(8), "") << "seed " << seed;
+  }
+}
+
+TEST_P(StoreModelTest, RowFilesChangeNoRead) {
+  for (uint64_t seed = GetParam() * 2; seed < GetParam() * 2 + 2; ++seed) {
+    ModelRun run(seed, /*with_files=*/true);
+    ASSERT_EQ(run.Run(6), "") << "PX-FILES, seed " << seed;
+    EXPECT_GT(run.folded(), 0u) << "seed " << seed;
   }
 }
 

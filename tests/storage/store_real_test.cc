@@ -4,6 +4,7 @@
 #include <leveldb/env.h>
 
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "runtime/real/real_world.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "storage/files/row_file_builder.h"
 #include "storage/store/range_snapshot.h"
 #include "storage/store/store.h"
 
@@ -31,17 +33,28 @@ constexpr int kRows = 40;
 Task<absl::Status> WriteBatches(Store* store) {
   for (int batch = 1; batch <= kBatches; ++batch) {
     ApplyBatch changes(store->epoch());
+    std::set<Key> keys;
     for (int row = 0; row < kRows; ++row) {
       const auto key = [row](int in) { return absl::StrCat(row % 2 * (in % 5 + 1), "/", row); };
-      changes.Put(key(batch), Timestamp(batch), std::string(200, 'v'));
+      keys.insert(key(batch));
       if (key(batch - 1) != key(batch)) changes.Delete(key(batch - 1), Timestamp(batch));
     }
+    // Views begin while the set of files changes, too.
+    RowFileBuilder file({});
+    for (const Key& key : keys) {
+      if (batch % 10 != 0) changes.Put(key, Timestamp(batch), std::string(200, 'v'));
+      if (batch % 10 == 0) CO_RETURN_IF_ERROR(file.Add(key, std::string(200, 'v')));
+    }
+    if (!file.empty()) CO_RETURN_IF_ERROR(changes.AdoptFile(file.Finish(), Timestamp(batch)));
     changes.SetApplied(kRealGroup, absl::StrCat(batch));
     CO_RETURN_IF_ERROR(co_await store->Write(std::move(changes)));
     if (batch % 50 != 0) continue;
     CO_ASSIGN_OR_RETURN(const WorkStep step,
                         co_await store->CollectGarbage(kRealGroup, {}, Timestamp(batch - 20), ""));
     static_cast<void>(step);
+    if (batch % 150 != 0) continue;
+    FoldRequest fold{.range = {}, .horizon = Timestamp(batch), .now = Timestamp::Max()};
+    CO_RETURN_IF_ERROR((co_await store->Fold(kRealGroup, std::move(fold))).status());
   }
   co_return absl::OkStatus();
 }

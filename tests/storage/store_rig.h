@@ -10,6 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/check.h"
+#include "runtime/cluster_level.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task.h"
@@ -99,6 +100,18 @@ class StoreRig {
       resume = std::move(done->resume);
     }
     return absl::OkStatus();
+  }
+  // Runs a pass of folding, and returns the number of rows that it wrote to files.
+  absl::StatusOr<uint64_t> Fold(const KeyRange& range, runtime::Timestamp horizon,
+                                runtime::Timestamp now) {
+    uint64_t folded = 0;
+    for (std::optional<KeyRange> rest = range; rest.has_value();) {
+      absl::StatusOr<FoldStep> step = Run(store().Fold(kGroup, {*rest, horizon, now}));
+      if (!step.ok()) return step.status();
+      folded += step->folded;
+      rest = std::move(step->rest);
+    }
+    return folded;
   }
   void RunFor(runtime::Duration length) { universe_.RunFor(length); }
 

@@ -27,7 +27,7 @@ namespace {
 // The errors of a lookup that are about the path, and not about the disk or the kernel.
 constexpr std::array kNoSuchPath = {ENOENT, ENOTDIR, EACCES, ELOOP, ENAMETOOLONG};
 
-// A table file that a compaction writes. It yields the CPU and the disk to more urgent work.
+// A table that a compaction writes, or a row file. It gives way to more urgent work.
 class TableFile final : public leveldb::WritableFile {
  public:
   explicit TableFile(std::unique_ptr<leveldb::WritableFile> file) : file_(std::move(file)) {}
@@ -187,7 +187,7 @@ leveldb::Status HostFiles::NewWritableFile(const std::string& path, leveldb::Wri
     return allocated.ok() ? target()->NewAppendableFile(path, file) : allocated;
   }
   leveldb::Status status = target()->NewWritableFile(path, file);
-  if (status.ok() && absl::EndsWith(path, ".ldb")) {
+  if (status.ok() && (absl::EndsWith(path, ".ldb") || absl::EndsWith(path, ".rows"))) {
     *file = new TableFile(std::unique_ptr<leveldb::WritableFile>(*file));
   }
   return status;

@@ -1,0 +1,122 @@
+// How a Store writes, folds and removes row files.
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "runtime/blocking.h"
+#include "runtime/cluster_level.h"
+#include "runtime/experiments.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "runtime/world.h"
+#include "storage/store/database.h"
+#include "storage/store/file_rows.h"
+#include "storage/store/fold.h"
+#include "storage/store/row_files.h"
+#include "storage/store/store.h"
+
+namespace storage {
+namespace {
+
+// The interval at which the store looks whether views have let go of unused files.
+constexpr runtime::Duration kFileRemovalPause = std::chrono::milliseconds(500);
+
+runtime::Timestamp EarlierBy(runtime::Timestamp timestamp, runtime::Duration length) {
+  return std::max(timestamp, runtime::Timestamp::Min() + length) - length;
+}
+
+}  // namespace
+
+runtime::Task<absl::Status> Store::WriteFilesOf(ApplyBatch* batch) {
+  const StoreEpoch epoch = batch->epoch();
+  // WriteAs() refuses such a batch.
+  if (state_ != StoreState::kOpen || epoch != epoch_) co_return absl::OkStatus();
+  absl::StatusOr<ApplyBatch> placed = co_await runtime::RunBlocking(
+      &world_.blocking(),
+      [opened = database_, moved = std::move(*batch)]() mutable -> absl::StatusOr<ApplyBatch> {
+        // The last owner blocks.
+        const std::shared_ptr<Database> database = std::move(opened);
+        RETURN_IF_ERROR(database->Judge(PlaceFiles(database.get(), &moved)));
+        return std::move(moved);
+      },
+      runtime::Blocks::kForClient);
+  if (!placed.ok()) {
+    if (epoch == epoch_) Failed(placed.status());
+    co_return placed.status();
+  }
+  *batch = *std::move(placed);
+  world_.experiments().Probe(batch->file_edit().added.empty() ? "storage.file_not_kept"
+                                                              : "storage.file_adopted");
+  co_return absl::OkStatus();
+}
+
+bool Store::MakesFiles() const {
+  // Until a node has read its level, it would claim the newest one.
+  const runtime::ClusterLevel& level = world_.level();
+  return options_.files.folds && level.is_set() && level.Allows(runtime::feature::kRowFiles);
+}
+
+bool Store::MayFold() const {
+  if (state_ != StoreState::kOpen || database_->in_memory()) return false;
+  return MakesFiles() || database_->row_files().current().extents != nullptr;
+}
+
+runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest request) {
+  CO_ASSIGN_OR_RETURN(View view, NewView(group));
+  if (!MayFold()) co_return FoldStep();
+  // Reads are refused only below the stored horizon, and replays end only below the caller's.
+  const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
+  // The stored horizon stands still in a group without writes.
+  const runtime::Timestamp overdue = EarlierBy(request.horizon, options_.files.overdue_after);
+  const FoldRules rules{.horizon = horizon,
+                        .cold = EarlierBy(request.now, options_.files.cold_after),
+                        .overdue = short_of_space_ ? horizon : std::min(horizon, overdue),
+                        .makes_files = MakesFiles(),
+                        .short_of_space = short_of_space_};
+  absl::StatusOr<FoldWork> work = co_await runtime::RunBlocking(
+      &world_.blocking(),
+      [view = std::move(view), epoch = epoch_, range = request.range, rules]() mutable {
+        return PrepareFold(&view, epoch, range, rules);
+      },
+      runtime::Blocks::kLong);
+  CO_RETURN_IF_ERROR(work.status());
+  if (work->step.folded > 0) world_.experiments().Probe("storage.folded");
+  absl::Status written;
+  for (ApplyBatch& batch : work->batches) {
+    written = co_await WriteBigAs(std::move(batch), Durability::kWritten);
+    if (!written.ok() || (request.stopped && request.stopped())) break;
+  }
+  work->batches.clear();
+  NoteUnusedFiles();
+  CO_RETURN_IF_ERROR(written);
+  co_return std::move(work->step);
+}
+
+void Store::NoteUnusedFiles() {
+  if (removing_files_ || state_ != StoreState::kOpen || scope_.closed()) return;
+  if (!database_->row_files().has_unused()) return;
+  removing_files_ = true;
+  scope_.Spawn(RemoveUnusedFiles());
+}
+
+runtime::Task<void> Store::RemoveUnusedFiles() {
+  std::pair<StoreEpoch, uint64_t> durable;
+  // A store that is opened again removes its unused files itself.
+  while (state_ == StoreState::kOpen && database_->row_files().has_unused()) {
+    const std::pair written(epoch_, database_->row_files().current().number);
+    if (written != durable && (co_await SyncApplied()).ok()) durable = written;
+    if (state_ == StoreState::kOpen && durable.first == epoch_) {
+      co_await runtime::RunBlocking(
+          &world_.blocking(),
+          [opened = database_, edition = durable.second]() mutable {
+            std::exchange(opened, nullptr)->row_files().RemoveUnused(edition);
+            return true;
+          },
+          runtime::Blocks::kLong);
+    }
+    if (!(co_await runtime::SleepFor(kFileRemovalPause)).ok()) break;
+  }
+  removing_files_ = false;
+}
+
+}  // namespace storage

@@ -1,0 +1,327 @@
+// Tests what row files cost and free: where rows lie after adoptions and folds, and when files go.
+// store_model_test.cc checks that no read can tell.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <leveldb/iterator.h>
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_format.h"
+#include "storage/files/row_file_builder.h"
+#include "storage/store/database.h"
+#include "storage/store/key_order.h"
+#include "storage/store/range_scan.h"
+#include "storage/store/range_snapshot.h"
+#include "storage/store/range_survey.h"
+#include "storage/store/row_files.h"
+#include "tests/storage/row_model.h"
+#include "tests/storage/store_rig.h"
+
+namespace storage {
+namespace {
+
+using runtime::Timestamp;
+using namespace std::chrono_literals;
+
+class StoreFilesTest : public testing::Test {
+ protected:
+  static constexpr Timestamp kLater{1'000'000};
+
+  StoreFilesTest() : rig_(1) {
+    rig_.options().write_buffer_bytes = 1 << 20;
+    rig_.options().files = {.block_rows = 100,
+                            .overlap_max = 3,
+                            .folds = true,
+                            .cold_after = 100ns,
+                            .overdue_after = 10us,
+                            .fold_bytes_min = 2000,
+                            .fold_bytes = 64'000};
+    Open();
+  }
+
+  void Open() {
+    rig_.world().level().Set(runtime::Level::k3);
+    ASSERT_TRUE(rig_.Open().ok());
+  }
+  static Key KeyOf(int row) { return absl::StrFormat("%06d", row); }
+  static std::string FileOf(int from, int to, int step = 1) {
+    RowFileBuilder builder({.block_rows = 100});
+    for (int row = from; row < to; row += step) CHECK(builder.Add(KeyOf(row), "from a file").ok());
+    return builder.Finish();
+  }
+  absl::Status Adopt(int from, int to, int64_t at, int step = 1) {
+    ApplyBatch batch = rig_.NewBatch();
+    CHECK(batch.AdoptFile(FileOf(from, to, step), Timestamp(at)).ok());
+    batch.SetApplied(StoreRig::kGroup, "applied");
+    return rig_.Write(std::move(batch));
+  }
+  // An empty value deletes the rows.
+  void Put(int from, int to, int64_t at, const std::string& value = "from LevelDB") {
+    ApplyBatch batch = rig_.NewBatch();
+    for (int row = from; row < to; ++row) {
+      if (value.empty()) batch.Delete(KeyOf(row), Timestamp(at));
+      if (!value.empty()) batch.Put(KeyOf(row), Timestamp(at), value);
+    }
+    ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  }
+  // Returns the number of rows that were written to files.
+  uint64_t CollectAndFold(int64_t horizon, Timestamp now = kLater) {
+    CHECK(rig_.RunSteps([&](std::string resume) {
+                return rig_.store().CollectGarbage(StoreRig::kGroup, {}, Timestamp(horizon),
+                                                   std::move(resume));
+              })
+              .ok());
+    const uint64_t folded = rig_.Fold({}, Timestamp(horizon), now).value();
+    rig_.RunFor(2s);
+    return folded;
+  }
+
+  int FilesOnDisk() {
+    return static_cast<int>(std::ranges::count_if(rig_.disk().Paths(), [](const std::string& path) {
+      return absl::EndsWith(path, ".rows");
+    }));
+  }
+  int EntriesInLevelDb() {
+    View view = rig_.NewView();
+    leveldb::Iterator* const it = view.leveldb_iterator(View::Caching::kLeave).value();
+    int count = 0;
+    for (it->Seek(StoredData({}).start); it->Valid(); it->Next()) ++count;
+    return count;
+  }
+  size_t Rows(Timestamp at = Timestamp::Max(), GroupId group = StoreRig::kGroup) {
+    View view = rig_.NewView(group);
+    return ScanAll(&view, {.range = {}, .at = at}).value().size();
+  }
+  std::string Format() {
+    return *(*rig_.store().database())->ReadRecord(nullptr, MetaKey("format")).value();
+  }
+
+  StoreRig rig_;
+};
+
+TEST_F(StoreFilesTest, TheFormatRisesWithTheFirstFile) {
+  rig_.world().level().Set(runtime::Level::k2);
+  Put(0, 1000, 5);
+  EXPECT_EQ(CollectAndFold(10), 0u);
+  EXPECT_EQ(Format()[0], 3);
+  rig_.world().level().Set(runtime::Level::k3);
+  EXPECT_EQ(CollectAndFold(10), 1000u);
+  EXPECT_EQ(Format()[0], 4);
+  rig_.Close();
+  Open();
+  EXPECT_EQ(Format()[0], 4);
+}
+
+TEST_F(StoreFilesTest, AReplayAdoptsNoSecondCopy) {
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  EXPECT_EQ(FilesOnDisk(), 1);
+  EXPECT_EQ(EntriesInLevelDb(), 2);
+  EXPECT_EQ(Rows(), 1000u);
+  EXPECT_EQ(Rows(Timestamp(4)), 0u);
+}
+
+TEST_F(StoreFilesTest, ABatchTellsTheRangesOfItsFiles) {
+  ApplyBatch batch = rig_.NewBatch();
+  ASSERT_TRUE(batch.AdoptFile(FileOf(3, 10), Timestamp(5)).ok());
+  EXPECT_TRUE(absl::IsDataLoss(batch.AdoptFile("not a file", Timestamp(6))));
+  batch.LeaveOutRows();
+  ASSERT_TRUE(batch.AdoptFile(FileOf(20, 30), Timestamp(7)).ok());
+  EXPECT_THAT(batch.adopted_ranges(), testing::ElementsAre(KeyRange{KeyOf(3), KeyAfter(KeyOf(9))}));
+  EXPECT_EQ(batch.versions(), 7u);
+  EXPECT_EQ(batch.newest(), Timestamp(5));
+}
+
+TEST_F(StoreFilesTest, TooManyOverlappingFilesBecomeVersionsAndAreJoinedLater) {
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(Adopt(i, 2000, 5 + i, 4).ok());
+  EXPECT_EQ(FilesOnDisk(), 3);
+  EXPECT_EQ(EntriesInLevelDb(), 506);
+  EXPECT_EQ(CollectAndFold(1), 2000u);
+  EXPECT_EQ(FilesOnDisk(), 1);
+  EXPECT_EQ(Rows(), 2000u);
+  EXPECT_EQ(Rows(Timestamp(6)), 1000u);
+}
+
+TEST_F(StoreFilesTest, AFullDiskRefusesTheFileAndKeepsNothingOfIt) {
+  rig_.disk().SetCapacity(rig_.disk().used_bytes() + 100);
+  EXPECT_TRUE(absl::IsResourceExhausted(Adopt(0, 1000, 5)));
+  EXPECT_EQ(rig_.store().state(), StoreState::kFull);
+  EXPECT_EQ(FilesOnDisk(), 0);
+  rig_.store().SetMedium(Store::Medium::kMemory);
+  rig_.RunFor(10s);
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  EXPECT_EQ(EntriesInLevelDb(), 1000);
+}
+
+TEST_F(StoreFilesTest, ColdRowsAreFoldedOnceAndHotOnesNever) {
+  Put(0, 10'000, 500);
+  EXPECT_EQ(CollectAndFold(1, Timestamp(550)), 0u);
+  EXPECT_EQ(CollectAndFold(1), 10'000u);
+  const int files = FilesOnDisk();
+  EXPECT_LE(EntriesInLevelDb(), 2 * files + 10'000 / 500);
+  for (const int horizon : {1, 600, 100'000}) EXPECT_EQ(CollectAndFold(horizon), 0u);
+  EXPECT_EQ(FilesOnDisk(), files);
+  EXPECT_EQ(Rows(), 10'000u);
+}
+
+// LevelDB still has a tombstone for each row that has moved.
+TEST_F(StoreFilesTest, AReadAfterAFoldPassesFewOfLevelDbsTombstones) {
+  Put(0, 10'000, 5);
+  ASSERT_EQ(CollectAndFold(10), 10'000u);
+  View view = rig_.NewView();
+  for (int row = 1; row < 10'000; row += 97) {
+    const uint64_t before = KeyComparisons();
+    ASSERT_TRUE(view.Get(KeyOf(row), kLater).value().has_value());
+    ASSERT_LT(KeyComparisons() - before, 4000u) << row;
+  }
+}
+
+TEST_F(StoreFilesTest, ATombstoneStaysUntilTheRowBelowItLeavesItsFile) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  Put(700, 701, 6, "");
+  EXPECT_EQ(CollectAndFold(10), 0u) << "one row is not worth a rewrite";
+  EXPECT_EQ(Rows(), 1999u) << "PX-FILES: a deleted row is back";
+  EXPECT_EQ(CollectAndFold(20'000), 1999u) << "it is overdue";
+  EXPECT_TRUE(rig_.NewView().Versions(KeyOf(700), kLater, 9).value().empty());
+  EXPECT_EQ(FilesOnDisk(), 1);
+}
+
+TEST_F(StoreFilesTest, AnUpdateIsFoldedOnlyWhenTheOldRowIsGarbage) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  Put(0, 1000, 20);
+  EXPECT_EQ(CollectAndFold(10), 0u);
+  EXPECT_EQ(CollectAndFold(20), 2000u);
+  EXPECT_EQ(rig_.NewView().Versions(KeyOf(500), kLater, 9).value().size(), 1u);
+}
+
+TEST_F(StoreFilesTest, AFileOfDeletedRowsGoesWhenNoViewHoldsIt) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  {
+    View old = rig_.NewView();
+    Put(0, 2000, 6, "");
+    EXPECT_EQ(CollectAndFold(10, Timestamp(10)), 0u);
+    EXPECT_EQ(EntriesInLevelDb(), 0);
+    EXPECT_EQ(FilesOnDisk(), 1);
+    EXPECT_TRUE(old.Get(KeyOf(1234), kLater).value().has_value());
+  }
+  rig_.RunFor(2s);
+  EXPECT_EQ(FilesOnDisk(), 0);
+  rig_.Crash();
+  Open();
+  EXPECT_EQ(Rows(), 0u);
+}
+
+TEST_F(StoreFilesTest, AFileWithoutARecordGoesAtOpening) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  rig_.Crash();
+  ASSERT_EQ(FilesOnDisk(), 1);
+  Open();
+  EXPECT_EQ(FilesOnDisk(), 0);
+}
+
+TEST_F(StoreFilesTest, TwoGroupsShareAFileUntilOneIsRemoved) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  const uint64_t bytes = rig_.store().ApproximateBytes({}).value();
+  EXPECT_GT(bytes, 2000u);
+  ASSERT_TRUE(rig_.RunSteps([&](std::string resume) {
+                    return rig_.store().RemoveGroup(GroupId(9), {KeyOf(450), KeyOf(1950)},
+                                                    std::move(resume));
+                  })
+                  .ok());
+  EXPECT_EQ(Rows(), 500u);
+  EXPECT_NEAR(static_cast<double>(rig_.store().ApproximateBytes({}).value()), bytes / 4.0,
+              bytes / 20.0);
+  EXPECT_EQ(CollectAndFold(1), 500u) << "the removed rows must leave the disk";
+  EXPECT_EQ(FilesOnDisk(), 1);
+}
+
+TEST_F(StoreFilesTest, ManyFilesAreReadThroughFewOpenOnes) {
+  rig_.Close();
+  rig_.options().files.open_max = 16;
+  Open();
+  for (int i = 0; i < 300; ++i) ASSERT_TRUE(Adopt(i * 10, i * 10 + 10, 5).ok());
+  EXPECT_EQ(Rows(), 3000u);
+  EXPECT_EQ(CollectAndFold(1), 3000u);
+  EXPECT_LE(FilesOnDisk(), 2);
+}
+
+TEST_F(StoreFilesTest, SurveysAndEstimatesReadFewBlocks) {
+  for (int i = 0; i < 4; ++i) ASSERT_TRUE(Adopt(i * 5000, i * 5000 + 5000, 5).ok());
+  Put(100, 103, 6, "");
+  Put(7000, 7002, 6, "x");
+  Put(20'000, 20'010, 6, "x");
+  const uint64_t before = rig_.disk().counts().operations;
+  RangeSurvey survey(rig_.NewView(), {});
+  while (!survey.done()) ASSERT_TRUE(survey.Step().ok());
+  EXPECT_LT(rig_.disk().counts().operations - before, 100u) << "there are 200 blocks";
+  const RangeStatistics counts = survey.Result();
+  EXPECT_EQ(counts.rows, 20'007u);
+  EXPECT_EQ(counts.versions, 20'015u);
+  EXPECT_EQ(counts.live_bytes, 19'995u * 17 + 12 * 7);
+  EXPECT_EQ(counts.total_bytes, 20'000u * 17 + 12 * 7 + 3 * 6);
+  EXPECT_NEAR(std::stoi(counts.middle.value()), 10'000, 100);
+  EXPECT_NEAR(static_cast<double>(EstimateRows(rig_.NewView(), {}).value()), 20'007, 5);
+  EXPECT_EQ(EstimateRows(rig_.NewView(), {KeyOf(50), KeyOf(350)}).value(), 297u);
+}
+
+class CountedBlocks final : public BlockVisitor {
+ public:
+  bool Wants(const BlockOutline&) override { return wants; }
+  bool Take(const std::shared_ptr<const RowBlock>&, absl::Span<const uint16_t> taken) override {
+    ++calls;
+    rows += taken.size();
+    return true;
+  }
+
+  bool wants = true;
+  int calls = 0;
+  size_t rows = 0;
+};
+
+TEST_F(StoreFilesTest, AScanTakesWholeBlocksAroundAFewChanges) {
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  Put(150, 152, 6);
+  Put(420, 421, 6, "");
+  View view = rig_.NewView();
+  for (const auto& [order, wants, calls] :
+       {std::tuple(BlockOrder::kByBlock, true, 10), std::tuple(BlockOrder::kByKey, true, 11),
+        std::tuple(BlockOrder::kByKey, false, 0)}) {
+    CountedBlocks blocks;
+    blocks.wants = wants;
+    int rows = 0;
+    const auto count = [&rows](absl::string_view, Timestamp, absl::string_view) {
+      return ++rows > 0;
+    };
+    EXPECT_FALSE(
+        VisitBlocks(&view, {.range = {}, .at = kLater}, order, &blocks, count).value().rest);
+    EXPECT_EQ(blocks.calls, calls);
+    EXPECT_EQ(blocks.rows, wants ? 997u : 0u);
+    EXPECT_EQ(rows, 2);
+  }
+}
+
+TEST_F(StoreFilesTest, ASnapshotSendsFilesAsFiles) {
+  ASSERT_TRUE(Adopt(0, 5000, 5).ok());
+  const KeySet keys = KeySet::Of({{KeyOf(150), KeyOf(1050)}, {KeyOf(4000), ""}});
+  SnapshotReader reader = SnapshotReader::Create(rig_.NewView(), keys, 1, {}).value();
+  StoreRig target(2);
+  ASSERT_TRUE(target.Open().ok());
+  const auto installer =
+      target.Run(SnapshotInstaller::Begin(&target.store(), StoreRig::kGroup, keys, 1)).value();
+  size_t bytes = 0;
+  while (!installer->done()) {
+    const std::string chunk = reader.ReadChunk(installer->resume_token()).value();
+    bytes += chunk.size();
+    ASSERT_TRUE(target.Run(installer->Add(chunk)).ok());
+  }
+  ASSERT_TRUE(target.Run(SnapshotInstaller::Open(&target.store(), StoreRig::kGroup)).ok());
+  EXPECT_LT(bytes, 1900u * 17);
+  View view = target.NewView();
+  EXPECT_EQ(view.extents().all().size(), 2u);
+  EXPECT_EQ(ScanAll(&view, {.range = {}, .at = kLater}).value().size(), 1900u);
+}
+
+}  // namespace
+}  // namespace storage
