@@ -6,6 +6,7 @@ add_floor(
     codec.cc
     disk.cc
     errors.cc
+    fold_schedule.cc
     garbage_collector.cc
     group.cc
     group_calls.cc

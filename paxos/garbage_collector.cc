@@ -26,6 +26,9 @@ constexpr Duration kSettling = std::chrono::minutes(1);
 constexpr Duration kPatienceWhenShort = std::chrono::minutes(1);
 // A range of this size is scanned in less than 0.1 s.
 constexpr uint64_t kSmallBytes = 8 << 20;
+// A call of Fold() ends after this number of steps, or of examined entries.
+constexpr int kFoldStepsMax = 64;
+constexpr uint64_t kFoldExaminedMax = 64 << 10;
 
 }  // namespace
 
@@ -45,12 +48,13 @@ class GarbageCollector::Running {
 };
 
 GarbageCollector::GarbageCollector(GroupHome* home, storage::GroupId group)
-    : home_(*home), group_(group), settled_at_(runtime::Now() + kSettling) {
+    : home_(*home), group_(group), settled_at_(runtime::Now() + kSettling), folds_(runtime::Now()) {
   idle_.Set();
 }
 
 void GarbageCollector::Wrote(size_t versions, Timestamp timestamp) {
   if (versions == 0) return;
+  folds_.Changed(versions);
   if (!writes_.empty() && timestamp - writes_.back().first < coarseness_) {
     writes_.back().last = std::max(writes_.back().last, timestamp);
     writes_.back().versions += versions;
@@ -99,7 +103,7 @@ bool GarbageCollector::Settles(const storage::KeySet& keys) {
 
 Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest,
                                              storage::KeySet keys) {
-  if (!IsWorthIt(horizon) || Settles(keys)) co_return absl::OkStatus();
+  if (!idle_.is_set() || !IsWorthIt(horizon) || Settles(keys)) co_return absl::OkStatus();
   if (!knows_all_) {
     storage::Store* const store = home_.store();
     if (stopped_ || store == nullptr)
@@ -121,7 +125,10 @@ Task<absl::Status> GarbageCollector::Collect(Timestamp horizon, Timestamp newest
   if (!knew_all && pass->newest > horizon) Wrote(~uint32_t{0}, pass->newest);
   entries_ = pass->examined;
   passed_at_ = runtime::Executor::Current().Now();
-  while (!writes_.empty() && writes_.front().last <= horizon) writes_.pop_front();
+  while (!writes_.empty() && writes_.front().last <= horizon) {
+    folds_.Changed(writes_.front().versions);
+    writes_.pop_front();
+  }
   co_return absl::OkStatus();
 }
 
@@ -144,6 +151,39 @@ Task<absl::StatusOr<storage::WorkStep>> GarbageCollector::CollectFrom(Timestamp 
   co_return pass;
 }
 
+bool GarbageCollector::IsFoldDue() const {
+  const storage::Store* const store = home_.store();
+  return !stopped_ && store != nullptr && store->MayFold() &&
+         folds_.IsDue(runtime::Now(), store->file_options(), IsShortOfSpace());
+}
+
+Task<absl::Status> GarbageCollector::Fold(Timestamp horizon, storage::KeySet keys) {
+  if (!idle_.is_set()) co_return absl::OkStatus();
+  const Running running(this);
+  uint64_t examined = 0;
+  for (int steps = 0; steps < kFoldStepsMax && examined < kFoldExaminedMax && IsFoldDue();
+       ++steps) {
+    const std::optional<storage::KeyRange> range = folds_.NextRange(runtime::Now(), keys);
+    if (!range) break;
+    storage::FoldRequest request{
+        .range = *range, .horizon = horizon, .now = home_.Now().now.earliest, .stopped = [this] {
+          return stopped_;
+        }};
+    const absl::StatusOr<storage::FoldStep> step =
+        co_await home_.store()->Fold(group_, std::move(request));
+    if (!step.ok()) {
+      folds_.Failed(runtime::Now());
+      co_return step.status();
+    }
+    folds_.Stepped(*range, *step);
+    home_.instruments().collected.Add(static_cast<double>(step->deleted));
+    home_.instruments().folded.Add(static_cast<double>(step->folded));
+    if (step->folded > 0) break;
+    examined += step->examined;
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> GarbageCollector::Stop() {
   stopped_ = true;
   co_return co_await idle_.Wait();
@@ -154,6 +194,7 @@ void GarbageCollector::Resume() {
   knows_all_ = false;
   settled_at_ = runtime::Now() + kSettling;
   came_with_bytes_.reset();
+  folds_ = FoldSchedule(runtime::Now());
 }
 
 }  // namespace paxos

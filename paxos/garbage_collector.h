@@ -1,6 +1,7 @@
-// GarbageCollector: deletes a group's row versions that can no longer be read.
+// GarbageCollector: deletes a group's row versions that can no longer be read, and folds its cold
+// rows into row files (storage/store/fold.h).
 //
-// Place:       owned by a Group. The host calls Collect() periodically.
+// Place:       owned by a Group. The host calls Collect() and Fold() periodically.
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
 //              It therefore waits until the writes reach an eighth of the entries, or for ten
 //              minutes. On a full disk it waits for no amount, and runs at least once a minute.
@@ -10,7 +11,7 @@
 // Exclusion:   call Stop() before installing a snapshot, removing the group or moving rows between
 //              groups, and Resume() afterwards. Otherwise deletions computed from the old state
 //              would be applied to the new state.
-// Concurrency: one loop; one Collect() at a time.
+// Concurrency: one loop; Collect() and Fold() do nothing while either runs.
 #ifndef PAXOS_GARBAGE_COLLECTOR_H_
 #define PAXOS_GARBAGE_COLLECTOR_H_
 
@@ -21,6 +22,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "paxos/fold_schedule.h"
 #include "paxos/group_home.h"
 #include "runtime/event.h"
 #include "runtime/task.h"
@@ -45,6 +47,11 @@ class GarbageCollector {
 
   // Whether Collect() could find enough garbage to justify a scan.
   bool IsWorthIt(Timestamp horizon) const;
+
+  // Runs steps of folding until one has written a file, or for a bounded time. A later call goes on
+  // with the pass. `horizon` is that of Collect().
+  runtime::Task<absl::Status> Fold(Timestamp horizon, storage::KeySet keys);
+  bool IsFoldDue() const;
 
   // Waits for a running pass to end, and prevents new passes until Resume().
   runtime::Task<absl::Status> Stop();
@@ -78,6 +85,7 @@ class GarbageCollector {
   std::optional<uint64_t> came_with_bytes_;
   uint64_t entries_ = 0;  // The number of entries that the last pass examined.
   MonotonicTime passed_at_ = MonotonicTime::Min();
+  FoldSchedule folds_;
   bool stopped_ = false;
   runtime::Event idle_;
 };

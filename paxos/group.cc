@@ -387,6 +387,15 @@ runtime::Task<absl::Status> Group::CollectGarbage() {
   co_return co_await garbage_collector_.Collect(Horizon(), state.timestamp, state.keys);
 }
 
+bool Group::MayFoldRows() const {
+  return !ended_ && applier_.current() && !witness() && garbage_collector_.IsFoldDue();
+}
+
+runtime::Task<absl::Status> Group::FoldRows() {
+  if (!MayFoldRows()) co_return absl::OkStatus();
+  co_return co_await garbage_collector_.Fold(Horizon(), applier_.state().keys);
+}
+
 std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {
   if (ended_ || !applier_.current()) return std::nullopt;
   const Slot checkpoint = applier_.checkpoint();

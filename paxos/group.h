@@ -281,6 +281,9 @@ class Group final : private Applier::Listener {
   void CollectAgain() override;
   // Deletes the row versions that StateMachine::horizon() makes unreadable, as far as is safe now.
   runtime::Task<absl::Status> CollectGarbage();
+  // The same for folding, of which each call does a bounded part.
+  bool MayFoldRows() const;
+  runtime::Task<absl::Status> FoldRows();
   // Whether there may be enough garbage to justify a scan.
   bool MayHaveGarbage() const;
   // Stops the replica and fails all waiting calls. The object stays valid for its holders.

@@ -266,6 +266,8 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   runtime::Task<void> ShrinkLogs();
   runtime::Task<void> AgeLogs(size_t bytes_min);
   runtime::Task<void> CollectGarbage();
+  // Lets these groups take turns, until each has ended its pass.
+  runtime::Task<void> FoldRows(std::vector<std::weak_ptr<Group>> due);
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
@@ -290,6 +292,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
   // Join requests by group: nullopt while pending, or else the earliest time to retry.
   std::map<storage::GroupId, std::optional<MonotonicTime>> joins_;
   size_t joining_ = 0;
+  bool folding_ = false;  // Whether FoldRows() runs.
 
   std::vector<std::weak_ptr<Group>> want_to_stand_;
   size_t standing_ = 0;

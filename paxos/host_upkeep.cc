@@ -119,8 +119,10 @@ Task<void> Host::Core::CollectGarbage() {
   while ((co_await runtime::SleepFor(rest)).ok()) {
     const MonotonicTime begin = executor_.Now();
     std::vector<std::shared_ptr<Group>> written;
+    std::vector<std::weak_ptr<Group>> to_fold;
     for (const auto& [id, group] : groups_) {
       if (group->MayHaveGarbage()) written.push_back(group);
+      if (!folding_ && group->MayFoldRows()) to_fold.push_back(group);
     }
     rest = runtime::RestAfter(begin, options_.collect_period);
     for (const std::shared_ptr<Group>& group : written) {
@@ -130,7 +132,30 @@ Task<void> Host::Core::CollectGarbage() {
       (co_await group->CollectGarbage()).IgnoreError();
     }
     rest = std::max(rest, options_.collect_rest * (executor_.Now() - begin));
+    if (to_fold.empty() || scope_.closed()) continue;
+    folding_ = true;
+    scope_.Spawn(FoldRows(std::move(to_fold)));
   }
+}
+
+Task<void> Host::Core::FoldRows(std::vector<std::weak_ptr<Group>> due) {
+  // The pause after a group's turn, as a multiple of the time that it took.
+  constexpr int kFoldRest = 3;
+  while (!due.empty()) {
+    for (size_t i = 0; i < due.size(); ++i) {
+      const MonotonicTime begin = executor_.Now();
+      std::shared_ptr<Group> group = due[i].lock();
+      // A snapshot that is being sent would keep the old files beside the new ones.
+      const bool folds = group != nullptr && !shelf_.OldestGiven(group->id());
+      if (!folds || !(co_await group->FoldRows()).ok() || !group->MayFoldRows()) due[i].reset();
+      group.reset();
+      const Duration rest =
+          std::max<Duration>(kFoldRest * (executor_.Now() - begin), std::chrono::milliseconds(1));
+      if (!(co_await runtime::SleepFor(rest)).ok()) co_return;
+    }
+    std::erase_if(due, [](const std::weak_ptr<Group>& group) { return group.expired(); });
+  }
+  folding_ = false;
 }
 
 }  // namespace paxos

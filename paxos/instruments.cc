@@ -39,6 +39,8 @@ Instruments::Instruments(runtime::Metrics& metrics)
       cuts(metrics.GetCounter("isochron_paxos_log_cuts_total", "Cuts of a group's log", {})),
       collected(metrics.GetCounter("isochron_paxos_versions_collected_total",
                                    "Obsolete row versions that were collected", {})),
+      folded(metrics.GetCounter("isochron_paxos_rows_folded_total",
+                                "Rows that folding wrote to row files", {})),
       commit_time(metrics.GetLatencyHistogram("isochron_paxos_commit_seconds",
                                               "From a proposal until it is applied here", {})) {}
 

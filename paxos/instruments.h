@@ -29,6 +29,7 @@ struct Instruments {
   runtime::Counter& states_lost;
   runtime::Counter& cuts;
   runtime::Counter& collected;
+  runtime::Counter& folded;
   runtime::LatencyHistogram& commit_time;
 };
 

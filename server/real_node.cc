@@ -29,6 +29,7 @@
 #include "server/disk_wait.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/random_uuid.h"
+#include "sql/rows/sql_cutter.h"
 #include "storage/store/whole_file.h"
 #include "truetime/chrony_source.h"
 #include "truetime/fixed_source.h"
@@ -66,7 +67,8 @@ storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
   return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
           .block_cache = storage::NewBlockCache(sizes.block_cache_bytes()),
           .open_files_max = sizes.open_files / sizes.shard_loops,
-          .compact_period = std::chrono::seconds(2)};
+          .compact_period = std::chrono::seconds(2),
+          .files = {.cutter = &sql::SqlCutter(), .folds = true}};
 }
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {

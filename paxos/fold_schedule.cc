@@ -1,0 +1,61 @@
+#include "paxos/fold_schedule.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace paxos {
+namespace {
+
+constexpr uint64_t kFoldChangedShare = 8;
+constexpr int kFoldPatience = 10;
+constexpr int kFoldDoublingsMax = 16;
+// Even a group without changes has this number of passes while garbage becomes overdue.
+constexpr int kPassesUntilOverdue = 4;
+
+}  // namespace
+
+bool FoldSchedule::IsDue(runtime::MonotonicTime now, const storage::RowFileOptions& options,
+                         bool short_of_space) const {
+  if (rest_) return true;
+  const runtime::Duration since = now - passed_at_;
+  // A deletion frees its space only when its file is rewritten.
+  if (short_of_space && changes_ > 0) return true;
+  if (since < options.cold_after) return false;
+  if (short_of_space || since >= options.overdue_after / kPassesUntilOverdue) return true;
+  if (changes_ > 0) {
+    return changes_ >= examined_ / kFoldChangedShare || since >= kFoldPatience * options.cold_after;
+  }
+  return waiting_ && since >= options.cold_after * (1 << std::min(idle_passes_, kFoldDoublingsMax));
+}
+
+std::optional<storage::KeyRange> FoldSchedule::NextRange(runtime::MonotonicTime now,
+                                                         const storage::KeySet& keys) {
+  if (!rest_) {
+    rest_ = keys;
+    idle_passes_ = std::exchange(changes_, 0) > 0 ? 0 : idle_passes_ + 1;
+    examined_ = 0;
+    waiting_ = false;
+  }
+  rest_ = rest_->Within(keys);
+  if (!rest_->empty()) return (*rest_)[0];
+  rest_.reset();
+  passed_at_ = now;
+  return std::nullopt;
+}
+
+void FoldSchedule::Stepped(const storage::KeyRange& range, const storage::FoldStep& step) {
+  if (!rest_) return;
+  rest_ = rest_->Without(storage::KeyRange{range.start, step.rest ? step.rest->start : range.end});
+  examined_ += step.examined;
+  // A new file may be small, and worth joining to its neighbour.
+  waiting_ = waiting_ || step.waiting > 0 || step.folded > 0;
+  if (step.folded > 0) idle_passes_ = 0;
+}
+
+void FoldSchedule::Failed(runtime::MonotonicTime now) {
+  rest_.reset();
+  passed_at_ = now;
+  waiting_ = true;
+}
+
+}  // namespace paxos
