@@ -8,6 +8,7 @@
 #include "sql/exec/step.h"
 #include "sql/expression/value_budget.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/plain_values.h"
 
 namespace sql {
 
@@ -83,10 +84,7 @@ bool KeyTable::IsFull(int level, size_t other_bytes) const {
 
 size_t HashOfKey(const std::vector<Type>& types, const Row& key) {
   size_t hash = 0;
-  for (size_t i = 0; i < types.size(); ++i) {
-    hash = (hash ^ Hash(types[i], key[i])) * 0x9E3779B97F4A7C15u;
-    hash ^= hash >> 32;
-  }
+  for (size_t i = 0; i < types.size(); ++i) hash = ExtendKeyHash(hash, Hash(types[i], key[i]));
   return hash;
 }
 

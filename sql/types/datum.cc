@@ -1,10 +1,7 @@
 #include "sql/types/datum.h"
 
 #include <algorithm>
-#include <cmath>
-#include <functional>
 #include <memory>
-#include <string_view>
 #include <type_traits>
 
 #include "absl/strings/string_view.h"
@@ -17,21 +14,12 @@
 #include "sql/types/internal_error.h"
 #include "sql/types/json/jsonb.h"
 #include "sql/types/large_values.h"
+#include "sql/types/plain_values.h"
 #include "sql/types/range.h"
 #include "sql/types/search/tsquery.h"
 
 namespace sql {
 namespace {
-
-template <typename T>
-int CompareValues(const T& a, const T& b) {
-  return (b < a) - (a < b);
-}
-
-int CompareReals(double a, double b) {
-  if (std::isnan(a) || std::isnan(b)) return std::isnan(a) - std::isnan(b);
-  return CompareValues(a, b);
-}
 
 // A month is 30 days long, a day 24 hours.
 __int128 LengthOf(const Interval& interval) {
@@ -48,8 +36,8 @@ int CompareArrays(const Type& type, const Array& a, const Array& b) {
     if (order != 0) return order;
   }
   if (a.elements.size() != b.elements.size())
-    return CompareValues(a.elements.size(), b.elements.size());
-  return a.shape == b.shape ? 0 : CompareValues(ShapeSortKey(a), ShapeSortKey(b));
+    return ComparePlain(a.elements.size(), b.elements.size());
+  return a.shape == b.shape ? 0 : ComparePlain(ShapeSortKey(a), ShapeSortKey(b));
 }
 
 // Anonymous records can differ in their fields. Fields of unrelated types sort by type.
@@ -67,11 +55,11 @@ int CompareRecords(const Record& a, const Record& b, CollationPtr of_database = 
     const Type& own = a_fields[i].type;
     const Type ordered{.id = own.id, .array = own.array, .collation = of_database};
     const Type& type = of_database && TakesDatabaseOrder(own) ? ordered : own;
-    int order = has_null ? 0 : CompareValues(family(type), family(b_fields[i].type));
+    int order = has_null ? 0 : ComparePlain(family(type), family(b_fields[i].type));
     if (order == 0) order = CompareForSort(type, {}, a.fields[i], b.fields[i]);
     if (order != 0) return order;
   }
-  return CompareValues(a.fields.size(), b.fields.size());
+  return ComparePlain(a.fields.size(), b.fields.size());
 }
 
 int CompareByLocale(const Type& type, const Datum& a, const Datum& b) {
@@ -81,37 +69,18 @@ int CompareByLocale(const Type& type, const Datum& a, const Datum& b) {
   return type.collation->Compare(ComparedText(type.id, a.text()), ComparedText(type.id, b.text()));
 }
 
-// Spreads neighbouring values over all bits (the finalizer of SplitMix64).
-size_t Mix(uint64_t value) {
-  value = (value ^ (value >> 30)) * 0xbf58476d1ce4e5b9u;
-  value = (value ^ (value >> 27)) * 0x94d049bb133111ebu;
-  return value ^ (value >> 31);
-}
-
-size_t HashOfText(absl::string_view text) {
-  return std::hash<std::string_view>()(std::string_view(text.data(), text.size()));
-}
-
-size_t HashOfReal(double value) {
-  if (value == 0) value = 0;  // Turns -0 into 0.
-  if (std::isnan(value)) return 1;
-  uint64_t bits;
-  static_assert(sizeof(bits) == sizeof(value));
-  std::copy_n(reinterpret_cast<const char*>(&value), sizeof(bits), reinterpret_cast<char*>(&bits));
-  return Mix(bits);
-}
-
 size_t HashOfRecord(const Record& record) {
   const std::vector<RecordField>& fields = FieldsOf(record.type);
   size_t hash = fields.size();
   for (size_t i = 0; i < fields.size(); ++i)
-    hash = Mix(hash + Hash(fields[i].type, record.fields[i]));
+    hash = MixBits(hash + Hash(fields[i].type, record.fields[i]));
   return hash;
 }
 
 size_t HashOfRange(TypeId type, const Datum& range) {
   const RangeBounds bounds = BoundsOfRange(range).value_or(RangeBounds());
-  return Mix(Hash(SubtypeOf(type), bounds.lower.value)) + Hash(SubtypeOf(type), bounds.upper.value);
+  return MixBits(Hash(SubtypeOf(type), bounds.lower.value)) +
+         Hash(SubtypeOf(type), bounds.upper.value);
 }
 
 Datum::Kind HeldKindOf(TypeId id) {
@@ -345,16 +314,16 @@ int Compare(const Type& type, const Datum& a, const Datum& b) {
     case TypeId::kEnum:
       return EnumKeyOf(a).compare(EnumKeyOf(b));
     case TypeId::kInterval:
-      return CompareValues(LengthOf(a.interval()), LengthOf(b.interval()));
+      return ComparePlain(LengthOf(a.interval()), LengthOf(b.interval()));
     case TypeId::kUuid:
-      return CompareValues(a.uuid(), b.uuid());
+      return ComparePlain(a.uuid(), b.uuid());
     case TypeId::kRecord:
       return CompareRecords(a.record(), b.record());
     case TypeId::kVoid:
       return 0;
     default:
       if (IsRange(type.id)) return CompareRanges(type.id, a, b);
-      return CompareValues(a.integer(), b.integer());
+      return ComparePlain(a.integer(), b.integer());
   }
 }
 
@@ -365,11 +334,11 @@ bool IgnoresDifferences(const Type& type) {
 }
 
 size_t HashOfContent(const Type& type, const Datum& value) {
-  if (value.is_null()) return 0;
+  if (value.is_null()) return kHashOfNull;
   if (type.array) {
     size_t hash = value.array().elements.size();
     for (const Datum& element : value.array().elements) {
-      hash = Mix(hash + Hash({.id = type.id, .collation = type.collation}, element));
+      hash = MixBits(hash + Hash({.id = type.id, .collation = type.collation}, element));
     }
     return hash;
   }
@@ -377,12 +346,12 @@ size_t HashOfContent(const Type& type, const Datum& value) {
     return HashOfText(type.collation->KeyOf(ComparedText(type.id, value.text())));
   switch (type.id) {
     case TypeId::kBoolean:
-      return Mix(value.boolean() ? 1 : 2);
+      return HashOfBoolean(value.boolean());
     case TypeId::kReal:
     case TypeId::kDouble:
       return HashOfReal(value.real());
     case TypeId::kNumeric:
-      return Mix(value.decimal().Hash());
+      return MixBits(value.decimal().Hash());
     case TypeId::kBpchar:
       return HashOfText(WithoutBlanks(value.text()));
     case TypeId::kUnknown:
@@ -407,11 +376,11 @@ size_t HashOfContent(const Type& type, const Datum& value) {
       return HashOfText(FoldCitext(value.text()));
     case TypeId::kHstore:
     case TypeId::kJsonb:
-      return Mix(HashJsonb(Jsonb(value.text())));
+      return MixBits(HashJsonb(Jsonb(value.text())));
     case TypeId::kEnum:
       return HashOfText(EnumKeyOf(value));
     case TypeId::kInterval:
-      return Mix(static_cast<uint64_t>(LengthOf(value.interval())));
+      return MixBits(static_cast<uint64_t>(LengthOf(value.interval())));
     case TypeId::kUuid: {
       const Uuid& uuid = value.uuid();
       return HashOfText({reinterpret_cast<const char*>(uuid.data()), uuid.size()});
@@ -422,7 +391,7 @@ size_t HashOfContent(const Type& type, const Datum& value) {
       return 0;
     default:
       if (IsRange(type.id)) return HashOfRange(type.id, value);
-      return Mix(static_cast<uint64_t>(value.integer()));
+      return HashOfInteger(value.integer());
   }
 }
 

@@ -18,6 +18,7 @@
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/plain_values.h"
 
 namespace sql {
 
@@ -214,6 +215,8 @@ Decimal Decimal::OfKind(Kind kind) {
 
 Decimal Decimal::FromScaled(int64_t value, int scale) { return Parts::Make(Small{value}, scale); }
 
+Decimal Decimal::FromWideScaled(Small value, int scale) { return Parts::Make(value, scale); }
+
 absl::StatusOr<Decimal> Decimal::FromDigits(bool negative, absl::string_view digits, int scale) {
   // With a leading zero, cpp_int would parse the digits as octal.
   digits.remove_prefix(std::min(digits.find_first_not_of('0'), digits.size()));
@@ -345,11 +348,9 @@ int Decimal::Compare(const Decimal& a, const Decimal& b) {
 
 size_t Decimal::Hash() const {
   if (!is_number()) return static_cast<size_t>(kind_);
+  if (const std::optional<int64_t> value = Unscaled()) return HashOfScaled(*value, scale_);
   const Decimal trimmed = Trimmed();
-  const auto low = static_cast<uint64_t>(trimmed.small_);
-  const auto high = static_cast<uint64_t>(trimmed.small_ >> 64);
-  if (trimmed.large_ == nullptr)
-    return low ^ (high * 31) ^ static_cast<size_t>(trimmed.scale_) << 58;
+  if (trimmed.large_ == nullptr) return HashOfScaled(trimmed.small_, trimmed.scale_);
   return std::hash<std::string>()(trimmed.digits());
 }
 

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -32,6 +33,8 @@ class Decimal {
   static absl::StatusOr<Decimal> FromDigits(bool negative, absl::string_view digits, int scale);
   // Returns value * 10^-scale.
   static Decimal FromScaled(int64_t value, int scale);
+  // The same for any 128-bit value but the lowest.
+  static Decimal FromWideScaled(__int128 value, int scale);
   // Keeps `digits` significant digits: use 15 for double precision and 6 for real.
   static Decimal FromDouble(double value, int digits = 15);
   // Parses text such as "-1.50", "1e6", "NaN" or "Infinity". Fails with 22P02 or 22003.
@@ -45,6 +48,12 @@ class Decimal {
   int scale() const { return scale_; }
   // Returns the digits without sign, point or leading zeros: "150" for -1.50, "" for 0.00.
   std::string digits() const;
+  // Returns the number * 10^scale(), or nullopt if it is not finite or needs more than 64 bits.
+  std::optional<int64_t> Unscaled() const {
+    const auto value = static_cast<int64_t>(small_);
+    return is_number() && large_ == nullptr && value == small_ ? std::optional(value)
+                                                               : std::nullopt;
+  }
 
   std::string ToText() const;
   // Returns the nearest double, or an infinity if the number is out of range.
@@ -73,6 +82,15 @@ class Decimal {
   static absl::StatusOr<Decimal> DivideTruncated(const Decimal& a, const Decimal& b, int scale);
   // The result has the sign of `a`.
   static absl::StatusOr<Decimal> Remainder(const Decimal& a, const Decimal& b);
+  // Adds value * 10^-scale in place. Returns false, and does nothing, if this number has another
+  // scale, is not finite, or is near or beyond the end of 128 bits.
+  bool AddScaled(int64_t value, int scale) {
+    constexpr __int128 kLimit = __int128{1} << 126;
+    if (scale_ != scale || !is_number() || large_ != nullptr) return false;
+    if (small_ >= kLimit || small_ < -kLimit) return false;
+    small_ += value;
+    return true;
+  }
 
   // The result is negative, zero or positive. -Infinity < numbers < Infinity < NaN, and NaN = NaN.
   static int Compare(const Decimal& a, const Decimal& b);
