@@ -1,5 +1,7 @@
 #include "sql/types/calendar.h"
 
+#include <algorithm>
+
 #include "absl/time/civil_time.h"
 
 namespace sql {
@@ -27,9 +29,26 @@ int64_t DaysOf(const CivilDate& date) {
   return absl::CivilDay(date.year, date.month, date.day) - kEpoch;
 }
 
+// Counts years from March, so that each leap day ends its period of 4, 100 or 400 years.
 CivilDate CivilOf(int64_t days) {
-  const absl::CivilDay day = kEpoch + days;
-  return {.year = day.year(), .month = day.month(), .day = day.day()};
+  constexpr int64_t kPer400Years = 146'097, kBeforeMarch = 60;
+  constexpr uint32_t kPer100Years = 36'524, kPer4Years = 1'461, kPerYear = 365;
+  const int64_t since_march = days % kPer400Years - kBeforeMarch;
+  const int64_t borrowed = FloorDivide(since_march, kPer400Years);
+  auto day = static_cast<uint32_t>(since_march - borrowed * kPer400Years);
+  const uint32_t centuries = std::min(day / kPer100Years, 3U);
+  day -= centuries * kPer100Years;
+  const uint32_t leap_years = day / kPer4Years;
+  day %= kPer4Years;
+  const uint32_t years = std::min(day / kPerYear, 3U);
+  day -= years * kPerYear;
+  // From March on, every five months have 153 days.
+  const uint32_t months = (5 * day + 2) / 153;
+  day -= (153 * months + 2) / 5;
+  const int64_t first_year = 2000 + 400 * (days / kPer400Years + borrowed);
+  return {.year = first_year + (100 * centuries + 4 * leap_years + years + (months + 2) / 12),
+          .month = static_cast<int>((months + 2) % 12 + 1),
+          .day = static_cast<int>(day + 1)};
 }
 
 int DaysInMonth(int64_t year, int month) {

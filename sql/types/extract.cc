@@ -174,35 +174,6 @@ Datum ExtractFromInfinite(Field field, int64_t moment) {
   }
 }
 
-absl::StatusOr<Extracted> ExtractFrom(Field field, const Type& type, const Datum& value,
-                                      const TimeZone& zone) {
-  switch (type.id) {
-    case TypeId::kInterval:
-      return ExtractFromInterval(field, value.interval());
-    case TypeId::kTime:
-      return ExtractFromTime(field, value.integer());
-    case TypeId::kTimetz: {
-      const auto [time, offset] = ZonedTime::Unpack(value.integer());
-      if (field == Field::kEpoch) return ExtractFromTime(field, time - offset * kPerSecond);
-      const Extracted of_offset = ExtractFromOffset(field, offset);
-      return of_offset ? of_offset : ExtractFromTime(field, time);
-    }
-    case TypeId::kDate:
-      return ExtractFromDay(field, value.integer());
-    case TypeId::kTimestamp:
-      return ExtractFromTimestamp(field, value.integer());
-    case TypeId::kTimestamptz: {
-      if (field == Field::kEpoch) return ExtractFromTimestamp(field, value.integer());
-      const int offset = zone.OffsetAt(value.integer());
-      const Extracted of_offset = ExtractFromOffset(field, offset);
-      if (of_offset) return of_offset;
-      return ExtractFromTimestamp(field, value.integer() + offset * kPerSecond);
-    }
-    default:
-      return InternalError("a field is extracted from a type without fields");
-  }
-}
-
 // Year 0 is 1 BC, in both the argument and the result.
 int64_t TruncateYear(Field unit, int64_t year) {
   switch (unit) {
@@ -272,6 +243,35 @@ Interval TruncateInterval(Field unit, Interval interval) {
 
 }  // namespace
 
+absl::StatusOr<Extracted> ExtractFromFinite(TimeField field, const Type& type, const Datum& value,
+                                            const TimeZone& zone) {
+  switch (type.id) {
+    case TypeId::kInterval:
+      return ExtractFromInterval(field, value.interval());
+    case TypeId::kTime:
+      return ExtractFromTime(field, value.integer());
+    case TypeId::kTimetz: {
+      const auto [time, offset] = ZonedTime::Unpack(value.integer());
+      if (field == Field::kEpoch) return ExtractFromTime(field, time - offset * kPerSecond);
+      const Extracted of_offset = ExtractFromOffset(field, offset);
+      return of_offset ? of_offset : ExtractFromTime(field, time);
+    }
+    case TypeId::kDate:
+      return ExtractFromDay(field, value.integer());
+    case TypeId::kTimestamp:
+      return ExtractFromTimestamp(field, value.integer());
+    case TypeId::kTimestamptz: {
+      if (field == Field::kEpoch) return ExtractFromTimestamp(field, value.integer());
+      const int offset = zone.OffsetAt(value.integer());
+      const Extracted of_offset = ExtractFromOffset(field, offset);
+      if (of_offset) return of_offset;
+      return ExtractFromTimestamp(field, value.integer() + offset * kPerSecond);
+    }
+    default:
+      return InternalError("a field is extracted from a type without fields");
+  }
+}
+
 absl::StatusOr<Datum> Extract(absl::string_view field, const Type& type, const Datum& value,
                               const TimeZone& zone) {
   const std::optional<Field> found = FindTimeField(field);
@@ -280,7 +280,7 @@ absl::StatusOr<Datum> Extract(absl::string_view field, const Type& type, const D
   const bool is_infinite = is_moment && IsInfinite(value.integer());
   // Replace an infinite value with a finite one to test whether the type has the field.
   ASSIGN_OR_RETURN(Extracted extracted,
-                   ExtractFrom(*found, type, is_infinite ? Datum(int64_t{0}) : value, zone));
+                   ExtractFromFinite(*found, type, is_infinite ? Datum(int64_t{0}) : value, zone));
   if (!extracted) return NotOfType(field, type);
   if (is_infinite) return ExtractFromInfinite(*found, value.integer());
   return Datum(*std::move(extracted));

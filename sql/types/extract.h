@@ -5,10 +5,13 @@
 #define SQL_TYPES_EXTRACT_H_
 
 #include <cstdint>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "sql/types/datum.h"
+#include "sql/types/decimal.h"
+#include "sql/types/time_field.h"
 #include "sql/types/time_zone.h"
 #include "sql/types/type.h"
 
@@ -18,6 +21,9 @@ namespace sql {
 // non-null date, time, timestamp, timestamptz or interval. `zone` is the session's time zone.
 absl::StatusOr<Datum> Extract(absl::string_view field, const Type& type, const Datum& value,
                               const TimeZone& zone);
+// The same for a finite value. Returns nullopt if the type has no such field.
+absl::StatusOr<std::optional<Decimal>> ExtractFromFinite(TimeField field, const Type& type,
+                                                         const Datum& value, const TimeZone& zone);
 
 // Truncates a timestamp, timestamptz or interval by resetting all fields smaller than `unit`.
 absl::StatusOr<Datum> Truncate(absl::string_view unit, const Type& type, const Datum& value,

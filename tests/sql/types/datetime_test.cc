@@ -62,6 +62,16 @@ TEST(DatetimeTest, DatesAreParsedInCommonFormats) {
   });
 }
 
+TEST(DatetimeTest, DaysConvertToCivilDatesAndBack) {
+  constexpr int64_t kPer400Years = 146'097;
+  for (int64_t day = -kPer400Years - 100; day < INT32_MAX; day += day < 1'000 ? 1 : 99'991) {
+    const CivilDate date = CivilOf(day);
+    ASSERT_EQ(DaysOf(date), day);
+    ASSERT_TRUE(date.month >= 1 && date.month <= 12) << day;
+    ASSERT_TRUE(date.day >= 1 && date.day <= DaysInMonth(date.year, date.month)) << day;
+  }
+}
+
 TEST(DatetimeTest, TimesOfDay) {
   ExpectTimeCasts({
       {"time", "12:34", "12:34:00"},
