@@ -42,7 +42,16 @@ add_floor(
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc
           functions/functions_routine.cc
           library_uses.cc library_versions.cc functions/functions_lsn.cc resolver/former_types.cc
+          batches/batch_expressions.cc batches/batch_node.cc batches/batch_run.cc
+          batches/column_batch.cc batches/column_builder.cc batches/column_values.cc
+          batches/comparison_loops.cc batches/function_loop.cc batches/group_states.cc
+          batches/number_loops.cc batches/value_order.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref
            absl::fixed_array absl::inlined_vector mpfr stemmer ICU::uc)
+
+# This file stays out of the unity files, so that the preset `release` can vectorise it alone.
+target_sources(sql_expression PRIVATE batches/simd_loops.cc)
+set_source_files_properties(batches/simd_loops.cc PROPERTIES COMPILE_OPTIONS -fvectorize
+                                                             SKIP_PRECOMPILE_HEADERS ON)

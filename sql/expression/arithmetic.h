@@ -12,13 +12,13 @@
 
 namespace sql {
 
-inline absl::Status DivisionByZero() {
+[[gnu::cold]] inline absl::Status DivisionByZero() {
   return SqlError(sqlstate::kDivisionByZero, "division by zero");
 }
 
 // `Width` is the result's type: int16_t, int32_t or int64_t.
 template <typename Width>
-absl::Status IntegerOutOfRange() {
+[[gnu::cold]] absl::Status IntegerOutOfRange() {
   return SqlError(sqlstate::kNumberOutOfRange, sizeof(Width) == 2   ? "smallint out of range"
                                                : sizeof(Width) == 4 ? "integer out of range"
                                                                     : "bigint out of range");
@@ -53,17 +53,19 @@ inline absl::StatusOr<int64_t> IntegerRemainder(int64_t a, int64_t b) {
   return b == -1 ? 0 : a % b;
 }
 
+[[gnu::cold]] [[gnu::noinline]] inline absl::Status RealOutOfRange(bool overflows) {
+  return SqlError(sqlstate::kNumberOutOfRange,
+                  overflows ? "value out of range: overflow" : "value out of range: underflow");
+}
+
 // Narrows `result` to `Width` (float or double). An unexpected infinity is an overflow error, and
-// an unexpected zero is an underflow error.
+// an unexpected zero is an underflow error. Loops over columns need it inlined.
 template <typename Width>
-absl::StatusOr<double> CheckReal(double result, bool may_be_infinite, bool may_be_zero) {
+[[gnu::always_inline]] inline absl::StatusOr<double> CheckReal(double result, bool may_be_infinite,
+                                                               bool may_be_zero) {
   const auto narrowed = static_cast<Width>(result);
-  if (std::isinf(narrowed) && !may_be_infinite) {
-    return SqlError(sqlstate::kNumberOutOfRange, "value out of range: overflow");
-  }
-  if (narrowed == 0 && !may_be_zero) {
-    return SqlError(sqlstate::kNumberOutOfRange, "value out of range: underflow");
-  }
+  if (std::isinf(narrowed) && !may_be_infinite) return RealOutOfRange(/*overflows=*/true);
+  if (narrowed == 0 && !may_be_zero) return RealOutOfRange(/*overflows=*/false);
   return narrowed;
 }
 

@@ -3,8 +3,9 @@
 //   std::string Repeat(const std::string& text, int64_t count);   ->   Wrap<Repeat>
 //
 // Parameters have Datum's representation types: bool, int64_t, double, const std::string&, const
-// Decimal& and so on. `const Datum&` accepts any value, including null if the function takes nulls.
-// `Arguments` receives all arguments. `const Function&` and `const Evaluation&` may come first.
+// Decimal& and so on. A string may also be an absl::string_view, in the result too. `const Datum&`
+// accepts any value, including null if the function takes nulls. `Arguments` receives all
+// arguments. `const Function&` and `const Evaluation&` may come first.
 //
 // The result is a representation type, a std::optional of one (nullopt is NULL), or a Datum. Each
 // may be wrapped in absl::StatusOr.
@@ -19,6 +20,7 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/types/datum.h"
@@ -51,6 +53,8 @@ decltype(auto) Take(const Function& self, const Arguments& arguments, const Eval
     return arguments[index].real();
   } else if constexpr (std::is_same_v<Value, std::string>) {
     return arguments[index].text();
+  } else if constexpr (std::is_same_v<Value, absl::string_view>) {
+    return absl::string_view(arguments[index].text());
   } else if constexpr (std::is_same_v<Value, Uuid>) {
     return arguments[index].uuid();
   } else if constexpr (std::is_same_v<Value, Interval>) {
@@ -66,6 +70,9 @@ decltype(auto) Take(const Function& self, const Arguments& arguments, const Eval
 inline absl::Status Give(Datum value, Datum* result) {
   *result = std::move(value);
   return absl::OkStatus();
+}
+inline absl::Status Give(absl::string_view value, Datum* result) {
+  return Give(Datum(std::string(value)), result);
 }
 template <typename T>
 absl::Status Give(T value, Datum* result) {

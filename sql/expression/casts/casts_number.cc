@@ -4,6 +4,8 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
+#include "sql/expression/batches/function_loop.h"
+#include "sql/expression/batches/number_loops.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/decimal.h"
@@ -167,8 +169,22 @@ constexpr CastEntry kNumberCasts[] = {
     {"int4(regrole) int4", Wrap<OidToInteger>, kAssignment},
 };
 
+constexpr LoopEntry kNumberCastLoops[] = {
+    Looped<Narrow>(),
+    Looped<RealToInteger>(),
+    Looped<DecimalToInteger>(),
+    Looped<IntegerToReal>(),
+    Looped<IntegerToDouble>(),
+    Looped<DoubleToReal>(),
+    Looped<DecimalToReal>(),
+    Looped<DecimalToDouble>(),
+    Looped<IntegerToDecimal, IntegerColumnToDecimals>(),
+    Looped<BooleanToInteger>(),
+};
+
 }  // namespace
 
 absl::Span<const CastEntry> NumberCasts() { return kNumberCasts; }
+LoopEntries NumberCastLoops() { return kNumberCastLoops; }
 
 }  // namespace sql

@@ -2,19 +2,17 @@
 #include <cstdint>
 #include <string>
 
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/blanks.h"
 #include "sql/types/error.h"
 
 namespace sql {
 namespace {
 
 using enum CastContext;
-
-std::string WithoutBlanks(const std::string& text) {
-  return text.substr(0, text.find_last_not_of(' ') + 1);
-}
 
 // Truncates to the 63 bytes of a name, at a character boundary.
 std::string TextToName(const std::string& text) {
@@ -25,7 +23,9 @@ std::string TextToName(const std::string& text) {
   return text.substr(0, end);
 }
 
-std::string BpcharToName(const std::string& text) { return TextToName(WithoutBlanks(text)); }
+std::string BpcharToName(const std::string& text) {
+  return TextToName(std::string(WithoutBlanks(text)));
+}
 
 std::string BooleanToText(bool value) { return value ? "true" : "false"; }
 
@@ -72,8 +72,11 @@ constexpr CastEntry kTextCasts[] = {
     {"regclass(varchar) regclass", Wrap<TextToRegclass>, kImplicit, kStable},
 };
 
+constexpr LoopEntry kTextCastLoops[] = {Looped<WithoutBlanks>()};
+
 }  // namespace
 
 absl::Span<const CastEntry> TextCasts() { return kTextCasts; }
+LoopEntries TextCastLoops() { return kTextCastLoops; }
 
 }  // namespace sql

@@ -1,8 +1,11 @@
 // Casts between dates, times, timestamps and intervals.
 #include <cstdint>
 #include <optional>
+#include <utility>
+#include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -56,6 +59,20 @@ std::optional<int64_t> TimestamptzToTimetz(const Evaluation& in, int64_t timesta
   return ZonedTime{*time, ZoneOf(in).OffsetAt(timestamptz)}.Pack();
 }
 
+// Reports compare dates with timestamps, such as `date + interval`. If the first and the last date
+// convert, so do all between them.
+std::optional<ColumnValues> TimestampsOfFiniteDates(const LoopCall& call) {
+  const ColumnValues& column = *call.arguments[0];
+  if (column.form() != ColumnValues::Form::kIntegers || column.is_constant()) return std::nullopt;
+  const int64_t* date = column.integers().data();
+  const auto [first, last] = simd::ExtremesOf({date, call.rows});
+  const auto converts = [](int64_t one) { return !IsInfinite(one) && TimestampOfDate(one).ok(); };
+  if (!converts(first) || !converts(last)) return std::nullopt;
+  std::vector<int64_t> timestamps(call.rows);
+  for (int64_t& timestamp : timestamps) timestamp = *date++ * kPerDay;
+  return ColumnValues::OfIntegers(std::move(timestamps));
+}
+
 constexpr CastEntry kTimeCasts[] = {
     {"timestamp(date) timestamp", Wrap<TimestampOfDate>},
     {"timestamptz(date) timestamptz", Wrap<DateToTimestamptz>, kImplicit, kStable},
@@ -72,8 +89,17 @@ constexpr CastEntry kTimeCasts[] = {
     {"time(interval) time", Wrap<IntervalToTime>, kAssignment},
 };
 
+constexpr LoopEntry kTimeCastLoops[] = {
+    Looped<TimestampOfDate, TimestampsOfFiniteDates>(),
+    Looped<DateOfTimestamp>(),
+    Looped<DateToTimestamptz>(),
+    Looped<TimestampToTimestamptz>(),
+    Looped<TimestamptzToDate>(),
+};
+
 }  // namespace
 
 absl::Span<const CastEntry> TimeCasts() { return kTimeCasts; }
+LoopEntries TimeCastLoops() { return kTimeCastLoops; }
 
 }  // namespace sql

@@ -1,9 +1,14 @@
 // General aggregates: counts, sums, averages, min and max, and those that collect values. The
 // statistical aggregates are in aggregates_statistic.cc.
+//
+// The public methods that add plain values and columns are for batches/packed_states.h.
 #include "sql/expression/functions/aggregates.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdint>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -11,10 +16,13 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/arithmetic.h"
+#include "sql/expression/batches/packed_states.h"
+#include "sql/expression/batches/simd_loops.h"
 #include "sql/expression/registry.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/decimal.h"
 #include "sql/types/interval.h"
+#include "sql/types/plain_values.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {
@@ -29,6 +37,7 @@ class CountRows : public Accumulator {
     ++count_;
     return absl::OkStatus();
   }
+  void AddCount(int64_t rows) { count_ += rows; }
   absl::StatusOr<Datum> Finish() override { return Datum(count_); }
   size_t bytes() const override { return sizeof(*this); }
   size_t saved_values() const override { return 1; }
@@ -94,6 +103,17 @@ class IntegerSum : public OfValues {
  public:
   explicit IntegerSum(const Function& aggregate) : result_(aggregate.result.id) {}
 
+  bool AddInteger(int64_t value) {
+    ++count_;
+    sum_ += value;
+    return true;
+  }
+  bool AddColumn(const ColumnValues& values) {
+    count_ += static_cast<int64_t>(values.size());
+    sum_ += simd::Sum({values.integers().data(), values.size()});
+    return true;
+  }
+
   size_t saved_values() const final { return 3; }
   void Save(Row* values) const final {
     OfValues::Save(values);
@@ -117,18 +137,9 @@ class IntegerSum : public OfValues {
       if (static_cast<int64_t>(sum_) != sum_) return IntegerOutOfRange<int64_t>();
       return Datum(static_cast<int64_t>(sum_));
     }
-    ASSIGN_OR_RETURN(Decimal sum, Sum());
-    return Datum(std::move(sum));
+    return Datum(Sum());
   }
-  // Converts the sum to a Decimal. A large sum is built as high * 2^32 + low.
-  absl::StatusOr<Decimal> Sum() const {
-    if (static_cast<int64_t>(sum_) == sum_) return Decimal(static_cast<int64_t>(sum_));
-    constexpr int kHalf = 32;
-    ASSIGN_OR_RETURN(const Decimal high,
-                     Decimal::Multiply(Decimal(static_cast<int64_t>(sum_ >> kHalf)),
-                                       Decimal(int64_t{1} << kHalf)));
-    return Decimal::Add(high, Decimal(static_cast<int64_t>(static_cast<uint32_t>(sum_))));
-  }
+  Decimal Sum() const { return Decimal::FromWideScaled(sum_, 0); }
 
  private:
   static constexpr int kHalfBits = 64;
@@ -143,8 +154,7 @@ class IntegerAverage : public IntegerSum {
 
  protected:
   absl::StatusOr<Datum> Result() override {
-    ASSIGN_OR_RETURN(const Decimal sum, Sum());
-    ASSIGN_OR_RETURN(Decimal average, Decimal::Divide(sum, Decimal(count_)));
+    ASSIGN_OR_RETURN(Decimal average, Decimal::Divide(Sum(), Decimal(count_)));
     return Datum(std::move(average));
   }
 };
@@ -152,6 +162,29 @@ class IntegerAverage : public IntegerSum {
 class DecimalSum : public OfValues {
  public:
   explicit DecimalSum(const Function&) {}
+
+  // A sum has the largest scale of its values, so a lower `own_scale` changes only an empty sum.
+  bool AddScaled(int64_t value, int scale, int own_scale) {
+    if (!sum_.AddScaled(value, scale)) [[unlikely]] {
+      if (count_ > 0 || own_scale != scale) return false;
+      sum_ = Decimal::FromScaled(value, scale);
+    }
+    ++count_;
+    return true;
+  }
+  bool AddColumn(const ColumnValues& values) {
+    // A long sum might overflow at one row, and not at the end.
+    if (sum_.heap_bytes() > 0) return false;
+    const uint8_t* const own = values.own_scales().data();
+    const int scale = *std::max_element(own, own + (values.has_own_scales() ? values.size() : 1));
+    const __int128 total =
+        simd::Sum({values.integers().data(), values.size()}) / kPowersOfTen[values.scale() - scale];
+    absl::StatusOr<Decimal> sum = Decimal::Add(sum_, Decimal::FromWideScaled(total, scale));
+    if (!sum.ok()) return false;
+    sum_ = *std::move(sum);
+    count_ += static_cast<int64_t>(values.size());
+    return true;
+  }
 
  protected:
   absl::Status AddValue(const Datum& value) override {
@@ -180,12 +213,21 @@ class RealSum : public OfValues {
  public:
   explicit RealSum(const Function&) {}
 
+  bool AddReal(double value) {
+    const absl::StatusOr<double> sum = Plus(value);
+    if (!sum.ok()) return false;
+    sum_ = *sum;
+    ++count_;
+    return true;
+  }
   bool rounds() const final { return true; }
 
  protected:
+  [[gnu::always_inline]] absl::StatusOr<double> Plus(double value) const {
+    return CheckReal<Width>(sum_ + value, std::isinf(sum_) || std::isinf(value), true);
+  }
   absl::Status AddValue(const Datum& value) override {
-    const bool is_infinite = std::isinf(sum_) || std::isinf(value.real());
-    ASSIGN_OR_RETURN(sum_, CheckReal<Width>(sum_ + value.real(), is_infinite, true));
+    ASSIGN_OR_RETURN(sum_, Plus(value.real()));
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Result() override { return Datum(sum_); }
@@ -235,6 +277,33 @@ class ExtremeOfValues : public OfValues {
  public:
   explicit ExtremeOfValues(const Function& aggregate) : type_(aggregate.result) {}
 
+  bool AddInteger(int64_t value) {
+    if (++count_ == 1 || ComparePlain(value, extreme_.integer()) == kSign) extreme_ = Datum(value);
+    return true;
+  }
+  bool AddReal(double value) {
+    if (++count_ == 1 || CompareReals(value, extreme_.real()) == kSign) extreme_ = Datum(value);
+    return true;
+  }
+  // It leaves a new extreme to AddValue().
+  bool AddScaled(int64_t value, int scale, int /*own_scale*/) {
+    if (count_ == 0) return false;
+    const Decimal& extreme = extreme_.decimal();
+    const std::optional<int64_t> unscaled = extreme.Unscaled();
+    const int order = unscaled && extreme.scale() == scale
+                          ? ComparePlain(value, *unscaled)
+                          : Decimal::Compare(Decimal::FromScaled(value, scale), extreme);
+    if (order * kSign > 0) return false;
+    ++count_;
+    return true;
+  }
+  bool AddColumn(const ColumnValues& values) {
+    if (values.form() != ColumnValues::Form::kIntegers) return false;
+    const auto [least, greatest] = simd::ExtremesOf({values.integers().data(), values.size()});
+    AddInteger(kSign < 0 ? least : greatest);
+    count_ += static_cast<int64_t>(values.size()) - 1;
+    return true;
+  }
   size_t bytes() const override { return sizeof(*this) + extreme_.bytes(); }
 
  protected:
@@ -255,9 +324,16 @@ class TruthOfValues : public OfValues {
  public:
   explicit TruthOfValues(const Function&) {}
 
+  bool AddBoolean(bool value) {
+    ++count_;
+    Combine(value);
+    return true;
+  }
+
  protected:
+  void Combine(bool value) { truth_ = kAll ? truth_ && value : truth_ || value; }
   absl::Status AddValue(const Datum& value) override {
-    truth_ = kAll ? truth_ && value.boolean() : truth_ || value.boolean();
+    Combine(value.boolean());
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Result() override { return Datum(truth_); }
@@ -414,7 +490,18 @@ constexpr FunctionEntry kCitextAggregates[] = {
     {"max(citext) citext", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
 };
 
+template <typename... States>
+constexpr std::array<PackedStatesEntry, sizeof...(States)> kPackedStatesOf = {
+    PackedStatesEntry{Make<States>, PackedStates<States>::Make}...};
+
 }  // namespace
+
+absl::Span<const PackedStatesEntry> PackedAggregates() {
+  return kPackedStatesOf<CountRows, CountOfValues, IntegerSum, IntegerAverage, DecimalSum,
+                         DecimalAverage, RealSum<float>, RealSum<double>, RealAverage,
+                         ExtremeOfValues<-1>, ExtremeOfValues<1>, TruthOfValues<true>,
+                         TruthOfValues<false>>;
+}
 
 FunctionEntries CitextAggregates() { return kCitextAggregates; }
 FunctionEntries PlainAggregates() { return kAggregates; }

@@ -11,9 +11,11 @@
 #include "absl/strings/str_format.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/blanks.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/utf8.h"
@@ -36,10 +38,8 @@ absl::Status AppendRepeated(std::string* out, absl::string_view text, size_t byt
   return absl::OkStatus();
 }
 
-int64_t Length(const std::string& text) { return static_cast<int64_t>(CharactersOf(text)); }
-int64_t LengthWithoutBlanks(const std::string& text) {
-  return Length(text.substr(0, text.find_last_not_of(' ') + 1));
-}
+int64_t Length(absl::string_view text) { return static_cast<int64_t>(CharactersOf(text)); }
+int64_t LengthWithoutBlanks(absl::string_view text) { return Length(WithoutBlanks(text)); }
 int64_t Bytes(const std::string& text) { return static_cast<int64_t>(text.size()); }
 int64_t Bits(const std::string& text) { return Bytes(text) * 8; }
 
@@ -69,7 +69,7 @@ std::string InitialCapitals(const Function& self, const std::string& text) {
 
 // Returns the substring [begin, end). With `kBytes`, positions count bytes, as for bytea.
 template <bool kBytes>
-std::string From(const std::string& text, int64_t begin, int64_t end) {
+absl::string_view From(absl::string_view text, int64_t begin, int64_t end) {
   begin = std::max<int64_t>(begin, 1);
   if (end <= begin) return "";
   const auto offset = [&](int64_t position) {
@@ -80,20 +80,20 @@ std::string From(const std::string& text, int64_t begin, int64_t end) {
   return text.substr(first, offset(end) - first);
 }
 template <bool kBytes>
-std::string SubstringFrom(const std::string& text, int64_t begin) {
+absl::string_view SubstringFrom(absl::string_view text, int64_t begin) {
   return From<kBytes>(text, begin, std::numeric_limits<int32_t>::max());
 }
 template <bool kBytes>
-absl::StatusOr<std::string> Substring(const std::string& text, int64_t begin, int64_t length) {
+absl::StatusOr<absl::string_view> Substring(absl::string_view text, int64_t begin, int64_t length) {
   if (length < 0) return SqlError("22011", "negative substring length not allowed");
   return From<kBytes>(text, begin, begin + length);
 }
 
 // A negative count -n keeps all but the last n characters.
-std::string Left(const std::string& text, int64_t count) {
+absl::string_view Left(absl::string_view text, int64_t count) {
   return From<false>(text, 1, (count < 0 ? Length(text) + count : count) + 1);
 }
-std::string Right(const std::string& text, int64_t count) {
+absl::string_view Right(absl::string_view text, int64_t count) {
   const int64_t length = Length(text);
   return From<false>(text, count < 0 ? 1 - count : length - count + 1, length + 1);
 }
@@ -208,7 +208,7 @@ std::string TrimBlanks(const std::string& text) {
 template <bool kLeft>
 absl::StatusOr<std::string> Pad(const std::string& text, int64_t length, const std::string& fill) {
   const int64_t missing = length - Length(text);
-  if (missing <= 0 || fill.empty()) return Left(text, std::max<int64_t>(length, 0));
+  if (missing <= 0 || fill.empty()) return std::string(Left(text, std::max<int64_t>(length, 0)));
   const int64_t fill_length = std::max<int64_t>(Length(fill), 1);
   const size_t padding = static_cast<size_t>(missing / fill_length) * fill.size() +
                          OffsetOf(fill, static_cast<size_t>(missing % fill_length));
@@ -374,8 +374,18 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"to_hex(int8) text", Wrap<BigintToHex>},
 };
 
+constexpr LoopEntry kTextFunctionLoops[] = {
+    Looped<Length>(),
+    Looped<LengthWithoutBlanks>(),
+    Looped<SubstringFrom<false>>(),
+    Looped<Substring<false>>(),
+    Looped<Left>(),
+    Looped<Right>(),
+};
+
 }  // namespace
 
 FunctionEntries TextFunctions() { return kTextFunctions; }
+LoopEntries TextFunctionLoops() { return kTextFunctionLoops; }
 
 }  // namespace sql

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -35,6 +36,30 @@ absl::StatusOr<Datum> DatePart(const Function& self, const Evaluation& in, const
                                const Datum& value) {
   ASSIGN_OR_RETURN(const Datum part, ExtractField(self, in, field, value));
   return part.is_null() ? Datum() : Datum(part.decimal().ToDouble());
+}
+// The loop of extract(), or with `kAsReal` of date_part(). It looks the field up only once.
+template <bool kAsReal>
+std::optional<ColumnValues> ExtractFromColumn(const LoopCall& call) {
+  const ColumnValues& name = *call.arguments[0];
+  const ColumnValues& moments = *call.arguments[1];
+  if (!name.is_constant() || name.has_nulls() || moments.form() != ColumnValues::Form::kIntegers)
+    return std::nullopt;
+  const std::optional<TimeField> field = FindTimeField(name.At(0).text());
+  if (!field) return std::nullopt;
+  const TimeZone& zone = ZoneOf(call.in);
+  ColumnBuilder parts(call.rows);
+  for (size_t row = 0; row < call.rows; ++row) {
+    const int64_t moment = moments.integers()[row];
+    if (IsInfinite(moment)) return std::nullopt;
+    const auto part = ExtractFromFinite(*field, call.function.arguments[1], Datum(moment), zone);
+    if (!part.ok() || !part->has_value()) return std::nullopt;
+    if constexpr (kAsReal) {
+      parts.AddReal((*part)->ToDouble());
+    } else {
+      parts.AddDecimal(**part);
+    }
+  }
+  return parts.Finish();
 }
 absl::StatusOr<Datum> DateTruncate(const Function& self, const Evaluation& in,
                                    const std::string& unit, const Datum& value) {
@@ -318,8 +343,14 @@ constexpr FunctionEntry kTimeFunctions[] = {
      runtime::Level::k2},
 };
 
+constexpr LoopEntry kTimeFunctionLoops[] = {
+    {Wrap<ExtractField>, ExtractFromColumn<false>},
+    {Wrap<DatePart>, ExtractFromColumn<true>},
+};
+
 }  // namespace
 
 FunctionEntries TimeFunctions() { return kTimeFunctions; }
+LoopEntries TimeFunctionLoops() { return kTimeFunctionLoops; }
 
 }  // namespace sql

@@ -3,6 +3,8 @@
 #include <cstdint>
 
 #include "sql/expression/arithmetic.h"
+#include "sql/expression/batches/function_loop.h"
+#include "sql/expression/batches/number_loops.h"
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -142,8 +144,48 @@ constexpr FunctionEntry kNumberOperators[] = {
     {"@(numeric) numeric", Wrap<AbsoluteDecimal>},
 };
 
+constexpr LoopEntry kNumberOperatorLoops[] = {
+    Looped<AddIntegers<int16_t>, CombineIntegerColumns<simd::Add, int16_t>>(),
+    Looped<AddIntegers<int32_t>, CombineIntegerColumns<simd::Add, int32_t>>(),
+    Looped<AddIntegers<int64_t>, CombineIntegerColumns<simd::Add, int64_t>>(),
+    Looped<SubtractIntegers<int16_t>, CombineIntegerColumns<simd::Subtract, int16_t>>(),
+    Looped<SubtractIntegers<int32_t>, CombineIntegerColumns<simd::Subtract, int32_t>>(),
+    Looped<SubtractIntegers<int64_t>, CombineIntegerColumns<simd::Subtract, int64_t>>(),
+    Looped<MultiplyIntegers<int16_t>, CombineIntegerColumns<simd::Multiply, int16_t>>(),
+    Looped<MultiplyIntegers<int32_t>, CombineIntegerColumns<simd::Multiply, int32_t>>(),
+    Looped<MultiplyIntegers<int64_t>, CombineIntegerColumns<simd::Multiply, int64_t>>(),
+    Looped<DivideIntegers<int16_t>>(),
+    Looped<DivideIntegers<int32_t>>(),
+    Looped<DivideIntegers<int64_t>>(),
+    Looped<Negate<int16_t>>(),
+    Looped<Negate<int32_t>>(),
+    Looped<Negate<int64_t>>(),
+    Looped<AbsoluteInteger<int16_t>>(),
+    Looped<AbsoluteInteger<int32_t>>(),
+    Looped<AbsoluteInteger<int64_t>>(),
+    Looped<IntegerRemainder>(),
+    Looped<And>(),
+    Looped<AddReals<float>>(),
+    Looped<AddReals<double>>(),
+    Looped<SubtractReals<float>>(),
+    Looped<SubtractReals<double>>(),
+    Looped<MultiplyReals<float>>(),
+    Looped<MultiplyReals<double>>(),
+    Looped<DivideReals<float>>(),
+    Looped<DivideReals<double>>(),
+    Looped<NegateReal>(),
+    Looped<AbsoluteReal>(),
+    Looped<Decimal::Add, AddDecimalColumns>(),
+    Looped<Decimal::Subtract, SubtractDecimalColumns>(),
+    Looped<Decimal::Multiply, MultiplyDecimalColumns>(),
+    Looped<Decimal::Divide>(),
+    Looped<NegateDecimal>(),
+    Looped<AbsoluteDecimal>(),
+};
+
 }  // namespace
 
 FunctionEntries NumberOperators() { return kNumberOperators; }
+LoopEntries NumberOperatorLoops() { return kNumberOperatorLoops; }
 
 }  // namespace sql

@@ -1,7 +1,11 @@
 // Operators of texts: ||, LIKE, ILIKE and regular expressions.
+#include <optional>
 #include <string>
+#include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/patterns/like.h"
@@ -29,9 +33,27 @@ absl::StatusOr<std::string> ConcatenateToValue(const Function& self, const Evalu
 }
 
 template <bool kWanted, auto kMatches = MatchesLike>
-absl::StatusOr<bool> Like(const std::string& text, const std::string& pattern) {
+absl::StatusOr<bool> Like(absl::string_view text, absl::string_view pattern) {
   ASSIGN_OR_RETURN(const bool matches, kMatches(text, pattern));
   return matches == kWanted;
+}
+template <bool kWanted>
+std::optional<ColumnValues> LikeSplitPattern(const LoopCall& call) {
+  const ColumnValues& column = *call.arguments[0];
+  const ColumnValues& patterns = *call.arguments[1];
+  if (column.form() != ColumnValues::Form::kTexts || patterns.form() != column.form() ||
+      !patterns.is_constant()) {
+    return std::nullopt;
+  }
+  const std::optional<SplitLikePattern> pattern = SplitLikePattern::Of(patterns.texts()[0]);
+  if (!pattern) return std::nullopt;
+  const TextColumnView texts = column.texts();
+  RowFlags results(call.rows);
+  for (size_t row = 0; row < call.rows; ++row) {
+    if (row % kLoopRowsPerCheck == 0 && runtime::Interrupted()) return std::nullopt;
+    results[row] = pattern->Matches(texts[row]) == kWanted ? 1 : 0;
+  }
+  return ColumnValues::OfBooleans(std::move(results));
 }
 template <bool kWanted>
 absl::StatusOr<bool> LikeInAnyCase(const std::string& text, const std::string& pattern) {
@@ -78,8 +100,14 @@ constexpr FunctionEntry kTextOperators[] = {
     {"^@(text, text) bool", Wrap<BeginsWith>},
 };
 
+constexpr LoopEntry kTextOperatorLoops[] = {
+    Looped<Like<true>, LikeSplitPattern<true>>(),
+    Looped<Like<false>, LikeSplitPattern<false>>(),
+};
+
 }  // namespace
 
 FunctionEntries TextOperators() { return kTextOperators; }
+LoopEntries TextOperatorLoops() { return kTextOperatorLoops; }
 
 }  // namespace sql

@@ -2,6 +2,7 @@
 #include <cstdint>
 
 #include "runtime/status_macros.h"
+#include "sql/expression/batches/function_loop.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -140,8 +141,15 @@ constexpr FunctionEntry kTimeOperators[] = {
     {"+(date, timetz) timestamptz", Wrap<DateAtTimetz>},
 };
 
+constexpr LoopEntry kTimeOperatorLoops[] = {
+    Looped<DatePlusDays>(),         Looped<DateMinusDays>(),           Looped<DateMinusDate>(),
+    Looped<DatePlusInterval>(),     Looped<Minus<DatePlusInterval>>(), Looped<TimestampPlus>(),
+    Looped<Minus<TimestampPlus>>(), Looped<TimestamptzPlus>(),         Looped<TimestamptzMinus>(),
+};
+
 }  // namespace
 
 FunctionEntries TimeOperators() { return kTimeOperators; }
+LoopEntries TimeOperatorLoops() { return kTimeOperatorLoops; }
 
 }  // namespace sql

@@ -1,13 +1,21 @@
 #include "sql/expression/patterns/like.h"
 
 #include <algorithm>
+#include <bit>
+#include <cstring>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/letters.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
+
+#if defined(__x86_64__)
+#include <emmintrin.h>
+#endif
 
 namespace sql {
 namespace {
@@ -66,6 +74,32 @@ absl::StatusOr<bool> MatchWildcards(absl::string_view text, absl::string_view pa
   return MatchingBudgetExceeded();
 }
 
+// Like text.find(piece), for a piece that is not empty. Every x86-64 processor can test its first
+// and last byte at 16 places at once.
+size_t FindLikePiece(absl::string_view text, absl::string_view piece) {
+#if defined(__x86_64__)
+  constexpr size_t kPlaces = sizeof(__m128i);
+  if (text.size() + 1 >= piece.size() + kPlaces) {
+    const auto places_of = [text](char byte, size_t from) {
+      __m128i bytes = _mm_setzero_si128();
+      std::memcpy(&bytes, text.data() + from, sizeof(bytes));
+      return static_cast<unsigned>(_mm_movemask_epi8(_mm_cmpeq_epi8(bytes, _mm_set1_epi8(byte))));
+    };
+    const size_t last = text.size() + 1 - piece.size() - kPlaces;
+    for (size_t from = 0;; from = std::min(from + kPlaces, last)) {
+      unsigned places =
+          places_of(piece.front(), from) & places_of(piece.back(), from + piece.size() - 1);
+      for (; places != 0; places &= places - 1) {
+        const size_t place = from + static_cast<size_t>(std::countr_zero(places));
+        if (std::memcmp(text.data() + place, piece.data(), piece.size()) == 0) return place;
+      }
+      if (from == last) return text.npos;
+    }
+  }
+#endif
+  return text.find(piece);
+}
+
 }  // namespace
 
 int64_t MatchingBudget(absl::string_view text) {
@@ -86,6 +120,28 @@ absl::StatusOr<bool> MatchesLike(absl::string_view text, absl::string_view patte
 
 absl::StatusOr<bool> MatchesLikeBytes(absl::string_view text, absl::string_view pattern) {
   return MatchWildcards<true>(text, pattern);
+}
+
+std::optional<SplitLikePattern> SplitLikePattern::Of(absl::string_view pattern) {
+  if (pattern.find_first_of("_\\") != pattern.npos) return std::nullopt;
+  SplitLikePattern split;
+  split.pieces_ = absl::StrSplit(pattern, '%');
+  if (split.pieces_.empty()) split.pieces_.emplace_back();  // The view had no memory.
+  return split;
+}
+
+bool SplitLikePattern::Matches(absl::string_view text) const {
+  if (pieces_.size() == 1) return text == pieces_.front();
+  if (!absl::ConsumePrefix(&text, pieces_.front()) || !absl::ConsumeSuffix(&text, pieces_.back()))
+    return false;
+  for (size_t i = 1; i + 1 < pieces_.size(); ++i) {
+    const absl::string_view piece = pieces_[i];
+    if (piece.empty()) continue;
+    const size_t place = FindLikePiece(text, piece);
+    if (place == text.npos) return false;
+    text.remove_prefix(place + piece.size());
+  }
+  return true;
 }
 
 absl::StatusOr<std::string> WithEscape(absl::string_view pattern, absl::string_view escape) {
