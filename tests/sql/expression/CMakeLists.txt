@@ -2,10 +2,14 @@ add_isochron_test(
   sql_expression_test
   SOURCES
     aggregates_test.cc
+    batch_expressions_test.cc
     catalog_functions_test.cc
+    column_drawer.cc
+    column_values_test.cc
     evaluator_test.cc
     fold_test.cc
     format_answers_test.cc
+    group_states_test.cc
     number_answers_test.cc
     resolver_test.cc
     sql_reader.cc
