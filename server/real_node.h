@@ -25,6 +25,7 @@
 #include "runtime/real/files/host_scratch.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/sockets/client_listener.h"
+#include "runtime/real/threads/cores.h"
 #include "runtime/real/tls/tls_options.h"
 #include "runtime/task_scope.h"
 #include "server/admission.h"
@@ -166,7 +167,8 @@ class RealNode {
   real::HostScratch scratch_{
       options_.temporary.empty() ? options_.data + "/temporary" : options_.temporary,
       budget_.temporary_files};
-  sql::Workspace workspace_{static_cast<size_t>(sizes_.sql_memory_mb) << 20, &scratch_};
+  sql::Workspace workspace_{static_cast<size_t>(sizes_.sql_memory_mb) << 20, &scratch_,
+                            static_cast<size_t>(real::CoreCount())};
   std::vector<std::string> warnings_;
   std::unique_ptr<real::ClientListener> sql_;
   std::unique_ptr<real::ClientListener> http_;

@@ -1,4 +1,4 @@
-// Workspace: the memory and the temporary files that all statements of a node share.
+// Workspace: the memory, the temporary files and the cores that all statements of a node share.
 //
 // Place:       one per node. It outlives the sessions.
 // Concurrency: any thread.
@@ -15,8 +15,8 @@ namespace sql {
 class Workspace {
  public:
   // `scratch` must outlive this object.
-  Workspace(size_t bytes_max, runtime::ScratchSpace* scratch)
-      : bytes_max_(bytes_max), scratch_(*scratch) {}
+  Workspace(size_t bytes_max, runtime::ScratchSpace* scratch, size_t cores = 2)
+      : bytes_max_(bytes_max), scratch_(*scratch), cores_(cores) {}
 
   // Returns false and reserves nothing if the total would exceed the limit.
   bool Reserve(size_t bytes) {
@@ -32,11 +32,14 @@ class Workspace {
   size_t reserved() const { return reserved_; }
   size_t bytes_max() const { return bytes_max_; }
   runtime::ScratchSpace& scratch() { return scratch_; }
+  // The number of tasks among which a load or a build divides its rows.
+  size_t cores() const { return cores_; }
 
  private:
   const size_t bytes_max_;
   runtime::ScratchSpace& scratch_;
   std::atomic<size_t> reserved_ = 0;
+  const size_t cores_;
 };
 
 }  // namespace sql
