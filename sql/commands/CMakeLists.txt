@@ -4,7 +4,9 @@ add_floor(
     commands.cc
     copy/copy.cc
     copy/copy_options.cc
-    copy/copy_reader.cc
+    copy/copy_parser.cc
+    copy/copy_receiver.cc
+    copy/copy_splitter.cc
     copy/copy_writer.cc
     cursors/cursor_commands.cc
     cursors/portal.cc

@@ -15,6 +15,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/copy/copy_format.h"
+#include "sql/commands/copy/copy_receiver.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/frame/cursor_row.h"
 #include "sql/frame/query_run.h"
@@ -113,28 +114,6 @@ class ReceivedRows final : public Cursor {
   CopyProgress& progress_;
   size_t next_ = 0;
 };
-
-Task<absl::Status> ReceiveRows(ResultSink* sink, CopyReader* reader, RowStore* rows,
-                               CopyProgress* progress) {
-  constexpr size_t kSliceBytes = 16 << 10;  // A client may send all its data in one message.
-  std::vector<Row> parsed;
-  const auto store = [&]() -> absl::Status {
-    for (Row& row : parsed) RETURN_IF_ERROR(rows->Add(std::move(row)));
-    parsed.clear();
-    return runtime::CheckInterrupt();
-  };
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(const std::optional<std::string> piece, co_await sink->CopyData());
-    if (!piece.has_value()) break;
-    for (size_t at = 0; at < piece->size(); at += kSliceBytes) {
-      CO_RETURN_IF_ERROR(reader->Add(absl::string_view(*piece).substr(at, kSliceBytes), &parsed));
-      CO_RETURN_IF_ERROR(store());
-    }
-    progress->bytes += std::ssize(*piece);
-  }
-  CO_RETURN_IF_ERROR(reader->Finish(&parsed));
-  co_return store();
-}
 
 // The schema may change while the client sends. Columns are followed by id, so values reach the
 // columns that they were sent for, whatever has been added, dropped or renamed around them.
@@ -276,9 +255,9 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   CO_RETURN_IF_ERROR(co_await sink->BeginCopyIn(
       {.binary = options.format == CopyOptions::Format::kBinary, .columns = columns.size()}));
 
-  CopyReader reader(options, std::move(columns), &frame->format());
   const auto received = std::make_shared<ReceivedCopy>(std::move(target), frame->memory_limits());
-  CO_RETURN_IF_ERROR(co_await ReceiveRows(sink, &reader, &received->rows, &progress));
+  CopyReceiver receiver(options, std::move(columns), frame, sink);
+  CO_RETURN_IF_ERROR(co_await receiver.ReceiveAll(&received->rows));
   // Statement triggers fire even without rows.
   if (received->rows.empty() && !has_triggers) co_return co_await sink->Complete("COPY 0");
   BlockStep step{.work = std::bind_front(&InsertReceived, received),

@@ -40,49 +40,42 @@ struct CopyColumn {
 // is not copied.
 absl::Status ApplyColumnOptions(const syntax::Copy& copy, std::vector<CopyColumn>* columns);
 
-// Parses rows from COPY data that arrives in chunks of any size.
-class CopyReader {
- public:
-  // `format` must outlive this object.
-  CopyReader(CopyOptions options, std::vector<CopyColumn> columns, const FormatOptions* format)
-      : options_(std::move(options)),
-        columns_(std::move(columns)),
-        format_(*format),
-        skip_(options_.header) {}
+// Consecutive records of COPY data, without their line breaks.
+struct CopyRecords {
+  size_t size() const { return ends.size(); }
 
-  // Appends the rows that `piece` completes. Format errors (22P04) and value errors name the line.
-  absl::Status Add(absl::string_view piece, std::vector<Row>* rows);
-  // Signals the end of the input and appends any remaining row.
-  absl::Status Finish(std::vector<Row>* rows);
+  std::string bytes = {};
+  std::vector<size_t> ends = {};  // The end of each record in `bytes`.
+  uint64_t first_line = 0;
+};
+
+// Finds the records in COPY data that arrives in pieces of any size.
+class CopySplitter {
+ public:
+  CopySplitter(CopyOptions options, size_t columns)
+      : options_(std::move(options)), columns_(columns) {}
+
+  // Appends the records that `piece` completes. An error (22P04) names its line, and the records
+  // before that line are appended.
+  absl::Status Add(absl::string_view piece, CopyRecords* records);
+  // Signals the end of the input and appends any remaining record.
+  absl::Status Finish(CopyRecords* records);
 
  private:
-  struct Field {
-    std::string text = {};
-    bool null = false;
-  };
-
-  absl::Status ReadRecords(bool last, std::vector<Row>* rows);
+  absl::Status SplitLines(bool last, CopyRecords* records);
   // Moves `looked_` to the next line break that is not quoted or escaped, or to the buffer's end.
   absl::Status FindLineBreak();
   // Returns the length of the line break at `looked_`, or 0 if more input is needed to know it.
   absl::StatusOr<size_t> MeasureLineBreak(bool last);
-  absl::Status MatchHeader(const std::vector<Field>& fields) const;
-  // Fits a value to its column's length or precision. An error gets the line and the column.
-  absl::StatusOr<Datum> ToColumn(size_t column, absl::StatusOr<Datum> value) const;
-  absl::Status ReadRecord(absl::string_view line, std::vector<Row>* rows);
-  std::vector<Field> SplitText(absl::string_view line) const;
-  std::vector<Field> SplitCsv(absl::string_view line) const;
-  absl::StatusOr<Row> ToRow(std::vector<Field> fields) const;
 
-  absl::Status ReadBinary(std::vector<Row>* rows);
+  absl::Status SplitBinary(CopyRecords* records);
   absl::StatusOr<bool> ReadBinaryHeader();
-  absl::StatusOr<bool> ReadBinaryRow(std::vector<Row>* rows);
+  absl::StatusOr<bool> ReadBinaryRecord(CopyRecords* records);
 
-  absl::Status Bad(absl::string_view message) const;
+  void Append(absl::string_view record, CopyRecords* records);
 
   const CopyOptions options_;
-  const std::vector<CopyColumn> columns_;
-  const FormatOptions& format_;
+  const size_t columns_;
 
   std::string buffer_;
   size_t begin_ = 0;   // The offset of the next record in `buffer_`.
@@ -91,10 +84,57 @@ class CopyReader {
   bool escaped_ = false;
   uint64_t line_ = 1;
   absl::string_view line_break_;  // The first line's ending, which all lines must use.
-  bool skip_ = false;             // The next record is the header.
   bool started_ = false;          // The binary header has been read.
   bool ended_ = false;            // The end-of-data marker has been read.
 };
+
+// Turns records into rows. Several threads may use it at once, if they may use `format`.
+class CopyParser {
+ public:
+  // `format` must outlive this object.
+  CopyParser(CopyOptions options, std::vector<CopyColumn> columns, const FormatOptions* format)
+      : options_(std::move(options)), columns_(std::move(columns)), format_(*format) {}
+
+  // Returns a row for each record but the header, or the first error, which names its line.
+  absl::StatusOr<std::vector<Row>> Parse(const CopyRecords& records) const;
+
+ private:
+  struct Field {
+    absl::string_view text = {};
+    bool null = false;
+  };
+  // The fields of one record. They point into the record, or into `decoded`.
+  struct Fields {
+    std::vector<Field> list;
+    std::string decoded;  // It has room for the whole record, so it never moves.
+  };
+
+  absl::Status Split(absl::string_view record, Fields* fields) const;
+  absl::Status SplitText(absl::string_view record, Fields* fields) const;
+  void SplitCsv(absl::string_view record, Fields* fields) const;
+  absl::Status MatchHeader(const std::vector<Field>& fields) const;
+  absl::StatusOr<Row> ToRow(const std::vector<Field>& fields, uint64_t line) const;
+  absl::StatusOr<Row> BinaryToRow(absl::string_view record, uint64_t line) const;
+  // Fits a value to its column's length or precision. An error gets the line and the column.
+  absl::StatusOr<Datum> ToColumn(size_t column, absl::StatusOr<Datum> value, uint64_t line) const;
+
+  const CopyOptions options_;
+  const std::vector<CopyColumn> columns_;
+  const FormatOptions& format_;
+};
+
+// The error for a line that breaks the format.
+absl::Status BadCopyData(uint64_t line, absl::string_view message);
+
+// Reads a number of the binary format.
+template <typename Integer>
+Integer CopyInteger(absl::string_view bytes, size_t at) {
+  uint64_t value = 0;
+  for (size_t i = 0; i < sizeof(Integer); ++i) {
+    value = value << 8 | static_cast<uint8_t>(bytes[at + i]);
+  }
+  return static_cast<Integer>(value);
+}
 
 class CopyWriter {
  public:

@@ -31,14 +31,18 @@ std::vector<std::string> Texts(const std::vector<Row>& rows) {
 absl::StatusOr<std::vector<std::string>> Read(const CopyOptions& options, const std::string& data) {
   absl::StatusOr<std::vector<std::string>> result;
   for (size_t length = data.size(); length > 0; --length) {
-    CopyReader reader(options, kColumns, &kFormat);
+    CopySplitter splitter(options, kColumns.size());
+    const CopyParser parser(options, kColumns, &kFormat);
     std::vector<Row> rows;
-    absl::Status status;
-    for (size_t at = 0; status.ok() && at < data.size(); at += length) {
-      status = reader.Add(data.substr(at, length), &rows);
+    for (size_t at = 0; at < data.size() + length; at += length) {
+      CopyRecords records;
+      const absl::Status split = at < data.size() ? splitter.Add(data.substr(at, length), &records)
+                                                  : splitter.Finish(&records);
+      const absl::StatusOr<std::vector<Row>> parsed = parser.Parse(records);
+      if (!parsed.ok()) return parsed.status();
+      if (!split.ok()) return split;
+      rows.insert(rows.end(), parsed->begin(), parsed->end());
     }
-    if (status.ok()) status = reader.Finish(&rows);
-    if (!status.ok()) return status;
     if (length < data.size()) EXPECT_EQ(Texts(rows), *result) << length;
     result = Texts(rows);
   }
@@ -89,9 +93,10 @@ TEST(CopyBinary, AppliesModifiersAndEndsAtItsTrailer) {
   const std::string data =
       writer.Header() + writer.Write({Datum(), Datum("abcd")}) + writer.Trailer();
   const Type varchar3{.id = TypeId::kVarchar, .modifier = 3 + 4};
-  CopyReader reader(options, {{"a", kIntegerType}, {"b", varchar3}}, &kFormat);
-  std::vector<Row> rows;
-  EXPECT_TRUE(HasState(reader.Add(data, &rows), sqlstate::kStringTooLong));
+  CopyRecords records;
+  ASSERT_TRUE(CopySplitter(options, 2).Add(data, &records).ok());
+  const CopyParser parser(options, {{"a", kIntegerType}, {"b", varchar3}}, &kFormat);
+  EXPECT_TRUE(HasState(parser.Parse(records).status(), sqlstate::kStringTooLong));
   EXPECT_EQ(Refusal(options, data + "x"), "received copy data after EOF marker");
 }
 
