@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <utility>
 
+#include "runtime/cancel_scope.h"
+#include "runtime/interrupt.h"
+#include "runtime/pacer.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "sql/catalog/catalog_rows.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
-#include "sql/migration/sorted_entries.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/range_reader.h"
 
@@ -21,18 +25,27 @@ namespace {
 
 // The number of entries that one page of rows yields.
 constexpr size_t kPageEntries = 4000;
+// A share has one page at first, and then more, up to these limits.
+constexpr size_t kSharePagesMax = 6;
+constexpr size_t kShareBytesMax = 1 << 20;
 // The size of a step that commits with one log entry.
 constexpr size_t kSmallStepBytes = 256 << 10;
 constexpr size_t kParallelSteps = 2;
 // Beyond this backlog, even entries that are in order go to the sorter, which can spill.
-constexpr size_t kBacklogBytesMax = 16 << 20;
-
-Task<absl::Status> ReadNextRows(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows) {
-  CO_ASSIGN_OR_RETURN(*rows, co_await table->Next());
-  co_return absl::OkStatus();
-}
+constexpr size_t kBacklogBytesMax = 64 << 20;
 
 }  // namespace
+
+struct Build::Share {
+  std::vector<txn::ScannedRow> rows;
+  size_t next = 0;  // The first row whose entries are not derived.
+};
+
+struct Build::Scan {
+  txn::RangeReader table;
+  size_t share_pages = 1;
+  std::vector<Share> shares = {};
+};
 
 struct Build::Backlog {
   void Add(RowJob::Entries more) {
@@ -70,11 +83,9 @@ Task<absl::Status> Build::Copy(AttachedJob* listed) {
   const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kPageEntries);
   txn::ScanQuery query{.range = job_->range(), .rows_max = kPageEntries / indexes};
   query.bytes_max /= indexes;
-  txn::RangeReader table = txn::ReadShardsAtOnce(snapshot_.get(), gateway_.map(), query);
-  std::vector<txn::ScannedRow> rows;
+  Scan scan{txn::ReadShardsAtOnce(snapshot_.get(), gateway_.map(), query)};
   progress.Enter(IndexProgress::Phase::kScanning, 0);
-  CO_RETURN_IF_ERROR(
-      co_await Load(std::bind_front(&Build::ScanMore, this, &table, &rows, &sorted)));
+  CO_RETURN_IF_ERROR(co_await Load(std::bind_front(&Build::ScanMore, this, &scan, &sorted)));
   progress.Enter(IndexProgress::Phase::kSorting, 0);
   CO_RETURN_IF_ERROR(sorted.Finish());
   progress.Enter(IndexProgress::Phase::kLoading, static_cast<int64_t>(sorted.remaining()));
@@ -92,31 +103,70 @@ Task<absl::Status> Build::ReportProgress() {
 }
 
 // The next rows are read while the previous ones are processed.
-Task<absl::Status> Build::ScanMore(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows,
-                                   SortedEntries* sorted, Backlog* backlog) {
-  backlog->complete = table->done();
+Task<absl::Status> Build::ScanMore(Scan* scan, SortedEntries* sorted, Backlog* backlog) {
+  backlog->complete = scan->table.done();
   std::vector<Task<absl::Status>> tasks;
-  if (!table->done()) tasks.push_back(ReadNextRows(table, rows));
-  tasks.push_back(Derive(std::exchange(*rows, {}), sorted, backlog));
+  if (!scan->table.done()) tasks.push_back(ReadShares(scan));
+  tasks.push_back(Derive(std::exchange(scan->shares, {}), sorted, backlog));
   co_return co_await txn::AllOrFirstError(std::move(tasks));
 }
 
-Task<absl::Status> Build::Derive(std::vector<txn::ScannedRow> rows, SortedEntries* sorted,
+Task<absl::Status> Build::ReadShares(Scan* scan) const {
+  const Workspace* const workspace = job_->context().memory.workspace;
+  const size_t cores = workspace != nullptr && job_->is_self_contained() ? workspace->cores() : 1;
+  while (scan->shares.size() < cores && !scan->table.done()) {
+    Share share;
+    size_t bytes = 0;
+    for (size_t pages = 0; pages < scan->share_pages; ++pages) {
+      if (scan->table.done() || bytes >= kShareBytesMax) break;
+      CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await scan->table.Next());
+      for (const txn::ScannedRow& row : page) bytes += row.key.size() + row.value.size();
+      std::ranges::move(page, std::back_inserter(share.rows));
+    }
+    scan->shares.push_back(std::move(share));
+  }
+  scan->share_pages = std::min(2 * scan->share_pages, kSharePagesMax);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> Build::Derive(std::vector<Share> shares, SortedEntries* sorted,
                                  Backlog* backlog) {
-  SnapshotRows source(snapshot_.get());
   const Workspace* const workspace = job_->context().memory.workspace;
   const size_t backlog_max = workspace == nullptr
                                  ? kBacklogBytesMax
                                  : std::min(kBacklogBytesMax, workspace->bytes_max() / 4);
-  job_->context().progress->done += std::ssize(rows);
-  for (size_t next = 0; next < rows.size();) {
-    CO_ASSIGN_OR_RETURN(RowJob::Entries entries,
-                        co_await AddSomeRows(job_.get(), &source, &rows, &next));
-    CO_ASSIGN_OR_RETURN(RowJob::Entries in_order,
-                        sorted->Add(std::move(entries), backlog->bytes < backlog_max));
-    backlog->Add(std::move(in_order));
+  for (const Share& share : shares) job_->context().progress->done += std::ssize(share.rows);
+  while (!shares.empty()) {
+    std::vector<Task<absl::StatusOr<SortedEntries::Page>>> tasks;
+    tasks.reserve(shares.size());
+    for (Share& share : shares) tasks.push_back(DeriveBesideLoop(&share));
+    for (absl::StatusOr<SortedEntries::Page>& page : co_await runtime::WhenAll(std::move(tasks))) {
+      CO_RETURN_IF_ERROR(page.status());
+      CO_ASSIGN_OR_RETURN(RowJob::Entries in_order,
+                          sorted->Add(*std::move(page), backlog->bytes < backlog_max));
+      backlog->Add(std::move(in_order));
+    }
+    std::erase_if(shares, [](const Share& share) { return share.next == share.rows.size(); });
   }
   co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<SortedEntries::Page>> Build::DeriveBesideLoop(Share* share) {
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  if (job_->is_self_contained()) scope.MarkSelfContained();
+  absl::StatusOr<SortedEntries::Page> page = co_await runtime::Under(&scope, DerivePage(share));
+  runtime::ReturnToLoop();
+  CO_RETURN_IF_ERROR(runtime::CheckInterrupt());  // Interrupted code may stop without an error.
+  co_return page;
+}
+
+Task<absl::StatusOr<SortedEntries::Page>> Build::DerivePage(Share* share) {
+  SnapshotRows source(snapshot_.get());
+  CO_ASSIGN_OR_RETURN(RowJob::Entries entries,
+                      co_await AddSomeRows(job_.get(), &source, &share->rows, &share->next));
+  const runtime::SelfContained sorting;
+  if (entries.size() >= kPageEntries) sorting.LeaveLoop();
+  co_return SortedEntries::MakePage(std::move(entries));
 }
 
 Task<absl::Status> Build::TakeSorted(SortedEntries* sorted, Backlog* backlog) {
@@ -146,20 +196,22 @@ Task<absl::Status> Build::Load(Supply supply) {
 }
 
 // A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
-// each key. The last entries go in small steps, which hold up other commits only briefly. So do
-// all entries of an interleaved index, because a staged step locks whole ranges.
+// each key. The last such step also takes the rest. A small build goes in small steps, which hold up
+// other commits only briefly. So does an interleaved index, because a staged step locks whole ranges.
 Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
                                    std::vector<RowJob::Entries>* steps) {
   const txn::GatewayOptions& options = gateway_.options();
   while (steps->size() < kParallelSteps) {
-    while (!backlog->complete && backlog->bytes <= options.write_bytes_max) {
+    while (!backlog->complete && backlog->bytes <= 2 * options.write_bytes_max) {
       CO_RETURN_IF_ERROR(co_await (*supply)(backlog));
       CO_RETURN_IF_ERROR(co_await ReportProgress());
     }
     if (backlog->entries.empty()) break;
     const bool staged = options.scratch != nullptr && !job_->SharesRange() &&
                         backlog->bytes > options.write_bytes_max;
-    steps->push_back(backlog->Take(staged ? options.write_bytes_max : kSmallStepBytes));
+    const bool is_last = backlog->bytes <= 2 * options.write_bytes_max;
+    const size_t staged_bytes = is_last ? backlog->bytes : options.write_bytes_max;
+    steps->push_back(backlog->Take(staged ? staged_bytes : kSmallStepBytes));
   }
   co_return absl::OkStatus();
 }

@@ -16,12 +16,11 @@
 #include "runtime/task.h"
 #include "sql/jobs/attached_job.h"
 #include "sql/migration/row_job.h"
+#include "sql/migration/sorted_entries.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/range_reader.h"
 
 namespace sql {
-
-class SortedEntries;
 
 class Build {
  public:
@@ -43,6 +42,10 @@ class Build {
  private:
   // The entries that are checked and wait for a step.
   struct Backlog;
+  // The rows of the table that are read, and wait for a core.
+  struct Scan;
+  // Consecutive rows of the table, for one core.
+  struct Share;
   // Adds to the backlog, or marks it as complete.
   using Supply = std::function<runtime::Task<absl::Status>(Backlog*)>;
 
@@ -52,10 +55,13 @@ class Build {
   // Takes the entries of the next few steps.
   runtime::Task<absl::Status> CutSteps(const Supply* supply, Backlog* backlog,
                                        std::vector<RowJob::Entries>* steps);
-  runtime::Task<absl::Status> ScanMore(txn::RangeReader* table, std::vector<txn::ScannedRow>* rows,
-                                       SortedEntries* sorted, Backlog* backlog);
-  runtime::Task<absl::Status> Derive(std::vector<txn::ScannedRow> rows, SortedEntries* sorted,
+  runtime::Task<absl::Status> ScanMore(Scan* scan, SortedEntries* sorted, Backlog* backlog);
+  runtime::Task<absl::Status> ReadShares(Scan* scan) const;
+  runtime::Task<absl::Status> Derive(std::vector<Share> shares, SortedEntries* sorted,
                                      Backlog* backlog);
+  // These return the entries of the share's next rows.
+  runtime::Task<absl::StatusOr<SortedEntries::Page>> DeriveBesideLoop(Share* share);
+  runtime::Task<absl::StatusOr<SortedEntries::Page>> DerivePage(Share* share);
   static runtime::Task<absl::Status> TakeSorted(SortedEntries* sorted, Backlog* backlog);
   // One step: a transaction that deletes some keys and stores some entries.
   runtime::Task<absl::Status> Write(std::vector<txn::Key> deleted, RowJob::Entries added);

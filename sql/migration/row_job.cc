@@ -10,6 +10,15 @@
 #include "sql/types/internal_error.h"
 
 namespace sql {
+namespace {
+
+std::vector<size_t> EveryColumnOf(const Table& table) {
+  std::vector<size_t> columns(table.columns.size());
+  std::iota(columns.begin(), columns.end(), 0);
+  return columns;
+}
+
+}  // namespace
 
 bool RowJob::SharesRange() const {
   const Table& table = *inputs().front();
@@ -23,18 +32,18 @@ absl::Status RowJob::Duplicate(const Entry&) const {
 
 TableRows::TableRows(const Catalog& catalog, const Table& table)
     : table_(table),
-      codec_(catalog, table, table.primary()),
-      range_(codec_.All()),
-      columns_(table.columns.size()) {
-  std::iota(columns_.begin(), columns_.end(), 0);
-}
+      codec_(std::make_unique<IndexCodec>(catalog, table, table.primary())),
+      range_(codec_->All()),
+      decoder_(codec_.get(), EveryColumnOf(table)) {}
 
 absl::StatusOr<std::optional<Row>> TableRows::Decode(const txn::ScannedRow& stored) const {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (!range_.Contains(stored.key)) return std::nullopt;
-  ASSIGN_OR_RETURN(std::optional<Row> row, codec_.Decode(stored.key, stored.value, columns_));
-  for (size_t i = 0; row && i < table_.columns.size(); ++i) {
-    if (IsPendingCommitTimestamp(table_.columns[i].type, (*row)[i]))
+  Row row;
+  ASSIGN_OR_RETURN(const bool own, decoder_.Decode(stored.key, stored.value, &row));
+  if (!own) return std::nullopt;
+  for (size_t i = 0; i < table_.columns.size(); ++i) {
+    if (IsPendingCommitTimestamp(table_.columns[i].type, row[i]))
       return PendingValueUnknown(table_.columns[i], "a schema change");
   }
   return row;

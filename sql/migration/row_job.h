@@ -53,6 +53,8 @@ class RowJob {
   virtual std::vector<IndexId> outputs() const { return {}; }
   // Whether one of them lies among the rows of other tables, where transactions hold locks.
   bool SharesRange() const;
+  // Whether Add() depends only on its rows, so that several threads may run it at once.
+  virtual bool is_self_contained() const { return false; }
   // Must precede Add() if Retract() will be called.
   virtual void RunOnline(uint64_t /*claim*/) {}
 
@@ -94,15 +96,17 @@ class TableRows {
   TableRows(const Catalog& catalog, const Table& table);
 
   const txn::KeyRange& range() const { return range_; }
+  // Leaves these columns null from now on. They must not be in the primary key.
+  void Omit(const std::vector<size_t>& columns) { decoder_.Omit(columns); }
   // Returns nullopt for a key that is not one of the table's rows.
   absl::StatusOr<std::optional<Row>> Decode(const txn::ScannedRow& stored) const;
   absl::StatusOr<std::vector<Row>> DecodeAll(const std::vector<txn::ScannedRow>& stored) const;
 
  private:
   const Table& table_;
-  const IndexCodec codec_;
-  const txn::KeyRange range_;
-  std::vector<size_t> columns_;
+  std::unique_ptr<const IndexCodec> codec_;
+  txn::KeyRange range_;
+  RowDecoder decoder_;
 };
 
 }  // namespace sql

@@ -1,6 +1,7 @@
 #include "sql/migration/sorted_entries.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -19,8 +20,6 @@ namespace sql {
 using runtime::Task;
 
 namespace {
-
-enum EntrySlot : uint8_t { kKeySlot, kValueSlot, kUniqueBytesSlot, kEntrySlots };
 
 absl::string_view UniquePart(const RowJob::Entry& entry) {
   return absl::string_view(entry.stored.key).substr(0, entry.unique_bytes);
@@ -47,14 +46,17 @@ Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source
                                                   std::vector<txn::ScannedRow>* rows,
                                                   size_t* next) {
   constexpr size_t kEntryBytesMax = 4 << 20;
-  constexpr size_t kRowsAtOnce = 4;
+  constexpr size_t kRowBytesAtOnce = 4 << 10;
   // A job without entries may need one read for each call.
-  const size_t step = job->outputs().empty() ? rows->size() : kRowsAtOnce;
+  const size_t step = job->outputs().empty() ? SIZE_MAX : kRowBytesAtOnce;
   RowJob::Entries entries;
+  entries.reserve(job->outputs().empty() ? 0 : rows->size() - *next);
   for (size_t bytes = 0; bytes < kEntryBytesMax && *next < rows->size();) {
     std::vector<txn::ScannedRow> some;
-    while (some.size() < step && *next < rows->size())
-      some.push_back(std::move((*rows)[(*next)++]));
+    for (size_t taken = 0; taken < step && *next < rows->size();) {
+      const txn::ScannedRow& row = some.emplace_back(std::move((*rows)[(*next)++]));
+      taken += row.key.size() + row.value.size();
+    }
     CO_ASSIGN_OR_RETURN(RowJob::Entries more, co_await job->Add(source, std::move(some)));
     for (RowJob::Entry& entry : more) bytes += BufferBytes(entries.emplace_back(std::move(entry)));
   }
@@ -62,47 +64,55 @@ Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source
 }
 
 SortedEntries::SortedEntries(const RowJob* job, txn::Gateway* gateway)
-    : job_(*job),
-      gateway_(*gateway),
-      memory_(job->context().memory),
-      sorter_({{.slot = kKeySlot, .type = Type{TypeId::kBytea}}}, &memory_) {}
+    : job_(*job), gateway_(*gateway), sorter_(job->context().memory) {}
 
-absl::StatusOr<RowJob::Entries> SortedEntries::Add(RowJob::Entries entries, bool may_pass) {
-  const runtime::SelfContained self_contained;
-  if (may_pass && Passes(entries)) return entries;
-  for (RowJob::Entry& entry : entries) {
-    Row row(kEntrySlots);
-    row[kKeySlot] = Datum(std::move(entry.stored.key));
-    row[kValueSlot] = Datum(std::move(entry.stored.value));
-    row[kUniqueBytesSlot] = Datum(static_cast<int64_t>(entry.unique_bytes));
-    RETURN_IF_ERROR(sorter_.Add(std::move(row)));
+SortedEntries::Page SortedEntries::MakePage(RowJob::Entries entries) {
+  if (std::ranges::adjacent_find(entries, IsOutOfOrder) == entries.end()) {
+    return {.ascending = std::move(entries)};
   }
+  return {.sorted = MakeEntryRun(entries)};
+}
+
+absl::StatusOr<RowJob::Entries> SortedEntries::Add(Page page, bool may_pass) {
+  const runtime::SelfContained storing;
+  if (!page.ascending.empty()) {
+    if (may_pass && Passes(page.ascending)) return std::move(page.ascending);
+    page.sorted = MakeEntryRun(page.ascending);
+  }
+  RETURN_IF_ERROR(sorter_.Add(std::move(page.sorted)));
   return RowJob::Entries();
 }
 
-bool SortedEntries::Passes(const RowJob::Entries& entries) {
-  if (entries.empty() || std::ranges::adjacent_find(entries, IsOutOfOrder) != entries.end()) {
-    return false;
-  }
-  txn::KeyRange page{KeysLike(entries.front()).start, KeysLike(entries.back()).end};
+absl::Status SortedEntries::Finish() {
+  const runtime::SelfContained merging;
+  return sorter_.Finish();
+}
+
+bool SortedEntries::Passes(const RowJob::Entries& ascending) {
+  txn::KeyRange page{KeysLike(ascending.front()).start, KeysLike(ascending.back()).end};
   const auto after = passed_.lower_bound(page.end);
   if (after != passed_.begin() && std::prev(after)->second > page.start) return false;
   passed_.emplace_hint(after, std::move(page.start), std::move(page.end));
   return true;
 }
 
-Task<absl::StatusOr<RowJob::Entries>> SortedEntries::Take() {
-  RowJob::Entries entries;
+absl::StatusOr<bool> SortedEntries::TakeDistinct(RowJob::Entries* entries) {
+  const runtime::SelfContained merging;
   for (size_t bytes = 0; bytes <= gateway_.options().write_bytes_max && remaining() > 0;) {
-    CO_ASSIGN_OR_RETURN(const Row row, sorter_.Take());
-    const RowJob::Entry& entry = entries.emplace_back(
-        RowJob::Entry{.stored = {row[kKeySlot].text(), row[kValueSlot].text()},
-                      .unique_bytes = static_cast<size_t>(row[kUniqueBytesSlot].integer())});
-    if (!taken_prefix_.empty() && entry.stored.key.starts_with(taken_prefix_)) {
-      co_return job_.Duplicate(entry);
-    }
+    ASSIGN_OR_RETURN(RowJob::Entry taken, sorter_.Take());
+    const RowJob::Entry& entry = entries->emplace_back(std::move(taken));
+    if (!taken_prefix_.empty() && entry.stored.key.starts_with(taken_prefix_)) return false;
     taken_prefix_.assign(entry.stored.key, 0, entry.unique_bytes);
     bytes += BufferBytes(entry);
+  }
+  return true;
+}
+
+Task<absl::StatusOr<RowJob::Entries>> SortedEntries::Take() {
+  RowJob::Entries entries;
+  CO_ASSIGN_OR_RETURN(const bool distinct, TakeDistinct(&entries));
+  if (!distinct) {
+    co_return job_.Duplicate(entries.back());
   }
   if (!passed_.empty()) CO_RETURN_IF_ERROR(co_await CheckAgainstWritten(&entries));
   co_return entries;

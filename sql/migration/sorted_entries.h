@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
-#include "sql/exec/spill/row_sorter.h"
+#include "sql/migration/entry_sorter.h"
 #include "sql/migration/row_job.h"
 #include "txn/gateway/gateway.h"
 
@@ -24,24 +24,32 @@ class SortedEntries {
   // The arguments must outlive this object.
   SortedEntries(const RowJob* job, txn::Gateway* gateway);
 
+  // Some entries that are ready for Add(). Either member is empty.
+  struct Page {
+    RowJob::Entries ascending = {};
+    EntryRun sorted = {};
+  };
+  // Sorts the entries unless they ascend. Any thread may call this.
+  static Page MakePage(RowJob::Entries entries);
   // Returns the entries if they pass through, and otherwise none. They then ascend, have no
   // duplicates, and lie apart from all that passed before. None passes without `may_pass`.
-  absl::StatusOr<RowJob::Entries> Add(RowJob::Entries entries, bool may_pass = true);
-  absl::Status Finish() { return sorter_.Finish(); }
+  absl::StatusOr<RowJob::Entries> Add(Page page, bool may_pass);
+  absl::Status Finish();
   size_t remaining() const { return sorter_.remaining(); }
   // Returns the next entries, about a write buffer of them, or 23505 for a duplicate. All entries
   // that passed through must have been written by then.
   runtime::Task<absl::StatusOr<RowJob::Entries>> Take();
 
  private:
-  bool Passes(const RowJob::Entries& entries);
+  bool Passes(const RowJob::Entries& ascending);
+  // Stops after an entry that is a duplicate of the one before it, and then returns false.
+  absl::StatusOr<bool> TakeDistinct(RowJob::Entries* entries);
   // Compares sorted entries with the written ones in their range (SC-UNIQUE).
   runtime::Task<absl::Status> CheckAgainstWritten(const RowJob::Entries* entries) const;
 
   const RowJob& job_;
   txn::Gateway& gateway_;
-  MemoryBudget memory_;
-  RowSorter sorter_;
+  EntrySorter sorter_;
   std::map<txn::Key, txn::Key> passed_;  // The start and end of each page that passed through.
   std::string taken_prefix_;             // The unique part of the previous key, if it has one.
 };

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/scan/program_coding.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/expression/evaluator.h"
@@ -45,11 +46,14 @@ class TableJob final : public RowJob {
   absl::Status BindConstraints(const RowWork& work);
   absl::Status BindDomains();
   absl::Status BindIndexes(const RowWork& work);
+  // Call this after the others.
+  void FinishBinding();
 
   const RowJobContext& context() const override { return context_; }
   std::vector<const Table*> inputs() const override { return {&table_}; }
   txn::KeyRange range() const override { return rows_.range(); }
   std::vector<IndexId> outputs() const override;
+  bool is_self_contained() const override { return self_contained_; }
   // A rewrite may call volatile functions, so its entries cannot be derived a second time.
   void RunOnline(uint64_t claim) override {
     if (!new_values_.empty()) ledger_ = LedgerPrefix(table_.id, claim, table_.primary().id);
@@ -77,7 +81,11 @@ class TableJob final : public RowJob {
   };
 
   Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
-  Evaluation On(const Row* row) const { return {.row = row, .session = context_.session.get()}; }
+  bool DependsOnlyOnRows() const;
+  bool NeedsColumn(size_t column) const;
+  Evaluation On(const Row* row) const {
+    return {.row = row, .session = self_contained_ ? nullptr : context_.session.get()};
+  }
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status CheckBound(const Row& row) const;
   absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
@@ -92,7 +100,7 @@ class TableJob final : public RowJob {
   // The definition with which the existing rows are read.
   const Catalog& source_catalog_;
   const Table& source_;
-  const TableRows rows_;
+  TableRows rows_;
 
   std::vector<std::optional<size_t>> old_positions_;  // For each new column.
   std::vector<Computed> new_values_;                  // On the old row.
@@ -104,6 +112,7 @@ class TableJob final : public RowJob {
   bool is_narrowed_default_ = false;
   std::vector<Output> outputs_;
   txn::Key ledger_;  // The ledger's prefix, or empty if there is no ledger.
+  bool self_contained_ = false;
 };
 
 // --- Binding ---
@@ -175,6 +184,46 @@ absl::Status TableJob::BindIndexes(const RowWork& work) {
     outputs_.push_back({&index, std::move(rows), IndexCodec(*context_.after, table_, index)});
   }
   return absl::OkStatus();
+}
+
+void TableJob::FinishBinding() {
+  self_contained_ = DependsOnlyOnRows();
+  if (self_contained_) {
+    for (Output& output : outputs_) output.rows.BeginRun(/*session=*/nullptr);
+  }
+  if (rewrite_ || bound_ || !conditions_.empty() || !domain_checks_.empty()) return;
+  std::vector<size_t> unused;
+  for (size_t column = 0; column < table_.columns.size(); ++column) {
+    if (!NeedsColumn(column)) unused.push_back(column);
+  }
+  rows_.Omit(unused);
+}
+
+bool TableJob::DependsOnlyOnRows() const {
+  std::vector<ExpressionPtr> all = domain_checks_;
+  for (const Computed& computed : new_values_) all.push_back(computed.value);
+  for (const Computed& computed : generated_) all.push_back(computed.value);
+  for (const Condition& condition : conditions_) all.push_back(condition.expression);
+  for (const Output& output : outputs_) {
+    const IndexRules& rules = output.rows.rules();
+    if (rules.predicate != nullptr) all.push_back(rules.predicate);
+    for (const ComputedColumn& key : rules.expressions) all.push_back(key.value);
+  }
+  return !bound_ && std::ranges::all_of(all, [](const ExpressionPtr& expression) {
+    return IsPortable(*expression) && !Waits(*expression);
+  });
+}
+
+// For a job that only fills indexes and checks NOT NULL.
+bool TableJob::NeedsColumn(size_t column) const {
+  const auto is_key_of = [column](const Index& index) {
+    return std::ranges::count(index.columns, column, &IndexColumn::column) > 0;
+  };
+  return is_key_of(table_.primary()) || std::ranges::count(not_null_, column) > 0 ||
+         std::ranges::any_of(outputs_, [&](const Output& output) {
+           return is_key_of(*output.index) || output.rows.Reads(column) ||
+                  output.codec.Covers({column});
+         });
 }
 
 std::vector<IndexId> TableJob::outputs() const {
@@ -431,6 +480,7 @@ absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,
   if (work.rewrite) RETURN_IF_ERROR(job->BindRewrite(work));
   RETURN_IF_ERROR(job->BindConstraints(work));
   RETURN_IF_ERROR(job->BindIndexes(work));
+  job->FinishBinding();
   return job;
 }
 

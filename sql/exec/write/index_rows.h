@@ -45,6 +45,7 @@ class IndexRows {
   // Returns the completed row, which is `row` itself or a copy in `place`, or null without an
   // entry.
   absl::StatusOr<const Row*> Completed(const Row* row, Row* place) const;
+  const IndexRules& rules() const { return rules_; }
   // Whether the predicate or an expression reads the column.
   bool Reads(size_t column) const { return rules_.inputs.Has(column); }
 

@@ -11,4 +11,5 @@ add_isochron_test(
     temporary_schemas_test.cc
     interrupted_changes_test.cc
     key_libraries_test.cc
+    entry_sorter_test.cc
   LINK sql_session runtime_simulated)

@@ -1,0 +1,97 @@
+"""Tests on a real node that loads and builds which use several cores keep their order and errors.
+
+Usage: parallel_loads_test.py ISOCHRON [TEST...]
+"""
+
+import io
+import sys
+import tempfile
+import unittest
+
+import psycopg2
+from node_process import Node, until
+
+ISOCHRON = sys.argv.pop(1)
+ROWS = 60_000
+
+
+def lines(changed=None, separator="\t"):
+    """Returns the data of a COPY. `changed` has other texts for some line numbers."""
+    changed = changed or {}
+    return "".join(
+        changed.get(n, separator.join((str(n), str(n * 7919 % ROWS), f"text {n}"))) + "\n"
+        for n in range(1, ROWS + 1))
+
+
+class ParallelLoads(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        node = Node(ISOCHRON, cls.enterClassContext(tempfile.TemporaryDirectory()), 1)
+        cls.addClassCleanup(node.end)
+        node.start()
+        until("the node answers", node.answers)
+        connection = psycopg2.connect(host=node.host, port=node.sql_port, user="isochron")
+        cls.addClassCleanup(connection.close)
+        connection.autocommit = True
+        cls.cursor = connection.cursor()
+
+    def setUp(self):
+        self.table = self.id().rpartition(".")[2]
+        self.run_sql("CREATE TABLE @ (id int PRIMARY KEY, a int, t text)")
+
+    def run_sql(self, text):
+        self.cursor.execute(text.replace("@", self.table))
+        return self.cursor.fetchall() if self.cursor.description else None
+
+    def copy(self, data, options=""):
+        self.cursor.copy_expert(f"COPY {self.table} (id, a, t) FROM STDIN {options}", data)
+
+    def refusal(self, changed):
+        with self.assertRaises(psycopg2.Error) as caught:
+            self.copy(io.StringIO(lines(changed)))
+        return caught.exception.pgcode, caught.exception.diag.message_detail
+
+    def test_rows_keep_their_order_in_every_format(self):
+        self.run_sql("ALTER TABLE @ ADD arrival int GENERATED ALWAYS AS IDENTITY")
+        check = ("SELECT count(*), bool_and(a = id * 7919 % 60000 AND t = 'text ' || id) FROM "
+                 "(SELECT *, rank() OVER (ORDER BY arrival) FROM @) r WHERE rank = id")
+        self.copy(io.StringIO("id,a,t\n" + lines(separator=",")), "(FORMAT csv, HEADER MATCH)")
+        self.assertEqual([(ROWS, True)], self.run_sql(check))
+        binary = io.BytesIO()
+        self.cursor.copy_expert(
+            f"COPY (SELECT id, a, t FROM {self.table} ORDER BY id) TO STDOUT (FORMAT binary)", binary)
+        self.run_sql("TRUNCATE @")
+        binary.seek(0)
+        self.copy(binary, "(FORMAT binary)")
+        self.assertEqual([(ROWS, True)], self.run_sql(check))
+
+    def test_the_first_bad_line_is_reported(self):
+        bad_value, bad_break = "1\tx\ty", "1\t1\ty\r"
+        self.assertEqual(("22P02", "COPY, line 23000, column a"),
+                         self.refusal({23_000: bad_value, 23_001: bad_break, 25_000: bad_value}))
+        self.assertEqual(("22P04", "COPY, line 23000"),
+                         self.refusal({23_000: bad_break, 23_001: bad_value}))
+        self.assertEqual(("22P04", f"COPY, line {ROWS}"), self.refusal({ROWS: "1"}))
+        self.assertEqual([(0,)], self.run_sql("SELECT count(*) FROM @"))
+
+    def test_names_of_objects_are_resolved(self):
+        self.run_sql("ALTER TABLE @ DROP t, ADD t regclass")
+        self.copy(io.StringIO("".join(f"{n}\t0\t{self.table}\n" for n in range(20_000))))
+        self.assertEqual([(20_000,)],
+                         self.run_sql("SELECT count(*) FROM @ WHERE t = '@'::regclass"))
+
+    def test_builds_find_every_row_and_the_first_error(self):
+        self.copy(io.StringIO(lines()))
+        self.run_sql("CREATE UNIQUE INDEX ON @ (a); CREATE INDEX ON @ (upper(t)) WHERE a % 2 = 0")
+        self.assertEqual([(n,) for n in range(ROWS)], self.run_sql("SELECT a FROM @ ORDER BY a"))
+        self.assertEqual([(ROWS // 2,)], self.run_sql(
+            "SELECT count(*) FROM @ WHERE upper(t) >= 'TEXT' AND a % 2 = 0"))
+        with self.assertRaisesRegex(psycopg2.errors.UniqueViolation, r"=\(0\) is duplicated"):
+            self.run_sql(f"CREATE UNIQUE INDEX ON @ ((a % {ROWS - 1}))")
+        with self.assertRaisesRegex(psycopg2.errors.InvalidTextRepresentation, '"text 23999"'):
+            self.run_sql("ALTER TABLE @ ALTER a TYPE int USING "
+                         "CASE WHEN id < 23999 THEN a ELSE t::int END")
+
+
+if __name__ == "__main__":
+    unittest.main()
