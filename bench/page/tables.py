@@ -123,16 +123,19 @@ def budgets(lines: Lines) -> str:
 
 
 def statements(lines: Lines) -> str:
-    rows = ((line["statement"], line["3 nodes"], line["PostgreSQL"]) for line in lines)
+    limit = ["DuckDB"] if any("DuckDB" in line for line in lines) else []
     return table(
-        ["statement", "seconds", "PostgreSQL", "ratio"],
-        ([name, number(ours), number(theirs), times(ours / theirs)] for name, ours, theirs in rows),
+        ["statement", "seconds", "PostgreSQL", "ratio", *limit],
+        ([line["statement"], number(line["3 nodes"]), number(line["PostgreSQL"]),
+          times(line["3 nodes"] / line["PostgreSQL"]),
+          *(number(line[name]) if name in line else "" for name in limit)] for line in lines),
     )
 
 
 def tpch(lines: Lines) -> str:
     ranked = sorted(lines, key=lambda line: float(line["3 nodes"] / line["PostgreSQL"]))
-    total = {server: sum(line[server] for line in lines) for server in ("3 nodes", "PostgreSQL")}
+    total = {server: sum(line[server] for line in lines)
+             for server in lines[0] if server != "statement"}
     picks = {"lowest": ranked[0], "median": ranked[len(ranked) // 2], "highest": ranked[-1]}
     return statements([
         {"statement": f"all {len(lines)} queries", **total},

@@ -4,12 +4,13 @@ import subprocess
 import time
 from typing import Sequence
 
-from servers import PostgreSql, Server
+from duck_db import DuckDb
+from servers import PostgreSql, Server, pgbench
 
 SETUP = (
-    "CREATE TABLE big (id int PRIMARY KEY, a int, b int, t text); "
+    "CREATE TABLE big (id int PRIMARY KEY, a int, b int, p numeric(12, 2), t text); "
     "CREATE TABLE small (id int PRIMARY KEY, n int); "
-    "INSERT INTO small SELECT i, i % 80 FROM generate_series(0, 999) i"
+    "INSERT INTO small SELECT i, i % 80 FROM generate_series(0, 999) g(i)"
 )
 # The statements run in this order.
 WORK = {
@@ -18,6 +19,7 @@ WORK = {
     "count": "SELECT count(*) FROM big",
     "sum": "SELECT sum(a) FROM big",
     "LIKE": "SELECT count(*) FROM big WHERE t LIKE '%77%'",
+    "arithmetic": "SELECT sum(p * (1 - p * 0.01)) FROM big",
     "1,000 groups": "SELECT b, sum(a) FROM big GROUP BY b ORDER BY b",
     "a group per row": "SELECT count(*), max(n) FROM (SELECT count(*) n FROM big GROUP BY t) g",
     "top ten": "SELECT id FROM big ORDER BY a, id LIMIT 10",
@@ -50,9 +52,10 @@ def print_heading(title: str, servers: Sequence[Server]) -> None:
 
 
 def compare(
-    servers: Sequence[Server], name: str, statement: str, data: str = ""
+    servers: Sequence[Server], name: str, statement: str, data: str = "",
+    duck_db: DuckDb | None = None,
 ) -> dict[str, str | float]:
-    """Runs the statement on each server, and prints and returns the seconds."""
+    """Runs the statement on each server and a query also in DuckDB. Prints and returns seconds."""
     seconds, results = {}, set()
     for server in servers:
         seconds[server.name], result = timed(server, statement, data)
@@ -61,18 +64,39 @@ def compare(
             # The server's background work must not slow the next measurement.
             time.sleep(min(seconds[server.name], 10))
     assert len(results) == 1, f"the servers disagree about {statement}"
-    times = list(seconds.values())
+    if duck_db and "SELECT" in statement:
+        seconds[duck_db.name] = duck_db.time(statement)
+    return print_line(name, seconds)
+
+
+def print_line(name: str, seconds: dict[str, float]) -> dict[str, str | float]:
+    times = [value for server, value in seconds.items() if server != DuckDb.name]
     ratio = f"{times[0] / times[1]:9.1f}x" if len(times) > 1 else ""
-    print(f"{name:16}" + "".join(f"{value:14.3f}" for value in times) + ratio, flush=True)
+    limit = f"  (DuckDB {seconds[DuckDb.name]:.3f})" if DuckDb.name in seconds else ""
+    print(f"{name:16}" + "".join(f"{value:14.3f}" for value in times) + ratio + limit, flush=True)
     return {"statement": name, **seconds}
+
+
+def compare_pgbench_load(servers: Sequence[Server], rows: int) -> dict[str, str | float]:
+    """Times `pgbench -i`, which adds the primary keys after the load."""
+    seconds = {}
+    for server in servers:
+        began = time.monotonic()
+        pgbench(server, "-i", "-q", "-s", str(max(1, rows // 200_000)))
+        seconds[server.name] = time.monotonic() - began
+        time.sleep(min(seconds[server.name], 10))
+    return print_line("pgbench -i", seconds)
 
 
 def report_large(servers: Sequence[Server], rows: int) -> list[dict[str, str | float]]:
     print_heading(f"seconds for one run over {rows:,} rows", servers)
-    data = "".join(f"{i}\t{i * 7919 % rows}\t{i % 1000}\trow {i}\n" for i in range(rows))
+    data = "".join(f"{i}\t{i * 7919 % rows}\t{i % 1000}\t{i % 9973}.{i % 90 + 10}\trow {i}\n"
+                   for i in range(rows))
     for server in servers:
         timed(server, SETUP)
-    return [
-        compare(servers, name, statement, data if name == "COPY" else "")
-        for name, statement in WORK.items()
-    ]
+    with DuckDb.loaded(SETUP, {"big": data}) as duck_db:
+        lines = [
+            compare(servers, name, statement, data if name == "COPY" else "", duck_db)
+            for name, statement in WORK.items()
+        ]
+    return [*lines, compare_pgbench_load(servers, rows)]

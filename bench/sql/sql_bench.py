@@ -9,8 +9,10 @@ affect throughput. PostgreSQL is a single server that syncs each commit. It is l
 Debian package (postgresql) is installed and the benchmark runs as root.
 
 The part `large` instead measures the elapsed time of statements over a table of --rows rows, and
-the part `tpch` that of the 22 queries of TPC-H at --scale. The part `catalog` times schema changes
-and catalog queries on one node with --tables tables. It runs only if it is named.
+the part `tpch` that of the 22 queries of TPC-H at --scale. For these two, PostgreSQL has two
+standbys, and DuckDB's time stands beside each query if `duckdb` is installed. The part `catalog`
+times schema changes and catalog queries on one node with --tables tables. It runs only if it is
+named.
 """
 
 import argparse
@@ -108,6 +110,10 @@ def main() -> None:
             if PostgreSql.binaries():
                 servers.append(PostgreSql(folder))
             figures = report(servers, names, flags) if names else []
+            if PostgreSql.binaries() and set(PARTS) & set(flags.only.split(",")):
+                servers.pop().end()
+                os.mkdir(replicated := os.path.join(folder, "replicated"))
+                servers.append(PostgreSql(replicated, standbys=2, serializable=False))
             if "large" in flags.only.split(","):
                 figures += report_large(servers[1:], flags.rows)
             if "tpch" in flags.only.split(","):

@@ -3,6 +3,7 @@
 from pathlib import Path
 from typing import Sequence
 
+from duck_db import DuckDb
 from large_tables import compare, print_heading, timed
 from servers import Server
 from tpch_data import SCHEMA, Generator
@@ -17,5 +18,7 @@ def report_tpch(servers: Sequence[Server], scale: float) -> list[dict[str, str |
         for table, rows in tables.items():
             timed(server, f"COPY {table} FROM STDIN", rows)
         timed(server, "ANALYZE")
-    print_heading(f"seconds for one run of TPC-H's queries at scale {scale}", servers)
-    return [compare(servers, f"Q{number}", query) for number, query in enumerate(QUERIES, 1)]
+    with DuckDb.loaded(SCHEMA, tables) as duck_db:
+        print_heading(f"seconds for one run of TPC-H's queries at scale {scale}", servers)
+        return [compare(servers, f"Q{number}", query, duck_db=duck_db)
+                for number, query in enumerate(QUERIES, 1)]

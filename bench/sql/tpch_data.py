@@ -33,7 +33,7 @@ CREATE TABLE lineitem (l_orderkey int, l_partkey int, l_suppkey int, l_linenumbe
   l_commitdate date, l_receiptdate date, l_shipinstruct char(25), l_shipmode char(10),
   l_comment varchar(44), PRIMARY KEY (l_orderkey, l_linenumber));
 -- Without this index, PostgreSQL scans lineitem once per part in queries 17 and 20.
-CREATE INDEX ON lineitem (l_partkey, l_suppkey);
+CREATE INDEX lineitem_parts ON lineitem (l_partkey, l_suppkey);
 """
 
 REGIONS = {

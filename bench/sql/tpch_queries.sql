@@ -27,7 +27,7 @@ GROUP BY 1, 3, 4 ORDER BY 2 DESC, 3, 1 LIMIT 10;
 -- 4. Orders with a late item, by priority.
 SELECT o_orderpriority, count(*) FROM orders
 WHERE o_orderdate >= '1993-07-01' AND o_orderdate < date '1993-07-01' + interval '3' month
-  AND EXISTS (SELECT FROM lineitem WHERE l_orderkey = o_orderkey AND l_receiptdate > l_commitdate)
+  AND EXISTS (SELECT 1 FROM lineitem WHERE l_orderkey = o_orderkey AND l_receiptdate > l_commitdate)
 GROUP BY 1 ORDER BY 1;
 
 -- 5. Domestic revenue in Asia.
@@ -170,9 +170,9 @@ SELECT s_name, count(*)
 FROM supplier JOIN lineitem own ON l_suppkey = s_suppkey JOIN orders ON o_orderkey = l_orderkey
   JOIN nation ON n_nationkey = s_nationkey
 WHERE n_name = 'SAUDI ARABIA' AND o_orderstatus = 'F' AND l_receiptdate > l_commitdate
-  AND EXISTS (SELECT FROM lineitem WHERE l_orderkey = own.l_orderkey AND l_suppkey <> own.l_suppkey)
+  AND EXISTS (SELECT 1 FROM lineitem WHERE l_orderkey = own.l_orderkey AND l_suppkey <> own.l_suppkey)
   AND NOT EXISTS (
-    SELECT FROM lineitem
+    SELECT 1 FROM lineitem
     WHERE l_orderkey = own.l_orderkey AND l_suppkey <> own.l_suppkey
       AND l_receiptdate > l_commitdate)
 GROUP BY 1 ORDER BY 2 DESC, 1 LIMIT 100;
@@ -183,5 +183,5 @@ WHERE substring(c_phone FOR 2) IN ('13', '17', '18', '23', '29', '30', '31')
   AND c_acctbal > (
     SELECT avg(c_acctbal) FROM customer
     WHERE c_acctbal > 0 AND substring(c_phone FOR 2) IN ('13', '17', '18', '23', '29', '30', '31'))
-  AND NOT EXISTS (SELECT FROM orders WHERE o_custkey = c_custkey)
+  AND NOT EXISTS (SELECT 1 FROM orders WHERE o_custkey = c_custkey)
 GROUP BY 1 ORDER BY 1;
