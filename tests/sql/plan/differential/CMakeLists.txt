@@ -13,3 +13,4 @@ set_tests_properties(
 set_property(TEST sql_plan_differential.long APPEND PROPERTY LABELS long)
 add_node_test(sql.same_as_postgresql whole_node_test.py postgresql 1-6 300)
 add_node_test(sql.partition whole_node_test.py partition 101-106 150)
+add_node_test(sql.rows_read rows_read_test.py)
