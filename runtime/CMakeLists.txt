@@ -4,8 +4,10 @@ add_floor(
           host_table.cc log.cc metrics.cc random.cc
           task_scope.cc unsynced_logs.cc relay/envelope.cc relay/relay_network.cc relay/routes.cc
           interrupt.cc release.cc cluster_level.cc geography.cc heap_limit.cc recycled.cc
+          admission/gate.cc admission/throttle.cc admission/kernel/admission_queue.cc
+          admission/kernel/shares.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable
-           Boost::headers leveldb::leveldb prometheus-cpp::core)
+           absl::cleanup Boost::headers leveldb::leveldb prometheus-cpp::core)
 
 # Only this file contains the release's number, so a new number recompiles nothing else.
 file(CONFIGURE OUTPUT release_number.cc CONTENT [[

@@ -34,7 +34,8 @@ class Blocking {
   virtual Task<void> RunBriefly(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 
   // Like Run(), for long work that a client waits for, such as a scan of many rows. It has its own
-  // threads, so log writes do not queue behind it. `work` should call GiveWay() periodically.
+  // threads, so log writes do not queue behind it, and is served by the caller's priority. `work`
+  // should call GiveWay() periodically.
   virtual Task<void> RunForClient(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
 
   // Like RunForClient(), for background work such as garbage collection. It runs at low priority.
@@ -52,6 +53,9 @@ struct BlockingWork {
   Work work;
   std::optional<std::invoke_result_t<Work&>> result;
 };
+
+// RunForClient(), charged to the running task's account. A rest may follow (admission/throttle.h).
+Task<void> RunOnCurrentAccount(Blocking* blocking, absl::AnyInvocable<void()> work);
 
 }  // namespace internal
 
@@ -73,7 +77,7 @@ Task<std::invoke_result_t<Work&>> RunBlocking(Blocking* blocking, Work work,
       co_await blocking->RunBriefly(run);
       break;
     case Blocks::kForClient:
-      co_await blocking->RunForClient(run);
+      co_await internal::RunOnCurrentAccount(blocking, run);
       break;
     case Blocks::kLong:
       co_await blocking->RunLong(run);

@@ -38,6 +38,7 @@ CancelScope::CancelScope(CancelScope* parent) {
   if (parent == nullptr) return;
   if (parent->self_contained()) ReturnToLoop();
   reason_ = parent->reason_;
+  set_account(parent->account());
   parent->children_.push_back(*this);
 }
 

@@ -3,11 +3,7 @@
 #include <leveldb/env.h>
 #include <pthread.h>
 #include <time.h>
-#include <unistd.h>
 
-#include <algorithm>
-#include <array>
-#include <fstream>
 #include <random>
 
 #include "absl/strings/str_cat.h"
@@ -20,11 +16,11 @@
 #include "runtime/real/process/text_log.h"
 #include "runtime/real/sockets/local_datagrams.h"
 #include "runtime/real/threads/chosen_experiments.h"
-#include "runtime/real/threads/container_limits.h"
 #include "runtime/real/threads/cores.h"
 #include "runtime/real/threads/helper_threads.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/mutex.h"
+#include "runtime/real/threads/real_throttle.h"
 #include "runtime/stack.h"
 #include "runtime/status_macros.h"
 
@@ -33,23 +29,6 @@ namespace {
 
 int LoopCount(const RealWorldOptions& options) {
   return options.loops > 0 ? options.loops : CoreCount();
-}
-
-runtime::Duration ReadCpuClock(clockid_t clock) {
-  timespec time{};
-  clock_gettime(clock, &time);
-  return std::chrono::seconds(time.tv_sec) + std::chrono::nanoseconds(time.tv_nsec);
-}
-
-// Returns the sum over all cores. Some sandboxes hide the file, or fill it with zeros.
-std::optional<runtime::Duration> ReadIdleTime() {
-  std::ifstream file("/proc/stat");
-  std::string name;
-  std::array<int64_t, 5> ticks{};  // User, nice, system, idle, and idle with I/O in progress.
-  file >> name;
-  for (int64_t& one : ticks) file >> one;
-  if (!file || ticks[3] == 0) return std::nullopt;
-  return runtime::Duration(std::chrono::seconds(1)) / sysconf(_SC_CLK_TCK) * (ticks[3] + ticks[4]);
 }
 
 }  // namespace
@@ -78,9 +57,8 @@ struct RealWorld::Parts {
   LocalDatagrams datagrams;
   std::unique_ptr<TextLog> log;
   std::unique_ptr<ChosenExperiments> experiments;
-  Cores cores{CoreCount()};
-  uint64_t millicores = 0;  // The CPU quota, as last read.
-  runtime::MonotonicTime quota_expires = runtime::MonotonicTime::Min();
+  RealThrottle throttle{&metrics};
+  Cores cores{CoreCount(), &throttle};
   std::vector<std::unique_ptr<Loop>> loops;
   std::unique_ptr<HelperThreads> helpers;
   std::unique_ptr<RealNetwork> network;
@@ -178,7 +156,7 @@ absl::StatusOr<std::unique_ptr<RealWorld>> RealWorld::Create(RealWorldOptions op
         std::make_unique<Loop>(seeds.Next(), i < loops ? nullptr : &parts->cores, i));
     RETURN_IF_ERROR(parts->loops.back()->Start());
   }
-  parts->helpers = std::make_unique<HelperThreads>(parts->options.helper_threads);
+  parts->helpers = std::make_unique<HelperThreads>(parts->options.helper_threads, &parts->throttle);
   ASSIGN_OR_RETURN(parts->network, MakeNetwork(parts.get()));
   return std::unique_ptr<RealWorld>(new RealWorld(std::move(parts)));
 }
@@ -202,18 +180,10 @@ runtime::Task<absl::StatusOr<uint32_t>> RealWorld::AskEdition(std::string addres
 }
 
 runtime::ProcessorTime RealWorld::ReadProcessorTime() {
-  // The quota of a running container can be changed.
-  if (const runtime::MonotonicTime now = parts_->clocks.Raw(); now >= parts_->quota_expires) {
-    parts_->quota_expires = now + std::chrono::seconds(10);
-    parts_->millicores = ReadContainerLimits().millicores.value_or(UINT64_MAX);
-  }
-  runtime::ProcessorTime time{
-      .cores = std::min<double>(CoreCount(), static_cast<double>(parts_->millicores) / 1000),
-      .used = ReadCpuClock(CLOCK_PROCESS_CPUTIME_ID),
-      .idle = ReadIdleTime()};
+  runtime::ProcessorTime time = parts_->throttle.ReadProcessorTime();
   for (const std::unique_ptr<Loop>& loop : parts_->loops) {
     const std::optional<clockid_t> clock = loop->ThreadClock();
-    if (clock) time.loops.push_back(ReadCpuClock(*clock));
+    if (clock) time.loops.push_back(ReadClock(*clock));
   }
   return time;
 }

@@ -87,7 +87,6 @@ class RealWorld final : public runtime::World {
   Keyring& keyring();
   // Returns the last lines of the log (text_log.h). Any thread may call it.
   std::string RecentLog();
-  // Call it from one loop only.
   runtime::ProcessorTime ReadProcessorTime();
   // Completes a handshake with the node at `address`, and returns its edition. The errors are those
   // of PeerStream::Call(). The caller sets a deadline.

@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "runtime/blocking.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/random.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/scheduler.h"
@@ -18,11 +18,12 @@
 
 namespace simulated {
 
-class SimulatedBlocking final : public runtime::Blocking {
+class SimulatedBlocking final : public runtime::ThrottledBlocking {
  public:
   SimulatedBlocking(Scheduler* scheduler, SimulatedDisk* disk, int threads, uint64_t seed);
 
   runtime::Task<void> Run(absl::AnyInvocable<void()> work) override;
+  runtime::Throttle& throttle() override { return throttle_; }
 
  private:
   class Thread;
@@ -33,6 +34,7 @@ class SimulatedBlocking final : public runtime::Blocking {
 
   Scheduler& scheduler_;
   SimulatedDisk& disk_;
+  runtime::Throttle throttle_;
   runtime::Random random_;
   int free_threads_;
   std::deque<Completion<bool>> waiting_;  // The jobs that wait for a free thread.

@@ -3,7 +3,9 @@
 #include <sched.h>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -25,28 +27,37 @@ int CoreCount() {
   return static_cast<int>(std::min(static_cast<uint64_t>(AllowedCores()), quota));
 }
 
-void Cores::Claim::TakeTurn() {
-  Release();
+void Cores::Claim::TakeTurn(runtime::Priority priority) {
   const MutexLock lock(&cores_.mutex_);
-  if (cores_.free_ > 0) {
-    --cores_.free_;
-    granted_ = true;
-    return;
-  }
-  cores_.waiting_.push_back(this);
+  // The claim competes for the core that it had, or a lower class would get every other turn.
+  if (std::exchange(granted_, false)) ++cores_.free_;
+  cores_.waiting_[priority].push_back(this);
+  cores_.GrantFreeCore();
   while (!granted_ && !cancelled()) changed_.Wait(&cores_.mutex_);
-  if (!granted_) std::erase(cores_.waiting_, this);
+  if (!granted_) std::erase(cores_.waiting_[priority], this);
+}
+
+void Cores::Claim::Rest(runtime::Duration length) {
+  Release();
+  const auto end = std::chrono::steady_clock::now() + length;
+  const MutexLock lock(&cores_.mutex_);
+  while (!cancelled() && changed_.WaitUntil(&cores_.mutex_, end)) continue;
 }
 
 void Cores::Claim::Release() {
   if (!std::exchange(granted_, false)) return;
   const MutexLock lock(&cores_.mutex_);
-  if (cores_.waiting_.empty()) {
-    ++cores_.free_;
-    return;
-  }
-  Claim* const next = cores_.waiting_.front();
-  cores_.waiting_.pop_front();
+  ++cores_.free_;
+  cores_.GrantFreeCore();
+}
+
+void Cores::GrantFreeCore() {
+  if (free_ == 0) return;
+  const std::optional<runtime::Priority> priority = turns_.Next(waiting_);
+  if (!priority) return;
+  Claim* const next = waiting_[*priority].front();
+  waiting_[*priority].pop_front();
+  --free_;
   next->granted_ = true;
   next->changed_.NotifyOne();
 }

@@ -3,6 +3,7 @@
 #include <sched.h>
 #include <sys/resource.h>
 
+#include <optional>
 #include <utility>
 
 #include "runtime/check.h"
@@ -55,12 +56,17 @@ class HelperPacer final : private runtime::Pacer {
 // One queued or running job. It lives in its caller's coroutine frame.
 class HelperThreads::Call final : public RemoteWaiter, public InLine {
  public:
-  Call(HelperThreads* threads, Line* line, absl::AnyInvocable<void()> work)
-      : RemoteWaiter(&Loop::Current()), threads_(threads), line_(line), work_(std::move(work)) {}
+  Call(HelperThreads* threads, Line* line, absl::AnyInvocable<void()> work,
+       runtime::Priority priority = runtime::Priority::kShort)
+      : RemoteWaiter(&Loop::Current()),
+        threads_(threads),
+        line_(line),
+        calls_(line->calls[priority]),
+        work_(std::move(work)) {}
 
   ~Call() {
     MutexLock lock(&threads_->mutex_);
-    if (state_ == State::kInLine) line_->calls.erase(line_->calls.iterator_to(*this));
+    if (state_ == State::kInLine) calls_.erase(calls_.iterator_to(*this));
     while (state_ == State::kRunning) threads_->ended_.Wait(&threads_->mutex_);
   }
 
@@ -76,7 +82,7 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
     {
       MutexLock lock(&threads->mutex_);
       state_ = State::kInLine;
-      line_->calls.push_back(*this);
+      calls_.push_back(*this);
       if (!line_->resting.empty()) {
         rested = line_->resting.back();
         line_->resting.pop_back();
@@ -102,14 +108,15 @@ class HelperThreads::Call final : public RemoteWaiter, public InLine {
   }
 
   HelperThreads* const threads_;
-  Line* const line_;  // The queue is guarded by threads_->mutex_.
+  Line* const line_;  // The line is guarded by threads_->mutex_.
+  Calls& calls_;      // The queue of this call's class in the line.
   absl::AnyInvocable<void()> work_;
   std::atomic<bool> cancelled_ = false;
   absl::Status reason_;        // Written before `cancelled_`.
   State state_ = State::kNew;  // Guarded by threads_->mutex_.
 };
 
-HelperThreads::HelperThreads(int count) {
+HelperThreads::HelperThreads(int count, runtime::Throttle* throttle) : throttle_(*throttle) {
   CHECK_GT(count, 0);
   for (int i = 0; i < count; ++i) StartThread(&line_, /*niceness=*/0);
   for (int i = 0; i < (count + 1) / 2; ++i) {
@@ -130,9 +137,9 @@ void HelperThreads::StartThread(Line* line, int niceness) {
 HelperThreads::~HelperThreads() {
   {
     MutexLock lock(&mutex_);
-    CHECK(line_.calls.empty() && client_line_.calls.empty() && long_line_.calls.empty());
     stopping_ = true;
     for (Line* const line : {&line_, &client_line_, &long_line_}) {
+      for (const Calls& calls : line->calls.values) CHECK(calls.empty());
       for (Condition* const rested : std::exchange(line->resting, {})) rested->NotifyOne();
     }
   }
@@ -144,7 +151,11 @@ runtime::Task<void> HelperThreads::Run(absl::AnyInvocable<void()> work) {
 }
 
 runtime::Task<void> HelperThreads::RunForClient(absl::AnyInvocable<void()> work) {
-  co_await Call(this, &client_line_, std::move(work));
+  runtime::ReturnToLoop();
+  const runtime::Account* const account = runtime::CurrentAccount();
+  const runtime::Priority priority =
+      account != nullptr ? account->priority_in_queues() : runtime::Priority::kShort;
+  co_await Call(this, &client_line_, std::move(work), priority);
 }
 
 runtime::Task<void> HelperThreads::RunLong(absl::AnyInvocable<void()> work) {
@@ -168,14 +179,15 @@ runtime::Task<void> HelperThreads::RunBriefly(absl::AnyInvocable<void()> work) {
 
 HelperThreads::Call* HelperThreads::NextCall(Line* line, Condition* rested) {
   MutexLock lock(&mutex_);
-  while (line->calls.empty() && !stopping_) {
+  std::optional<runtime::Priority> next = line->turns.Next(line->calls);
+  for (; !next && !stopping_; next = line->turns.Next(line->calls)) {
     line->resting.push_back(rested);
     rested->Wait(&mutex_);
     std::erase(line->resting, rested);  // After a spurious wake-up it is still listed.
   }
-  if (line->calls.empty()) return nullptr;
-  Call* const call = static_cast<Call*>(&line->calls.front());
-  line->calls.pop_front();
+  if (!next) return nullptr;
+  Call* const call = static_cast<Call*>(&line->calls[*next].front());
+  line->calls[*next].pop_front();
   call->state_ = Call::State::kRunning;
   return call;
 }

@@ -2,7 +2,8 @@
 //
 // Work starts in request order on the most recently idle thread, which wakes fastest. A client's
 // long work has its own queue and threads, so that a full scan does not delay the log write that a
-// commit waits for. Background work has a third queue, and threads of low priority.
+// commit waits for. That queue serves the classes of its callers by priority. Background work has a
+// third queue, and threads of low priority.
 //
 // A queued call lives in its caller's coroutine frame, so the queue allocates nothing and is
 // bounded by the number of callers. Destroying the frame dequeues a call that has not started. It
@@ -17,16 +18,18 @@
 #include <vector>
 
 #include "absl/base/thread_annotations.h"
-#include "runtime/blocking.h"
+#include "runtime/admission/kernel/priority.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/executor.h"
 #include "runtime/real/threads/mutex.h"
 
 namespace real {
 
-class HelperThreads final : public runtime::Blocking {
+class HelperThreads final : public runtime::ThrottledBlocking {
  public:
   // Starts `count` threads, and half as many for each kind of long work. CHECKs that count > 0.
-  explicit HelperThreads(int count);
+  // `throttle` must outlive this object.
+  HelperThreads(int count, runtime::Throttle* throttle);
   // All tasks that use the pool must have been destroyed.
   ~HelperThreads() override;
 
@@ -36,11 +39,15 @@ class HelperThreads final : public runtime::Blocking {
   runtime::Task<void> RunForClient(absl::AnyInvocable<void()> work) override;
   runtime::Task<void> RunLong(absl::AnyInvocable<void()> work) override;
 
+  runtime::Throttle& throttle() override { return throttle_; }
+
  private:
   class Call;
   struct InLine : boost::intrusive::list_base_hook<> {};
+  using Calls = boost::intrusive::list<InLine, boost::intrusive::constant_time_size<false>>;
   struct Line {
-    boost::intrusive::list<InLine, boost::intrusive::constant_time_size<false>> calls;
+    runtime::ByPriority<Calls> calls;
+    runtime::Turns turns;
     // The condition variables of the idle threads, the most recently idle last.
     std::vector<Condition*> resting;
   };
@@ -49,6 +56,8 @@ class HelperThreads final : public runtime::Blocking {
   // `rested` is the condition variable that this thread waits on when idle.
   void ThreadMain(Line* line, Condition* rested);
   Call* NextCall(Line* line, Condition* rested);
+
+  runtime::Throttle& throttle_;
 
   // Until this time, RunBriefly() checks whether slow inline work blocked or was only preempted. A
   // helper thread would not avoid preemption.

@@ -2,6 +2,7 @@
 
 #include <time.h>
 
+#include <algorithm>
 #include <coroutine>
 #include <cstddef>
 #include <cstdint>
@@ -25,6 +26,8 @@ constexpr Duration kCoreSlice = std::chrono::milliseconds(10);
 // If two readings of the clock are this close, the next few checks do without one.
 constexpr Duration kQuickChecks = std::chrono::microseconds(4);
 constexpr int kUnclockedChecks = 3;
+// Time on the loop is charged in such pieces, each to the work that is running when it is full.
+constexpr Duration kChargedPiece = std::chrono::microseconds(250);
 
 constinit thread_local SessionThread* this_session_thread = nullptr;
 
@@ -50,8 +53,42 @@ class VisitorPacer final : private runtime::Pacer {};
 }  // namespace
 
 // The first slice needs no core, so a statement of a few milliseconds never waits for long ones.
-SessionThread::Absence::Absence(Cores* cores) : core(cores), slice_end(CoarseNow() + kCoreSlice) {
+SessionThread::Absence::Absence(Loop* loop, Cores* cores, bool holds_locks)
+    : core(cores),
+      slice_end(CoarseNow() + kCoreSlice),
+      loop_(*loop),
+      throttle_(cores->throttle()),
+      holds_locks_(holds_locks) {
   if (!Suspend(std::noop_coroutine(), runtime::internal::running_scope)) core.Cancel();
+  if (account_ == nullptr) return;
+  charged_until_ = throttle_.ThreadTime();
+  in_backlog_.emplace(&throttle_, account_);
+}
+
+void SessionThread::Absence::Charge() {
+  if (account_ == nullptr) return;
+  const Duration before = std::exchange(charged_until_, throttle_.ThreadTime());
+  throttle_.Charge(account_, charged_until_ - before, loop_.Now());
+  in_backlog_->Update();
+}
+
+void SessionThread::Absence::Rest() {
+  if (account_ == nullptr || holds_locks_ || account_->rests_until() == MonotonicTime::Min())
+    return;
+  const Duration length = account_->rests_until() - loop_.Now();
+  if (length <= Duration(0)) return;
+  account_->CountResting(1);
+  core.Rest(length);
+  account_->CountResting(-1);
+  slice_end = CoarseNow() + kCoreSlice;
+}
+
+void SessionThread::Absence::TakeTurn() {
+  Charge();
+  Rest();
+  const bool is_urgent = account_ == nullptr || holds_locks_;
+  core.TakeTurn(is_urgent ? runtime::Priority::kShort : account_->priority());
+  slice_end = CoarseNow() + kCoreSlice;
 }
 
 SessionThread::SessionThread(Loop* loop, Cores* cores)
@@ -102,10 +139,7 @@ bool SessionThread::Interrupted() {
   heap_.Check();
   if (!absence_) ShareLoop();
   if (!absence_) return Pacer::Interrupted();
-  if (CoarseNow() >= absence_->slice_end) {
-    absence_->core.TakeTurn();
-    absence_->slice_end = CoarseNow() + kCoreSlice;
-  }
+  if (CoarseNow() >= absence_->slice_end) absence_->TakeTurn();
   return absence_->core.cancelled();
 }
 
@@ -123,14 +157,29 @@ void SessionThread::ShareLoop() {
     return;
   }
   const MonotonicTime now = loop_.Now();
-  if (now - std::exchange(last_reading_, now) < kQuickChecks) unclocked_checks_ = kUnclockedChecks;
+  const Duration since_reading = now - std::exchange(last_reading_, now);
+  if (since_reading < kQuickChecks) unclocked_checks_ = kUnclockedChecks;
+  const bool owes_rest = item_began_ && ChargeOnLoop(since_reading, now);
   if (!item_began_) item_began_ = now;
   if (!turn_began_) turn_began_ = now;
   turn_over_ = now - *turn_began_ >= kLoopSlice;
   const bool parallel = runtime::IsSelfContained();
-  if (now - *item_began_ < (parallel ? kLeaveAfter : kLoopSlice)) return;
+  if (now - *item_began_ < (parallel ? kLeaveAfter : kLoopSlice) && !(parallel && owes_rest))
+    return;
   LeaveLoop();
+  if (absence_) absence_->Rest();
   if (!parallel) ReturnToLoop();
+}
+
+bool SessionThread::ChargeOnLoop(Duration work, MonotonicTime now) {
+  // Checks are at most a time slice apart, so for the rest of the time the thread was preempted.
+  uncharged_ += std::min(work, kLoopSlice);
+  if (uncharged_ < kChargedPiece) return false;
+  const Duration piece = std::exchange(uncharged_, {});
+  runtime::Account* const account = runtime::CurrentAccount();
+  if (account == nullptr) return false;
+  cores_.throttle().Charge(account, piece, now);
+  return account->rests_until() > now && account->MayRest();
 }
 
 void SessionThread::LeaveLoop() {
@@ -140,13 +189,15 @@ void SessionThread::LeaveLoop() {
   if (visit_ != nullptr) std::exchange(visit_, nullptr)->Wake();
   if (resident_ && !loop_.ReplaceResident().ok()) return;
   resident_ = false;
-  absence_.emplace(&cores_);
+  const runtime::Account* const account = runtime::CurrentAccount();
+  absence_.emplace(&loop_, &cores_, account != nullptr && account->HoldsLocks());
   loop_.Leave();
 }
 
 void SessionThread::ReturnToLoop() {
   if (!absence_) return;
   absence_->core.Release();
+  absence_->Charge();
   loop_.Return();
   absence_.reset();
 }

@@ -6,6 +6,8 @@
 // parallel, until it needs the loop again. Other work queues for the loop at once. When the item
 // has ended, its thread becomes a spare. Short work pays at most one clock reading per check.
 //
+// Accounts:    checks charge the time of the work to its account (runtime/admission). Work that
+//              owes a rest takes it beside the loop.
 // Visits:      a resident that posts to an idle plain loop runs that loop itself after its turn. A
 //              read from a local shard thus wakes no thread.
 // Place:       on the stack of its thread, which alone uses it.
@@ -15,6 +17,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/cancel_scope.h"
 #include "runtime/heap_limit.h"
 #include "runtime/pacer.h"
@@ -49,7 +52,15 @@ class SessionThread final : private runtime::Pacer {
   // Exists while the work is off the loop. Created and destroyed while the thread owns the loop.
   class Absence final : private runtime::Waiter {
    public:
-    explicit Absence(Cores* cores);
+    // `holds_locks` describes the running task's account. It cannot change beside the loop.
+    Absence(Loop* loop, Cores* cores, bool holds_locks);
+
+    // Takes the rest that the work owes.
+    void Rest();
+    // Ends a time slice, and blocks until the work may have the next one.
+    void TakeTurn();
+    // Charges the processor time since the last call.
+    void Charge();
 
     Cores::Claim core;
     runtime::MonotonicTime slice_end;
@@ -57,6 +68,12 @@ class SessionThread final : private runtime::Pacer {
    private:
     void Cancelled(const absl::Status& /*reason*/) override { core.Cancel(); }
 
+    Loop& loop_;
+    runtime::Throttle& throttle_;
+    runtime::Account* const account_ = runtime::CurrentAccount();  // It may be null.
+    const bool holds_locks_;
+    runtime::Duration charged_until_{};  // On the thread's processor clock.
+    std::optional<runtime::Throttle::InBacklog> in_backlog_;
     const Loop::RunningHere nowhere_{nullptr};
   };
 
@@ -67,6 +84,8 @@ class SessionThread final : private runtime::Pacer {
 
   // Lets other work have the loop if the running item has used up its time slice.
   void ShareLoop();
+  // Counts the time between two checks on the loop. Returns true if the work should rest now.
+  bool ChargeOnLoop(runtime::Duration work, runtime::MonotonicTime now);
 
   Loop& loop_;
   Cores& cores_;
@@ -78,7 +97,8 @@ class SessionThread final : private runtime::Pacer {
   std::optional<runtime::MonotonicTime> turn_began_;
   bool turn_over_ = false;
   runtime::MonotonicTime last_reading_;
-  int unclocked_checks_ = 0;  // The number of checks until the next reading.
+  int unclocked_checks_ = 0;       // The number of checks until the next reading.
+  runtime::Duration uncharged_{};  // Time on the loop that no account has been charged for yet.
   std::optional<Absence> absence_;
   runtime::HeapWatch heap_;
 };

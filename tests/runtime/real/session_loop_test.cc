@@ -3,8 +3,11 @@
 
 #include <atomic>
 #include <cstdint>
+#include <string>
 #include <vector>
 
+#include "runtime/admission/account.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/blocking.h"
 #include "runtime/borrow.h"
 #include "runtime/deadline.h"
@@ -145,6 +148,85 @@ TEST(SessionLoopTest, BlockingWorkSeesThatItsCallerIsCancelled) {
   EXPECT_TRUE(absl::IsDeadlineExceeded(world->RunUntilDone(runtime::WithDeadline(
       world->loop(0).Now() + 10ms,
       runtime::RunBlocking(&world->blocking(), &Spin, runtime::Blocks::kLong)))));
+}
+
+// Computes until its account has become a report.
+Task<bool> ComputeLong() {
+  while (runtime::CurrentAccount()->priority() == runtime::Priority::kShort) runtime::Interrupted();
+  const runtime::OnLoop on_loop;  // The account must outlive the work beside the loop.
+  co_return true;
+}
+
+Task<bool> ComputeLongAtHelper(RealWorld* world) {
+  const auto compute = [&throttle = runtime::ThrottleOf(&world->blocking())] {
+    const runtime::Duration end = throttle.ThreadTime() + runtime::Account::kShortWorkMax;
+    while (throttle.ThreadTime() <= end) continue;
+    return true;
+  };
+  co_await runtime::RunBlocking(&world->blocking(), compute, runtime::Blocks::kForClient);
+  co_return runtime::CurrentAccount()->priority() == runtime::Priority::kReport;
+}
+
+TEST(SessionLoopTest, WorkIsChargedWhereverItRuns) {
+  const auto world = WorldWithSessionLoops();
+  const auto becomes_report = [&world](Task<bool> task) {
+    return world->RunUntilDone(runtime::RunOn(
+        &world->loop(1), runtime::WithPriority(runtime::Priority::kShort, std::move(task))));
+  };
+  EXPECT_TRUE(becomes_report(ComputeLong()));
+  EXPECT_TRUE(becomes_report(Independently(ComputeLong())));
+  EXPECT_TRUE(becomes_report(ComputeLongAtHelper(world.get())));
+}
+
+// The loop can cancel the work only if that rests beside it, and the rest must then end.
+Task<void> CancelWhenResting(const runtime::Account* account, runtime::CancelScope* work) {
+  while (account->resting() == 0) (co_await runtime::SleepFor(1ms)).IgnoreError();
+  work->Cancel();
+}
+
+Task<absl::Status> RestUntilCancelled() {
+  runtime::Account account(runtime::Priority::kJob);
+  account.RestUntil(runtime::Now() + std::chrono::hours(1));
+  runtime::CancelScope work;
+  work.set_account(&account);
+  runtime::TaskScope watcher(Executor::Current());
+  watcher.Spawn(CancelWhenResting(&account, &work));
+  const absl::Status ended = co_await runtime::Under(&work, Independently(SpinAfterWaiting()));
+  co_await watcher.Join();
+  co_return ended;
+}
+
+TEST(SessionLoopTest, WorkRestsBesideItsLoopUntilItIsCancelled) {
+  const auto world = WorldWithSessionLoops();
+  EXPECT_TRUE(absl::IsCancelled(
+      world->RunUntilDone(runtime::RunOn(&world->loop(1), RestUntilCancelled()))));
+}
+
+// The world has one thread for clients. Its first work lasts until all others are queued.
+Task<std::string> OrderAtHelper(RealWorld* world) {
+  using runtime::Priority;
+  std::atomic<bool> queued = false;
+  std::string order;
+  std::vector<Task<bool>> calls;
+  for (const Priority priority :
+       {Priority::kShort, Priority::kJob, Priority::kReport, Priority::kShort, Priority::kReport}) {
+    const auto work = [&queued, &order, priority] {
+      while (!queued) runtime::GiveWay();
+      order += *runtime::kPriorityNames[priority];
+      return true;
+    };
+    calls.push_back(runtime::WithPriority(
+        priority, runtime::RunBlocking(&world->blocking(), work, runtime::Blocks::kForClient)));
+  }
+  calls.push_back(
+      runtime::RunBlocking(&world->blocking(), [&queued] { return queued.exchange(true); }));
+  co_await runtime::WhenAll(std::move(calls));
+  co_return order;
+}
+
+TEST(SessionLoopTest, HelpersServeTheHigherClassesFirst) {
+  const auto world = WorldWithSessionLoops();
+  EXPECT_EQ(world->RunUntilDone(OrderAtHelper(world.get())), "ssrrj");
 }
 
 // Counts on `first` until it has borrowed that loop often. Returns the number of its increments.

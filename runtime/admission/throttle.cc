@@ -1,0 +1,95 @@
+#include "runtime/admission/throttle.h"
+
+#include <utility>
+
+#include "absl/cleanup/cleanup.h"
+#include "runtime/done.h"
+#include "runtime/pacer.h"
+#include "runtime/sleep.h"
+
+namespace runtime {
+
+Throttle::InBacklog::InBacklog(Throttle* throttle, Account* account)
+    : throttle_(*throttle),
+      account_(*account),
+      part_(account),
+      weight_(part_.is_first() && account->kind() != Account::Kind::kCall ? 1 : 0),
+      priority_(account->priority()) {
+  throttle_.backlog_[priority_] += weight_;
+}
+
+Throttle::InBacklog::~InBacklog() { throttle_.backlog_[priority_] -= weight_; }
+
+void Throttle::InBacklog::Update() {
+  throttle_.backlog_[priority_] -= weight_;
+  priority_ = account_.priority();
+  throttle_.backlog_[priority_] += weight_;
+}
+
+bool Throttle::HasRoom(Priority priority) const {
+  int backlog = 0;
+  for (const Priority other : kPriorities) {
+    if (other <= priority) backlog += backlog_[other].load(std::memory_order_relaxed);
+  }
+  return backlog < kBacklogPerCore[priority] * cores_;
+}
+
+void Throttle::Charge(Account* account, Duration work, MonotonicTime now) {
+  account->AddWork(work);
+  const Priority priority = account->priority();
+  if (priority == Priority::kShort) return;
+  const Duration rest = Spend(priority, work, now);
+  if (rest > Duration(0)) account->RestUntil(now + rest);
+}
+
+Task<absl::Status> Throttle::Rest(Account* account) {
+  const MonotonicTime end = account->rests_until();
+  if (end == MonotonicTime::Min() || end <= Now() || !account->MayRest()) return Done();
+  return RestUntil(account, end);
+}
+
+Task<absl::Status> Throttle::RestUntil(Account* account, MonotonicTime end) {
+  if (account == nullptr) co_return co_await SleepUntil(end);
+  const InBacklog counted(this, account);
+  account->CountResting(1);
+  const absl::Cleanup woken = [account] { account->CountResting(-1); };
+  co_return co_await SleepUntil(end);
+}
+
+Throttle& ThrottleOf(Blocking* blocking) {
+  if (auto* const throttled = dynamic_cast<ThrottledBlocking*>(blocking))
+    return throttled->throttle();
+  static auto* const idle = new Throttle();
+  return *idle;
+}
+
+namespace {
+
+Task<void> RunAndCharge(Blocking* blocking, Account* account, absl::AnyInvocable<void()> work) {
+  ReturnToLoop();  // Work beside the loop is in the backlog until then.
+  Throttle& throttle = ThrottleOf(blocking);
+  Duration used{};
+  // The helper has ended before this frame can, so it may refer to the frame.
+  const auto measured = [&throttle, &work, &used] {
+    const Duration before = throttle.ThreadTime();
+    work();
+    used = throttle.ThreadTime() - before;
+  };
+  {
+    const Throttle::InBacklog counted(&throttle, account);
+    co_await blocking->RunForClient(measured);
+  }
+  throttle.Charge(account, used, Now());
+  // The caller's next wait reports a cancellation.
+  (co_await throttle.Rest(account)).IgnoreError();
+}
+
+}  // namespace
+
+Task<void> internal::RunOnCurrentAccount(Blocking* blocking, absl::AnyInvocable<void()> work) {
+  Account* const account = CurrentAccount();
+  if (account == nullptr) return blocking->RunForClient(std::move(work));
+  return RunAndCharge(blocking, account, std::move(work));
+}
+
+}  // namespace runtime

@@ -1,0 +1,95 @@
+// Throttle: charges work to its class, and counts the work that waits for the node's processors.
+//
+// The *backlog* is the number of accounts that compute beside a loop, have work for a helper
+// thread, or rest. Work that waits for a lock, a client or another node is not in it.
+//
+// This class asks for no rests, which suits the simulator, where computing takes no time. A real
+// node's throttle gets them from Shares.
+//
+// Owner:       the World, through its Blocking.
+// Concurrency: any thread.
+#ifndef RUNTIME_ADMISSION_THROTTLE_H_
+#define RUNTIME_ADMISSION_THROTTLE_H_
+
+#include <algorithm>
+#include <atomic>
+#include <cstdint>
+
+#include "absl/status/status.h"
+#include "runtime/admission/account.h"
+#include "runtime/admission/kernel/priority.h"
+#include "runtime/blocking.h"
+#include "runtime/task.h"
+#include "runtime/time.h"
+
+namespace runtime {
+
+class Throttle {
+ public:
+  // A class has room while it and the higher ones have a smaller backlog than this for each core.
+  static constexpr ByPriority<int> kBacklogPerCore{{8, 4, 2}};
+
+  // Keeps an account in the backlog while it lives. Parts of the same work count once.
+  class InBacklog {
+   public:
+    InBacklog(Throttle* throttle, Account* account);
+    ~InBacklog();
+    InBacklog(const InBacklog&) = delete;
+    InBacklog& operator=(const InBacklog&) = delete;
+
+    // Moves the account to its present class.
+    void Update();
+
+   private:
+    Throttle& throttle_;
+    const Account& account_;
+    const Account::Part part_;
+    const int weight_;  // 0 or 1.
+    Priority priority_;
+  };
+
+  // A node with one core gets the backlog of two, because work also waits for the disk.
+  explicit Throttle(int cores = 1) : cores_(std::max(cores, 2)) {}
+  virtual ~Throttle() = default;
+  Throttle(const Throttle&) = delete;
+  Throttle& operator=(const Throttle&) = delete;
+
+  bool HasRoom(Priority priority) const;
+
+  // Counts short statements, reads or commits. The lower classes give way only to these.
+  void NoteShortWork(uint64_t count) { short_work_.fetch_add(count, std::memory_order_relaxed); }
+  // Adds work that has just ended to the account, with the rest that must follow.
+  void Charge(Account* account, Duration work, MonotonicTime now);
+  // Counts work of a lower class, and returns the rest that must follow.
+  virtual Duration Spend(Priority /*priority*/, Duration /*work*/, MonotonicTime /*now*/) {
+    return {};
+  }
+  // The processor time that the calling thread has used.
+  virtual Duration ThreadTime() { return {}; }
+
+  // Takes the rest that the account owes, if it may rest. Await it at once.
+  Task<absl::Status> Rest(Account* account);
+  // Rests in any case. `account` may be null.
+  Task<absl::Status> RestUntil(Account* account, MonotonicTime end);
+
+ protected:
+  uint64_t TakeShortWork() { return short_work_.exchange(0, std::memory_order_relaxed); }
+
+ private:
+  const int cores_;
+  ByPriority<std::atomic<int>> backlog_;
+  std::atomic<uint64_t> short_work_ = 0;
+};
+
+// The Blocking of a world. One that only wraps another, as in a test, needs no throttle.
+class ThrottledBlocking : public Blocking {
+ public:
+  virtual Throttle& throttle() = 0;
+};
+
+// Returns the throttle of `blocking`, or else one that never asks for a rest.
+Throttle& ThrottleOf(Blocking* blocking);
+
+}  // namespace runtime
+
+#endif  // RUNTIME_ADMISSION_THROTTLE_H_
