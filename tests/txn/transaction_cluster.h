@@ -11,6 +11,7 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/host.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/blocking.h"
 #include "runtime/event.h"
 #include "runtime/forwarding_world.h"
@@ -42,11 +43,31 @@ inline TransactionClusterOptions WoundWait() {
   return options;
 }
 
+// A throttle for which each helper's job takes `cost`, and work of a lower class earns `rest`.
+class ScriptedThrottle final : public runtime::Throttle {
+ public:
+  runtime::Duration Spend(runtime::Priority priority, runtime::Duration work,
+                          runtime::MonotonicTime) override {
+    spent[priority] += work;
+    return rest;
+  }
+  runtime::Duration ThreadTime() override { return time_ += cost; }
+  using Throttle::TakeShortWork;
+
+  runtime::Duration cost = {};
+  runtime::Duration rest = {};
+  runtime::ByPriority<runtime::Duration> spent;
+
+ private:
+  runtime::Duration time_ = {};
+};
+
 // A world that counts the long work for clients, such as scans, and can slow it down.
-class ClientWork final : public runtime::ForwardingWorld, private runtime::Blocking {
+class ClientWork final : public runtime::ForwardingWorld, public runtime::ThrottledBlocking {
  public:
   using ForwardingWorld::ForwardingWorld;
   runtime::Blocking& blocking() override { return *this; }
+  ScriptedThrottle& throttle() override { return throttle_; }
 
   runtime::Duration delay = {};
   int jobs = 0;
@@ -56,6 +77,8 @@ class ClientWork final : public runtime::ForwardingWorld, private runtime::Block
     return ForwardingWorld::blocking().Run(std::move(work));
   }
   runtime::Task<void> RunForClient(absl::AnyInvocable<void()> work) override;
+
+  ScriptedThrottle throttle_;
 };
 
 class TransactionNode final : public simulated::NodeProgram {

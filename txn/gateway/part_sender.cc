@@ -4,8 +4,11 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/admission/account.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
+#include "txn/calls/bills.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/write_reader.h"
@@ -52,7 +55,7 @@ void PartSender::NoteSpill(SpilledRun run, WriteBuffer* writes, const LockLedger
   }
   if (!idle_.is_set()) return;
   idle_.Reset();
-  core_.Spawn(SendAhead(shared_from_this()));
+  core_.Spawn(runtime::KeepingPriority(SendAhead(shared_from_this())));
 }
 
 Task<void> PartSender::SendAhead(std::shared_ptr<PartSender> self) {
@@ -93,11 +96,18 @@ Task<absl::Status> PartSender::SendPart(const PartCutter::Part* part) {
   wire::Encode(id_, request.mutable_stage()->mutable_id());
   request.mutable_stage()->set_number(part->number);
   request.mutable_stage()->set_part(part->bytes);
+  runtime::Account* const account = runtime::CurrentAccount();
+  request.set_priority(wire::EncodePriority(account));
   const storage::GroupId group = part->group;
   const MonotonicTime deadline = core_.Deadline();
-  const absl::Status staged =
-      (co_await core_.caller().CallPatiently(kStage, group, std::move(request), deadline)).status();
+  const absl::StatusOr<proto::StageReply> reply =
+      co_await core_.caller().CallPatiently(kStage, group, std::move(request), deadline);
+  const absl::Status& staged = reply.status();
   if (staged.ok()) cutter_.Acknowledged(part->number);
+  if (staged.ok() && reply->rest_after() > 0) {
+    co_return co_await runtime::ThrottleOf(&core_.world().blocking())
+        .RestUntil(account, runtime::Now() + wire::DecodeRest(reply->rest_after()));
+  }
   if (!IsWrongRange(staged)) co_return staged;
   cutter_.GiveBack(part->number);
   co_return co_await core_.Refresh(group, staged, deadline);

@@ -7,9 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/routing.h"
+#include "runtime/admission/account.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/backoff.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
+#include "runtime/done.h"
 #include "runtime/event.h"
 #include "runtime/experiments.h"
 #include "runtime/random.h"
@@ -17,6 +20,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/second_try.h"
 #include "txn/gateway/first_error.h"
@@ -61,6 +65,37 @@ bool IsFinal(const ShardMap& map, GroupId group, const absl::Status& error) {
   return refusal->kind == Refusal::Kind::kTooOld || refusal->kind == Refusal::Kind::kInvalid;
 }
 
+// Returns the account that pays for the read. A lookup of a few keys is not worth charging.
+runtime::Account* AccountFor(const RowsWanted& wanted) {
+  constexpr size_t kUnchargedKeysMax = 16;
+  const bool may_be_long = wanted.scan || wanted.versions || wanted.get.size() > kUnchargedKeysMax;
+  return may_be_long ? runtime::CurrentAccount() : nullptr;
+}
+
+// Takes the rest that reads have earned. No replica waits for it, and no read is hedged for it.
+Task<absl::Status> RestAfterReads(runtime::World* world, runtime::Account* account) {
+  if (account == nullptr || account->rests_until() == MonotonicTime::Min()) return runtime::Done();
+  return runtime::ThrottleOf(&world->blocking()).Rest(account);
+}
+
+template <typename T>
+Task<T> RunBilledOn(Executor* loop, runtime::Account* account, Task<T> task) {
+  using Kind = runtime::Account::Kind;
+  const runtime::Account::Part part(account);
+  const Kind kind = part.is_first() ? Kind::kCallInBacklog : Kind::kCall;
+  std::pair<T, runtime::Bill> billed =
+      co_await runtime::RunOn(loop, runtime::Billed(account->priority(), kind, std::move(task)));
+  account->Pay(billed.second);
+  co_return std::move(billed.first);
+}
+
+// Runs a read on a shard loop of this node. `account` may be null.
+template <typename T>
+Task<T> RunReadOn(Executor* loop, runtime::Account* account, Task<T> task) {
+  if (account == nullptr) return runtime::RunOn(loop, std::move(task));
+  return RunBilledOn(loop, account, std::move(task));
+}
+
 proto::ReadRequest ToRequest(const ReplicaRead& read) {
   proto::ReadRequest request;
   request.set_group(read.group.value());
@@ -80,10 +115,13 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
   if (read.wanted.versions) wire::Encode(*read.wanted.versions, request.mutable_versions());
   request.set_skips_cache(read.wanted.skips_cache);
   request.set_wait_max(read.wait_max.count());
+  request.set_priority(wire::EncodePriority(AccountFor(read.wanted)));
   return request;
 }
 
 absl::StatusOr<ReplicaRows> FromReply(const ReplicaRead& read, proto::ReadReply reply) {
+  if (runtime::Account* const account = AccountFor(read.wanted))
+    account->Pay({Duration(reply.work()), wire::DecodeRest(reply.rest_after())});
   ReplicaRows rows{.timestamp = Timestamp(reply.timestamp()),
                    .safe_time = Timestamp(reply.safe_time()),
                    .leader = NodeId(reply.leader())};
@@ -95,7 +133,8 @@ Task<absl::Status> AwaitEvent(runtime::Event* event) { co_return co_await event-
 
 Task<absl::StatusOr<ReplicaRows>> ReadLocally(ShardServer* local, ReplicaRead read) {
   ShardServer& server = local->ServerOf(read.group);
-  return runtime::RunOn(server.loop(), server.reads().Read(std::move(read)));
+  runtime::Account* const account = AccountFor(read.wanted);
+  return RunReadOn(server.loop(), account, server.reads().Read(std::move(read)));
 }
 
 using EachFound = std::vector<absl::StatusOr<ReplicaRows>>;
@@ -145,6 +184,7 @@ bool ReplicaCaller::Leads(GroupId group) const {
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
   const bool newest = read.at == ReplicaRead::At::kNewest;
+  runtime::Account* const account = AccountFor(read.wanted);
   // A leader on this node nearly always answers at once, which needs no race and no timer.
   if (Leads(read.group) && (newest || read.wanted.program == nullptr)) {
     if (std::optional<ReplicaRows> rows = local_->TryRead(read)) {
@@ -155,12 +195,15 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
     absl::StatusOr<ReplicaRows> rows = co_await ReadLocally(local_, read);
     if (rows.ok()) {
       leaders_.Learn(read.group, rows->leader);
+      CO_RETURN_IF_ERROR(co_await RestAfterReads(&world_, account));
       co_return rows;
     }
     if (IsFinal(map_, read.group, rows.status()) && !MeetsInstall(rows.status())) co_return rows;
   }
-  co_return co_await (newest ? ReadNewest(std::move(read), deadline)
-                             : ReadAtAny(std::move(read), deadline));
+  absl::StatusOr<ReplicaRows> rows = co_await (newest ? ReadNewest(std::move(read), deadline)
+                                                      : ReadAtAny(std::move(read), deadline));
+  if (rows.ok()) CO_RETURN_IF_ERROR(co_await RestAfterReads(&world_, account));
+  co_return rows;
 }
 
 std::optional<ReplicaRows> ReplicaCaller::TryReadHere(const ReplicaRead& read) {
@@ -380,10 +423,11 @@ Task<std::vector<std::optional<ReplicaRows>>> ReplicaCaller::AskByNode(
 Task<absl::Status> ReplicaCaller::AskHost(NodeId node, std::vector<ReplicaRead> reads,
                                           std::vector<std::optional<ReplicaRows>*> found) {
   const MonotonicTime asked = Now();
+  runtime::Account* const account = AccountFor(reads.front().wanted);
   EachFound answers;
   if (node == world_.node() && local_ != nullptr) {
     ShardServer& server = local_->ServerOf(reads.front().group);
-    answers = co_await runtime::RunOn(server.loop(), server.reads().ReadEach(reads));
+    answers = co_await RunReadOn(server.loop(), account, server.reads().ReadEach(reads));
   } else {
     world_.experiments().Probe("txn.shards_asked_by_node");
     // Nobody hedges this call, so it ends when a single read would have been hedged.
@@ -398,7 +442,7 @@ Task<absl::Status> ReplicaCaller::AskHost(NodeId node, std::vector<ReplicaRead> 
     Learn(reads[i], node, asked, answers[i]);
     if (answers[i].ok()) *found[i] = *std::move(answers[i]);
   }
-  co_return absl::OkStatus();
+  co_return co_await RestAfterReads(&world_, account);
 }
 
 void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime asked,

@@ -1,9 +1,12 @@
 #include "txn/leader/read_requests.h"
 
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "runtime/admission/account.h"
 #include "runtime/status_macros.h"
+#include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
 
@@ -49,24 +52,49 @@ proto::ReadReply EncodeReadReply(ReplicaRows rows, bool may_pack) {
   return reply;
 }
 
+// Runs `task` in the class that a request has named.
+template <typename T>
+Task<T> ServeAndBill(runtime::Priority priority, Task<T> task, runtime::Bill* bill) {
+  std::pair<T, runtime::Bill> billed =
+      co_await runtime::Billed(priority, runtime::Account::Kind::kCall, std::move(task));
+  *bill = billed.second;
+  co_return std::move(billed.first);
+}
+
+void SetBill(const runtime::Bill& bill, proto::ReadReply* reply) {
+  reply->set_work(bill.work.count());
+  reply->set_rest_after(bill.rest.count());
+}
+
 }  // namespace
 
 Task<absl::StatusOr<proto::ReadReply>> AnswerRead(ReplicaReads* reads,
                                                   const RowProgramReader* programs,
                                                   proto::ReadRequest request) {
   const bool may_pack = request.may_pack();
+  const std::optional<runtime::Priority> priority = wire::DecodePriority(request.priority());
   CO_ASSIGN_OR_RETURN(ReplicaRead read, DecodeRead(*programs, std::move(request)));
-  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await reads->Read(std::move(read)));
-  co_return EncodeReadReply(std::move(rows), may_pack);
+  Task<absl::StatusOr<ReplicaRows>> reading = reads->Read(std::move(read));
+  runtime::Bill bill;
+  if (priority) reading = ServeAndBill(*priority, std::move(reading), &bill);
+  CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await std::move(reading));
+  proto::ReadReply reply = EncodeReadReply(std::move(rows), may_pack);
+  SetBill(bill, &reply);
+  co_return reply;
 }
 
 Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
                                                           proto::ReadEachRequest request) {
+  const std::optional<runtime::Priority> priority =
+      request.reads().empty() ? std::nullopt : wire::DecodePriority(request.reads(0).priority());
   std::vector<ReplicaRead> each;
   for (proto::ReadRequest& one : *request.mutable_reads()) {
     CO_ASSIGN_OR_RETURN(each.emplace_back(), DecodeRead(nullptr, std::move(one)));
   }
-  std::vector<absl::StatusOr<ReplicaRows>> found = co_await reads->ReadEach(std::move(each));
+  Task<std::vector<absl::StatusOr<ReplicaRows>>> reading = reads->ReadEach(std::move(each));
+  runtime::Bill bill;
+  if (priority) reading = ServeAndBill(*priority, std::move(reading), &bill);
+  std::vector<absl::StatusOr<ReplicaRows>> found = co_await std::move(reading);
   proto::ReadEachReply reply;
   for (absl::StatusOr<ReplicaRows>& rows : found) {
     if (rows.ok()) {
@@ -75,6 +103,7 @@ Task<absl::StatusOr<proto::ReadEachReply>> AnswerReadEach(ReplicaReads* reads,
       Encode(Translate(rows.status()), reply.add_reads()->mutable_refusal());
     }
   }
+  if (priority) SetBill(bill, reply.mutable_reads(0));
   co_return reply;
 }
 

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
 #include "paxos/host.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/borrow.h"
 #include "runtime/cluster_level.h"
 #include "runtime/executor.h"
@@ -17,6 +18,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/local_reads.h"
@@ -391,8 +393,11 @@ Task<absl::StatusOr<proto::ConfirmLeaderReply>> AnswerConfirmLeader(std::shared_
 struct ReadAnswerer {
   ReplicaReads* reads;
   const RowProgramReader* programs;
+  runtime::Throttle* throttle;
   Task<absl::StatusOr<proto::ReadReply>> operator()(std::shared_ptr<Shard>, GroupPtr,
                                                     proto::ReadRequest request) const {
+    if (wire::DecodePriority(request.priority()) <= runtime::Priority::kShort)
+      throttle->NoteShortWork(1);
     return AnswerRead(reads, programs, std::move(request));
   }
 };
@@ -412,7 +417,7 @@ void ShardServer::Core::ServeAll() {
   Serve(kProbe, &AnswerProbe);
   Serve(kOffer, &AnswerOffer);
   Serve(kConfirmLeader, &AnswerConfirmLeader);
-  Serve(kRead, ReadAnswerer{&reads_, &options_.programs});
+  Serve(kRead, ReadAnswerer{&reads_, &options_.programs, &runtime::ThrottleOf(&world_.blocking())});
   Serve(kReclaim, &AnswerReclaim);
   Serve(kStage, &AnswerStage);
   Serve(kAwaitInstall, &AnswerAwaitInstall);

@@ -1,12 +1,15 @@
 #include "txn/leader/stager.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "runtime/admission/throttle.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "storage/store/store.h"
+#include "txn/calls/bills.h"
 #include "txn/calls/calls.h"
 #include "txn/shard/errors.h"
 #include "txn/shard/part.h"
@@ -53,6 +56,29 @@ Task<void> YieldToStore(GroupPtr group) {
       .IgnoreError();
 }
 
+// Charges a logged part to its class, and returns the reply that asks the sender to rest for it.
+proto::StageReply ChargeForPart(const ShardContext& context, const Participant& participant,
+                                const proto::StageRequest& request, size_t bytes) {
+  // The time goes into the log, the network and the store, where no thread could measure it.
+  constexpr Duration kWorkPerByte = std::chrono::nanoseconds(10);
+  proto::StageReply reply;
+  const std::optional<runtime::Priority> priority = wire::DecodePriority(request.priority());
+  if (!priority) return reply;
+  // A transaction with parts is never short.
+  const Duration rest = runtime::ThrottleOf(&context.world.blocking())
+                            .Spend(std::max(*priority, runtime::Priority::kReport),
+                                   kWorkPerByte * static_cast<int64_t>(bytes), runtime::Now());
+  if (rest == Duration(0)) return reply;
+  // Rests must neither hold up those that wait for its locks, nor make it too old to commit.
+  const TransactionId id = wire::Decode(request.stage().id());
+  const LockTable* const locks = participant.lock_table();
+  const bool is_awaited = locks != nullptr && !locks->WaitersFor(id).empty();
+  const bool is_old =
+      context.truetime.Now().latest - id.begun > context.options.machine.outcome_retention / 4;
+  if (!is_awaited && !is_old) reply.set_rest_after(rest.count());
+  return reply;
+}
+
 }  // namespace
 
 Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
@@ -70,6 +96,7 @@ Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::Sta
   // A malformed part in the log would stop every replica.
   if (!DecodePart(stage.part).ok()) co_return Refuse(Refusal::Kind::kInvalid, "malformed part");
   seen_open_[stage.id] = runtime::Now();
+  const size_t bytes = stage.part.size();
   ++proposed_parts_;
   const absl::StatusOr<paxos::Proposed> proposed =
       co_await group->Propose(EncodeCommand(std::move(stage)), Timestamp::Min());
@@ -80,7 +107,7 @@ Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::Sta
   if (!result.ok()) co_return Refuse(Refusal::Kind::kNotNow, result.status().message());
   switch (result->kind) {
     case CommandResult::Kind::kDone:
-      co_return proto::StageReply();
+      co_return ChargeForPart(context_, participant_, request, bytes);
     case CommandResult::Kind::kWrongRange:
       co_return NotInShard(group->id(), {}, result->descriptor);
     case CommandResult::Kind::kTooOld:

@@ -1,7 +1,9 @@
 #include "txn/shard/shard_machine.h"
 
 #include <algorithm>
+#include <variant>
 
+#include "runtime/admission/throttle.h"
 #include "runtime/check.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
@@ -187,9 +189,13 @@ Task<absl::Status> ShardMachine::Apply(std::vector<paxos::Command> commands,
 absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
                                   storage::ApplyBatch* batch) {
   CHECK(store_ != nullptr) << "Apply() comes after Restored()";
+  // Reports and jobs give way to commits, also on a node that only follows.
+  runtime::Throttle& throttle = runtime::ThrottleOf(&world_.blocking());
   for (const paxos::Command& one : commands) {
     load_.CountWrite(one.bytes->size());
     ASSIGN_OR_RETURN(ShardCommand command, DecodeCommand(*one.bytes));
+    if (std::holds_alternative<Commit>(command) || std::holds_alternative<Prepare>(command))
+      throttle.NoteShortWork(1);
     ASSIGN_OR_RETURN(CommandResult result, state_.Apply(std::move(command), one.timestamp, batch));
     decided_.emplace_back(one.slot, std::move(result));
     if (std::optional<paxos::Birth> birth = state_.TakeBirth()) {
