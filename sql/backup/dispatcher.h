@@ -40,7 +40,7 @@ struct JobBase {
 
 class Dispatcher {
  public:
-  // With `gently`, steps slow down while their node has no processor time to spare.
+  // With `gently`, steps have the priority of jobs. Otherwise they are never slowed.
   Dispatcher(const JobBase* base, bool gently) : base_(*base), gently_(gently) {}
 
   // How many steps keep all nodes busy for a while.

@@ -108,7 +108,7 @@ class RestoreJob {
   txn::Gateway& gateway_ = base_.schema->gateway();
   pb::RestoreRequest request_;
   Archive archive_;
-  Dispatcher dispatcher_{&base_, /*gently=*/false};
+  Dispatcher dispatcher_{&base_, /*gently=*/true};
   pb::RestoreProgress state_;  // The job's checkpoint.
   pb::Manifest chain_;
   // A backup that may lack changes can still be the best copy, so a restore only names this error.

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "runtime/admission/account.h"
 #include "runtime/blocking.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -104,10 +105,6 @@ std::variant<txn::RangeReader, txn::VersionReader> OpenReader(txn::ReadOnly* sna
   return txn::VersionReader(snapshot, std::move(query));
 }
 
-Task<runtime::ProcessorTime> ReadProcessorTimeOf(const BackupOptions* options) {
-  co_return options->processor_time();
-}
-
 // Sums up the merged rows, and returns those to write.
 absl::StatusOr<std::vector<StoredRow>> FinishMerge(const pb::Load& load, VersionMerge* merge,
                                                    pb::StepResult* result) {
@@ -155,8 +152,11 @@ Worker::Worker(runtime::World* world, txn::Gateway* gateway, const BackupOptions
 Task<absl::StatusOr<pb::StepResult>> Worker::Run(pb::Step step) {
   CO_ASSIGN_OR_RETURN(const paxos::Permits::Permit permit, co_await permits_.Take());
   CO_ASSIGN_OR_RETURN(Archive archive, Archive::Open(&world_, options_.open_store, step.place()));
-  if (step.has_read()) co_return co_await Read(&step, &archive);
-  co_return co_await LoadPiece(&step.load(), &archive, {&world_, &gateway_, options_.file_bytes});
+  runtime::Account job(runtime::Priority::kJob);
+  const LoadTarget target{&world_, &gateway_, options_.file_bytes};
+  co_return co_await runtime::OnAccount(
+      step.gently() ? &job : nullptr,
+      step.has_read() ? Read(&step, &archive) : LoadPiece(&step.load(), &archive, target));
 }
 
 runtime::Network::Registration Worker::Serve() {
@@ -176,15 +176,6 @@ Task<absl::Status> Worker::Close() {
   co_return co_await runtime::Yield();
 }
 
-Task<absl::Status> Worker::Rest(const pb::Step* step, runtime::MonotonicTime began) {
-  if (!step->gently() || options_.processor_time == nullptr) co_return absl::OkStatus();
-  const runtime::Duration work = runtime::Now() - began;
-  const runtime::ProcessorTime time =
-      co_await runtime::RunOn(&world_.loop(0), ReadProcessorTimeOf(&options_));
-  const runtime::Duration rest = pace_.RestAfter(work, time, runtime::Now());
-  co_return rest > runtime::Duration(0) ? co_await runtime::SleepFor(rest) : absl::OkStatus();
-}
-
 Task<absl::StatusOr<pb::StepResult>> Worker::Read(const pb::Step* step, Archive* archive) {
   const auto reads = gateway_.BeginReadOnly(txn::ReadBound::At(Timestamp(step->read().at())));
   const runtime::MonotonicTime end = runtime::Now() + kReadStepMax;
@@ -193,19 +184,15 @@ Task<absl::StatusOr<pb::StepResult>> Worker::Read(const pb::Step* step, Archive*
   auto reader = OpenReader(reads.get(), step->read(), options_.file_bytes / kPagesPerFile);
   const auto take_page = [&output](auto& one) { return TakePage(&one, &output); };
   do {
-    const runtime::MonotonicTime began = runtime::Now();
     CO_RETURN_IF_ERROR(co_await std::visit(take_page, reader));
-    CO_RETURN_IF_ERROR(co_await Rest(step, began));
   } while (output.result.has_rest() && output.plain.size() < options_.file_bytes &&
            runtime::Now() < end);
   if (output.plain.empty()) co_return output.result;
   // A node that lacks this file has another directory under the same path, and must not write.
   CO_RETURN_IF_ERROR((co_await archive->ReadManifest(step->folder() + kUnfinishedFile)).status());
-  const runtime::MonotonicTime began = runtime::Now();
   output.result.mutable_file()->set_folder(step->folder());
   CO_RETURN_IF_ERROR(
       co_await archive->WriteData(std::move(output.plain), output.result.mutable_file()));
-  CO_RETURN_IF_ERROR(co_await Rest(step, began));
   co_return output.result;
 }
 

@@ -15,7 +15,6 @@
 #include "runtime/task.h"
 #include "sql/backup/archive.h"
 #include "sql/backup/options.h"
-#include "sql/backup/pace.h"
 #include "txn/gateway/gateway.h"
 
 namespace sql::backup {
@@ -37,14 +36,11 @@ class Worker {
 
  private:
   runtime::Task<absl::StatusOr<pb::StepResult>> Read(const pb::Step* step, Archive* archive);
-  // Counts the work since `began` and keeps the pace, if the step is a gentle one.
-  runtime::Task<absl::Status> Rest(const pb::Step* step, runtime::MonotonicTime began);
 
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   runtime::World& world_;
   txn::Gateway& gateway_;
   const BackupOptions& options_;
-  Pace pace_;
   paxos::Permits permits_{kStepsPerNode};
 };
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/account.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/log.h"
@@ -44,6 +45,9 @@ constexpr int64_t kRunsMax = 100;
 bool IsEndless(const JobRecord& job) {
   return job.spec.kind == "subscription" || job.spec.kind == "standby";
 }
+
+// Such a job is never slowed: it must keep up with another cluster, or clients wait for its end.
+bool IsUrgent(const JobRecord& job) { return IsEndless(job) || job.spec.kind == "promotion"; }
 
 Task<absl::StatusOr<bool>> NeedsRunner(Jobs* jobs, const JobRecord* job) {
   if (!job->attached && job->state == JobState::kPaused) co_return false;
@@ -255,7 +259,9 @@ Task<void> JobRunner::Adopt(JobId id) {
 }
 
 Task<void> JobRunner::Drive(JobRun* run) {
+  runtime::Account account(runtime::Priority::kJob);
   runtime::CancelScope body(&scope_.cancel_scope());
+  if (!IsUrgent(run->record())) body.set_account(&account);
   runtime::TaskScope reports(loop_, &scope_.cancel_scope());
   reports.Spawn(KeepReporting(run, &body));
   absl::StatusOr<std::string> result =

@@ -7,6 +7,7 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/admission/account.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/removals.h"
@@ -79,7 +80,9 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
   Build build(&service_.gateway(), claim_, std::move(job), std::move(roots));
   const std::shared_ptr<AttachedJob> listed = jobs_[started_] =
       service_.Attach(DescribeBuild(build.job()));
-  if (const absl::Status copied = co_await build.Copy(listed.get()); !copied.ok()) {
+  const absl::Status copied =
+      co_await runtime::WithPriority(runtime::Priority::kJob, build.Copy(listed.get()));
+  if (!copied.ok()) {
     EndJobs(copied, started_);
     co_return copied;
   }

@@ -4,6 +4,7 @@
 #include <cmath>
 #include <utility>
 
+#include "runtime/admission/account.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/table_sampler.h"
@@ -213,7 +214,11 @@ Task<absl::Status> StatisticsKeeper::Review(std::vector<TableId> tables) {
     entry.use.rewritten = false;
     entry.facts.settled = !misleading;
     ++gathering_;
-    scope_.Spawn(Gather(lease.catalog, id));
+    Task<void> gathering = Gather(lease.catalog, id);
+    // Planners wait for statistics that replace misleading ones, so those are never slowed.
+    if (!misleading)
+      gathering = runtime::WithPriority(runtime::Priority::kJob, std::move(gathering));
+    scope_.Spawn(std::move(gathering));
   }
   co_return absl::OkStatus();
 }

@@ -1,4 +1,4 @@
-add_isochron_test(sql_backup_test SOURCES files_test.cc pace_test.cc LINK sql_backup)
+add_isochron_test(sql_backup_test SOURCES files_test.cc LINK sql_backup)
 
 foreach(suite Manual Objects Shared Places Bucket Large)
   string(TOLOWER ${suite} name)
