@@ -12,6 +12,9 @@
 
 namespace sql {
 
+// A role may lower this in its session. It may not change the value that is stored for itself.
+inline constexpr char kPrioritySetting[] = "isochron.priority";
+
 // With these, a role could hide its statements from the node's log, or flood it.
 inline bool IsStatementLogSetting(absl::string_view name) {
   return absl::EqualsIgnoreCase(name, "log_statement") ||

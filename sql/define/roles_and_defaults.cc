@@ -105,6 +105,13 @@ absl::Status CheckRightToSetDefaults(const Editor& editor, const syntax::AlterDe
                                                : RequireRightOverRole(editor, *role, "alter");
 }
 
+// A role may change its own defaults, but not its priority.
+absl::Status CheckRightToSetPriority(const Editor& editor, const syntax::AlterDefaults& written) {
+  if (!written.role || editor.rights().is_superuser()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Role* const role, editor.FindRole(*written.role));
+  return RequireRightOverRole(editor, *role, "alter");
+}
+
 // Whether the statement says something that makes a difference only if rights are enforced.
 bool IsAboutRights(const syntax::ChangeRole& written) {
   return written.superuser == false || written.creates_databases == false ||
@@ -336,13 +343,16 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
   }
   if (setting.name == kPlacementSetting) RETURN_IF_ERROR(UsePlacement(setting.value, editor));
+  const absl::Status may_set_priority = CheckRightToSetPriority(*editor, written);
+  if (setting.name == kPrioritySetting) RETURN_IF_ERROR(may_set_priority);
   if (written.role) {
     setting.role = editor->NameOf(*written.role);
     RETURN_IF_ERROR(EditRoleOfDefault(setting.role, written.resets(), editor));
   }
   setting.every_database = written.database.empty();
   // As in PostgreSQL, RESET ALL leaves the settings that the user may not change.
-  const auto is_named = [&setting, editor](const StoredSetting& other) {
+  const auto is_named = [&](const StoredSetting& other) {
+    if (other.name == kPrioritySetting && !may_set_priority.ok()) return false;
     return other.role == setting.role && other.every_database == setting.every_database &&
            (setting.name.empty() ? MayChangeSetting(editor->original(), other.name)
                                  : other.name == setting.name);

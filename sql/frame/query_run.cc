@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/cluster_level.h"
 #include "runtime/heap_limit.h"
 #include "runtime/interrupt.h"
@@ -150,6 +151,21 @@ runtime::Task<absl::StatusOr<Batch>> AfterTableHolders(runtime::CancelScope* sco
   waits->Follow(outer);
   co_return batch;
 }
+
+// Stands for the computing of a batch in the simulator, as a session thread would account for it.
+class SimulatedWork {
+ public:
+  SimulatedWork(runtime::World* world, runtime::Duration time) {
+    runtime::Account* const account = runtime::CurrentAccount();
+    if (account == nullptr) return;
+    runtime::Throttle& throttle = runtime::ThrottleOf(&world->blocking());
+    throttle.Charge(account, time, runtime::Now());
+    in_backlog_.emplace(&throttle, account);
+  }
+
+ private:
+  std::optional<runtime::Throttle::InBacklog> in_backlog_;
+};
 
 // Gives the planner the same estimates, and keeps it to primary indexes.
 class PrimaryIndexesOnly final : public TableSizes {
@@ -422,7 +438,9 @@ runtime::Task<absl::StatusOr<Batch>> QueryRun::Next() {
                        "the cursor reads a transition table of a statement that has ended");
   }
   if (const auto& compute_time = frame_.session().database.options().compute_time) {
-    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(compute_time()));
+    const runtime::Duration time = compute_time();
+    const SimulatedWork work(&frame_.session().database.world(), time);
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(time));
   }
   const runtime::Timestamp outer = transaction_.reader().UseSnapshot(frame_.snapshot_);
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());

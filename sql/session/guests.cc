@@ -14,6 +14,7 @@
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/session/session_account.h"
 
 namespace sql {
 
@@ -87,6 +88,7 @@ struct Guests::Guest {
   Frame base{&state};
   const CatalogNames names{&base};
   SessionCommands commands;
+  SessionAccount account{&state};
 };
 
 // One forwarded statement. It is the sink for the results.
@@ -182,7 +184,12 @@ Task<absl::Status> Guests::Visit::RunPrepared(const BoundStatement* statement) {
   session_.sequences.BeginAttempt();
   session_.notices.clear();
   BeginAttempt();
-  const absl::Status status = co_await RunStatement(&guest_.base, statement, this);
+  // The session's own node has admitted the statement.
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  guest_.account.BeginTransaction();
+  guest_.account.Open(&scope);
+  const absl::Status status =
+      co_await runtime::Under(&scope, RunStatement(&guest_.base, statement, this));
   session_.settings.RollBackTo(settings);
   session_.ApplySettings();
   co_return status;

@@ -86,12 +86,18 @@ class RequestRunner::Bounds {
         watch_(&runner->wait_watcher_, failing_, began) {
     session_.request.lock_waited = {};
     runner_.running_ = &scope_;
+    runner_.account_.Open(&scope_);
   }
 
   runtime::CancelScope* scope() { return &scope_; }
+  // Awaiting the result waits until the statement may start.
+  auto Admit(const BoundStatement& statement) {
+    return runtime::Under(&scope_, runner_.account_.Admit(statement.parsed.get()));
+  }
   // Takes the outcome of the work, and returns it as the client should see it. Await it at once.
   Task<absl::Status> End(absl::Status status) {
     runner_.running_ = nullptr;
+    runner_.account_.Close(status.ok());
     const bool has_looked = watch_.Stop();
     if (status.ok() && !has_looked && session_.locks.empty()) return runtime::Done();
     return CleanUpAndExplain(std::move(status), has_looked);
@@ -243,8 +249,9 @@ Task<absl::Status> RequestRunner::RunOne(ParsedStatementPtr parsed,
   const runtime::MonotonicTime began = runtime::Now();
   CountedStatement counted(&session_, &statement, began, sink);
   Bounds bounds(this, co_await runtime::CurrentCancelScope(), began);
-  absl::Status status =
-      co_await runtime::Under(bounds.scope(), RunStatement(&base_, &statement, &counted));
+  absl::Status status = co_await bounds.Admit(statement);
+  if (status.ok())
+    status = co_await runtime::Under(bounds.scope(), RunStatement(&base_, &statement, &counted));
   status = co_await bounds.End(std::move(status));
   counted.End(status.ok(), runtime::Now());
   co_return status;
@@ -268,6 +275,7 @@ Task<absl::Status> RequestRunner::RunAll(const ParsedText* statements, ResultSin
 }
 
 Task<absl::Status> RequestRunner::RunAsOneStep(const ParsedText* statements, ResultSink* sink) {
+  CO_RETURN_IF_ERROR(co_await account_.Admit(statements->front().get()));
   // At READ COMMITTED, queries cannot share a snapshot even if they only read.
   bool writes = Served(session_.default_isolation()) == Isolation::kReadCommitted &&
                 !session_.ReadOptions().time.is_past();
@@ -315,8 +323,11 @@ Task<absl::Status> RequestRunner::Execute(std::string portal, uint64_t rows_max,
   absl::Status status;
   {
     Bounds bounds(this, co_await runtime::CurrentCancelScope(), began);
-    status = co_await runtime::Under(bounds.scope(),
-                                     found->Execute(&base_, rows_max, last, suspended, &counted));
+    status = co_await bounds.Admit(statement);
+    if (status.ok()) {
+      status = co_await runtime::Under(bounds.scope(),
+                                       found->Execute(&base_, rows_max, last, suspended, &counted));
+    }
     status = co_await bounds.End(std::move(status));
   }
   const runtime::MonotonicTime ended = runtime::Now();
@@ -404,6 +415,7 @@ void RequestRunner::BeginStatement(absl::string_view text, size_t shown_bytes) {
     session_.tally.transaction.Clear();
     session_.tally.wants_timeline = false;
     session_.audited.reads.clear();
+    account_.BeginTransaction();
   }
   session_.RefreshStandby();
   session_.ApplySettings();

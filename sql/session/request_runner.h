@@ -1,5 +1,6 @@
 // RequestRunner: runs a client's requests in the session's base frame. It shows them in the session
-// views, ends them on a cancellation or a timeout, and makes their errors readable.
+// views, has them admitted, ends them on a cancellation or a timeout, and makes their errors
+// readable.
 //
 // Owner:       a Session.
 // Concurrency: the session's loop; one call at a time, except for Cancel().
@@ -18,6 +19,7 @@
 #include "runtime/task.h"
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/frame.h"
+#include "sql/session/session_account.h"
 #include "sql/session/statement_log.h"
 #include "sql/session/wait_watcher.h"
 
@@ -30,6 +32,7 @@ class RequestRunner {
   RequestRunner& operator=(const RequestRunner&) = delete;
 
   Frame* frame() { return &base_; }
+  SessionAccount& account() { return account_; }
   WaitWatcher& wait_watcher() { return wait_watcher_; }
   // Applies the stored defaults of the settings. See SessionOptions::defaults for a null `catalog`.
   void TakeDefaults(const Catalog* catalog);
@@ -79,6 +82,7 @@ class RequestRunner {
   Frame base_;
   const CatalogNames names_{&base_};
   WaitWatcher wait_watcher_{&session_.settings};
+  SessionAccount account_{&session_};
   bool lacks_defaults_ = false;
   runtime::CancelScope* running_ = nullptr;
 };

@@ -79,7 +79,8 @@ Task<absl::Status> Session::Run(std::string text, ResultSink* sink) {
 Task<absl::Status> Session::RunWork(std::string text, Work work) {
   RequestRunner& requests = parts_->requests;
   requests.BeginStatement(text);
-  const absl::Status status = co_await requests.Bounded(work(requests.frame()));
+  absl::Status status = co_await requests.account().AdmitOwnWork();
+  if (status.ok()) status = co_await requests.Bounded(work(requests.frame()));
   if (!status.ok()) requests.Fail();
   CO_RETURN_IF_ERROR(co_await requests.Sync());
   co_return status;

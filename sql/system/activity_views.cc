@@ -56,6 +56,9 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
          {"state", Datum(session.state)},
          {"query", Datum(session.query)},
          {"backend_type", Datum("client backend")}});
+    if (session.wait == AdmissionWait::kNone) continue;
+    rows->Amend({{"wait_event_type", Datum("Admission")},
+                 {"wait_event", Datum(session.wait == AdmissionWait::kQueue ? "Queue" : "Rest")}});
   }
   co_return absl::OkStatus();
 }

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/history_settings.h"
@@ -24,6 +25,7 @@ namespace sql {
 namespace {
 
 constexpr size_t kMadeUpMax = 100;
+constexpr char kPriorityLimitSetting[] = "isochron.priority_limit";
 
 const std::string& Known(const std::vector<std::string>& values, absl::string_view name) {
   const std::optional<size_t> index = FindSetting(name);
@@ -53,6 +55,22 @@ LoggedStatements LoggedStatementsOf(absl::string_view name) {
   if (name == "none") return LoggedStatements::kNone;
   if (name == "ddl") return LoggedStatements::kDdl;
   return name == "mod" ? LoggedStatements::kMod : LoggedStatements::kAll;
+}
+
+runtime::Priority PriorityNamed(absl::string_view name) {
+  for (const runtime::Priority priority : runtime::kPriorities) {
+    if (name == runtime::kPriorityNames[priority]) return priority;
+  }
+  return runtime::Priority::kShort;
+}
+
+absl::Status CheckPriorityLimit(const std::vector<std::string>& values, const std::string& wanted) {
+  const std::string& limit = Known(values, kPriorityLimitSetting);
+  if (PriorityNamed(wanted) >= PriorityNamed(limit)) return absl::OkStatus();
+  return SqlError(
+      {.sqlstate = sqlstate::kInsufficientPrivilege,
+       .message = absl::StrCat("permission denied to raise parameter \"", kPrioritySetting, "\""),
+       .detail = absl::StrCat("The role was given the priority \"", limit, "\".")});
 }
 
 runtime::Keepalive KeepaliveOf(const std::vector<std::string>& values) {
@@ -104,6 +122,8 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
   effects.defer_locks = Known(values, "isochron.defer_locks") == "on";
   effects.forward = Known(values, "isochron.forward") == "on";
+  effects.priority = PriorityNamed(Known(values, kPrioritySetting));
+  effects.queue_timeout = TimeoutOf(values, "isochron.queue_timeout");
   effects.max_staleness = ParseDuration(Known(values, "isochron.max_staleness"));
   effects.read_staleness = ParseDuration(Known(values, "isochron.read_staleness"));
   const std::string& timestamp = Known(values, "isochron.read_timestamp");
@@ -203,6 +223,8 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
     }
     if (to.has_value()) {
       ASSIGN_OR_RETURN(std::string value, setting.check(setting, *to));
+      if (setting.name == kPrioritySetting)
+        RETURN_IF_ERROR(CheckPriorityLimit(values->known, value));
       if (setting.name == "DateStyle") {
         if (value == "ISO") value = values->known[*index];
         if (value == "DEFAULT") value = reset.known[*index];
@@ -308,6 +330,17 @@ void Settings::Fix(absl::string_view name, const std::string& value) {
   changed->known[*index] = value;
   changed->effects = EffectsOf(changed->known);
   founding_ = session_ = current_ = std::move(changed);
+}
+
+void Settings::LimitPriority(const std::string& limit) {
+  for (ValuesPtr* values : {&founding_, &session_, &current_}) {
+    auto limited = std::make_shared<Values>(**values);
+    limited->known[*FindSetting(kPriorityLimitSetting)] = limit;
+    if (limited->effects.priority < PriorityNamed(limit))
+      limited->known[*FindSetting(kPrioritySetting)] = limit;
+    limited->effects = EffectsOf(limited->known);
+    *values = std::move(limited);
+  }
 }
 
 std::optional<std::string> Settings::Get(absl::string_view name) const {

@@ -16,6 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/admission/kernel/priority.h"
 #include "runtime/byte_stream.h"
 #include "runtime/time.h"
 #include "sql/plan/isolation.h"
@@ -65,6 +66,9 @@ struct SettingEffects {
   std::optional<runtime::Timestamp> read_timestamp = {};
 
   runtime::Keepalive keepalive = {};
+
+  runtime::Priority priority = runtime::Priority::kShort;
+  std::optional<runtime::Duration> queue_timeout = {};
 };
 
 // Returns the error 42704.
@@ -113,6 +117,8 @@ class Settings {
   absl::Status SetInitial(absl::string_view name, const std::string& value, SettingSource source);
   // Sets a read-only setting, such as the session's user, before any other is set.
   void Fix(absl::string_view name, const std::string& value);
+  // Lowers isochron.priority to at most `limit`, and refuses a higher one from now on.
+  void LimitPriority(const std::string& limit);
 
   std::optional<std::string> Get(absl::string_view name) const;
   const SettingEffects& effects() const { return current_->effects; }

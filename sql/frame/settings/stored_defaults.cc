@@ -142,6 +142,11 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
     warnings.push_back(ReportOf(set));
     warnings.back().sqlstate = sqlstate::kWarning;
   }
+  // The priority of a database, or of all roles, is only a default.
+  if (const auto given = defaults.find(kPrioritySetting);
+      given != defaults.end() && !given->second.role.empty()) {
+    settings->LimitPriority(absl::AsciiStrToLower(given->second.value));
+  }
   return warnings;
 }
 

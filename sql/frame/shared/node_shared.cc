@@ -21,7 +21,12 @@ using PartPtr = std::shared_ptr<NodeShared::LoopPart>;
 Task<std::vector<SessionRecord>> CopySessions(PartPtr part) {
   std::vector<SessionRecord> records;
   records.reserve(part->sessions.size());
-  for (const auto& [process_id, session] : part->sessions) records.push_back(*session);
+  for (const auto& [process_id, session] : part->sessions) {
+    records.push_back(*session);
+    const auto account = part->accounts.find(process_id);
+    if (account != part->accounts.end() && account->second->resting() > 0)
+      records.back().wait = AdmissionWait::kRest;
+  }
   co_return records;
 }
 
@@ -64,7 +69,11 @@ NodeShared::NodeShared(runtime::World* world)
       started_(world->clocks().Realtime()),
       row_ids_(world->node()),
       replay_counters_(MakeReplayCounters(&world->metrics())) {
-  for (int i = 0; i < world->loop_count(); ++i) parts_.push_back(std::make_shared<LoopPart>());
+  for (int i = 0; i < world->loop_count(); ++i) {
+    parts_.push_back(std::make_shared<LoopPart>());
+    parts_.back()->gate = std::make_unique<runtime::Gate>(&runtime::ThrottleOf(&world->blocking()),
+                                                          &world->metrics());
+  }
 }
 
 NodeShared::LoopPart& NodeShared::PartOfThisLoop() {

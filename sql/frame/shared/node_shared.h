@@ -15,6 +15,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "runtime/admission/account.h"
+#include "runtime/admission/gate.h"
 #include "runtime/metrics.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
@@ -49,9 +51,14 @@ struct ShownTableLock {
   friend bool operator==(const ShownTableLock&, const ShownTableLock&) = default;
 };
 
+// Why a session's statement is not getting on (runtime/admission).
+enum class AdmissionWait : uint8_t { kNone, kQueue, kRest };
+
 // A session's entry in isochron.sessions and pg_stat_activity.
 struct SessionRecord {
   int32_t process_id = 0;
+  AdmissionWait wait =
+      AdmissionWait::kNone;  // Only the copies of NodeShared::Sessions() show kRest.
   std::string user = {};
   std::string application_name = {};
   std::string client_address = {};
@@ -89,6 +96,8 @@ class NodeShared {
     CountedTables* sizes = nullptr;                    // Null if the loop has no open Database.
     const txn::Gateway* gateway = nullptr;             // Likewise.
     UsageCounts usage;
+    std::unique_ptr<runtime::Gate> gate;
+    std::map<int32_t, const runtime::Account*> accounts;  // By process id.
   };
 
   explicit NodeShared(runtime::World* world);

@@ -48,6 +48,10 @@ TEST(RecordLevel, DependsOnTheNameOfASetting) {
   isochron::sql::Table routine;
   routine.mutable_routine()->add_settings()->set_name("isochron.disabled_rewrites");
   EXPECT_EQ(NeedOfMessage(routine).level, Level::k3);
+  for (const char* const name : {"isochron.priority", "isochron.queue_timeout"}) {
+    database.mutable_settings(1)->set_name(name);
+    EXPECT_EQ(NeedOfMessage(database).level, Level::k3) << name;
+  }
 }
 
 TEST(RecordLevel, IsTheNewestForANewKindOfObject) {

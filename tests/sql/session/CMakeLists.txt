@@ -7,6 +7,7 @@ add_isochron_test(
   SOURCES
     ../../txn/transaction_cluster.cc
     ../exec/work_meter.cc
+    admission_test.cc
     builtins_test.cc
     catalog_session.cc
     change_cost_test.cc

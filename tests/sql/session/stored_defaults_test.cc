@@ -74,6 +74,26 @@ TEST_F(StoredDefaults, ApplyInPostgresqlsOrderOfPrecedence) {
   EXPECT_EQ(Describe("lock_timeout"), "9|9|database");
 }
 
+TEST_F(StoredDefaults, KeepARoleToThePriorityThatItWasGiven) {
+  Store("ALTER DATABASE isochron SET isochron.priority = job");
+  LogIn();
+  EXPECT_EQ(Ask("SET isochron.priority = short; SHOW isochron.priority"), "short");
+  Store("ALTER ROLE ada NOSUPERUSER NOCREATEROLE; ALTER ROLE ada SET isochron.priority = 'Report'");
+  LogIn({.user = "ada", .settings = {{"isochron.priority", "short"}}});
+  for (const char* const raise :
+       {"SET isochron.priority = short", "SELECT set_config('isochron.priority', 'short', true)",
+        "ALTER ROLE ada SET isochron.priority = short", "ALTER ROLE ada RESET isochron.priority",
+        "ALTER ROLE ada IN DATABASE isochron SET ISOCHRON.PRIORITY = short"}) {
+    EXPECT_EQ(Ask(raise), "42501") << raise;
+  }
+  EXPECT_EQ(Ask("SET isochron.priority_limit = short"), "55P02");
+  EXPECT_EQ(Ask("SET isochron.priority = job; SHOW isochron.priority"), "job");
+  EXPECT_EQ(Ask("RESET ALL; SHOW isochron.priority"), "report");
+  EXPECT_EQ(Ask("ALTER ROLE ada RESET ALL"), "");
+  LogIn();
+  EXPECT_EQ(Ask("SHOW isochron.priority_limit"), "report");
+}
+
 TEST_F(StoredDefaults, AreWhatResetRestores) {
   Store("ALTER ROLE ada SET work_mem = 100; ALTER ROLE ada SET app.tenant = north");
   LogIn();
