@@ -503,7 +503,6 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.database.dial = std::bind_front(real::Dial, &world->blocking());
   options.front.backup.open_store = real::OpenObjectStore;
-  options.front.backup.processor_time = options.master.processor_time;
   options.front.audit = {.folder = node->options_.data + "/audit",
                          .make_folder = real::MakePrivateFolder,
                          .retention = std::chrono::days(node->options_.keep_audit)};

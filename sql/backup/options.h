@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "runtime/object_store.h"
-#include "runtime/processor_time.h"
 #include "runtime/strong_id.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
@@ -22,8 +21,6 @@ struct BackupOptions {
   runtime::ObjectStoreOpener open_store = nullptr;
   // The size of a file before compression. It also bounds the memory of a step.
   size_t file_bytes = 8 << 20;
-  // Reads the node's use of its processors, on loop 0. If it is null, no step rests.
-  std::function<runtime::ProcessorTime()> processor_time = nullptr;
   // How often a backup saves its progress.
   runtime::Duration save_every = std::chrono::seconds(10);
   // A job runs its steps in rounds, and can save its progress only between two rounds. This is the
