@@ -157,7 +157,8 @@ bool GarbageCollector::IsFoldDue() const {
          folds_.IsDue(runtime::Now(), store->file_options(), IsShortOfSpace());
 }
 
-Task<absl::Status> GarbageCollector::Fold(Timestamp horizon, storage::KeySet keys) {
+Task<absl::Status> GarbageCollector::Fold(Timestamp horizon, Timestamp settled,
+                                          storage::KeySet keys) {
   if (!idle_.is_set()) co_return absl::OkStatus();
   const Running running(this);
   uint64_t examined = 0;
@@ -165,10 +166,11 @@ Task<absl::Status> GarbageCollector::Fold(Timestamp horizon, storage::KeySet key
        ++steps) {
     const std::optional<storage::KeyRange> range = folds_.NextRange(runtime::Now(), keys);
     if (!range) break;
-    storage::FoldRequest request{
-        .range = *range, .horizon = horizon, .now = home_.Now().now.earliest, .stopped = [this] {
-          return stopped_;
-        }};
+    storage::FoldRequest request{.range = *range,
+                                 .horizon = horizon,
+                                 .settled = settled,
+                                 .now = home_.Now().now.earliest,
+                                 .stopped = [this] { return stopped_; }};
     const absl::StatusOr<storage::FoldStep> step =
         co_await home_.store()->Fold(group_, std::move(request));
     if (!step.ok()) {

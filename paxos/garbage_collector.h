@@ -49,8 +49,8 @@ class GarbageCollector {
   bool IsWorthIt(Timestamp horizon) const;
 
   // Runs steps of folding until one has written a file, or for a bounded time. A later call goes on
-  // with the pass. `horizon` is that of Collect().
-  runtime::Task<absl::Status> Fold(Timestamp horizon, storage::KeySet keys);
+  // with the pass. See storage::FoldRequest for the timestamps.
+  runtime::Task<absl::Status> Fold(Timestamp horizon, Timestamp settled, storage::KeySet keys);
   bool IsFoldDue() const;
 
   // Waits for a running pass to end, and prevents new passes until Resume().

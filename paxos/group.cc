@@ -393,7 +393,8 @@ bool Group::MayFoldRows() const {
 
 runtime::Task<absl::Status> Group::FoldRows() {
   if (!MayFoldRows()) co_return absl::OkStatus();
-  co_return co_await garbage_collector_.Fold(Horizon(), applier_.state().keys);
+  co_return co_await garbage_collector_.Fold(
+      Horizon(), std::min(machine_->settled(), PaxosSafeTime()), applier_.state().keys);
 }
 
 std::optional<Slot> Group::CutPoint(std::optional<Slot> given) const {

@@ -74,6 +74,9 @@ class StateMachine {
   // version at or below it; Min() keeps all. It must not exceed the timestamp of any future write.
   // The group ensures that for writes at their entry's timestamp.
   virtual Timestamp horizon() const { return Timestamp::Min(); }
+  // No future write is at or below this timestamp, so rows up to it may be folded into files. The
+  // group ensures that as for horizon().
+  virtual Timestamp settled() const { return horizon(); }
 
   // Reloads in-memory state from `store`, which is at slot `applied` (0 is the initial state).
   // `store` is valid until the next Restored() or StateLost(). Any error except cancellation counts

@@ -5,8 +5,9 @@
 //   batch.SetApplied(group, EncodeApplied(slot, ...));
 //   CO_RETURN_IF_ERROR(co_await store->Write(std::move(batch)));
 //
-// Versions may be added in any order, above the group's horizon (see Store::CollectGarbage). A
-// (key, timestamp) pair may be repeated only by log replay, with the same value.
+// Versions may be added in any order, above the group's horizon (see Store::CollectGarbage). If a
+// (key, timestamp) pair is repeated, the later Put() or Delete() counts. A pair in an adopted file
+// may be repeated only by log replay, with the same value.
 //
 // The epoch is the one in which the group last read its applied state. A store that was reopened
 // since may have lost writes, and refuses the batch.

@@ -145,6 +145,8 @@ class Rewrite {
       Found& found = versions_[i];
       const bool moves = needed == 1 && found.kind == VersionKind::kRow &&
                          found.timestamp <= rules_.cold && FitsInRowFile(key, found.row);
+      // A replay may be about to replace LevelDB's value, which then must not be in a file.
+      if (found.in_leveldb && found.timestamp > rules_.settled) continue;
       if (chosen == nullptr && (found.in_file || moves)) {
         chosen = &found;
       } else if (!found.in_leveldb) {

@@ -8,7 +8,7 @@
 //              first batch replaces the extents. The others delete from LevelDB what is now in the
 //              file or is garbage, and a tombstone never before the versions below it.
 // Writes:      they may go on meanwhile. A step deletes only the versions and extents that its view
-//              has, and no write is at or below its horizon.
+//              has, and only those that no later write can repeat (FoldRequest::settled).
 // Fences:      a seek in LevelDB passes all deleted entries up to the next live one. So the first
 //              and the last row of a file also stay in LevelDB. So does one row after every few
 //              hundred deletions, until a later step finds that LevelDB has compacted them.

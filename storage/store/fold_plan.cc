@@ -143,7 +143,7 @@ class FoldPlanner {
     }
     if (in_extent && newest.timestamp <= rules_.overdue) Note(newest, &overdue_);
     if (ends_file) return;
-    if (may_be_copy) Note(newest, &copies_);
+    if (may_be_copy && newest.timestamp <= rules_.settled) Note(newest, &copies_);
     const bool movable = kind == VersionKind::kRow && size <= kFileRowBytesMax;
     if (kind == VersionKind::kDeletion && newest.timestamp <= rules_.horizon) {
       deletions_ += in_extent ? 1 : 0;

@@ -164,9 +164,12 @@ void RowFiles::EndEdit() {
 
 // --- Removing ---
 
-bool RowFiles::has_unused() const {
+std::optional<uint64_t> RowFiles::AwaitedEdition() const {
   const std::lock_guard lock(mutex_);
-  return !unused_.empty();
+  std::optional<uint64_t> awaited;
+  for (const auto& [number, unused] : unused_)
+    awaited = std::max(awaited.value_or(0), unused.since);
+  return awaited;
 }
 
 void RowFiles::RemoveUnused(uint64_t durable) {

@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -67,8 +68,8 @@ class RowFiles {
   bool BeginEdit(const FileEdit& edit, leveldb::WriteBatch* changes);
   void EndEdit();
 
-  // Whether any file waits for its removal.
-  bool has_unused() const;
+  // The edition that must be durable before all unused files can go. Nullopt if there is none.
+  std::optional<uint64_t> AwaitedEdition() const;
   // Removes those that nobody holds, and that the edition `durable` lacks.
   void RemoveUnused(uint64_t durable);
 

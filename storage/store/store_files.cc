@@ -68,11 +68,13 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
   const runtime::Timestamp horizon = std::min(request.horizon, view.horizon());
   // The stored horizon stands still in a group without writes.
   const runtime::Timestamp overdue = EarlierBy(request.horizon, options_.files.overdue_after);
-  const FoldRules rules{.horizon = horizon,
-                        .cold = EarlierBy(request.now, options_.files.cold_after),
-                        .overdue = short_of_space_ ? horizon : std::min(horizon, overdue),
-                        .makes_files = MakesFiles(),
-                        .short_of_space = short_of_space_};
+  const FoldRules rules{
+      .horizon = horizon,
+      .settled = request.settled,
+      .cold = std::min(request.settled, EarlierBy(request.now, options_.files.cold_after)),
+      .overdue = short_of_space_ ? horizon : std::min(horizon, overdue),
+      .makes_files = MakesFiles(),
+      .short_of_space = short_of_space_};
   absl::StatusOr<FoldWork> work = co_await runtime::RunBlocking(
       &world_.blocking(),
       [view = std::move(view), epoch = epoch_, range = request.range, rules]() mutable {
@@ -94,21 +96,25 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
 
 void Store::NoteUnusedFiles() {
   if (removing_files_ || state_ != StoreState::kOpen || scope_.closed()) return;
-  if (!database_->row_files().has_unused()) return;
+  if (!database_->row_files().AwaitedEdition()) return;
   removing_files_ = true;
   scope_.Spawn(RemoveUnusedFiles());
 }
 
 runtime::Task<void> Store::RemoveUnusedFiles() {
-  std::pair<StoreEpoch, uint64_t> durable;
+  StoreEpoch epoch = epoch_;
+  uint64_t durable = 0;
   // A store that is opened again removes its unused files itself.
-  while (state_ == StoreState::kOpen && database_->row_files().has_unused()) {
-    const std::pair written(epoch_, database_->row_files().current().number);
-    if (written != durable && (co_await SyncApplied()).ok()) durable = written;
-    if (state_ == StoreState::kOpen && durable.first == epoch_) {
+  while (state_ == StoreState::kOpen) {
+    const std::optional<uint64_t> awaited = database_->row_files().AwaitedEdition();
+    if (!awaited) break;
+    if (std::exchange(epoch, epoch_) != epoch_) durable = 0;
+    const uint64_t written = database_->row_files().current().number;
+    if (*awaited > durable && (co_await SyncApplied()).ok()) durable = written;
+    if (state_ == StoreState::kOpen && epoch == epoch_) {
       co_await runtime::RunBlocking(
           &world_.blocking(),
-          [opened = database_, edition = durable.second]() mutable {
+          [opened = database_, edition = durable]() mutable {
             std::exchange(opened, nullptr)->row_files().RemoveUnused(edition);
             return true;
           },

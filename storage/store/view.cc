@@ -223,7 +223,9 @@ absl::StatusOr<ChangeSearch> View::FindChange(const KeyRange& range, runtime::Ti
                                               bool only_deletions, size_t* steps) {
   RETURN_IF_ERROR(CheckHorizon(since));
   RETURN_IF_ERROR(CheckRows(database_->recorded_damage(), range));
-  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kLeave));
+  // Most searches are short, and a block of a file is too large to be read again for each.
+  RETURN_IF_ERROR(leveldb_iterator(Caching::kLeave).status());
+  ASSIGN_OR_RETURN(leveldb::Iterator* const it, iterator(Caching::kFill));
   absl::StatusOr<ChangeSearch> search =
       WalkToChange(KeyWalk(this, it, range, since, ScanOrder::kForward), only_deletions, steps);
   RETURN_IF_ERROR(IteratorStatus());

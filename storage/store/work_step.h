@@ -25,6 +25,9 @@ struct FoldRequest {
   KeyRange range;  // The step begins at its start.
   // No future write of the group is at or below it, not even in a replay.
   runtime::Timestamp horizon;
+  // The same holds for this later timestamp. A version above it may still be written again with
+  // another value, so it does not leave LevelDB.
+  runtime::Timestamp settled;
   runtime::Timestamp now;
   // If it returns true, the step ends soon. Rows may then stay in LevelDB as well as in their file.
   std::function<bool()> stopped = {};

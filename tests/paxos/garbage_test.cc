@@ -1,4 +1,5 @@
-// Tests that unreadable row versions are collected once there are enough to justify a scan.
+// Tests that unreadable row versions are collected once there are enough to justify a scan,
+// and that cold rows are folded.
 #include <gtest/gtest.h>
 
 #include <string>
@@ -66,6 +67,39 @@ TEST_F(GarbageTest, IsFoundAfterARestart) {
   Pass(6s);
   Pass(6s);
   EXPECT_GE(Collected(3), kRows);
+}
+
+TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {
+  HostOptions options;
+  options.store.files = {.folds = true, .cold_after = 3s, .fold_bytes_min = 100};
+  Cluster cluster(3, 1, options);
+  cluster.CreateGroup(3);
+  const auto folded = [&cluster](int node) {
+    return cluster.world(node)
+        .metrics()
+        .GetCounter("isochron_paxos_rows_folded_total", "", {})
+        .value();
+  };
+  const auto write = [&cluster](const std::string& value) {
+    for (int row = 0; row < kRows; ++row) cluster.Put(absl::StrCat("k", row), value);
+    cluster.RunFor(6s);
+    cluster.Put("clock", "later");
+    cluster.RunFor(20s);
+  };
+  cluster.world(1).level().Set(runtime::Level::k3);
+  cluster.world(2).level().Set(runtime::Level::k3);
+  cluster.world(3).level().Set(runtime::Level::k2);
+  write("old");
+  const double once = folded(1);
+  EXPECT_GE(once, kRows);
+  cluster.RunFor(60s);
+  EXPECT_EQ(folded(1), once) << "an idle group rewrites nothing";
+  write("new");
+  EXPECT_GE(folded(1), once + kRows);
+  EXPECT_GE(folded(2), 2 * kRows);
+  EXPECT_EQ(folded(3), 0);
+  EXPECT_TRUE(cluster.AwaitEqual({1, 2, 3}));
+  EXPECT_EQ(cluster.program(1)->Registers().at("k7"), "new");
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ RowFileOptions TinyFileOptions(runtime::Random* random) {
           .cold_after = runtime::Duration(random->Uniform(0, 30)),
           .overdue_after = runtime::Duration(random->Uniform(0, 1000)),
           .fold_bytes_min = 100,
-          .fold_bytes = static_cast<size_t>(random->Uniform(500, 20'000))};
+          .fold_bytes = static_cast<size_t>(random->Uniform(300, 6000))};
 }
 
 Timestamp TimestampOfBatch(uint64_t number) { return Timestamp(static_cast<int64_t>(number) * 10); }

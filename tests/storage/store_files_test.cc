@@ -166,6 +166,24 @@ TEST_F(StoreFilesTest, ColdRowsAreFoldedOnceAndHotOnesNever) {
   EXPECT_EQ(Rows(), 10'000u);
 }
 
+// The parts of a large transaction may write one version twice, and so may their replay.
+TEST_F(StoreFilesTest, AVersionThatMayBeWrittenAgainStaysInLevelDb) {
+  Put(0, 1000, 5, "first");
+  EXPECT_EQ(rig_.Fold({}, Timestamp(1), kLater, /*settled=*/Timestamp(4)).value(), 0u);
+  Put(0, 1000, 5, "second");
+  Put(1000, 2000, 2);
+  ASSERT_EQ(CollectAndFold(1), 2000u);
+  // The deletions force a rewrite while the replay is under way.
+  Put(1000, 2000, 3, "");
+  Put(100, 200, 5, "first");
+  EXPECT_GT(CollectAndFold(3, Timestamp(4)), 0u);
+  EXPECT_GE(EntriesInLevelDb(), 100);
+  Put(100, 200, 5, "second");
+  CollectAndFold(10);
+  EXPECT_EQ(rig_.NewView().Get(KeyOf(150), kLater).value()->value, "second");
+  EXPECT_EQ(Rows(), 1000u);
+}
+
 // LevelDB still has a tombstone for each row that has moved.
 TEST_F(StoreFilesTest, AReadAfterAFoldPassesFewOfLevelDbsTombstones) {
   Put(0, 10'000, 5);

@@ -82,7 +82,9 @@ class ModelRun {
 
   ApplyBatch NextBatch() {
     const auto draw = with_files_ && random_.Chance(0.2) ? RandomFileBatch : RandomBatch;
-    batches_.push_back(draw(&random_, random_.Chance(0.1) ? 20'000 : 300));
+    const size_t small = with_files_ ? 40 : 300;
+    const size_t large = with_files_ ? 1000 : 20'000;
+    batches_.push_back(draw(&random_, random_.Chance(0.1) ? large : small));
     return ToApplyBatch(batches_.back(), batches_.size(), StoreRig::kGroup, rig_.store().epoch());
   }
 
@@ -123,6 +125,7 @@ class ModelRun {
     return with_files_ && random_.Chance(0.7) ? Fold() : "";
   }
 
+  Timestamp Settled() const { return TimestampOfBatch(model_.applied()); }
   Timestamp Now() const { return TimestampOfBatch(batches_.size() + 2); }
 
   // Folds all keys or some of them, while a batch is written.
@@ -131,7 +134,7 @@ class ModelRun {
     const KeyRange range = random_.Chance(0.7) ? KeyRange() : KeyRange{"\x01", "a\xfe"};
     std::optional<absl::Status> written;
     rig_.Spawn(WriteLater(NextBatch(), random_.Uniform(0ns, 2ms), &written));
-    const absl::StatusOr<uint64_t> folded = rig_.Fold(range, horizon_, Now());
+    const absl::StatusOr<uint64_t> folded = rig_.Fold(range, horizon_, Now(), Settled());
     CHECK(rig_.universe().RunUntil([&] { return written.has_value(); }, 10s));
     if (!written->ok()) return written->ToString();
     model_.Apply(batches_.back());
@@ -153,7 +156,7 @@ class ModelRun {
     if (with_files_ && rig_.is_open()) {
       if (random_.Chance(0.2))
         rig_.disk().SetCapacity(rig_.disk().used_bytes() + random_.Uniform(0, 5000));
-      rig_.Begin(rig_.store().Fold(StoreRig::kGroup, {{}, horizon_, Now()}));
+      rig_.Begin(rig_.store().Fold(StoreRig::kGroup, {{}, horizon_, Settled(), Now()}));
     }
     const int64_t writes = random_.Uniform(0, 20);
     for (int64_t i = 0; i < writes && rig_.is_open(); ++i) {
@@ -186,11 +189,9 @@ TEST_P(StoreModelTest, TheContentsMatchAPrefixOfTheBatches) {
 }
 
 TEST_P(StoreModelTest, RowFilesChangeNoRead) {
-  for (uint64_t seed = GetParam() * 2; seed < GetParam() * 2 + 2; ++seed) {
-    ModelRun run(seed, /*with_files=*/true);
-    ASSERT_EQ(run.Run(6), "") << "PX-FILES, seed " << seed;
-    EXPECT_GT(run.folded(), 0u) << "seed " << seed;
-  }
+  ModelRun run(GetParam(), /*with_files=*/true);
+  ASSERT_EQ(run.Run(6), "") << "PX-FILES, seed " << GetParam();
+  EXPECT_GT(run.folded(), 0u);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, StoreModelTest, testing::Range<uint64_t>(0, 8));

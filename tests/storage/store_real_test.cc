@@ -53,7 +53,10 @@ Task<absl::Status> WriteBatches(Store* store) {
                         co_await store->CollectGarbage(kRealGroup, {}, Timestamp(batch - 20), ""));
     static_cast<void>(step);
     if (batch % 150 != 0) continue;
-    FoldRequest fold{.range = {}, .horizon = Timestamp(batch), .now = Timestamp::Max()};
+    FoldRequest fold{.range = {},
+                     .horizon = Timestamp(batch),
+                     .settled = Timestamp(batch),
+                     .now = Timestamp::Max()};
     CO_RETURN_IF_ERROR((co_await store->Fold(kRealGroup, std::move(fold))).status());
   }
   co_return absl::OkStatus();

@@ -2,6 +2,7 @@
 #ifndef TESTS_STORAGE_STORE_RIG_H_
 #define TESTS_STORAGE_STORE_RIG_H_
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -103,10 +104,12 @@ class StoreRig {
   }
   // Runs a pass of folding, and returns the number of rows that it wrote to files.
   absl::StatusOr<uint64_t> Fold(const KeyRange& range, runtime::Timestamp horizon,
-                                runtime::Timestamp now) {
+                                runtime::Timestamp now,
+                                runtime::Timestamp settled = runtime::Timestamp::Max()) {
     uint64_t folded = 0;
     for (std::optional<KeyRange> rest = range; rest.has_value();) {
-      absl::StatusOr<FoldStep> step = Run(store().Fold(kGroup, {*rest, horizon, now}));
+      absl::StatusOr<FoldStep> step =
+          Run(store().Fold(kGroup, {*rest, horizon, std::min(now, settled), now}));
       if (!step.ok()) return step.status();
       folded += step->folded;
       rest = std::move(step->rest);

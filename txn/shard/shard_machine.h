@@ -174,6 +174,8 @@ class ShardMachine final : public paxos::StateMachine {
 
   KeySet keys() const override;
   Timestamp horizon() const override;
+  // A later part of a prepared transaction may overwrite a version that an earlier one installed.
+  Timestamp settled() const override { return prepared_.SafeTime(); }
   runtime::Task<absl::Status> Restored(storage::Store* store, storage::Slot applied,
                                        Timestamp timestamp) override;
   bool Due(const paxos::Command& command) const override;
