@@ -2,7 +2,7 @@ add_floor(
   txn
   SOURCES calls/call_parts.cc calls/group_caller.cc calls/read_rows.cc calls/shard_map.cc
           gateway/gateway.cc gateway/gateway_core.cc gateway/lock_ledger.cc gateway/nearest.cc
-          gateway/newest_nearby.cc shard/outcome_records.cc
+          gateway/newest_nearby.cc gateway/page_spreader.cc shard/outcome_records.cc
           gateway/page_maker.cc gateway/read_write.cc gateway/read_write_commit.cc
           gateway/replica_caller.cc gateway/session_errors.cc gateway/snapshot_reads.cc
           gateway/timeline.cc gateway/write_buffer.cc kernel/key_times.cc kernel/load_meter.cc

@@ -34,6 +34,7 @@ add_isochron_test(
     load_meter_test.cc
     failover_test.cc
     slowness_test.cc
+    spread_pages_test.cc
     staging_test.cc
     large_transaction_test.cc
     vacant_state_test.cc

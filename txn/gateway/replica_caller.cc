@@ -45,6 +45,13 @@ using runtime::Now;
 constexpr int kProgramPatience = 10;
 // The first round may reach only followers. Their refusals after this wait name the leader.
 constexpr Duration kFirstWaitMax = std::chrono::milliseconds(250);
+// A replica is near if its round trip exceeds the shortest by no more than this.
+constexpr Duration kNearSlack = std::chrono::milliseconds(5);
+
+bool IsLongPage(const ReplicaRead& read) {
+  return read.wanted.program != nullptr && read.at == ReplicaRead::At::kTimestamp &&
+         read.wanted.scan && read.wanted.scan->rows_max >= PageSpreader::kLongPageRows;
+}
 
 // Whether the leader is installing a large commit. Reads wait for that as long as it takes.
 bool MeetsInstall(const absl::Status& error) {
@@ -114,6 +121,7 @@ proto::ReadRequest ToRequest(const ReplicaRead& read) {
   if (read.wanted.program != nullptr) request.set_program(read.wanted.program->ToBytes());
   if (read.wanted.versions) wire::Encode(*read.wanted.versions, request.mutable_versions());
   request.set_skips_cache(read.wanted.skips_cache);
+  request.set_tells_followers(read.tells_followers);
   request.set_wait_max(read.wait_max.count());
   request.set_priority(wire::EncodePriority(AccountFor(read.wanted)));
   return request;
@@ -169,6 +177,7 @@ struct ReplicaCaller::Race {
   ReplicaRead read;
   Duration attempt_max;
   std::optional<absl::StatusOr<ReplicaRows>> won = {};  // The first success or final error.
+  NodeId winner = {};
   absl::Status last = {};
   size_t running = 0;
   runtime::Event changed = {};
@@ -180,6 +189,10 @@ bool ReplicaCaller::Leads(GroupId group) const {
   // Any loop but that of the shard uses its hint, and the replica refuses a wrong one.
   if (&Executor::Current() != server.loop()) return leaders_.LeaderOf(group) == world_.node();
   return server.reads().Leads(group);
+}
+
+std::optional<NodeId> ReplicaCaller::LeaderOf(GroupId group) const {
+  return Leads(group) ? world_.node() : leaders_.LeaderOf(group);
 }
 
 Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, MonotonicTime deadline) {
@@ -246,8 +259,11 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
   for (bool first = true; first || Now() < deadline; first = false) {
     if (const std::optional<ShardLocation> location = map_.FindGroup(read.group);
         location && !location->nodes.empty()) {
-      absl::StatusOr<ReplicaRows> rows =
-          co_await Hedged(read, CandidatesFor(read, *location, !first), deadline, attempt_max);
+      Candidates candidates = CandidatesFor(read, *location, !first);
+      auto round = first && candidates.size() > 1 && IsLongPage(read)
+                       ? Spread(read, std::move(candidates), deadline, attempt_max)
+                       : Hedged(read, std::move(candidates), deadline, attempt_max);
+      absl::StatusOr<ReplicaRows> rows = co_await std::move(round);
       if (rows.ok()) co_return rows;
       if (MeetsInstall(rows.status())) {
         deadline = Now() + options_.call_max;
@@ -267,8 +283,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadInRounds(ReplicaRead read,
 ReplicaCaller::Candidates ReplicaCaller::CandidatesFor(const ReplicaRead& read,
                                                        const ShardLocation& location,
                                                        bool all_wait) const {
-  const std::optional<NodeId> leader =
-      Leads(read.group) ? world_.node() : leaders_.LeaderOf(read.group);
+  const std::optional<NodeId> leader = LeaderOf(read.group);
   // After a move, the map may lack the leader, which alone can make a recent time safe at once.
   std::vector<NodeId> nodes = location.nodes;
   if (leader && std::ranges::find(nodes, *leader) == nodes.end()) nodes.push_back(*leader);
@@ -306,9 +321,63 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::ReadNewest(ReplicaRead read,
   }
 }
 
-Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candidates candidates,
+std::vector<PageSpreader::Replica> ReplicaCaller::NearAmong(const Candidates& candidates,
+                                                            const ReplicaRead& read) const {
+  // A measured trip may include a wait, so the network's longest one limits it.
+  const auto distance = [this](const Nearest::Candidate& one) {
+    return std::pair(IsDistant(one.node),
+                     std::min(one.all - one.wait, world_.network().round_trip()));
+  };
+  const auto [all_distant, shortest] = distance(std::ranges::min(candidates, {}, distance));
+  const std::optional<NodeId> leader = LeaderOf(read.group);
+  std::vector<PageSpreader::Replica> near;
+  for (const Nearest::Candidate& one : candidates) {
+    if (distance(one) > std::pair(all_distant, shortest + kNearSlack)) continue;
+    near.push_back({.node = one.node,
+                    .is_local = one.node == world_.node(),
+                    .leads = one.node == leader,
+                    .is_safe = one.node == leader || one.wait == Duration(0) || read.local_reads});
+  }
+  return near;
+}
+
+Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Spread(ReplicaRead read, Candidates candidates,
                                                         MonotonicTime deadline,
                                                         Duration attempt_max) {
+  const MonotonicTime began = Now();
+  const PageSpreader::Choice choice = spreader_.Choose(
+      {read.wanted.program, read.group, read.timestamp, NearAmong(candidates, read)}, began);
+  read.tells_followers = choice.tells_followers;
+  if (!choice.node) co_return co_await Hedged(read, std::move(candidates), deadline, attempt_max);
+  const NodeId node = *choice.node;
+  const auto chosen = std::ranges::find(candidates, node, &Nearest::Candidate::node);
+  if (node != LeaderOf(read.group) && !read.local_reads) {
+    // The leader's promise is on its way. A follower that lags more is not worth the wait.
+    const Duration trip = chosen->all - chosen->wait;
+    chosen->wait = options_.hedge_after / 2;
+    if (!IsDistant(node)) chosen->wait += world_.network().round_trip();
+    chosen->all = chosen->wait + trip;
+  }
+  std::rotate(candidates.begin(), chosen, chosen + 1);
+  NodeId winner;
+  absl::StatusOr<ReplicaRows> rows =
+      co_await Hedged(read, std::move(candidates), deadline, attempt_max, &winner);
+  if (!rows.ok()) {
+    spreader_.Dropped(node);
+  } else if (winner != node) {
+    spreader_.Failed(node, Now() - began, Now());
+  } else {
+    size_t bytes = 0;
+    for (const storage::Row& row : rows->found.scanned.rows)
+      bytes += row.key.size() + row.value.size();
+    spreader_.Served(node, read.wanted.program, bytes, Now() - began, Now());
+  }
+  co_return rows;
+}
+
+Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candidates candidates,
+                                                        MonotonicTime deadline,
+                                                        Duration attempt_max, NodeId* winner) {
   runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
   const Duration patience =
       options_.hedge_after * (read.wanted.may_take_long() ? kProgramPatience : 1);
@@ -341,6 +410,7 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Hedged(ReplicaRead read, Candid
   }
   scope.Cancel(absl::CancelledError("another replica was first"));
   co_await scope.Join();
+  if (winner != nullptr) *winner = race.winner;
   if (race.won) co_return *std::move(race.won);
   if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
   // No error was recorded, so no replica was asked.
@@ -363,6 +433,7 @@ Task<void> ReplicaCaller::Run(Race* race, Nearest::Candidate candidate, Monotoni
   Learn(read, candidate.node, asked, rows);
   if (rows.ok() || IsFinal(map_, read.group, rows.status())) {
     race->won = std::move(rows);
+    race->winner = candidate.node;
   } else {
     race->last = rows.status();
   }
@@ -455,7 +526,8 @@ void ReplicaCaller::Learn(const ReplicaRead& read, NodeId node, MonotonicTime as
     nearest_.Answered(node, now - asked, now);
   leaders_.Learn(read.group, rows.ok() ? rows->leader : refusal->leader);
   Timestamp safe = Timestamp::Min();
-  if (rows.ok()) safe = rows->safe_time;
+  // For a long scan the leader sends an extra promise, on which other reads cannot count.
+  if (rows.ok() && !IsLongPage(read)) safe = rows->safe_time;
   if (refusal && refusal->kind == Refusal::Kind::kNotSafeYet) safe = refusal->safe_time;
   if (safe > Timestamp(0) && safe < Timestamp::Max()) {
     nearest_.Behind(read.group, node, truetime_.Now().latest - safe, now);

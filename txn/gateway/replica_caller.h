@@ -6,6 +6,7 @@
 // Hedging:     replicas are tried in the order given by Nearest. The next is asked when one fails
 //              or is silent for `hedge_after`, and the first success wins. The leader waits for the
 //              timestamp to become safe; a follower's wait is limited by its estimated lag.
+// Long scans:  PageSpreader chooses the first replica to ask for each of their pages.
 // Slowness:    the first request to each replica may last until the deadline (TX-PATIENT).
 // Errors:      kTooOld, kWrongRange and kInvalid are final. Other errors are retried until the
 //              deadline, which returns kNotNow with the last error.
@@ -25,6 +26,7 @@
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/nearest.h"
+#include "txn/gateway/page_spreader.h"
 #include "txn/leader/replica_reads.h"
 
 namespace txn {
@@ -68,6 +70,7 @@ class ReplicaCaller {
   struct Race;
 
   bool Leads(storage::GroupId group) const;
+  std::optional<runtime::NodeId> LeaderOf(storage::GroupId group) const;
   Candidates CandidatesFor(const ReplicaRead& read, const ShardLocation& location,
                            bool all_wait) const;
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadNewest(ReplicaRead read, MonotonicTime deadline);
@@ -75,10 +78,17 @@ class ReplicaCaller {
   // Asks the replicas in rounds, and gives each request at most `attempt_max`.
   runtime::Task<absl::StatusOr<ReplicaRows>> ReadInRounds(ReplicaRead read, MonotonicTime deadline,
                                                           runtime::Duration attempt_max);
-  // One round: each candidate is asked once, until one has answered.
-  runtime::Task<absl::StatusOr<ReplicaRows>> Hedged(ReplicaRead read, Candidates candidates,
+  // The first round for a page of a long scan.
+  runtime::Task<absl::StatusOr<ReplicaRows>> Spread(ReplicaRead read, Candidates candidates,
                                                     MonotonicTime deadline,
                                                     runtime::Duration attempt_max);
+  std::vector<PageSpreader::Replica> NearAmong(const Candidates& candidates,
+                                               const ReplicaRead& read) const;
+  // One round: each candidate is asked once, until one has answered. `winner` gets its node.
+  runtime::Task<absl::StatusOr<ReplicaRows>> Hedged(ReplicaRead read, Candidates candidates,
+                                                    MonotonicTime deadline,
+                                                    runtime::Duration attempt_max,
+                                                    runtime::NodeId* winner = nullptr);
   runtime::Task<void> Run(Race* race, Nearest::Candidate candidate, MonotonicTime deadline);
   // Makes one call of AskByNode(), and sets `found` for the reads that succeed.
   runtime::Task<absl::Status> AskHost(runtime::NodeId node, std::vector<ReplicaRead> reads,
@@ -93,6 +103,7 @@ class ReplicaCaller {
   ShardServer* const local_;
   const GatewayOptions options_;
   Nearest nearest_;
+  PageSpreader spreader_;
 };
 
 }  // namespace txn

@@ -249,6 +249,8 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadIn(GroupPtr group, ReplicaRe
     co_await WaitUntilSafe(group, ranges, at, read.wait_max);
     applied = AppliedThrough(group, ranges, at);
   }
+  if (read.tells_followers && applied >= at && group->leading())
+    group->PromiseToAll(at).IgnoreError();
   const Timestamp safe = SafeTime(group, ranges, applied);
   if (read.at == ReplicaRead::At::kAtLeast) {
     at = std::max(at, NotAhead(group, truetime_.Now().latest, safe));

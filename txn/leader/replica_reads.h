@@ -53,6 +53,8 @@ struct ReplicaRead {
   runtime::Duration wait_max{};
   // For the gateway: the followers are expected to be safe at the present (TX-LOCAL-READS).
   bool local_reads = false;
+  // More reads at this timestamp follow, so a leader tells its followers at once that it is safe.
+  bool tells_followers = false;
 };
 
 struct ReplicaRows {
