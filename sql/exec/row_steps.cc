@@ -301,6 +301,7 @@ CursorPtr OpenStep(const LimitPlan& node, ExecutionContext* context) {
   return std::make_unique<LimitCursor>(&node, context);
 }
 CursorPtr OpenStep(const AppendPlan& node, ExecutionContext* context) {
+  if (!node.order.empty()) return OpenMergeAppend(node, context);
   return std::make_unique<AppendCursor>(&node, context);
 }
 

@@ -83,6 +83,8 @@ inline void RewindOrClose(CursorPtr* input) {
   if (!(*input)->Rewind()) input->reset();
 }
 
+// Opens a UNION ALL that has an order.
+CursorPtr OpenMergeAppend(const AppendPlan& node, ExecutionContext* context);
 // Reads from the store even if the scan has a HashedScan.
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context);
 // These read from `input` instead of the node's own input, for COPY FROM.

@@ -1,11 +1,15 @@
 #include "sql/exec/subquery.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/join/hash_join.h"
+#include "sql/exec/join/resumed_cursor.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/pacing.h"
@@ -16,6 +20,7 @@
 #include "sql/exec/step.h"
 #include "sql/types/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"
 
 namespace sql {
@@ -160,54 +165,85 @@ class LateralJoinCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
     const size_t rows_max = std::exchange(expected_, kBatchRows);
-    while (!meter_.IsFull(batch) && batch.size() < rows_max) {
-      if (subquery_ == nullptr) {
+    while (hashed_ == nullptr && !meter_.IsFull(batch) && batch.size() < rows_max) {
+      if (!in_run_) {
+        // Return the rows at hand before reading more.
+        if (!batch.empty() && (next_left_ == left_rows_.size() || runs_left_ == 0)) break;
         if (next_left_ == left_rows_.size()) {
-          // Return the rows at hand before reading more.
-          if (!batch.empty()) break;
           ahead_.Reset();
           CO_ASSIGN_OR_RETURN(left_rows_, co_await input_->Next());
           next_left_ = 0;
           if (left_rows_.empty()) break;
         }
-        CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[next_left_], &context_));
-        for (const size_t slot : plan_.unneeded) left_rows_[next_left_][slot] = Datum();
-        joined_.Begin(std::move(left_rows_[next_left_++]));
-        subquery_ = OpenPlan(*plan_.subquery, &context_);
-        if (meter_.alternates()) subquery_->Alternate();
-      }
-      if (next_right_ == right_rows_.size()) {
-        CO_ASSIGN_OR_RETURN(
-            right_rows_, co_await ahead_.Run(next_left_ - 1, left_rows_.size(), subquery_->Next()));
+        CO_RETURN_IF_ERROR(runs_left_ == 0 ? GiveWay() : BeginRun());
+      } else if (next_right_ == right_rows_.size()) {
+        const size_t end = next_left_ + std::min(runs_left_, left_rows_.size() - next_left_);
+        CO_ASSIGN_OR_RETURN(right_rows_,
+                            co_await ahead_.Run(next_left_ - 1, end, subquery_->Next()));
         next_right_ = 0;
-        if (right_rows_.empty()) {
-          joined_.End(&batch);
-          subquery_.reset();
-        }
-        continue;
-      }
-      CO_RETURN_IF_ERROR(joined_.Show(right_rows_[next_right_], &batch).status());
-      if (joined_.waits()) {
-        co_await joined_.Wait();
+        if (right_rows_.empty()) EndRun(&batch);
       } else {
+        CO_RETURN_IF_ERROR(joined_.Show(right_rows_[next_right_], &batch).status());
+        if (joined_.waits()) {
+          co_await joined_.Wait();
+          continue;
+        }
         ++next_right_;
+        if (joined_.decided()) EndRun(&batch);
       }
     }
+    if (hashed_ == nullptr) co_return batch;
+    CO_ASSIGN_OR_RETURN(batch, co_await hashed_->Next());
+    for (Row& row : batch) row.resize(joined_.width());
     co_return batch;
   }
   void Expect(size_t rows) override {
     expected_ = std::max<size_t>(rows, 1);
+    if (plan_.condition == nullptr) rows_of_run_ = std::min(rows_of_run_, expected_);
     ahead_.Expect(rows);
     input_->Expect(rows);
   }
   bool Alternate() override { return meter_.Alternate(input_->Alternate() || has_effects_); }
 
  private:
+  absl::Status BeginRun() {
+    RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[next_left_], &context_));
+    for (const size_t slot : plan_.unneeded) left_rows_[next_left_][slot] = Datum();
+    joined_.Begin(std::move(left_rows_[next_left_++]));
+    if (subquery_ == nullptr) subquery_ = OpenPlan(*plan_.subquery, &context_);
+    if (rows_of_run_ < kBatchRows) subquery_->Expect(rows_of_run_);
+    if (meter_.alternates()) subquery_->Alternate();
+    in_run_ = true;
+    --runs_left_;
+    return absl::OkStatus();
+  }
+
+  void EndRun(Batch* batch) {
+    joined_.End(batch);
+    RewindOrClose(&subquery_);
+    right_rows_.clear();
+    next_right_ = 0;
+    in_run_ = false;
+  }
+
+  // Hands the remaining left rows to the hash join.
+  absl::Status GiveWay() {
+    ahead_.Reset();
+    subquery_.reset();
+    return Guarded([&] {
+      hashed_ = OpenHashJoin(
+          {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
+          std::make_unique<ResumedCursor>(SplitBatch(&left_rows_, next_left_), input_.get()));
+      if (meter_.alternates()) hashed_->Alternate();
+    });
+  }
+
   Task<absl::Status> Rehearse(size_t left, ExecutionContext* context) const {
     CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[left], context));
     const CursorPtr subquery = OpenPlan(*plan_.subquery, context);
+    if (rows_of_run_ < kBatchRows) subquery->Expect(rows_of_run_);
     // The subquery may have no end.
-    for (size_t rows = 0; rows < kBatchRows;) {
+    for (size_t rows = 0; rows < (joined_.needs_right() ? kBatchRows : 1);) {
       CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
       if (batch.empty()) break;
       rows += batch.size();
@@ -223,7 +259,11 @@ class LateralJoinCursor final : public Cursor {
   JoinMeter meter_;
   Batch left_rows_;
   size_t next_left_ = 0;
-  CursorPtr subquery_;  // The running subquery for the current left row.
+  CursorPtr subquery_;   // Between two runs it is null or rewound.
+  bool in_run_ = false;  // The subquery runs for the left row before `next_left_`.
+  size_t rows_of_run_ = joined_.needs_right() ? kBatchRows : 1;  // What a run is expected to give.
+  size_t runs_left_ = plan_.hashed != nullptr ? plan_.hashed_after : SIZE_MAX;
+  CursorPtr hashed_;  // Set once the hash join has taken over.
   Batch right_rows_;
   size_t next_right_ = 0;
   size_t expected_ = kBatchRows;  // The number of rows wanted in the next batch.

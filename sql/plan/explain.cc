@@ -151,7 +151,8 @@ class Explainer {
     Add(plan.input);
   }
   void operator()(const AppendPlan& plan) {
-    Title("Append");
+    Title(plan.order.empty() ? "Append" : "Merge Append");
+    if (!plan.order.empty()) List("Sort Key", Texts(plan.order));
     for (const PlanPtr& input : plan.inputs) Add(input, "Member");
   }
   void operator()(const SetOperationPlan& plan) {
@@ -188,10 +189,7 @@ class Explainer {
     AddScan(plan.right);
     Fact("Parent Relationship", "Inner");
     step_ = join;
-    if (plan.hashed == nullptr) return;
-    Add(std::get<HashJoinPlan>(plan.hashed->node).right, "Inner",
-        absl::StrCat("After ", plan.hashed_after, " lookups: Hash of "));
-    step_->inputs.back().is_fallback = true;
+    AddFallback(plan.hashed, plan.hashed_after);
   }
   void operator()(const SubqueryPlan& plan) {
     Title(plan.kind == SubqueryPlan::Kind::kExists  ? "Exists"
@@ -211,6 +209,7 @@ class Explainer {
     AddArguments(plan.arguments);
     Add(plan.input);
     Add(plan.subquery, "Inner", "For each row: ");
+    AddFallback(plan.hashed, plan.hashed_after);
   }
   void operator()(const RecursionPlan& plan) {
     Title(plan.distinct ? "Recursive Union" : "Recursive Union All", "Recursive Union");
@@ -441,6 +440,12 @@ class Explainer {
     if (IsExclusive(plan.lock) || WantsSameRow(plan.lock)) Detail("Lock", "exclusive");
   }
 
+  void AddFallback(const PlanPtr& join, size_t lookups) {
+    if (join == nullptr) return;
+    Add(std::get<HashJoinPlan>(join->node).right, "Inner",
+        absl::StrCat("After ", lookups, " lookups: Hash of "));
+    step_->inputs.back().is_fallback = true;
+  }
   void AddKeys(const std::vector<ExpressionPtr>& left, const std::vector<ExpressionPtr>& right,
                const char* name) {
     std::vector<std::string> terms;

@@ -274,6 +274,8 @@ struct WindowPlan {
 // Concatenates the rows of its inputs (UNION ALL).
 struct AppendPlan {
   std::vector<PlanPtr> inputs;
+  // If not empty, each input has its rows in the order of these columns, and the step merges them.
+  std::vector<SortKey> order = {};
 };
 // Computes INTERSECT or EXCEPT.
 struct SetOperationPlan {
@@ -375,9 +377,10 @@ struct Subplan {
   PlanPtr query;
   std::vector<size_t> variables;
 };
-// FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's.
+// FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's. A join also looks
+// up the rows of any other subquery in this way.
 struct LateralJoinPlan {
-  JoinKind kind = JoinKind::kInner;  // Only kInner and kLeft are supported.
+  JoinKind kind = JoinKind::kInner;  // Only kInner, kLeft, kSemi and kAnti are supported.
   PlanPtr input;
   PlanPtr subquery;
   std::vector<SubqueryArgument> arguments;
@@ -385,6 +388,8 @@ struct LateralJoinPlan {
   // Input columns that no later step reads. They become null, so that a document is not sorted or
   // stored with each of its elements.
   std::vector<size_t> unneeded = {};
+  PlanPtr hashed = {};  // These two are as in LookupJoinPlan.
+  size_t hashed_after = 0;
 };
 
 // --- Writes ---

@@ -9,6 +9,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/join/hash_join.h"
+#include "sql/exec/join/resumed_cursor.h"
 #include "sql/exec/joined_rows.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/pacing.h"
@@ -99,22 +100,6 @@ class FoundRows {
   std::vector<Run> runs_;
   RowStore rows_;
   RowStore::Reader reader_{&rows_};
-};
-
-// Returns a batch that was taken from a cursor, and then the rest of that cursor.
-class ResumedCursor final : public Cursor {
- public:
-  ResumedCursor(Batch taken, Cursor* rest) : taken_(std::move(taken)), rest_(*rest) {}
-
-  Task<absl::StatusOr<Batch>> Next() override {
-    if (!taken_.empty()) co_return std::exchange(taken_, {});
-    co_return co_await rest_.Next();
-  }
-  bool Alternate() override { return rest_.Alternate(); }
-
- private:
-  Batch taken_;
-  Cursor& rest_;
 };
 
 class LookupJoinCursor final : public Cursor {
