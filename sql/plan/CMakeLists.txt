@@ -29,6 +29,9 @@ add_floor(
           write/reference_planner.cc
           logical_parts.cc rewrites.cc optimize/delayed_columns.cc optimize/semi_joins.cc
           optimize/term_order.cc optimize/group_planner.cc
+          optimize/efforts.cc optimize/joined_subquery.cc optimize/null_rows.cc
+          optimize/pair_planner.cc optimize/set_planner.cc optimize/unique_rows.cc
+          optimize/window_limits.cc
           step_parts.cc write/routine_reach.cc write/write_order.cc
           key_libraries.cc
           bind/field_call_binder.cc

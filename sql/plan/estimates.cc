@@ -46,12 +46,7 @@ struct RowEstimate {
                                         node.kind == JoinKind::kLeft ? 0 : right}));
   }
   double operator()(const logical::Aggregation& node) const {
-    if (node.groups.empty()) return 1;
-    std::vector<ExpressionPtr> keys;
-    keys.reserve(node.groups.size());
-    for (const logical::Computed& group : node.groups) keys.push_back(group.value);
-    const double rows = RowsOf(*node.input);
-    return estimator.GroupsOf(keys, rows).value_or(std::max(1.0, rows / 10));
+    return node.groups.empty() ? 1 : estimator.GroupsOf(node, RowsOf(*node.input));
   }
   double operator()(const logical::Distinct& node) const {
     const double rows = RowsOf(*node.input);
@@ -374,7 +369,7 @@ double Estimator::ShareOf(const Conditions& conditions, AttributeSet fixed) {
     const Known* const known = Find(attribute);
     return known != nullptr ? known->table.first : attribute;
   };
-  fixed.AddAll(FixedColumnsOf(conditions));
+  fixed.AddAll(FixedColumnsOf(conditions, AttributesOf(conditions)));
   std::map<std::pair<Attribute, Attribute>, std::pair<AttributeSet, AttributeSet>> equated;
   std::map<Attribute, Conditions> by_table;
   for (const ExpressionPtr& condition : TermsOf(MakeAnd(conditions))) {
@@ -425,17 +420,26 @@ std::optional<double> Estimator::GroupsOf(const std::vector<ExpressionPtr>& keys
   return std::max(1.0, groups);
 }
 
+double Estimator::GroupsOf(const logical::Aggregation& node, double rows) const {
+  if (node.groups.empty()) return 1;
+  std::vector<ExpressionPtr> keys;
+  keys.reserve(node.groups.size());
+  for (const logical::Computed& group : node.groups) keys.push_back(group.value);
+  return GroupsOf(keys, rows).value_or(std::max(1.0, rows / 10));
+}
+
 double Estimator::RowsOf(const logical::Relation& relation) {
   return std::visit(RowEstimate{*this}, relation.node);
 }
 
-AttributeSet FixedColumnsOf(const Conditions& conditions) {
+AttributeSet FixedColumnsOf(const Conditions& conditions, const AttributeSet& varying) {
   AttributeSet fixed;
   for (const ExpressionPtr& condition : conditions) {
     const std::vector<ExpressionPtr>* const sides = SidesOfEquality(condition);
     for (size_t side = 0; sides != nullptr && side < 2; ++side) {
       const ColumnRef* const column = As<ColumnRef>((*sides)[side]);
-      if (column != nullptr && AttributesOf(*(*sides)[1 - side]).empty()) fixed.Add(column->slot);
+      if (column != nullptr && !AttributesOf(*(*sides)[1 - side]).HasAnyOf(varying))
+        fixed.Add(column->slot);
     }
   }
   return fixed;

@@ -62,6 +62,12 @@ class Estimator {
   double ShareOf(const TableColumns& table, const std::vector<KeyTest>& tests);
   // The number of different values of `keys` in `rows` rows, or nullopt without statistics.
   std::optional<double> GroupsOf(const std::vector<ExpressionPtr>& keys, double rows) const;
+  // The number of groups in `rows` input rows. Without statistics it is a guess.
+  double GroupsOf(const logical::Aggregation& node, double rows) const;
+
+  // Whether the statement has a security barrier, even one that has been dropped as needless.
+  bool has_barriers() const { return has_barriers_; }
+  void NoteBarrier() { has_barriers_ = true; }
 
   // Notes that estimates have decided between indexes or join orders.
   void NoteChoice() { chose_ = true; }
@@ -97,13 +103,14 @@ class Estimator {
   std::vector<TableId> counted_;
   bool informed_ = false;
   bool chose_ = false;
+  bool has_barriers_ = false;
   std::vector<Assumption> assumptions_;
   std::vector<std::pair<ExpressionPtr, double>> evaluated_;  // The results of ShareByValues().
   RewriteSet disabled_;
 };
 
-// Returns the columns that a condition equates with a value that reads no column.
-AttributeSet FixedColumnsOf(const Conditions& conditions);
+// Returns the columns that a condition equates with a value that reads none of `varying`.
+AttributeSet FixedColumnsOf(const Conditions& conditions, const AttributeSet& varying);
 
 // The number of index entries from which pushing work down to the shards pays off.
 inline constexpr double kManyEntries = 1000;

@@ -209,6 +209,13 @@ struct NeverNull {
   bool operator()(const Distinct& node) const { return In(node.input); }
   bool operator()(const Sort& node) const { return In(node.input); }
   bool operator()(const Limit& node) const { return In(node.input); }
+  bool operator()(const Values& node) const { return node.rows.empty(); }
+  bool operator()(const SetOperation& node) const {
+    const size_t column = std::ranges::find(node.columns, attribute) - node.columns.begin();
+    return std::ranges::all_of(node.inputs, [column](const SetOperation::Input& input) {
+      return IsNeverNull(*input.relation, *input.values[column]);
+    });
+  }
   template <typename Other>
   bool operator()(const Other&) const {
     return false;
@@ -263,6 +270,14 @@ RelationPtr Combine(RelationPtr left, RelationPtr right) {
   }
   if (join.inputs.empty()) return Filter(OneRow(), std::move(join.conditions));
   return Make(std::move(join));
+}
+
+std::vector<Computed> ColumnsOfInput(const SetOperation& operation, size_t input) {
+  std::vector<Computed> columns;
+  columns.reserve(operation.columns.size());
+  for (size_t i = 0; i < operation.columns.size(); ++i)
+    columns.push_back({operation.columns[i], operation.inputs[input].values[i]});
+  return columns;
 }
 
 AttributeSet OuterAttributesOf(const Relation& relation) {

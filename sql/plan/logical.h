@@ -190,6 +190,9 @@ RelationPtr Filter(RelationPtr relation, std::vector<ExpressionPtr> conditions);
 // Returns the cross join of both relations, flattened into one Join where possible.
 RelationPtr Combine(RelationPtr left, RelationPtr right);
 
+// Returns the columns of a set operation with their values in one of its inputs.
+std::vector<Computed> ColumnsOfInput(const SetOperation& operation, size_t input);
+
 // These return the outer references: attributes that are used but not produced inside.
 AttributeSet OuterAttributesOf(const Relation& relation);
 AttributeSet OuterAttributesOf(const Subquery& subquery);

@@ -1,5 +1,7 @@
 #include "sql/plan/logical_parts.h"
 
+#include <algorithm>
+#include <memory>
 #include <variant>
 #include <vector>
 
@@ -54,6 +56,24 @@ struct PartVisitor {
   void operator()(With& node) const { All(node.queries, node.input); }
 };
 
+// Whether the step itself is volatile, apart from its expressions.
+bool IsVolatileStep(const Relation& step) {
+  const auto is_volatile = [](const Function* function) {
+    return function->volatility == Volatility::kVolatile;
+  };
+  if (const auto* const scan = std::get_if<FunctionScan>(&step.node))
+    return is_volatile(scan->function);
+  if (const auto* const groups = std::get_if<Aggregation>(&step.node)) {
+    return std::ranges::any_of(groups->calls, is_volatile,
+                               [](const Aggregation::Call& call) { return call.plan.aggregate; });
+  }
+  if (const auto* const window = std::get_if<Window>(&step.node)) {
+    return std::ranges::any_of(window->calls, is_volatile,
+                               [](const Window::Call& call) { return call.plan.function; });
+  }
+  return std::holds_alternative<LockRows>(step.node);
+}
+
 }  // namespace
 
 void VisitParts(Relation::Node* node, absl::FunctionRef<void(RelationPtr*)> visit_input,
@@ -68,6 +88,40 @@ bool AnyExpression(const RelationPtr& relation,
       &relation->node, [&](RelationPtr* input) { found = found || AnyExpression(*input, test); },
       [&](ExpressionPtr* expression) { found = found || test(*expression); });
   return found;
+}
+
+bool AnyStep(const RelationPtr& relation, absl::FunctionRef<bool(const Relation&)> test) {
+  bool found = test(*relation);
+  VisitParts(
+      &relation->node, [&](RelationPtr* input) { found = found || AnyStep(*input, test); },
+      [](ExpressionPtr*) {});
+  return found;
+}
+
+RelationPtr CopyOf(const RelationPtr& relation) {
+  auto copy = std::make_shared<Relation>(*relation);
+  VisitParts(
+      &copy->node, [](RelationPtr* input) { *input = CopyOf(*input); }, [](ExpressionPtr*) {});
+  return copy;
+}
+
+bool HasVolatileStep(const RelationPtr& relation) {
+  return AnyExpression(relation, IsVolatile) || AnyStep(relation, IsVolatileStep);
+}
+
+bool HasLockingScan(const RelationPtr& relation) {
+  return AnyStep(relation, [](const Relation& step) {
+    const auto* const scan = std::get_if<Scan>(&step.node);
+    return scan != nullptr && scan->lock != RowLock::kPlain;
+  });
+}
+
+bool IsPlainSource(const RelationPtr& relation) {
+  if (const auto* const filter = As<Join>(relation)) {
+    return filter->inputs.size() == 1 && !AnyWaits(filter->conditions) &&
+           IsPlainSource(filter->inputs[0]);
+  }
+  return As<Scan>(relation) != nullptr || As<Values>(relation) != nullptr;
 }
 
 }  // namespace sql::logical

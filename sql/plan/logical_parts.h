@@ -1,4 +1,5 @@
-// Visits the inputs and the expressions of a step of the logical tree, whatever its kind.
+// Visits the inputs and the expressions of a step of the logical tree, whatever its kind, and
+// answers questions about whole trees.
 #ifndef SQL_PLAN_LOGICAL_PARTS_H_
 #define SQL_PLAN_LOGICAL_PARTS_H_
 
@@ -15,6 +16,18 @@ void VisitParts(Relation::Node* node, absl::FunctionRef<void(RelationPtr*)> visi
 
 // Whether `test` holds for an expression of any step of the tree.
 bool AnyExpression(const RelationPtr& relation, absl::FunctionRef<bool(const ExpressionPtr&)> test);
+// Whether `test` holds for any step of the tree.
+bool AnyStep(const RelationPtr& relation, absl::FunctionRef<bool(const Relation&)> test);
+
+// Returns a tree that shares no step with `relation`. Its attributes are the same.
+RelationPtr CopyOf(const RelationPtr& relation);
+
+// Whether two runs of the tree may differ, or a run may have effects besides the locks of scans.
+bool HasVolatileStep(const RelationPtr& relation);
+// Whether a scan of the tree serves a write or a locking clause.
+bool HasLockingScan(const RelationPtr& relation);
+// Whether a join tests all conditions of the relation before its own, even if it takes them over.
+bool IsPlainSource(const RelationPtr& relation);
 
 }  // namespace sql::logical
 

@@ -57,8 +57,14 @@ constexpr RewriteName kRewriteNames[] = {
     {PlanRewrite::kPrunePartitions, "prune_partitions"},
     {PlanRewrite::kHomeFirst, "home_first"},
     {PlanRewrite::kAtShards, "at_shards"},
+    {PlanRewrite::kPullUp, "pull_up"},
+    {PlanRewrite::kSemiJoinFirst, "semi_join_first"},
+    {PlanRewrite::kSubqueryLookups, "subquery_lookups"},
+    {PlanRewrite::kDropJoins, "drop_joins"},
+    {PlanRewrite::kMergeUnions, "merge_unions"},
+    {PlanRewrite::kLimitWindows, "limit_windows"},
 };
-static_assert(std::size(kRewriteNames) == static_cast<size_t>(PlanRewrite::kAtShards) + 1);
+static_assert(std::size(kRewriteNames) == static_cast<size_t>(PlanRewrite::kLimitWindows) + 1);
 static_assert(std::size(kRewriteNames) <= 64, "RewriteSet has one bit for each rewrite");
 
 }  // namespace

@@ -64,6 +64,13 @@ enum class PlanRewrite : uint8_t {
   kPrunePartitions,
   kHomeFirst,
   kAtShards,
+  // These see through views and subqueries.
+  kPullUp,
+  kSemiJoinFirst,
+  kSubqueryLookups,
+  kDropJoins,
+  kMergeUnions,
+  kLimitWindows,
 };
 
 struct RewriteName {

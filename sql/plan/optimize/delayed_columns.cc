@@ -4,12 +4,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <utility>
 #include <variant>
 
 #include "runtime/interrupt.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/null_rows.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/plan/rewrites.h"
 
@@ -25,23 +27,17 @@ size_t CountNodes(const Expression& expression, size_t most = SIZE_MAX) {
   return nodes;
 }
 
-// Whether the value is null, without an error, in a row in which all of `side` is null.
-bool VanishesWith(const Expression& value, const AttributeSet& side) {
-  const AttributeSet read = AttributesOf(value);
-  return !read.empty() && side.HasAll(read) && !AnyPart(value, [](const Expression& part) {
-    const auto* const call = std::get_if<Call>(&part.node);
-    return call != nullptr ? !call->function->strict : !IsLeaf(part);
-  });
-}
-
-// Whether a join tests all conditions of the relation before its own, even if it takes them over.
-bool IsPlainSource(const RelationPtr& relation) {
-  if (const auto* const filter = logical::As<logical::Join>(relation)) {
-    return filter->inputs.size() == 1 && !AnyWaits(filter->conditions) &&
-           IsPlainSource(filter->inputs[0]);
-  }
-  return logical::As<logical::Scan>(relation) != nullptr ||
-         logical::As<logical::Values>(relation) != nullptr;
+// Whether the tables of the relation can become inputs of a join around it.
+bool CanJoinItsTables(const RelationPtr& relation) {
+  if (const auto* const join = logical::As<logical::Join>(relation))
+    return join->inputs.size() > 1 || CanJoinItsTables(join->inputs[0]);
+  if (const auto* const extend = logical::As<logical::Extend>(relation))
+    return extend->columns.empty() && CanJoinItsTables(extend->input);
+  if (const auto* const limit = logical::As<logical::Limit>(relation))
+    return limit->barrier && CanJoinItsTables(limit->input);
+  const auto* const pair = logical::As<logical::PairJoin>(relation);
+  return pair != nullptr ? pair->kind != JoinKind::kInner
+                         : logical::As<logical::Scan>(relation) != nullptr;
 }
 
 // Whether the rows come from a LIMIT or from groups.
@@ -65,9 +61,13 @@ bool BelongsTo(const Expression& value, const RelationPtr& input) {
 
 class ColumnDelayer {
  public:
+  explicit ColumnDelayer(bool pulls_up) : pulls_up_(pulls_up) {}
+
   // Removes the computed columns that can be delayed from the relation. Returns their attributes.
-  AttributeSet Open(RelationPtr* relation) {
+  // `joined` says that the relation is a side of a join.
+  AttributeSet Open(RelationPtr* relation, bool joined = false) {
     if (runtime::Interrupted()) return {};
+    joined_ = joined;
     const size_t taken = taken_;
     std::visit([&](auto& node) { Visit(&node, relation); }, (*relation)->node);
     if (taken == taken_) return {};
@@ -75,7 +75,7 @@ class ColumnDelayer {
     // An empty step stays above a join, whose conditions may be the guards of the definitions.
     auto* const extend = logical::As<logical::Extend>(*relation);
     const bool vanishes =
-        extend != nullptr && extend->columns.empty() && IsPlainSource(extend->input);
+        extend != nullptr && extend->columns.empty() && logical::IsPlainSource(extend->input);
     *relation = vanishes ? RelationPtr(extend->input) : logical::Make(std::move((*relation)->node));
     delayed.Remove((*relation)->attributes);
     return delayed;
@@ -115,11 +115,11 @@ class ColumnDelayer {
  private:
   // Opens the relation, and then lets it compute the delayed columns that satisfy `needed`.
   template <typename Needed>
-  void OpenExcept(RelationPtr* relation, const Needed& needed) {
+  void OpenExcept(RelationPtr* relation, bool joined, const Needed& needed) {
     AttributeSet kept;
-    Open(relation).ForEach([&](Attribute attribute) {
+    Open(relation, joined).ForEach([&](Attribute attribute) {
       const auto found = definitions_.find(attribute);
-      if (found != definitions_.end() && needed(attribute, *found->second)) kept.Add(attribute);
+      if (found != definitions_.end() && needed(attribute, found->second)) kept.Add(attribute);
     });
     Compute(relation, kept);
   }
@@ -127,20 +127,22 @@ class ColumnDelayer {
   void OpenWithin(RelationPtr* relation) { Compute(relation, Open(relation)); }
 
   // Precondition: no column of the step is volatile. OFFSET, which applications write to have a
-  // subquery computed on its own, keeps the columns too.
+  // subquery computed on its own, keeps the columns too. A column that cannot fail leaves only if
+  // it stands between a join and its tables.
   void Visit(logical::Extend* node, RelationPtr*) {
     // Nested subqueries that each use a column twice would otherwise grow exponentially.
     constexpr size_t kAddedNodesMax = 400;
-    Open(&node->input);
+    const bool joined = joined_;
+    Open(&node->input, joined);
+    const bool is_in_the_way = joined && pulls_up_ && CanJoinItsTables(node->input);
     const auto* const limit = logical::As<logical::Limit>(node->input);
     const bool stay = (limit != nullptr && limit->offset != nullptr) ||
                       std::ranges::any_of(node->columns, IsVolatile, &logical::Computed::value);
     const auto leaves = [&](logical::Computed& column) {
       const size_t nodes_max = CountNodes(*column.value) + kAddedNodesMax;
       Substitute(&column.value);
-      return !stay && !IsHarmless(column.value) &&
-             CountNodes(*column.value, nodes_max) <= nodes_max &&
-             !BelongsTo(*column.value, node->input);
+      if (stay || CountNodes(*column.value, nodes_max) > nodes_max) return false;
+      return IsHarmless(column.value) ? is_in_the_way : !BelongsTo(*column.value, node->input);
     };
     for (logical::Computed& column : TakeIf(&node->columns, leaves)) {
       definitions_[column.attribute] = std::move(column.value);
@@ -149,9 +151,10 @@ class ColumnDelayer {
   }
 
   void Visit(logical::Join* node, RelationPtr*) {
+    const bool joined = joined_ || node->inputs.size() > 1;
     for (RelationPtr& input : node->inputs) {
-      OpenExcept(&input, [&](Attribute attribute, const Expression& value) {
-        return Waits(value) && std::ranges::any_of(node->inputs, [&](const RelationPtr& other) {
+      OpenExcept(&input, joined, [&](Attribute attribute, const ExpressionPtr& value) {
+        return Waits(*value) && std::ranges::any_of(node->inputs, [&](const RelationPtr& other) {
                  return &other > &input && OuterAttributesOf(*other).Has(attribute);
                });
       });
@@ -159,27 +162,49 @@ class ColumnDelayer {
     for (ExpressionPtr& condition : node->conditions) Substitute(&condition);
   }
 
-  // Precondition: a column of a nullable side is null in the rows that the join adds.
   void Visit(logical::PairJoin* node, RelationPtr*) {
     const bool full = node->kind == JoinKind::kFull;
-    OpenExcept(&node->left, [&](Attribute attribute, const Expression& value) {
-      if (full || node->kind == JoinKind::kRight)
-        return !VanishesWith(value, node->left->attributes);
-      return Waits(value) && OuterAttributesOf(*node->right).Has(attribute);
-    });
-    OpenExcept(&node->right, [&](Attribute, const Expression& value) {
-      return (full || node->kind == JoinKind::kLeft) &&
-             !VanishesWith(value, node->right->attributes);
-    });
+    const bool joined = node->kind != JoinKind::kInner;
+    const Conditions matched = full ? Conditions() : node->conditions;
+    std::vector<logical::Computed> above;
+    if (full || node->kind == JoinKind::kRight) {
+      OpenNullable(&node->left, matched, &above);
+    } else {
+      OpenExcept(&node->left, joined, [&](Attribute attribute, const ExpressionPtr& value) {
+        return Waits(*value) && OuterAttributesOf(*node->right).Has(attribute);
+      });
+    }
+    if (full || node->kind == JoinKind::kLeft) {
+      OpenNullable(&node->right, matched, &above);
+    } else {
+      Open(&node->right, joined);
+    }
     for (ExpressionPtr& condition : node->conditions) Substitute(&condition);
+    for (logical::Computed& column : above)
+      definitions_[column.attribute] = std::move(column.value);
+  }
+  // Precondition: a column is null in the rows that the join adds. If it is not so by itself, it
+  // gets a definition in `above` that tests a witness first. As in PostgreSQL, such a column stays
+  // if it waits, so that it runs once for each row of its side.
+  void OpenNullable(RelationPtr* side, const Conditions& matched,
+                    std::vector<logical::Computed>* above) {
+    std::optional<ExpressionPtr> witness;
+    OpenExcept(side, /*joined=*/true, [&](Attribute attribute, const ExpressionPtr& value) {
+      if (VanishesWith(value, (*side)->attributes)) return false;
+      if (!pulls_up_ || Waits(*value)) return true;
+      if (!witness) witness = WitnessOf(*side, matched);
+      if (*witness != nullptr) above->push_back({attribute, OnlyWithWitness(*witness, value)});
+      return *witness == nullptr;
+    });
   }
 
   // As in a join, a value that waits is not copied into a subquery, which would compute it for each
   // of its own rows.
   void Visit(logical::Apply* node, RelationPtr*) {
-    OpenExcept(&node->input, [node](Attribute attribute, const Expression& value) {
-      return Waits(value) && OuterAttributesOf(node->subquery).Has(attribute);
-    });
+    OpenExcept(&node->input, /*joined=*/false,
+               [node](Attribute attribute, const ExpressionPtr& value) {
+                 return Waits(*value) && OuterAttributesOf(node->subquery).Has(attribute);
+               });
     Open(&node->subquery.query);
     if (node->subquery.value != nullptr) Substitute(&node->subquery.value);
   }
@@ -198,8 +223,8 @@ class ColumnDelayer {
   }
   void OpenExceptKeys(RelationPtr* input, const std::vector<ExpressionPtr>& keys) {
     const AttributeSet columns = PlainColumnsAmong(keys);
-    OpenExcept(input,
-               [&](Attribute attribute, const Expression&) { return columns.Has(attribute); });
+    OpenExcept(input, /*joined=*/false,
+               [&](Attribute attribute, const ExpressionPtr&) { return columns.Has(attribute); });
   }
 
   // No definition leaves a security barrier, the recheck of a locked row, or the queries that it
@@ -235,6 +260,8 @@ class ColumnDelayer {
         [this](ExpressionPtr* expression) { Substitute(expression); });
   }
 
+  const bool pulls_up_;
+  bool joined_ = false;  // The argument of Open(), until the step has opened an input.
   std::map<Attribute, ExpressionPtr> definitions_;  // Those that no step computes.
   size_t taken_ = 0;
 };
@@ -244,7 +271,7 @@ class ColumnDelayer {
 void DelayColumns(RelationPtr* relation, const std::vector<ExpressionPtr*>& outputs,
                   const Estimator& estimator) {
   if (!estimator.Allows(PlanRewrite::kDelayColumns)) return;
-  ColumnDelayer delayer;
+  ColumnDelayer delayer(estimator.Allows(PlanRewrite::kPullUp));
   const AttributeSet delayed = delayer.Open(relation);
   for (ExpressionPtr* const output : outputs) delayer.Substitute(output);
   delayer.Compute(relation, delayed);

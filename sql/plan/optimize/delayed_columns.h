@@ -3,6 +3,9 @@
 // In `SELECT ratio FROM v JOIN pick USING (id)`, the view's `n / d` must not see the rows that the
 // join drops. So each use of a column that may fail gets a copy of its definition, as in
 // PostgreSQL. The use can then have guards of its own, such as CASE or FILTER.
+//
+// The other columns of a view that is joined move in the same way. Nothing then stands between the
+// join and the view's tables, which it can order freely and look rows up in.
 #ifndef SQL_PLAN_OPTIMIZE_DELAYED_COLUMNS_H_
 #define SQL_PLAN_OPTIMIZE_DELAYED_COLUMNS_H_
 

@@ -1,5 +1,6 @@
 // Plans aggregates and window functions.
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <utility>
@@ -8,25 +9,98 @@
 #include "runtime/release.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/efforts.h"
 #include "sql/plan/optimize/index_probes.h"
+#include "sql/plan/optimize/joined_subquery.h"
+#include "sql/plan/optimize/null_rows.h"
 #include "sql/plan/optimize/physical_planner.h"
+#include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/optimize/window_limits.h"
 
 namespace sql {
 namespace {
 
-// min(x) and max(x) need the first row only, if rows come in the order of x. Precondition: that
-// is the only call, and it has no FILTER.
-std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
-  if (!node.groups.empty() || node.calls.size() != 1) return std::nullopt;
-  const AggregateCallPlan& call = node.calls[0].plan;
+// min(x) and max(x) need only the first x that is not null, in the order that this returns.
+// Precondition: the call has no FILTER.
+std::optional<OrderColumn> OrderOfExtreme(const AggregateCallPlan& call) {
   const bool greatest = call.aggregate->Has(kGreatest);
   if ((!greatest && !call.aggregate->Has(kLeast)) || call.filter != nullptr) return std::nullopt;
   const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
   if (column == nullptr) return std::nullopt;
-  // Nulls sort above all values but max() ignores them, so the column must have no nulls.
-  if (greatest && !IsNeverNull(*node.input, *call.arguments[0])) return std::nullopt;
   return OrderColumn{.attribute = column->slot,
                      .order = {.descending = greatest, .nulls_first = greatest}};
+}
+
+// Precondition: that is the only call. Nulls sort above all values, so for max() there are none.
+std::optional<OrderColumn> ExtremeOf(const logical::Aggregation& node) {
+  if (!node.groups.empty() || node.calls.size() != 1) return std::nullopt;
+  const AggregateCallPlan& call = node.calls[0].plan;
+  const std::optional<OrderColumn> order = OrderOfExtreme(call);
+  if (order && order->order.descending && !IsNeverNull(*node.input, *call.arguments[0]))
+    return std::nullopt;
+  return order;
+}
+
+using AggregateCalls = std::vector<const logical::Aggregation::Call*>;
+
+// If all calls are min() or max() over a subquery, returns the first row of that subquery for each
+// of them, with the attributes `used`. Returns null unless that is far cheaper than all its rows.
+logical::RelationPtr EndsOfSubquery(const logical::Aggregation& node, const AggregateCalls& calls,
+                                    const AttributeSet& used, PhysicalPlanner* planner) {
+  constexpr double kGainMin = 4;
+  const auto is_extreme = [](const auto* call) { return OrderOfExtreme(call->plan).has_value(); };
+  if (!node.groups.empty() || calls.empty() || !std::ranges::all_of(calls, is_extreme) ||
+      !planner->Allows(PlanRewrite::kExtremes) || logical::IsPlainSource(node.input) ||
+      !node.input->attributes.HasAll(used) || !CanRunInParts(node.input))
+    return nullptr;
+  logical::SetOperation ends;
+  std::vector<ExpressionPtr> values;
+  used.ForEach([&](Attribute attribute) {
+    ends.columns.push_back(attribute);
+    values.push_back(planner->binding().Ref(attribute));
+  });
+  double cost = 0;
+  for (const logical::Aggregation::Call* const call : calls) {
+    const ExpressionPtr& value = call->plan.arguments[0];
+    const OrderColumn order = OrderOfExtreme(call->plan).value_or(OrderColumn());
+    logical::RelationPtr rows = node.input;
+    if (order.order.descending && !IsNeverNull(*rows, *value))
+      rows = NarrowedCopy(rows, {IsNotNull(value)}, &planner->binding().estimator());
+    const Effort effort = EffortOf(planner, rows, {used, {order}, 1}, SearchDepth::kLookups);
+    if (!effort.ordered) return nullptr;
+    cost += effort.cost;
+    logical::Limit first{.input = logical::Make(logical::Sort{rows, {{value, order.order}}}),
+                         .count = MakeConstant(kBigintType, Datum(int64_t{1})),
+                         .offset = nullptr};
+    ends.inputs.push_back({logical::Make(std::move(first)), values});
+  }
+  if (kGainMin * cost >
+      EffortOf(planner, node.input, {.attributes = used}, SearchDepth::kLookups).cost)
+    return nullptr;
+  return calls.size() == 1 ? ends.inputs.front().relation : logical::Make(std::move(ends));
+}
+
+// If only the first groups are wanted, asks for the input in the order of the groups, and for as
+// many rows as those have. Precondition: all keys are columns.
+void WantFirstGroups(const logical::Aggregation& node, double wanted, Estimator* estimator,
+                     Wanted* below) {
+  const auto is_column = [](const logical::Computed& group) {
+    const ColumnRef* const column = As<ColumnRef>(group.value);
+    return column != nullptr && column->slot == group.attribute;
+  };
+  if (node.groups.empty() || !std::isfinite(wanted) || !estimator->Allows(PlanRewrite::kSkipSort) ||
+      !std::ranges::all_of(node.groups, is_column))
+    return;
+  const double rows = estimator->RowsOf(*node.input);
+  const double groups = estimator->GroupsOf(node, rows);
+  if (wanted >= groups) return;
+  below->rows = wanted * rows / groups;
+  const SortOrder direction = below->order.empty() ? SortOrder() : below->order.back().order;
+  for (const logical::Computed& group : node.groups) {
+    if (std::ranges::count(below->order, group.attribute, &OrderColumn::attribute) == 0)
+      below->order.push_back({group.attribute, direction});
+  }
 }
 
 // Whether any node can evaluate the expression once its row-independent parts are constants.
@@ -84,7 +158,7 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     AddAttributes(*group.value, &used);
     groups.Add(group.attribute);
   }
-  std::vector<const logical::Aggregation::Call*> calls;
+  AggregateCalls calls;
   for (const logical::Aggregation::Call& call : node.calls) {
     const std::vector<ExpressionPtr> inputs = InputsOfCall(call.plan);
     if (IsUnused(call.result, wanted) && std::ranges::none_of(inputs, HasEffects)) continue;
@@ -93,8 +167,10 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
   }
   Wanted below{.attributes = used};
   if (std::all_of(wanted.order.begin(), wanted.order.end(),
-                  [&](const OrderColumn& column) { return groups.Has(column.attribute); }))
+                  [&](const OrderColumn& column) { return groups.Has(column.attribute); })) {
     below.order = wanted.order;
+    WantFirstGroups(node, wanted.rows, &binding_.estimator(), &below);
+  }
   if (const std::optional<OrderColumn> extreme = ExtremeOf(node);
       extreme && Allows(PlanRewrite::kExtremes)) {
     below.order = {*extreme};
@@ -102,13 +178,13 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     below.first = MakeConstant(kBigintType, Datum(int64_t{1}));
   }
   std::optional<Step> probes = ProbeExtremes(node, this);
+  if (const logical::RelationPtr ends = probes ? nullptr : EndsOfSubquery(node, calls, used, this))
+    probes = Build(*ends, {.attributes = used});
   Step input = probes ? *std::move(probes) : Build(*node.input, below);
 
   AggregatePlan aggregate;
   Layout layout;
-  std::vector<ExpressionPtr> keys;
   for (const logical::Computed& group : node.groups) {
-    keys.push_back(group.value);
     aggregate.groups.push_back(LowerOn(group.value, &input));
     layout.push_back(group.attribute);
   }
@@ -128,8 +204,7 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     aggregate.at_shards = true;
     scan->filter_at_shards = scan->filter != nullptr;
   }
-  const double guess = keys.empty() ? 1 : std::max(1.0, input.plan->rows / 10);
-  const double rows = binding_.estimator().GroupsOf(keys, input.plan->rows).value_or(guess);
+  const double rows = binding_.estimator().GroupsOf(node, input.plan->rows);
   aggregate.input = std::move(input.plan);
   Ordering ordering;
   if (aggregate.sorted) ordering = std::move(input.ordering);
@@ -179,8 +254,11 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
     results.push_back(call.result);
     used.AddAll(AttributesOf(inputs));
   }
-  Step input = Build(*node.input, {.attributes = used});
-  if (results.empty()) return input;
+  if (results.empty()) return Build(*node.input, wanted);
+  const logical::RelationPtr rows_needed = Allows(PlanRewrite::kLimitWindows)
+                                               ? LeadingRowsFor(window.calls, node.input, wanted)
+                                               : node.input;
+  Step input = Build(*rows_needed, {.attributes = used});
   PrecomputeKeys(&window.calls, &input);
   for (WindowCallPlan& call : window.calls) {
     call.partition_by = Lower(call.partition_by, input.layout);

@@ -45,6 +45,10 @@ class JoinSearch {
                      .members = uint32_t{1} << first,
                      .attributes = side.relation->attributes,
                      .rows = inputs_[first].rows};
+    if (side.subquery != nullptr) {
+      join.cost = side.subquery->whole().cost;
+      return join;
+    }
     join.cost = side.scan == nullptr ? binding_.estimator().RowsOf(*side.relation)
                                      : ChooseAccess({.table = side.scan->table,
                                                      .conditions = side.conditions,
@@ -53,16 +57,15 @@ class JoinSearch {
                                            .cost;
     return join;
   }
-  // Begins with `share` of a table's rows, which come in `order`. Fails if no index has that order.
+  // Begins with `share` of an input's rows, which come in `order`. Fails if no index has that order.
   std::optional<PartialJoin> BeginInOrder(size_t first, const std::vector<OrderColumn>& order,
                                           double share) const {
     const JoinSide& side = inputs_[first].right;
     PartialJoin join = Begin(first);
     join.rows = std::max(1.0, join.rows * share);
-    const AccessPath path =
-        ChooseAccess({side.scan->table, side.conditions, read_, order, join.rows});
-    if (!path.ordering.Satisfies(order)) return std::nullopt;
-    join.cost = path.cost;
+    const Effort effort = EffortInOrder(side, {read_, order, join.rows});
+    if (!effort.ordered) return std::nullopt;
+    join.cost = effort.cost;
     join.order.first_rows = join.rows;
     return join;
   }
@@ -219,7 +222,7 @@ Conditions ConditionsBetween(const std::vector<JoinCondition>& conditions,
 }
 
 bool JoinInput::GivesOrder(const std::vector<OrderColumn>& order) const {
-  return !order.empty() && right.scan != nullptr &&
+  return !order.empty() && right.can_stop_early() &&
          std::ranges::all_of(order, [this](const OrderColumn& column) {
            return right.relation->attributes.Has(column.attribute);
          });
@@ -243,7 +246,7 @@ std::optional<JoinOrder> SearchJoinOrder(const Binding& binding,
   if (wanted.order.empty() && share == 1) return best->order;
   if (!wanted.order.empty()) best->cost += kKeepCost * best->rows;
   for (size_t i = 0; i < inputs.size(); ++i) {
-    if (wanted.order.empty() ? inputs[i].right.scan == nullptr
+    if (wanted.order.empty() ? !inputs[i].right.can_stop_early()
                              : !inputs[i].GivesOrder(wanted.order))
       continue;
     const std::optional<PartialJoin> first = search.BeginInOrder(i, wanted.order, share);

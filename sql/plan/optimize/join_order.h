@@ -17,11 +17,12 @@ namespace sql {
 
 struct JoinInput {
   JoinSide right;
-  AttributeSet outer = {};  // Lateral references to inputs that must be joined first.
+  logical::RelationPtr source = {};  // It holds `right.relation`.
+  AttributeSet outer = {};           // Lateral references to inputs that must be joined first.
   double rows = 0;
   bool joined = false;
 
-  // Whether the order is not empty, and all its columns belong to this input's table.
+  // Whether the order is not empty, and all its columns belong to this input's tables.
   bool GivesOrder(const std::vector<OrderColumn>& order) const;
 };
 

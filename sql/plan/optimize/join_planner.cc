@@ -11,6 +11,7 @@
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/term_order.h"
+#include "sql/plan/optimize/window_limits.h"
 #include "sql/plan/rewrites.h"
 
 namespace sql {
@@ -94,33 +95,39 @@ Conditions OneTimeFiltersOf(const logical::Join& join) {
 
 // --- Inner joins of any number of inputs ---
 
-void JoinPlanner::Collect(const logical::Join& join) {
+void JoinPlanner::Collect(const logical::Join& join, const AttributeSet& wanted) {
   AttributeSet all;
   for (const logical::RelationPtr& relation : join.inputs) all.AddAll(relation->attributes);
   for (const logical::RelationPtr& relation : join.inputs) {
-    Input input{.right = {.relation = relation.get(), .scan = AsStoredTable(*relation)}};
+    Input input{.right = {.relation = relation.get(), .scan = AsStoredTable(*relation)},
+                .source = relation};
     if (input.right.scan == nullptr && join.inputs.size() > 1)
       input.outer = Common(OuterAttributesOf(*relation), all);
     inputs_.push_back(std::move(input));
   }
-  fixed_ = FixedColumnsOf(join.conditions);
+  fixed_ = FixedColumnsOf(join.conditions, all);
   for (const ExpressionPtr& expression : join.conditions) {
     if (runtime::Interrupted()) return;
     if (RunsAfterJoin(*expression, join)) continue;
-    const AttributeSet wanted = Common(AttributesOf(*expression), all);
+    const AttributeSet used = Common(AttributesOf(*expression), all);
     const auto alone = std::find_if(inputs_.begin(), inputs_.end(), [&](const Input& input) {
-      return input.right.relation->attributes.HasAll(wanted);
+      return input.right.relation->attributes.HasAll(used);
     });
     if (alone != inputs_.end()) {
       alone->right.conditions.push_back(expression);
     } else {
-      conditions_.push_back({.expression = expression, .attributes = wanted});
+      conditions_.push_back({.expression = expression, .attributes = used});
     }
+  }
+  for (Input& input : inputs_) {
+    if (inputs_.size() == 1 || input.right.scan != nullptr || !input.outer.empty()) continue;
+    input.right.subquery = JoinedSubquery::Of(&planner_, input.source, input.right.conditions,
+                                              StillWanted(wanted), depth_);
   }
 }
 
 Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
-  Collect(join);
+  Collect(join, wanted.attributes);
   Conditions last;
   std::copy_if(join.conditions.begin(), join.conditions.end(), std::back_inserter(last),
                [&](const ExpressionPtr& condition) { return RunsAfterJoin(*condition, join); });
@@ -131,9 +138,7 @@ Step JoinPlanner::Build(const logical::Join& join, const Wanted& wanted) {
   return planner_.Filter(JoinAll(below), last);
 }
 
-Step JoinPlanner::JoinAll(const Wanted& wanted) {
-  if (runtime::Interrupted()) return Abandon();
-  if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
+void JoinPlanner::CountInputs() {
   Estimator& estimator = planner_.binding().estimator();
   for (Input& input : inputs_) {
     const Right& right = input.right;
@@ -144,7 +149,14 @@ Step JoinPlanner::JoinAll(const Wanted& wanted) {
     input.rows =
         std::max(1.0, estimator.RowsOf(*right.relation) * estimator.ShareOf(right.conditions));
   }
+}
+
+Step JoinPlanner::JoinAll(const Wanted& wanted) {
+  if (runtime::Interrupted()) return Abandon();
+  if (inputs_.size() == 1) return Begin(&inputs_[0], wanted);
+  CountInputs();
   order_ = wanted.order;
+  Estimator& estimator = planner_.binding().estimator();
   estimator.NoteChoice();
   if (estimator.informed() && planner_.Allows(PlanRewrite::kCompleteEqualities))
     CompleteEqualities(inputs_, &conditions_);
@@ -183,14 +195,10 @@ size_t JoinPlanner::ChooseFirst(const Wanted& wanted) const {
     });
   };
   for (size_t i = 0; i < inputs_.size() && wanted.rows < kTooManyRows; ++i) {
-    const Right& right = inputs_[i].right;
     if (!inputs_[i].GivesOrder(wanted.order) || others_drop(inputs_[i])) continue;
-    const AccessPath path = ChooseAccess({.table = right.scan->table,
-                                          .conditions = right.conditions,
-                                          .wanted = wanted.attributes,
-                                          .order = wanted.order,
-                                          .rows_wanted = wanted.rows});
-    if (path.ordering.Satisfies(wanted.order)) return i;
+    // An estimate finds out afterwards whether a subquery has the order.
+    if (inputs_[i].right.subquery != nullptr && depth_ != SearchDepth::kPlan) return i;
+    if (EffortInOrder(inputs_[i].right, wanted).ordered) return i;
   }
   for (size_t i = 0; i < inputs_.size(); ++i) {
     if (!inputs_[i].outer.empty()) continue;
@@ -226,18 +234,32 @@ size_t JoinPlanner::ChooseNext(double rows) const {
   return next;
 }
 
-Step JoinPlanner::Begin(Input* input, const Wanted& wanted) {
+void JoinPlanner::MarkJoined(Input* input) {
   input->joined = true;
   joined_.AddAll(input->right.relation->attributes);
-  Conditions conditions = std::move(input->right.conditions);
-  if (const auto* scan = std::get_if<logical::Scan>(&input->right.relation->node))
-    return planner_.Scan(*scan, std::move(conditions), wanted);
-  if (const auto* kept = std::get_if<logical::WorkingTable>(&input->right.relation->node))
-    return planner_.Scan(*kept, conditions);
+}
+
+Step JoinPlanner::Begin(Input* input, const Wanted& wanted) {
+  MarkJoined(input);
+  const Right& side = input->right;
+  if (const auto* scan = std::get_if<logical::Scan>(&side.relation->node))
+    return planner_.Scan(*scan, std::move(input->right.conditions), wanted);
+  if (const auto* kept = std::get_if<logical::WorkingTable>(&side.relation->node))
+    return planner_.Scan(*kept, side.conditions);
+  return Read(side, wanted);
+}
+
+Step JoinPlanner::Read(const Right& side, const Wanted& wanted) {
+  if (const auto* const scan = std::get_if<logical::Scan>(&side.relation->node))
+    return planner_.Scan(*scan, side.conditions, wanted);
   Wanted below = wanted;
-  if (!conditions.empty()) below.first = nullptr;
-  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
-  return planner_.Filter(planner_.Build(*input->right.relation, below), conditions);
+  if (!side.conditions.empty()) below.first = nullptr;
+  if (const auto* const window = std::get_if<logical::Window>(&side.relation->node)) {
+    if (ExpressionPtr last = LastWantedRank(*window, side.conditions))
+      below = {.attributes = wanted.attributes, .first = std::move(last)};
+  }
+  below.attributes.AddAll(AttributesOf(side.conditions));
+  return planner_.Filter(planner_.Build(*side.relation, below), side.conditions);
 }
 
 AttributeSet JoinPlanner::StillWanted(const AttributeSet& wanted) const {
@@ -258,18 +280,16 @@ Conditions JoinPlanner::ConditionsWith(const Input& input) const {
 }
 
 Step JoinPlanner::Add(Step left, Input* input, const AttributeSet& wanted) {
-  input->joined = true;
-  const logical::Relation& relation = *input->right.relation;
   Conditions conditions = ConditionsWith(*input);
-  joined_.AddAll(relation.attributes);
+  MarkJoined(input);
   const AttributeSet above = StillWanted(wanted);
-  const auto* const subquery = std::get_if<logical::Subquery>(&relation.node);
+  const auto* const subquery = logical::As<logical::Subquery>(input->source);
   if (subquery == nullptr && input->outer.empty())
     return Join(JoinKind::kInner, std::move(left), input->right, std::move(conditions), above);
   MoveBehind(&conditions, std::move(input->right.conditions));
   if (subquery != nullptr)
     return planner_.Filter(planner_.Apply(std::move(left), *subquery), conditions);
-  return planner_.LateralJoin(JoinKind::kInner, std::move(left), relation, conditions, above);
+  return Lateral(JoinKind::kInner, std::move(left), input->source, std::move(conditions), above);
 }
 
 // --- Joins of two inputs ---
@@ -285,40 +305,6 @@ JoinPlanner::Right JoinPlanner::RightSide(const logical::Relation& relation) {
           .conditions = filter->conditions};
 }
 
-Step JoinPlanner::Build(const logical::PairJoin& join, const Wanted& wanted) {
-  order_ = wanted.order;
-  // A RIGHT join is a LEFT join with its sides swapped.
-  const bool turned = join.kind == JoinKind::kRight;
-  const JoinKind kind = turned ? JoinKind::kLeft : join.kind;
-  const logical::Relation& outer = turned ? *join.right : *join.left;
-  const logical::Relation& inner = turned ? *join.left : *join.right;
-
-  Conditions conditions = join.conditions;
-  Right right = RightSide(inner);
-  const bool lateral =
-      kind == JoinKind::kInner || OuterAttributesOf(inner).HasAnyOf(outer.attributes);
-  if (kind != JoinKind::kFull && kind != JoinKind::kNullAnti && !lateral)
-    MoveBehind(&right.conditions, TakeWithin(&conditions, inner.attributes, outer.attributes));
-
-  AttributeSet above = wanted.attributes;
-  for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &above);
-  Wanted below{.attributes = above};
-  if (lateral) below.attributes.AddAll(OuterAttributesOf(inner));
-  const bool of_left = std::all_of(
-      wanted.order.begin(), wanted.order.end(),
-      [&](const OrderColumn& column) { return outer.attributes.Has(column.attribute); });
-  if (kind != JoinKind::kFull && of_left) {
-    below.order = wanted.order;
-    below.rows = wanted.rows;
-    // Each left row yields at least one row, so the limit also applies to the left input.
-    if (kind == JoinKind::kLeft) below.first = wanted.first;
-  }
-  Step left = planner_.Build(outer, below);
-  if (lateral)
-    return planner_.LateralJoin(kind, std::move(left), inner, conditions, wanted.attributes);
-  return Join(kind, std::move(left), right, std::move(conditions), wanted.attributes);
-}
-
 Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
                        const AttributeSet& wanted) {
   // NOT IN tells a null key from a key that has no match.
@@ -330,6 +316,8 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
   if (kind != JoinKind::kInner && kind != JoinKind::kLeft && kind != JoinKind::kFull)
     way.rows = std::min(way.rows, left.plan->rows);
   if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, conditions, wanted);
+  if (way.in_subquery != nullptr)
+    return LookUpInSubquery(kind, left, right, way, conditions, wanted);
   if (const logical::RelationPtr rows = ViewToLookUp(kind, *left.plan, right, conditions)) {
     return planner_.LateralJoin(kind, std::move(left), *rows, {}, wanted);
   }
@@ -337,14 +325,7 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &below.attributes);
   if (std::optional<Step> merged = Merge(kind, &left, right, conditions, below, way.rows))
     return *std::move(merged);
-  Step other;
-  if (const auto* const scan = std::get_if<logical::Scan>(&right.relation->node)) {
-    other = planner_.Scan(*scan, right.conditions, below);
-  } else {
-    for (const ExpressionPtr& condition : right.conditions)
-      AddAttributes(*condition, &below.attributes);
-    other = planner_.Filter(planner_.Build(*right.relation, below), right.conditions);
-  }
+  Step other = Read(right, below);
   // Keep the smaller side in memory, unless the left side's order avoids a sort.
   const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
   if (kind == JoinKind::kInner && !ordered && left.plan->rows < other.plan->rows)
@@ -541,13 +522,7 @@ Step JoinPlanner::HashOrLoop(JoinKind kind, Step left, Step right, Conditions co
 Step PhysicalPlanner::BuildNode(const logical::Join& node, const Wanted& wanted) {
   Step rows = JoinPlanner(this).Build(node, wanted);
   if (!Allows(PlanRewrite::kOneTimeFilters)) return rows;
-  const Conditions gates = OneTimeFiltersOf(node);
-  if (gates.empty()) return rows;
-  const double count = rows.plan->rows;
-  LateralJoinPlan gated{.input = Filter(MakeStep(ValuesPlan{.rows = {{}}}, {}, 1), gates).plan,
-                        .subquery = std::move(rows.plan),
-                        .arguments = {}};
-  return MakeStep(std::move(gated), std::move(rows.layout), count, std::move(rows.ordering));
+  return Gated(std::move(rows), OneTimeFiltersOf(node));
 }
 
 Step PhysicalPlanner::BuildNode(const logical::PairJoin& node, const Wanted& wanted) {

@@ -2,9 +2,9 @@
 //
 // With statistics, join_order.h searches for the cheapest order. Otherwise, and for very many
 // inputs, the planner starts with the smallest input and repeatedly adds the cheapest to join.
-// The algorithms are lookup join through an index, merge join if
-// both sides are sorted by their keys, in-memory hash join, and nested loop if there is no equality
-// condition.
+// The algorithms are lookup join through an index or into a subquery (joined_subquery.h), merge join
+// if both sides are sorted by their keys, in-memory hash join, and nested loop if there is no
+// equality condition.
 #ifndef SQL_PLAN_OPTIMIZE_JOIN_PLANNER_H_
 #define SQL_PLAN_OPTIMIZE_JOIN_PLANNER_H_
 
@@ -14,6 +14,7 @@
 
 #include "sql/plan/conditions.h"
 #include "sql/plan/logical.h"
+#include "sql/plan/optimize/efforts.h"
 #include "sql/plan/optimize/join_order.h"
 #include "sql/plan/optimize/join_way.h"
 #include "sql/plan/optimize/physical_planner.h"
@@ -22,10 +23,15 @@ namespace sql {
 
 class JoinPlanner {
  public:
-  explicit JoinPlanner(PhysicalPlanner* planner) : planner_(*planner) {}
+  // An object serves one call.
+  explicit JoinPlanner(PhysicalPlanner* planner, SearchDepth depth = SearchDepth::kPlan)
+      : planner_(*planner), depth_(depth) {}
 
   Step Build(const logical::Join& join, const Wanted& wanted);
   Step Build(const logical::PairJoin& join, const Wanted& wanted);
+  // These build nothing. `wanted_share` is the part of the join's rows that `wanted.rows` are.
+  Effort Estimate(const logical::Join& join, const Wanted& wanted, double wanted_share);
+  Effort Estimate(const logical::PairJoin& join, const Wanted& wanted);
 
  private:
   using Right = JoinSide;
@@ -33,7 +39,22 @@ class JoinPlanner {
   using Condition = JoinCondition;
   using Way = JoinWay;
 
-  void Collect(const logical::Join& join);
+  // A PairJoin, with its sides in the order in which they are read.
+  struct Pair {
+    JoinKind kind = JoinKind::kLeft;
+    logical::RelationPtr outer;
+    logical::RelationPtr inner;
+    Conditions conditions;
+    bool is_unused = false;  // The rows of `outer` are the result, and the rest is not set.
+    bool is_lateral = false;
+    Right right = {};
+    Wanted below = {};  // What `outer` is asked for.
+  };
+
+  void Collect(const logical::Join& join, const AttributeSet& wanted);
+  void CountInputs();
+  void MarkJoined(Input* input);
+  Effort EstimateAlone(const Input& input, Wanted wanted) const;
   Step JoinAll(const Wanted& wanted);
   Step Abandon();
   size_t ChooseFirst(const Wanted& wanted) const;
@@ -44,6 +65,13 @@ class JoinPlanner {
   Conditions ConditionsWith(const Input& input) const;
   AttributeSet StillWanted(const AttributeSet& wanted) const;
 
+  Pair SidesOf(const logical::PairJoin& join, const Wanted& wanted) const;
+  // Plans the rows of one side that satisfy its own conditions.
+  Step Read(const Right& side, const Wanted& wanted);
+  Step Lateral(JoinKind kind, Step left, const logical::RelationPtr& right, Conditions conditions,
+               const AttributeSet& wanted);
+  Step LookUpInSubquery(JoinKind kind, const Step& left, const Right& right, const Way& way,
+                        const Conditions& conditions, const AttributeSet& wanted);
   Step Join(JoinKind kind, Step left, const Right& right, Conditions conditions,
             const AttributeSet& wanted);
   Step Lookup(JoinKind kind, Step left, const Right& right, const Way& way,
@@ -64,6 +92,7 @@ class JoinPlanner {
   Step HashOrLoop(JoinKind kind, Step left, Step right, Conditions conditions, double rows);
 
   PhysicalPlanner& planner_;
+  const SearchDepth depth_;
   std::vector<Input> inputs_;
   std::vector<Condition> conditions_;
   AttributeSet joined_;

@@ -46,7 +46,10 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
   Estimator& estimator = binding.estimator();
   JoinWay way;
   double right_rows = 0;
-  if (right.scan == nullptr) {
+  if (right.subquery != nullptr) {
+    right_rows = right.subquery->whole().rows;
+    way.cost = right.subquery->whole().cost;
+  } else if (right.scan == nullptr) {
     way.cost = estimator.RowsOf(*right.relation);
     right_rows = way.cost * estimator.ShareOf(right.conditions);
   } else {
@@ -78,7 +81,36 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
   return way;
 }
 
+// Returns lookups into the right side if they are cheaper than `by_scan`, and else that.
+JoinWay WayIntoSubquery(JoinKind kind, double left_rows, JoinedSubquery* right,
+                        const Conditions& conditions, JoinWay by_scan) {
+  // A lookup that saves less has found no index, and would multiply the cost of a wrong estimate.
+  constexpr double kGainMin = 4;
+  constexpr double kLookupsMin = 16;  // A few lookups must not lock whole tables.
+  if (left_rows * kRunCost >= by_scan.cost) return by_scan;
+  const SubqueryLookup* const lookup = right->LookupFor(conditions);
+  if (lookup == nullptr) return by_scan;
+  JoinWay way = std::move(by_scan);
+  const double matches = std::max(lookup->row_count, kind == JoinKind::kInner ? 0.0 : 1.0);
+  way.rows = std::max(1.0, std::min(way.rows, left_rows * matches));
+  const bool first_match =
+      (kind == JoinKind::kSemi || kind == JoinKind::kAnti) && lookup->rest.empty();
+  const double each = first_match ? right->CostOfFirstRow(*lookup) : lookup->cost;
+  if (left_rows * each >= way.cost || kGainMin * each > right->whole().cost) return way;
+  way.lookups_max = static_cast<size_t>(
+      std::clamp(2 * std::max(left_rows, way.cost / lookup->cost), kLookupsMin, 1e18));
+  way.cost = left_rows * each;
+  way.many_to_many = false;
+  way.in_subquery = lookup;
+  return way;
+}
+
 }  // namespace
+
+Effort EffortInOrder(const JoinSide& side, const Wanted& wanted) {
+  return side.scan != nullptr ? EffortOfScan(*side.scan, side.conditions, wanted)
+                              : side.subquery->InOrder(wanted.order, wanted.rows);
+}
 
 JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const JoinSide& right,
                 const Conditions& conditions, const AttributeSet& wanted,
@@ -88,6 +120,8 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   const bool possible = kind == JoinKind::kInner || kind == JoinKind::kLeft ||
                         kind == JoinKind::kSemi || kind == JoinKind::kAnti;
   // Precondition of a lookup: the join needs no right row without a partner, and no null key.
+  if (right.subquery != nullptr && possible)
+    return WayIntoSubquery(kind, left_rows, right.subquery.get(), conditions, std::move(way));
   if (right.scan == nullptr || !possible || conditions.empty() ||
       !estimator.Allows(PlanRewrite::kLookupJoins))
     return way;

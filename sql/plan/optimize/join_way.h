@@ -3,12 +3,14 @@
 #define SQL_PLAN_OPTIMIZE_JOIN_WAY_H_
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 
 #include "sql/plan/binding.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/logical.h"
 #include "sql/plan/optimize/access_path.h"
+#include "sql/plan/optimize/joined_subquery.h"
 
 namespace sql {
 
@@ -17,7 +19,15 @@ struct JoinSide {
   const logical::Relation* relation = nullptr;
   const logical::Scan* scan = nullptr;  // Null unless the relation is a stored table.
   Conditions conditions = {};           // The conditions that refer only to this side.
+  // Set if the side is more than a table, and rows can be looked up in it.
+  std::shared_ptr<JoinedSubquery> subquery = {};
+
+  // Whether an index may give it an order, or spare it the rows that its reader does not take.
+  bool can_stop_early() const { return scan != nullptr || subquery != nullptr; }
 };
+
+// Estimates the wanted rows of a side that can stop early.
+Effort EffortInOrder(const JoinSide& side, const Wanted& wanted);
 
 struct JoinWay {
   std::optional<AccessPath> lookup = {};
@@ -25,7 +35,8 @@ struct JoinWay {
   bool first_match = false;  // Each lookup stops at its first row.
   double rows = 0;
   double cost = 0;
-  bool many_to_many = false;  // It uses neither a unique key nor an index.
+  bool many_to_many = false;                    // It uses neither a unique key nor an index.
+  const SubqueryLookup* in_subquery = nullptr;  // If set, it runs for each left row.
 };
 
 // `fixed` are the columns of both sides that other conditions equate with constants.

@@ -1,5 +1,7 @@
 #include "sql/plan/optimize/ordering.h"
 
+#include <algorithm>
+
 namespace sql {
 
 bool Ordering::Satisfies(const std::vector<OrderColumn>& wanted) const {
@@ -40,6 +42,25 @@ std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys) {
     columns.push_back({.attribute = column->slot, .order = key.order});
   }
   return columns;
+}
+
+std::optional<std::vector<OrderColumn>> OrderBefore(const std::vector<OrderColumn>& order,
+                                                    const std::vector<logical::Computed>& columns,
+                                                    const AttributeSet& given) {
+  std::vector<OrderColumn> before;
+  for (OrderColumn column : order) {
+    const auto computed =
+        std::ranges::find(columns, column.attribute, &logical::Computed::attribute);
+    if (computed != columns.end()) {
+      if (!IsLeaf(*computed->value)) return std::nullopt;
+      const ColumnRef* const source = As<ColumnRef>(computed->value);
+      if (source == nullptr) continue;
+      column.attribute = source->slot;
+    }
+    if (!given.Has(column.attribute)) return std::nullopt;
+    before.push_back(column);
+  }
+  return before;
 }
 
 }  // namespace sql

@@ -2,9 +2,11 @@
 #ifndef SQL_PLAN_OPTIMIZE_ORDERING_H_
 #define SQL_PLAN_OPTIMIZE_ORDERING_H_
 
+#include <optional>
 #include <vector>
 
 #include "sql/plan/attribute.h"
+#include "sql/plan/logical.h"
 #include "sql/plan/plan.h"
 #include "sql/types/datum.h"
 
@@ -31,6 +33,12 @@ struct Ordering {
 
 // Returns the columns of `keys`, or an empty list if any key is not a plain column.
 std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys);
+
+// Returns the order that rows with the attributes `given` need, so that they are in `order` once
+// `columns` are computed on them. Fails unless each of its columns is a given one or a constant.
+std::optional<std::vector<OrderColumn>> OrderBefore(const std::vector<OrderColumn>& order,
+                                                    const std::vector<logical::Computed>& columns,
+                                                    const AttributeSet& given);
 
 }  // namespace sql
 

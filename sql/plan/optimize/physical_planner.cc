@@ -1,6 +1,7 @@
 #include "sql/plan/optimize/physical_planner.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -8,21 +9,10 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
-#include "sql/plan/optimize/term_order.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 namespace {
-
-// Returns the input requirements of a step that preserves the number and order of rows.
-Wanted Below(const Wanted& wanted, const AttributeSet& given) {
-  Wanted below = wanted;
-  const bool possible =
-      std::all_of(wanted.order.begin(), wanted.order.end(),
-                  [&](const OrderColumn& column) { return given.Has(column.attribute); });
-  if (!possible) below = {.attributes = wanted.attributes};
-  return below;
-}
 
 // Returns the input requirements of a step that consumes all rows.
 Wanted AllRows(const AttributeSet& attributes) { return {.attributes = attributes}; }
@@ -250,6 +240,15 @@ Step PhysicalPlanner::Filter(Step input, const std::vector<ExpressionPtr>& condi
                   std::move(input.ordering));
 }
 
+Step PhysicalPlanner::Gated(Step rows, const std::vector<ExpressionPtr>& gates) {
+  if (gates.empty()) return rows;
+  const double count = rows.plan->rows;
+  LateralJoinPlan gated{.input = Filter(MakeStep(ValuesPlan{.rows = {{}}}, {}, 1), gates).plan,
+                        .subquery = std::move(rows.plan),
+                        .arguments = {}};
+  return MakeStep(std::move(gated), std::move(rows.layout), count, std::move(rows.ordering));
+}
+
 // --- Row sources ---
 
 Step PhysicalPlanner::BuildNode(const logical::Values& node, const Wanted& wanted) {
@@ -289,17 +288,22 @@ Step PhysicalPlanner::BuildNode(const logical::Subquery& node, const Wanted&) {
 // --- Operators ---
 
 Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wanted) {
-  Wanted below = Below(wanted, node.input->attributes);
+  const bool has_effects = std::ranges::any_of(node.columns, HasEffects, &logical::Computed::value);
+  const std::vector<logical::Computed> none;
+  const auto order =
+      OrderBefore(wanted.order, has_effects ? none : node.columns, node.input->attributes);
+  Wanted below = order ? wanted : AllRows(wanted.attributes);
+  if (order) below.order = *order;
   std::vector<const logical::Computed*> computed;
   for (const logical::Computed& column : node.columns) {
     if (IsUnused(column.attribute, wanted) && !HasEffects(column.value)) continue;
     computed.push_back(&column);
     AddAttributes(*column.value, &below.attributes);
   }
-  Step input = std::ranges::any_of(node.columns, HasEffects, &logical::Computed::value)
-                   ? BuildBelowEffects(node.input, below)
-                   : Build(*node.input, below);
+  Step input = has_effects ? BuildBelowEffects(node.input, below) : Build(*node.input, below);
   if (computed.empty()) return input;
+  if (order && !input.ordering.Satisfies(wanted.order) && input.ordering.Satisfies(*order))
+    input.ordering = {.columns = wanted.order};
   ProjectPlan project;
   Layout layout;
   for (const Attribute attribute : input.layout) {
@@ -319,6 +323,11 @@ Step PhysicalPlanner::BuildNode(const logical::Extend& node, const Wanted& wante
 Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wanted) {
   Wanted below = AllRows(wanted.attributes);
   below.order = wanted.order;
+  if (std::isfinite(wanted.rows)) {
+    const double all = binding_.estimator().RowsOf(*node.input);
+    const double groups = binding_.estimator().GroupsOf(node.keys, all).value_or(1);
+    if (wanted.rows < groups) below.rows = wanted.rows * all / groups;
+  }
   for (const ExpressionPtr& key : node.keys) AddAttributes(*key, &below.attributes);
   Step input = Build(*node.input, below);
   const double guess = std::max(1.0, input.plan->rows / 2);
@@ -380,7 +389,8 @@ Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted
   // Precondition of an early limit: no step between drops rows. Each step checks that for itself.
   if (!node.ties.empty() || !Allows(PlanRewrite::kEarlyLimit)) below.first = nullptr;
   below.attributes.AddAll(AttributesOf(node.ties));
-  Step input = Build(*node.input, below);
+  // A security barrier holds back only conditions.
+  Step input = Build(*node.input, node.barrier ? wanted : below);
   std::vector<ExpressionPtr> ties = LowerOn(node.ties, &input);
   const double rows = std::min(input.plan->rows, below.rows);
   LimitPlan limit{.input = std::move(input.plan),
@@ -390,7 +400,8 @@ Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted
   return MakeStep(std::move(limit), std::move(input.layout), rows, std::move(input.ordering));
 }
 
-PlanPtr PhysicalPlanner::BuildInput(const logical::SetOperation::Input& input, Wanted wanted) {
+PlanPtr PhysicalPlanner::BuildInput(const logical::SetOperation::Input& input) {
+  Wanted wanted;
   std::vector<Query::Column> columns;
   for (const ExpressionPtr& value : input.values) {
     AddAttributes(*value, &wanted.attributes);
@@ -400,8 +411,8 @@ PlanPtr PhysicalPlanner::BuildInput(const logical::SetOperation::Input& input, W
 }
 
 Step PhysicalPlanner::BuildNode(const logical::Recursion& node, const Wanted&) {
-  RecursionPlan recursion{.first = BuildInput(node.first, {}),
-                          .next = BuildInput(node.next, {}),
+  RecursionPlan recursion{.first = BuildInput(node.first),
+                          .next = BuildInput(node.next),
                           .distinct = node.distinct,
                           .table = node.table};
   const double rows = recursion.first->rows + recursion.next->rows;
@@ -417,33 +428,9 @@ Step PhysicalPlanner::BuildNode(const logical::With& node, const Wanted& wanted)
   Step input = Build(*node.input, wanted);
   WithPlan with{.input = input.plan, .queries = {}};
   for (const logical::With::Query& query : node.queries)
-    with.queries.push_back({query.table, BuildInput(query.rows, {})});
+    with.queries.push_back({query.table, BuildInput(query.rows)});
   return MakeStep(std::move(with), std::move(input.layout), input.plan->rows,
                   std::move(input.ordering));
-}
-
-Step PhysicalPlanner::BuildNode(const logical::SetOperation& node, const Wanted& above) {
-  const bool is_union = node.kind == logical::SetOperation::Kind::kUnionAll;
-  const bool any_rows = is_union && above.order.empty();
-  std::vector<PlanPtr> inputs;
-  double rows = 0;
-  for (logical::SetOperation::Input input : node.inputs) {
-    for (size_t i = 0; i < input.values.size(); ++i) {
-      ExpressionPtr& value = input.values[i];
-      if (is_union && IsUnused(node.columns[i], above) && !IsHarmless(value) && !HasEffects(value))
-        value = MakeConstant(value->type, Datum());
-    }
-    Wanted wanted;
-    if (any_rows) wanted = {.attributes = {}, .rows = above.rows, .first = above.first};
-    inputs.push_back(BuildInput(input, std::move(wanted)));
-    rows += inputs.back()->rows;
-  }
-  if (is_union) return MakeStep(AppendPlan{std::move(inputs)}, node.columns, rows);
-  SetOperationPlan operation{.left = std::move(inputs[0]),
-                             .right = std::move(inputs[1]),
-                             .except = node.kind == logical::SetOperation::Kind::kExcept,
-                             .all = node.all};
-  return MakeStep(std::move(operation), node.columns, rows / 2);
 }
 
 }  // namespace sql

@@ -105,9 +105,12 @@ class PhysicalPlanner {
                          const std::vector<ExpressionPtr>& filter);
 
   Step Apply(Step input, const logical::Subquery& subquery);
-  // Runs `right` for each row of `left`.
+  // Runs `right` for each row of `left`. With `gives_way`, the caller adds LateralJoinPlan::hashed.
   Step LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
-                   const std::vector<ExpressionPtr>& conditions, const AttributeSet& wanted);
+                   const std::vector<ExpressionPtr>& conditions, const AttributeSet& wanted,
+                   bool gives_way = false);
+  // Whether the steps that are being planned may run more than once.
+  bool is_repeated() const { return frame_ != nullptr && frame_->repeated; }
 
   const Binding& binding() const { return binding_; }
   bool Allows(PlanRewrite rewrite) const { return binding_.estimator().Allows(rewrite); }
@@ -118,7 +121,8 @@ class PhysicalPlanner {
   // Maps each outer reference of a subquery to a variable.
   struct Frame {
     Frame* around = nullptr;
-    bool repeated = false;  // The subquery may run more than once.
+    bool repeated = false;   // The subquery may run more than once.
+    bool gives_way = false;  // After many runs, a hash join replaces the whole subquery.
     std::vector<std::pair<Attribute, size_t>> variables = {};
   };
 
@@ -153,8 +157,14 @@ class PhysicalPlanner {
   // Builds the input of a step whose calls have effects. As in PostgreSQL, a sort above that step
   // makes it run for all rows, even if an index has the order and LIMIT needs only a few.
   Step BuildBelowEffects(const logical::RelationPtr& input, const Wanted& wanted);
-  // Plans one input of a set operation. The attributes in `wanted` are derived from `input.values`.
-  PlanPtr BuildInput(const logical::SetOperation::Input& input, Wanted wanted);
+  // Plans all rows of one input of a set operation.
+  PlanPtr BuildInput(const logical::SetOperation::Input& input);
+  Step BuildUnion(const logical::SetOperation& node, const Wanted& above);
+  // Plans one input of a union, with the columns `layout`.
+  Step BuildBranch(const logical::SetOperation& node, size_t branch, const Layout& layout,
+                   const Wanted& wanted);
+  // Runs `rows` only if the conditions hold, which read none of its columns.
+  Step Gated(Step rows, const std::vector<ExpressionPtr>& gates);
 
   // Whether a step may leave the attribute out. Precondition: computing it has no effects.
   bool IsUnused(Attribute attribute, const Wanted& wanted) const {

@@ -14,8 +14,10 @@
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/carried_constants.h"
 #include "sql/plan/optimize/delayed_columns.h"
+#include "sql/plan/optimize/null_rows.h"
 #include "sql/plan/optimize/semi_joins.h"
 #include "sql/plan/optimize/term_order.h"
+#include "sql/plan/optimize/unique_rows.h"
 #include "sql/plan/rewrites.h"
 
 namespace sql {
@@ -56,39 +58,9 @@ Conditions SimplifiedTerms(const Conditions& conditions, const Estimator& estima
   return terms;
 }
 
-ExpressionPtr IsNotNull(const ExpressionPtr& value) {
-  return MakeExpression(kBooleanType,
-                        NotExpression{MakeExpression(kBooleanType, IsNullExpression{value})});
-}
-
 bool NeverHolds(const ExpressionPtr& condition) {
   const Constant* const constant = As<Constant>(condition);
   return constant != nullptr && (constant->value.is_null() || !constant->value.boolean());
-}
-
-// Whether a value is null wherever all of `attributes` are.
-bool IsNullWith(const ExpressionPtr& value, const AttributeSet& attributes) {
-  if (const auto* column = As<ColumnRef>(value)) return attributes.Has(column->slot);
-  const Call* const call = As<Call>(value);
-  return call != nullptr && call->function->strict &&
-         std::any_of(
-             call->arguments.begin(), call->arguments.end(),
-             [&](const ExpressionPtr& argument) { return IsNullWith(argument, attributes); });
-}
-
-// Whether a condition does not hold where all of `attributes` are null.
-bool RejectsNulls(const ExpressionPtr& condition, const AttributeSet& attributes) {
-  const auto rejects = [&](const ExpressionPtr& term) { return RejectsNulls(term, attributes); };
-  if (const auto* all = As<AndExpression>(condition))
-    return std::any_of(all->terms.begin(), all->terms.end(), rejects);
-  if (const auto* any = As<OrExpression>(condition))
-    return std::all_of(any->terms.begin(), any->terms.end(), rejects);
-  if (const auto* negation = As<NotExpression>(condition)) {
-    const auto* const is_null = As<IsNullExpression>(negation->term);
-    return IsNullWith(is_null != nullptr ? is_null->operand : negation->term, attributes);
-  }
-  if (const auto* in = As<InExpression>(condition)) return IsNullWith(in->operand, attributes);
-  return IsNullWith(condition, attributes);
 }
 
 // Whether copying a value to each use of `attribute` would multiply the size of a large condition.
@@ -141,45 +113,10 @@ Conditions TakeSubstituted(Conditions* conditions, const std::vector<logical::Co
   return taken;
 }
 
-// Whether a condition may hold for one of two rows whose `keys` are equal, but not for the other.
-// For example, scale(n) = 1 tells 1.0 from 1.00. A comparison of the key itself does not.
-bool TellsEqualKeysApart(const ExpressionPtr& condition, const AttributeSet& keys) {
-  if (const ColumnRef* const column = As<ColumnRef>(condition))
-    return keys.Has(column->slot) && EqualValuesMayDiffer(condition->type);
-  const Function* function = nullptr;
-  if (const Call* const call = As<Call>(condition)) function = call->function;
-  if (const auto* const in = As<InExpression>(condition)) function = in->equal;
-  if (const auto* const any = As<ArrayComparisonExpression>(condition)) function = any->function;
-  const bool compares = function != nullptr ? function->comparison != Comparison::kNone
-                                            : As<IsNullExpression>(condition) != nullptr;
-  return std::ranges::any_of(PartsOf(*condition), [&](const ExpressionPtr& part) {
-    return !(compares && IsLeaf(*part)) && TellsEqualKeysApart(part, keys);
-  });
-}
-
 bool HasCorrelatedSubquery(const ExpressionPtr& condition) {
   return AnyPart(*condition, [](const Expression& part) {
     const auto* const subquery = std::get_if<SubqueryExpression>(&part.node);
     return subquery != nullptr && !subquery->arguments.empty();
-  });
-}
-
-// Whether a condition tells nothing about the values of `hidden`, by an error or an effect.
-bool IsLeakproof(const ExpressionPtr& condition, const AttributeSet& hidden) {
-  return !AnyPart(*condition, [&hidden](const Expression& part) {
-    const Function* function = nullptr;
-    if (const auto* call = std::get_if<Call>(&part.node)) function = call->function;
-    if (const auto* in = std::get_if<InExpression>(&part.node)) function = in->equal;
-    if (const auto* any = std::get_if<ArrayComparisonExpression>(&part.node))
-      function = any->function;
-    const bool harmless = function != nullptr
-                              ? function->comparison != Comparison::kNone
-                              : std::holds_alternative<ColumnRef>(part.node) ||
-                                    std::holds_alternative<AndExpression>(part.node) ||
-                                    std::holds_alternative<OrExpression>(part.node) ||
-                                    std::holds_alternative<NotExpression>(part.node) ||
-                                    std::holds_alternative<IsNullExpression>(part.node);
-    return !harmless && AttributesOf(part).HasAnyOf(hidden);
   });
 }
 
@@ -203,18 +140,25 @@ struct JoinsAbove {
 // Puts `conditions` as deep into a tree as they can go, and simplifies it on the way.
 class PushDown {
  public:
+  // With `for_lookup`, the conditions are those of a join around the tree.
   static RelationPtr Run(Estimator* estimator, RelationPtr relation, Conditions conditions,
-                         const JoinsAbove* above) {
-    PushDown push(estimator, std::move(conditions), above);
+                         const JoinsAbove* above, bool for_lookup) {
+    PushDown push(estimator, std::move(conditions), above, for_lookup);
     relation = std::visit(push, std::move(relation->node));
     return Filter(std::move(relation), std::move(push.conditions_));
   }
 
   RelationPtr operator()(logical::Join node);
   RelationPtr operator()(logical::PairJoin node);
+  // An empty step keeps the conditions of its input before those of the joins above, which they may
+  // guard. Precondition of dropping it: those joins only compare the input's columns.
   RelationPtr operator()(logical::Extend node) {
-    const auto may_move = [this](const ExpressionPtr&) {
-      return Allows(PlanRewrite::kPushBelowColumns);
+    if (node.columns.empty() && above_ != nullptr && Allows(PlanRewrite::kPullUp) &&
+        !above_->MayReveal(node.input->attributes))
+      return Into(std::move(node.input), std::exchange(conditions_, {}), above_);
+    const auto may_move = [&](const ExpressionPtr& condition) {
+      return Allows(PlanRewrite::kPushBelowColumns) &&
+             MayComputeEarly(condition, node.columns, node.input);
     };
     Conditions below =
         TakeSubstituted(&conditions_, node.columns, node.input->attributes, may_move);
@@ -223,8 +167,8 @@ class PushDown {
   }
   RelationPtr operator()(logical::Aggregation node);
   RelationPtr operator()(logical::Distinct node) {
-    Conditions below = TakeOnKeys(PlanRewrite::kPushBelowDistinct, PlainColumnsAmong(node.keys),
-                                  node.input->attributes);
+    Conditions below =
+        TakeOnKeys(PlanRewrite::kPushBelowDistinct, node.keys, node.input->attributes);
     node.input = Into(std::move(node.input), std::move(below));
     return Make(std::move(node));
   }
@@ -250,6 +194,7 @@ class PushDown {
   }
   // Precondition: the step is a barrier, and the condition is leakproof. Nothing passes a LIMIT.
   RelationPtr operator()(logical::Limit node) {
+    if (node.barrier) estimator_->NoteBarrier();
     const bool passes = node.barrier && Allows(PlanRewrite::kPushBelowBarrier);
     const AttributeSet hidden = node.barrier ? node.input->attributes : AttributeSet();
     Conditions below = TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
@@ -266,14 +211,17 @@ class PushDown {
     return Make(std::move(node));
   }
   RelationPtr operator()(logical::Window node) {
-    AttributeSet keys = node.input->attributes;
-    for (const logical::Window::Call& call : node.calls) {
-      AttributeSet others = keys;
-      others.Remove(PlainColumnsAmong(call.plan.partition_by));
-      keys.Remove(others);
-    }
+    std::vector<ExpressionPtr> keys = node.calls.front().plan.partition_by;
     AttributeSet all = node.input->attributes;
-    for (const logical::Window::Call& call : node.calls) all.Add(call.result);
+    for (const logical::Window::Call& call : node.calls) {
+      all.Add(call.result);
+      std::erase_if(keys, [&call](const ExpressionPtr& key) {
+        const auto is_same = [&key](const ExpressionPtr& own) {
+          return AlikeButForType(*own, *key);
+        };
+        return std::ranges::none_of(call.plan.partition_by, is_same);
+      });
+    }
     Conditions below = TakeOnKeys(PlanRewrite::kPushBelowWindows, keys, all);
     node.input = Into(std::move(node.input), std::move(below));
     return Make(std::move(node));
@@ -296,8 +244,11 @@ class PushDown {
   }
 
  private:
-  PushDown(Estimator* estimator, Conditions conditions, const JoinsAbove* above)
-      : estimator_(estimator), conditions_(std::move(conditions)), above_(above) {}
+  PushDown(Estimator* estimator, Conditions conditions, const JoinsAbove* above, bool for_lookup)
+      : estimator_(estimator),
+        conditions_(std::move(conditions)),
+        above_(above),
+        for_lookup_(for_lookup) {}
 
   bool Allows(PlanRewrite rewrite) const { return estimator_->Allows(rewrite); }
   Conditions TakeAll(PlanRewrite rewrite) {
@@ -309,14 +260,24 @@ class PushDown {
     if (!Allows(PlanRewrite::kPushIntoJoins)) return {};
     return TakeWithin(conditions, side, others);
   }
-  // Takes the conditions that keep or drop all rows with equal `keys` together. Precondition: they
-  // read no other of the attributes `all`, are not volatile, and cannot tell equal keys apart.
-  Conditions TakeOnKeys(PlanRewrite rewrite, const AttributeSet& keys, AttributeSet all) {
-    all.Remove(keys);
+  // Takes the conditions that satisfy DependsOnlyOnKeys(), and are not volatile.
+  Conditions TakeOnKeys(PlanRewrite rewrite, const std::vector<ExpressionPtr>& keys,
+                        const AttributeSet& all) {
     return TakeIf(&conditions_, [&](const ExpressionPtr& condition) {
-      const AttributeSet read = AttributesOf(*condition);
-      return Allows(rewrite) && read.HasAnyOf(keys) && !read.HasAnyOf(all) &&
-             !IsVolatile(condition) && !TellsEqualKeysApart(condition, keys);
+      return Allows(rewrite) && !IsVolatile(condition) && DependsOnlyOnKeys(condition, keys, all);
+    });
+  }
+  // Whether the `columns` that a condition reads may be computed on any row that `input` reads. The
+  // condition of a join must cause no error for a row that the subquery drops, nor reveal one.
+  bool MayComputeEarly(const ExpressionPtr& condition,
+                       const std::vector<logical::Computed>& columns,
+                       const RelationPtr& input) const {
+    if (!for_lookup_) return true;
+    const AttributeSet read = AttributesOf(*condition);
+    return std::ranges::all_of(columns, [&](const logical::Computed& column) {
+      if (!read.Has(column.attribute)) return true;
+      return estimator_->has_barriers() ? IsLeakproof(column.value, input->attributes)
+                                        : IsHarmless(column.value) || logical::IsPlainSource(input);
     });
   }
   // Returns the kind of join that suffices under the conditions above it.
@@ -324,13 +285,14 @@ class PushDown {
 
   RelationPtr Into(RelationPtr relation, Conditions conditions,
                    const JoinsAbove* above = nullptr) const {
-    return Run(estimator_, std::move(relation), std::move(conditions), above);
+    return Run(estimator_, std::move(relation), std::move(conditions), above, for_lookup_);
   }
 
   Estimator* const estimator_;
   // The conditions that remain above the step.
   Conditions conditions_;
   const JoinsAbove* const above_;
+  const bool for_lookup_;
 };
 
 // Returns an empty relation with these attributes.
@@ -397,7 +359,7 @@ RelationPtr PushDown::operator()(logical::Aggregation node) {
   const auto may_move = [&](const ExpressionPtr& condition) {
     return Allows(PlanRewrite::kPushBelowGroups) && !node.groups.empty() &&
            !AttributesOf(*condition).HasAnyOf(calls) && !TellsEqualKeysApart(condition, keys) &&
-           !HasCorrelatedSubquery(condition);
+           !HasCorrelatedSubquery(condition) && MayComputeEarly(condition, node.groups, node.input);
   };
   Conditions below = TakeSubstituted(&conditions_, node.groups, node.input->attributes, may_move);
   if (node.groups.empty() && node.calls.size() == 1 && Allows(PlanRewrite::kExtremes) &&
@@ -485,6 +447,10 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
   const AttributeSet right = node.right->attributes;
   const JoinKind written = std::exchange(node.kind, ReducedKind(node));
   if (node.kind == JoinKind::kInner && written != JoinKind::kInner) {
+    for (ExpressionPtr& condition : conditions_) {
+      for (const RelationPtr& side : {node.left, node.right})
+        condition = WithoutWitnesses(condition, *side, node.conditions);
+    }
     RelationPtr inner =
         Filter(Combine(std::move(node.left), std::move(node.right)), std::move(node.conditions));
     return Into(std::move(inner), std::exchange(conditions_, {}), above_);
@@ -522,25 +488,26 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
 
 // Precondition: neither the condition nor a value that it reads is volatile. Below INTERSECT and
 // EXCEPT, it cannot tell duplicates apart. EXCEPT may remove the rows on which it would fail, so
-// there it is harmless too.
+// there it is harmless too, apart from the left row's key in a lookup.
 RelationPtr PushDown::operator()(logical::SetOperation node) {
   using Kind = logical::SetOperation::Kind;
   AttributeSet keys;
   for (const Attribute column : node.columns) keys.Add(column);
   std::vector<std::vector<logical::Computed>> columns(node.inputs.size());
-  for (size_t i = 0; i < node.inputs.size(); ++i) {
-    for (size_t j = 0; j < node.columns.size(); ++j)
-      columns[i].push_back({.attribute = node.columns[j], .value = node.inputs[i].values[j]});
-  }
+  for (size_t i = 0; i < columns.size(); ++i) columns[i] = ColumnsOfInput(node, i);
   std::vector<Conditions> below(node.inputs.size());
   Conditions stay;
   for (const ExpressionPtr& condition : conditions_) {
     Conditions substituted;
-    for (const auto& of_input : columns) substituted.push_back(Substitute(condition, of_input));
+    for (size_t i = 0; i < columns.size(); ++i) {
+      const bool may_enter = MayComputeEarly(condition, columns[i], node.inputs[i].relation);
+      substituted.push_back(may_enter ? Substitute(condition, columns[i]) : nullptr);
+    }
     const bool possible = Allows(PlanRewrite::kPushIntoSets) && !IsVolatile(condition) &&
                           std::ranges::count(substituted, nullptr) == 0 &&
                           (node.kind == Kind::kUnionAll || !TellsEqualKeysApart(condition, keys)) &&
-                          (node.kind != Kind::kExcept || IsHarmless(condition));
+                          (node.kind != Kind::kExcept || IsHarmless(condition) ||
+                           (for_lookup_ && IsLeakproof(condition, keys)));
     if (!possible) {
       stay.push_back(condition);
       continue;
@@ -548,8 +515,11 @@ RelationPtr PushDown::operator()(logical::SetOperation node) {
     for (size_t i = 0; i < below.size(); ++i) below[i].push_back(std::move(substituted[i]));
   }
   conditions_ = std::move(stay);
-  for (size_t i = 0; i < below.size(); ++i)
-    node.inputs[i].relation = Into(std::move(node.inputs[i].relation), std::move(below[i]));
+  for (size_t i = 0; i < below.size(); ++i) {
+    // A filter folds its conditions, which may now compare only constants.
+    RelationPtr& input = node.inputs[i].relation;
+    input = Into(Filter(std::move(input), std::move(below[i])), {});
+  }
   return Make(std::move(node));
 }
 
@@ -558,7 +528,12 @@ RelationPtr PushDown::operator()(logical::SetOperation node) {
 RelationPtr Simplify(RelationPtr relation, Estimator* estimator,
                      const std::vector<ExpressionPtr*>& outputs) {
   DelayColumns(&relation, outputs, *estimator);
-  return PushDown::Run(estimator, std::move(relation), {}, nullptr);
+  return PushDown::Run(estimator, std::move(relation), {}, nullptr, /*for_lookup=*/false);
+}
+
+RelationPtr NarrowedCopy(const RelationPtr& relation, Conditions conditions, Estimator* estimator) {
+  return PushDown::Run(estimator, logical::CopyOf(relation), std::move(conditions), nullptr,
+                       /*for_lookup=*/true);
 }
 
 Query Simplify(Query query, Estimator* estimator) {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "sql/plan/bind/query_binder.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/logical.h"
 
 namespace sql {
@@ -21,6 +22,11 @@ logical::RelationPtr Simplify(logical::RelationPtr relation, Estimator* estimato
 // These two do that with the columns of the query, and with the value of the subquery.
 Query Simplify(Query query, Estimator* estimator);
 logical::Subquery Simplify(logical::Subquery subquery, Estimator* estimator);
+
+// Returns those rows of a simplified relation that satisfy further conditions, which have moved
+// down to its tables. The relation stays as it is. The conditions must be harmless on its rows.
+logical::RelationPtr NarrowedCopy(const logical::RelationPtr& relation, Conditions conditions,
+                                  Estimator* estimator);
 
 }  // namespace sql
 

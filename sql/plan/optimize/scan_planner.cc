@@ -219,6 +219,7 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
   if (!scan.table.table->indexes.empty()) {
     const AccessPath path =
         ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
+    if (frame_->gives_way && cost < path.cost && !correlated.empty()) return;
     double tests = path.rows;
     for (const ExpressionPtr& key : hashed.keys) {
       const std::optional<double> values = binding_.estimator().GroupsOf({key}, path.rows);
@@ -346,10 +347,13 @@ Step PhysicalPlanner::BuildNode(const logical::Apply& node, const Wanted& wanted
 
 Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
                                   const std::vector<ExpressionPtr>& conditions,
-                                  const AttributeSet& wanted) {
+                                  const AttributeSet& wanted, bool gives_way) {
   Frame frame = FrameFor(OuterAttributesOf(right));
+  frame.gives_way = gives_way;
   frame_ = &frame;
+  const bool left_only = kind == JoinKind::kSemi || kind == JoinKind::kAnti;
   Wanted inside{.attributes = wanted};
+  if (left_only && conditions.empty()) inside.rows = 2;
   for (const ExpressionPtr& condition : conditions) AddAttributes(*condition, &inside.attributes);
   Step query = Build(right, inside);
   frame_ = frame.around;
@@ -365,7 +369,8 @@ Step PhysicalPlanner::LateralJoin(JoinKind kind, Step left, const logical::Relat
   Layout layout = std::move(left.layout);
   layout.insert(layout.end(), query.layout.begin(), query.layout.end());
   if (!conditions.empty()) plan.condition = MakeAnd(Lower(conditions, layout));
-  left.ordering.total = false;
+  if (left_only) layout.resize(layout.size() - query.layout.size());
+  left.ordering.total = left.ordering.total && left_only;
   return MakeStep(std::move(plan), std::move(layout), rows, std::move(left.ordering));
 }
 

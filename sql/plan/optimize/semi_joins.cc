@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sql/plan/conditions.h"
+#include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/plan/rewrites.h"
@@ -79,9 +80,48 @@ RelationPtr DelaySubquery(logical::PairJoin join, Estimator* estimator) {
                 std::move(above));
 }
 
+// Returns the step below a filter, or else the relation itself.
+const RelationPtr& BelowFilter(const RelationPtr& relation) {
+  const auto* const filter = logical::As<logical::Join>(relation);
+  return filter != nullptr && filter->inputs.size() == 1 ? filter->inputs[0] : relation;
+}
+
+// Whether the left side is an outer join, perhaps with a filter, that may run after this join.
+//
+// Precondition: this join reads no column of the nullable side, and nothing that would see other
+// rows is volatile. The filter may be a guard, so conditions that overtake one are harmless.
+bool HasOuterJoinToDelay(const logical::PairJoin& join) {
+  const auto* const outer = logical::As<logical::PairJoin>(BelowFilter(join.left));
+  if (outer == nullptr || (outer->kind != JoinKind::kLeft && outer->kind != JoinKind::kRight))
+    return false;
+  if (const auto* const filter = logical::As<logical::Join>(join.left);
+      filter != nullptr && (std::ranges::any_of(filter->conditions, IsVolatile) ||
+                            !std::ranges::all_of(join.conditions, IsHarmless)))
+    return false;
+  const RelationPtr& nullable = outer->kind == JoinKind::kLeft ? outer->right : outer->left;
+  AttributeSet read = AttributesOf(join.conditions);
+  read.AddAll(OuterAttributesOf(*join.right));
+  return !read.HasAnyOf(nullable->attributes) &&
+         std::ranges::none_of(join.conditions, IsVolatile) &&
+         std::ranges::none_of(outer->conditions, IsVolatile) && !logical::HasVolatileStep(nullable);
+}
+
+// Moves the join into the side of that outer join which keeps all its rows.
+RelationPtr DelayOuterJoin(logical::PairJoin join, Estimator* estimator) {
+  Conditions above;
+  if (const auto* const filter = logical::As<logical::Join>(join.left)) above = filter->conditions;
+  logical::PairJoin outer = std::get<logical::PairJoin>(BelowFilter(join.left)->node);
+  RelationPtr& preserved = outer.kind == JoinKind::kLeft ? outer.left : outer.right;
+  join.left = preserved;
+  preserved = SimplifySemiJoin(std::move(join), estimator);
+  return Filter(logical::Make(std::move(outer)), std::move(above));
+}
+
 }  // namespace
 
 RelationPtr SimplifySemiJoin(logical::PairJoin join, Estimator* estimator) {
+  if (estimator->Allows(PlanRewrite::kSemiJoinFirst) && HasOuterJoinToDelay(join))
+    return DelayOuterJoin(std::move(join), estimator);
   if (estimator->Allows(PlanRewrite::kDelaySubquery) && HasSubqueryToDelay(join))
     return DelaySubquery(std::move(join), estimator);
   return DriveByRight(std::move(join), estimator);

@@ -74,6 +74,24 @@ bool IsHarmless(const ExpressionPtr& expression) {
   });
 }
 
+bool IsLeakproof(const ExpressionPtr& condition, const AttributeSet& hidden) {
+  return !AnyPart(*condition, [&hidden](const Expression& part) {
+    const Function* function = nullptr;
+    if (const auto* call = std::get_if<Call>(&part.node)) function = call->function;
+    if (const auto* in = std::get_if<InExpression>(&part.node)) function = in->equal;
+    if (const auto* any = std::get_if<ArrayComparisonExpression>(&part.node))
+      function = any->function;
+    const bool harmless = function != nullptr
+                              ? function->comparison != Comparison::kNone
+                              : std::holds_alternative<ColumnRef>(part.node) ||
+                                    std::holds_alternative<AndExpression>(part.node) ||
+                                    std::holds_alternative<OrExpression>(part.node) ||
+                                    std::holds_alternative<NotExpression>(part.node) ||
+                                    std::holds_alternative<IsNullExpression>(part.node);
+    return !harmless && AttributesOf(part).HasAnyOf(hidden);
+  });
+}
+
 void PutCheapTermsFirst(Conditions* terms) {
   if (terms->size() < 2) return;
   // Each term that may fail and costs more than all such terms before it, with the harmless terms

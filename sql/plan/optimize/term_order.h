@@ -12,6 +12,8 @@ namespace sql {
 
 // Whether the expression is known to have no effect, and to raise no error that depends on a row.
 bool IsHarmless(const ExpressionPtr& expression);
+// Whether a condition tells nothing about the values of `hidden`, by an error or an effect.
+bool IsLeakproof(const ExpressionPtr& condition, const AttributeSet& hidden);
 
 // Moves each harmless term before the terms that may fail and cost more. PostgreSQL tests cheap
 // terms first, so queries for it may have a guard after the term that needs it.

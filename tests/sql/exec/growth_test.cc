@@ -97,6 +97,8 @@ constexpr GrowthCase kGrowthCases[] = {
      "select sum(n) over w, last_value(n) over w from items window w as (order by n / (@ / 8) "
      "groups between 2 preceding and 1 following exclude ties)"},
     {KindOfStep<AppendPlan>(), "ManyInputs", "select 0<< union all select #>>", 30},
+    {KindOfStep<AppendPlan>(), "MergedInputs",
+     "select id from items union all select id from items order by id"},
     {KindOfStep<SetOperationPlan>(), "Except",
      "select n / 2 from items except all select id from items"},
     {KindOfStep<HashJoinPlan>(), "HashJoin",
@@ -116,6 +118,8 @@ constexpr GrowthCase kGrowthCases[] = {
     {KindOfStep<LateralJoinPlan>(), "ElementsOfDocument",
      "select sum((e ->> 'a')::int) from (select $1::jsonb d offset 0) o, jsonb_array_elements(d) "
      "e"},
+    {KindOfStep<LateralJoinPlan>(), "LookupsInSubquery",
+     "select * from generate_series(1, @) g join (table items union all table items) u on id = g"},
     {KindOfStep<RecursionPlan>(), "Recursion",
      "with recursive r (i) as (select 1 union select i + 1 from r where i < @) table r"},
     {KindOfStep<WorkingTablePlan>(), "WalkOverDocument",

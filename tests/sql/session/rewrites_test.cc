@@ -133,10 +133,30 @@ constexpr RewriteCase kRewriteCases[] = {
        ORDER BY m.id LIMIT 3 OFFSET 1)"},
     {"extremes", "SELECT max(mid) FROM big"},
     {"extremes", "SELECT min(mid), max(mid), max(id) FROM big"},
+    {"extremes", "SELECT min(mid), max(mid) FROM (SELECT mid FROM big UNION ALL SELECT 99) q"},
     {"prune_partitions", "SELECT id FROM part WHERE NOT (id < 10 OR id IN (11, 12))"},
     {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 6 AND v > 0 ORDER BY id"},
     {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 7 AND v > 1"},
     {"at_shards", "SELECT n::int % 7, count(mid), sum(n), min(tag) FROM big GROUP BY 1"},
+    {"pull_up", R"(SELECT f.id, q FROM few f LEFT JOIN
+       (SELECT id, coalesce(mid, 0) AS m, 1 AS one FROM big) q ON q.id = f.mask + 6)"},
+    {"pull_up", R"(SELECT x FROM few f JOIN
+       (SELECT b.id, b.id + m.few AS x FROM big b JOIN mid m ON m.id = b.mid) q USING (id))"},
+    {"semi_join_first", R"(SELECT b.id, m.n FROM big b LEFT JOIN mid m ON m.id = b.kind
+       WHERE b.mid IN (SELECT id FROM few) AND m.few IS DISTINCT FROM 1)"},
+    {"subquery_lookups", R"(SELECT f.id, c FROM few f LEFT JOIN
+       (SELECT mid, count(*) AS c FROM big GROUP BY mid) g ON g.mid = f.id)"},
+    {"subquery_lookups", R"(SELECT mask FROM few f WHERE NOT EXISTS (SELECT FROM
+       (SELECT id FROM big UNION ALL SELECT -id FROM big b WHERE b.id < 0) u WHERE u.id = f.id - 1))"},
+    {"subquery_lookups", R"(SELECT f.id, l.id FROM few f LEFT JOIN
+       LATERAL (SELECT id FROM big WHERE kind < f.mask) l ON l.id = f.id)"},
+    {"drop_joins", R"(SELECT f.id FROM few f LEFT JOIN mid m ON m.id = f.id
+       LEFT JOIN (SELECT DISTINCT name FROM mid) d ON d.name = m.name)"},
+    {"merge_unions", R"(SELECT * FROM (SELECT mid FROM big UNION ALL SELECT id FROM few) q
+       ORDER BY mid DESC LIMIT 20)"},
+    {"limit_windows", R"(SELECT id FROM (SELECT id, rank() OVER (ORDER BY n) AS r FROM mid) q
+       WHERE r <= 13)"},
+    {"limit_windows", "SELECT id, sum(few) OVER (ORDER BY id) FROM mid ORDER BY id LIMIT 7"},
 };
 
 class RewritesTest : public testing::Test {

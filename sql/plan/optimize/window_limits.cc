@@ -1,0 +1,112 @@
+#include "sql/plan/optimize/window_limits.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/unique_rows.h"
+
+namespace sql {
+namespace {
+
+bool IsWindowFunction(const WindowCallPlan& call, const char* name) {
+  return call.function->is_window() && call.function->name == name;
+}
+
+// How far a call looks ahead of its row.
+enum class WindowReach : uint8_t { kOwnRow, kPeers, kFurther };
+
+WindowReach ReachOfCall(const WindowCallPlan& call) {
+  using Frame = syntax::WindowFrame;
+  if (IsWindowFunction(call, "row_number") || IsWindowFunction(call, "dense_rank") ||
+      (IsWindowFunction(call, "lag") && call.arguments.size() == 1))
+    return WindowReach::kOwnRow;
+  if (IsWindowFunction(call, "rank")) return WindowReach::kPeers;
+  const bool reads_frame = call.function->is_aggregate() || call.function->name.ends_with("_value");
+  if (!reads_frame ||
+      (call.frame.end != Frame::Bound::kCurrentRow && call.frame.end != Frame::Bound::kPreceding))
+    return WindowReach::kFurther;
+  return call.frame.unit == Frame::Unit::kRows ? WindowReach::kOwnRow : WindowReach::kPeers;
+}
+
+// Returns the highest value of the operand at `side` for which the comparison holds, or null.
+ExpressionPtr UpperBoundOf(const ExpressionPtr& condition, size_t side) {
+  const Call& call = *As<Call>(condition);
+  const Comparison comparison =
+      side == 0 ? call.function->comparison : Mirrored(call.function->comparison);
+  const ExpressionPtr& bound = call.arguments[1 - side];
+  const bool is_less = comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
+  if ((!is_less && comparison != Comparison::kEqual) || !IsInteger(bound->type.id)) return nullptr;
+  const auto number = [](int64_t value) { return MakeConstant(kBigintType, Datum(value)); };
+  if (const Constant* const constant = As<Constant>(bound)) {
+    if (constant->value.is_null() || constant->value.integer() < 1) return number(0);
+    return number(constant->value.integer() - (comparison == Comparison::kLess ? 1 : 0));
+  }
+  if (!is_less || As<ParameterRef>(bound) == nullptr) return nullptr;
+  // A limit must not be negative.
+  std::vector<ExpressionPtr> first_passes = call.arguments;
+  first_passes[side] = number(1);
+  return MakeExpression(kBigintType,
+                        CaseExpression{{{WithParts(*condition, std::move(first_passes)),
+                                         Relabelled(bound, kBigintType)}},
+                                       number(0)});
+}
+
+}  // namespace
+
+// Precondition: no condition is volatile, because it would see fewer rows.
+ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& conditions) {
+  if (std::ranges::any_of(conditions, IsVolatile)) return nullptr;
+  AttributeSet ranks;
+  for (const logical::Window::Call& call : window.calls) {
+    if (IsWindowFunction(call.plan, "row_number") || IsWindowFunction(call.plan, "rank"))
+      ranks.Add(call.result);
+  }
+  for (const ExpressionPtr& condition : conditions) {
+    const Call* const call = As<Call>(condition);
+    if (call == nullptr || call->function->comparison == Comparison::kNone) continue;
+    for (const size_t side : {0, 1}) {
+      const ColumnRef* const column = As<ColumnRef>(call->arguments[side]);
+      if (column == nullptr || !ranks.Has(column->slot)) continue;
+      if (ExpressionPtr bound = UpperBoundOf(condition, side)) return bound;
+    }
+  }
+  return nullptr;
+}
+
+// Precondition: all rows are one partition, and all calls have one order, which gives the wanted
+// one. No call looks beyond the peers of its row, and nothing below is volatile.
+logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
+                                    const logical::RelationPtr& input, const Wanted& wanted) {
+  if (wanted.first == nullptr || calls.empty() || logical::HasVolatileStep(input)) return input;
+  const std::vector<SortKey>& keys = calls.front().order_by;
+  const auto same_key = [](const SortKey& a, const SortKey& b) {
+    return Alike(*a.expression, *b.expression) && !IsVolatile(a.expression) &&
+           !Waits(*a.expression) && a.order.descending == b.order.descending &&
+           a.order.nulls_first == b.order.nulls_first;
+  };
+  const auto is_fixed = [&input](const ExpressionPtr& key) { return IsSameInAllRows(*input, key); };
+  WindowReach reach = WindowReach::kOwnRow;
+  for (const WindowCallPlan& call : calls) {
+    if (!std::ranges::equal(call.order_by, keys, same_key) ||
+        !std::ranges::all_of(call.partition_by, is_fixed) ||
+        std::ranges::any_of(call.arguments, HasEffects) ||
+        (call.filter != nullptr && HasEffects(call.filter)))
+      return input;
+    reach = std::max(reach, ReachOfCall(call));
+  }
+  if (reach == WindowReach::kFurther || (reach == WindowReach::kPeers && keys.empty()) ||
+      !Ordering{.columns = ColumnsOf(keys)}.Satisfies(wanted.order))
+    return input;
+  logical::Limit limit{.input = keys.empty() ? input : logical::Make(logical::Sort{input, keys}),
+                       .count = wanted.first,
+                       .offset = nullptr};
+  if (reach == WindowReach::kPeers) {
+    for (const SortKey& key : keys) limit.ties.push_back(key.expression);
+  }
+  return logical::Make(std::move(limit));
+}
+
+}  // namespace sql
