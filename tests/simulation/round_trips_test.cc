@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -310,6 +311,32 @@ TEST_F(TripsForManyRows, DoNotDependOnTheirNumber) {
       EXPECT_LE(zones_.TripsOf(many), zones_.TripsOf(few) + 3);
       if (mode == "SERIALIZABLE") EXPECT_LE(zones_.TripsOf(RunFor(1000, mode, text)), 12);
     }
+  }
+}
+
+TEST_F(TripsForManyRows, AreSharedByLookupsInSubqueries) {
+  const std::pair<const char*, const char*> shapes[] = {
+      {"SELECT sum(n) FROM users u JOIN (SELECT author, score AS n FROM posts "
+       "UNION ALL SELECT post, id FROM notes) x ON author = u.id WHERE $u",
+       "181860"},
+      {"SELECT sum(n) FROM users u LEFT JOIN (SELECT author, max(score) AS n FROM posts "
+       "GROUP BY author) x ON author = u.id WHERE $u",
+       "120465"},
+      {"SELECT count(*) FROM users u WHERE $u AND EXISTS (SELECT FROM posts p JOIN notes "
+       "ON post = p.id WHERE author = u.id AND score % 2 = 0)",
+       "15"},
+  };
+  Must("ANALYZE");
+  // A query that read all posts would wait for this one.
+  zones_.KeepBusy(2, "BEGIN; UPDATE posts SET score = 0 WHERE id = 1500; SELECT pg_sleep(100)");
+  for (const auto& [query, value] : shapes) {
+    SCOPED_TRACE(query);
+    const std::string text = absl::StrCat("SET lock_timeout = '2s'; ", query);
+    const ZonedCluster::Answer few = RunFor(5, "SERIALIZABLE", text);
+    const ZonedCluster::Answer many = RunFor(30, "SERIALIZABLE", text);
+    EXPECT_EQ(many.status, absl::OkStatus());
+    EXPECT_EQ(many.value, value);
+    EXPECT_LE(zones_.TripsOf(many), zones_.TripsOf(few) + 1);
   }
 }
 

@@ -63,6 +63,7 @@ CONDITIONS: Entries = [
     Entry("(x.k, x.v) { | NOT }IN (SELECT y.k, y.v FROM {other} y)", 0.5),
     Entry("x.v {< | = | >=} {ANY | ALL} (SELECT y.v FROM {other} y{ |  WHERE {link}})", 0.7),
     Entry("{ | NOT }EXISTS (SELECT FROM {target} y WHERE y.id = x.v AND {link})", 0.7),
+    Entry("(x.id = {id} AND { | NOT }EXISTS (SELECT FROM ({view}) y WHERE {key_link}))", 0.7),
 ]
 
 # These conditions read both rows.
@@ -87,6 +88,23 @@ OTHERS: Entries = [
     "(SELECT min(id) AS id, k, count(*) AS v, max(s) AS s FROM {u | {target}} GROUP BY k)",
     "(TABLE u UNION { | ALL} SELECT id + 1, k, v, s FROM u)",
     Entry("of_kind({number})", 0.5),
+]
+
+# A join can look rows up in these by id or k.
+VIEWS: Entries = [
+    "SELECT x.id, x.k, {coalesce(x.v, 1) | 1 | x.v + 1 | twice(x.k)} AS v, x.s FROM {inner} x",
+    f"SELECT {_X} FROM {{inner}} x WHERE {{plain}}",
+    "SELECT x.id, x.k, {z.v | coalesce(z.v, 0)} AS v, x.s FROM {inner} x "
+    "{JOIN | LEFT JOIN} {u | {target}} z ON z.id = x.{k | v}",
+    f"SELECT {_X} FROM {{inner}} x LEFT JOIN {{inner}} z ON z.{{id | k}} = x.{{k | v}}",
+    f"SELECT {_X} FROM {{inner}} x {{UNION | UNION ALL | UNION ALL | EXCEPT}} "
+    f"SELECT {_X} FROM {{u | {{inner}}}} x",
+    "SELECT x.id, min(x.k) AS k, {aggregate} AS v, max(x.s) AS s FROM {inner} x GROUP BY x.id",
+    "SELECT min(x.id) AS id, x.k, {aggregate} AS v, max(x.s) AS s FROM {inner} x GROUP BY x.k",
+    f"SELECT DISTINCT ON (x.id) {_X} FROM {{inner}} x ORDER BY {_X}",
+    "SELECT x.id, x.k, {rank() | count(*)} OVER (PARTITION BY x.{id | k} ORDER BY x.v) AS v, x.s "
+    "FROM {inner} x",
+    f"SELECT {_X} FROM {{inner}} x WHERE {{ | NOT }}EXISTS (SELECT FROM u z WHERE z.id = x.k)",
 ]
 
 SOURCES: Entries = [
@@ -131,6 +149,9 @@ ROWS: Entries = [
         0.4,
     ),
     Entry("SELECT x.id, x.k, generate_series(1, x.k % 3) AS v, x.s FROM {source} x", 0.4),
+    f"SELECT {_X} FROM ({{view}}) x ORDER BY {{order}} LIMIT {{id}}",
+    f"SELECT {_X} FROM (SELECT {_X}, {{row_number | rank}}() OVER ({{ | PARTITION BY x.k}} "
+    "ORDER BY {order}) AS n FROM {source} x) x WHERE n {<= | < | =} {id}{ |  AND k = {number}}",
 ]
 
 JOINS: Entries = [
@@ -141,6 +162,8 @@ JOINS: Entries = [
     f"{{source}} x {{JOIN | LEFT JOIN}} LATERAL (SELECT {_Y} FROM {{other}} y WHERE {{link}}"
     f"{{ |  ORDER BY {_Y} LIMIT 1}}) y ON true",
     "{source} x {JOIN | LEFT JOIN} ({other} y {JOIN | LEFT JOIN} u z ON z.id = y.k) ON {link}",
+    Entry("{picked} x {JOIN | LEFT JOIN} ({view}) y ON {key_link}", 4),
+    "({view}) y RIGHT JOIN {picked} x ON {key_link}",
 ]
 
 # A guard keeps the rows on which `risk` fails away from it.
@@ -154,6 +177,8 @@ GUARDED: Entries = [
     "{JOIN ({safe_rows}) y USING (id) | WHERE q.id IN (SELECT id FROM ({safe_rows}) y)}",
     "SELECT q.id FROM (SELECT x.id, {risk} AS r FROM {target} x{ |  ORDER BY x.id LIMIT 9}) q",
     "SELECT {risk} FROM {target} x JOIN ({safe_rows}) y USING (id)",
+    "SELECT y.id, q.r FROM ({safe_rows}) y LEFT JOIN "
+    "(SELECT x.id, coalesce({risk}, 0) AS r FROM {target} x) q USING (id)",
 ]
 
 _PICKED = "FROM {target} x WHERE {plain}"
@@ -195,6 +220,7 @@ TABLES: Tables = {
         "WHERE {{condition} | y.id IS NULL | {link}}",
         Entry(f"SELECT {_X} FROM t x WHERE {{condition}} FOR {{UPDATE | SHARE}}", 0.5,
               marks="locks"),
+        "SELECT {min | max}(x.{id | k | v}) a{ | , max(x.id) b} FROM ({view}) x",
         Entry("{guarded}", marks="guarded divides"),
         Entry("{guarded}", marks="guarded casts"),
         Entry("{calls}", 3, unless="large", marks="calls writes several"),
@@ -202,6 +228,10 @@ TABLES: Tables = {
     "rows": ROWS,
     "source": SOURCES,
     "other": OTHERS,
+    "view": VIEWS,
+    "inner": [Entry("{target}", 2), "({view})"],
+    "picked": [f"(SELECT {_X} FROM {{u | {{target}}}} x WHERE x.id IN ({{id}}{{ | , {{id}}}}))"],
+    "key_link": ["y.{id | id | k} = x.{id | k | v | k + 1}{ |  |  AND {link}}"],
     "joined": JOINS,
     "condition": CONDITIONS,
     "plain": PLAIN,
