@@ -35,6 +35,9 @@ class LoadMeter {
     bytes_written_ += bytes;
   }
 
+  // Counts the rows of a staged part once they are installed. A file is much smaller than its rows.
+  void CountInstalled(size_t bytes) { bytes_written_ += bytes; }
+
   // Discards the request statistics, because this replica's workload has changed.
   void Restart();
   // Folds the counts since the last call into the averages. Call it periodically.

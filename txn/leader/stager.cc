@@ -2,10 +2,13 @@
 
 #include <algorithm>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/admission/throttle.h"
+#include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "storage/store/store.h"
@@ -31,6 +34,7 @@ constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
 constexpr storage::Room kRoomToInstall = storage::Room::kDeletions;
 
 storage::Room RoomForPart(absl::string_view part) {
+  if (FileOfPart(part)) return storage::Room::kAll;
   const absl::StatusOr<std::vector<PartRecord>> records = DecodePart(part);
   const bool only_deletes = records.ok() && std::ranges::all_of(*records, [](const auto& record) {
                               return record.kind == PartRecord::Kind::kDeletion;
@@ -79,22 +83,38 @@ proto::StageReply ChargeForPart(const ShardContext& context, const Participant& 
   return reply;
 }
 
+// A malformed part in the log would stop every replica. A file is read on a helper thread.
+Task<absl::StatusOr<std::string>> CheckedPart(runtime::World* world, std::string part) {
+  const bool is_file = FileOfPart(part).has_value();
+  auto check = [part = std::move(part)]() mutable -> absl::StatusOr<std::string> {
+    const absl::Status checked = CheckPart(part);
+    if (checked.ok()) return std::move(part);
+    return Refuse(Refusal::Kind::kInvalid, absl::StrCat("malformed part: ", checked.message()));
+  };
+  if (!is_file) co_return check();
+  co_return co_await runtime::RunBlocking(&world->blocking(), std::move(check),
+                                          runtime::Blocks::kForClient);
+}
+
 }  // namespace
 
 Task<absl::StatusOr<proto::StageReply>> Stager::Stage(GroupPtr group, proto::StageRequest request) {
+  CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
+  const auto& overwrites = request.stage().overwrites();
+  txn::Stage stage{wire::Decode(request.stage().id()),
+                   request.stage().number(),
+                   {},
+                   {overwrites.begin(), overwrites.end()}};
+  CO_ASSIGN_OR_RETURN(
+      stage.part,
+      co_await CheckedPart(&context_.world, std::move(*request.mutable_stage()->mutable_part())));
   co_await YieldToStore(group);
   CO_RETURN_IF_ERROR(participant_.CheckLeads(group));
-  if (!group->CheckSpace().ok()) {
-    CO_RETURN_IF_ERROR(group->CheckSpace(RoomForPart(request.stage().part())));
-  }
+  if (!group->CheckSpace().ok()) CO_RETURN_IF_ERROR(group->CheckSpace(RoomForPart(stage.part)));
   // One part is always admitted. Small commits may keep the window half full indefinitely.
   if (proposed_parts_ > 0 && IsWindowHalfFull(group)) {
     co_return Refuse(Refusal::Kind::kNotNow, "the log is busy");
   }
-  txn::Stage stage{wire::Decode(request.stage().id()), request.stage().number(),
-                   std::move(*request.mutable_stage()->mutable_part())};
-  // A malformed part in the log would stop every replica.
-  if (!DecodePart(stage.part).ok()) co_return Refuse(Refusal::Kind::kInvalid, "malformed part");
   seen_open_[stage.id] = runtime::Now();
   const size_t bytes = stage.part.size();
   ++proposed_parts_;

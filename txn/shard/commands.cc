@@ -279,11 +279,15 @@ std::string Encode(const Stage& stage) {
   wire::Encode(stage.id, out.mutable_id());
   out.set_number(stage.number);
   out.set_part(stage.part);
+  out.mutable_overwrites()->Add(stage.overwrites.begin(), stage.overwrites.end());
   return Finish(Tag::kStage, out);
 }
 
 absl::StatusOr<ShardCommand> Decode(proto::Stage* in) {
-  return Stage{wire::Decode(in->id()), in->number(), std::move(*in->mutable_part())};
+  return Stage{wire::Decode(in->id()),
+               in->number(),
+               std::move(*in->mutable_part()),
+               {in->overwrites().begin(), in->overwrites().end()}};
 }
 
 std::string Encode(const Unstage& unstage) {

@@ -183,6 +183,8 @@ struct Stage {
   TransactionId id;
   uint64_t number = 0;
   std::string part;
+  // The numbers of all parts that are files and have one of its keys, and perhaps more (TX-FILE).
+  std::vector<uint64_t> overwrites = {};
 
   friend bool operator==(const Stage&, const Stage&) = default;
 };

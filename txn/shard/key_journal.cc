@@ -146,7 +146,9 @@ absl::Status KeyJournal::Restore(storage::Store* store, Timestamp applied) {
 
 void KeyJournal::Add(const storage::ApplyBatch& batch) {
   if (batch.versions() == 0) return;
-  Append({.previous = bound_, .bound = batch.newest(), .keys = batch.versioned_keys()});
+  JournalEntry entry{.previous = bound_, .bound = batch.newest(), .keys = batch.versioned_keys()};
+  for (const KeyRange& range : batch.adopted_ranges()) entry.ranges += ListOfRange(range);
+  Append(std::move(entry));
 }
 
 void KeyJournal::AddMerged(storage::GroupId other, const KeySet& keys, Timestamp newest) {

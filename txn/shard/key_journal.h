@@ -38,7 +38,7 @@ class KeyJournal {
   // Continues the stored journal. Without one, it begins at `applied`, the checkpoint's timestamp.
   absl::Status Restore(storage::Store* store, runtime::Timestamp applied);
 
-  // Lists the keys of the versions in `batch`.
+  // Lists the keys of the versions in `batch`, and the range of each file that it adopts.
   void Add(const storage::ApplyBatch& batch);
   // A merge has brought `keys` from the shard `other`, with versions up to `newest`. The next call
   // must be Checkpoint(), while the store has a checkpoint of `other` that covers all its writes.

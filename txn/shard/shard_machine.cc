@@ -211,6 +211,8 @@ absl::Status ShardMachine::Decide(const std::vector<paxos::Command>& commands,
   }
   if (batch->versions() > 0) written_slot_ = std::max(written_slot_, commands.back().slot);
   newest_written_ = std::max(newest_written_, batch->newest());
+  load_.CountInstalled(state_.TakeInstalledBytes());
+  if (!batch->adopted_ranges().empty()) world_.experiments().Probe("txn.file_installed");
   journal_.Add(*batch);
   for (paxos::Birth& child : births_) journal_.HandOn(store_, &child);
   return absl::OkStatus();

@@ -109,6 +109,8 @@ class ShardState {
   std::optional<paxos::Birth> TakeBirth() { return std::exchange(birth_, std::nullopt); }
   // Returns the shard that the last command merged into this one, if any.
   std::optional<paxos::Takeover> TakeTakeover() { return std::exchange(takeover_, std::nullopt); }
+  // Returns the size of the staged rows that were installed since the last call.
+  size_t TakeInstalledBytes() { return std::exchange(installed_bytes_, 0); }
   // Whether the next batch needs a checkpoint because the descriptor, the closed flag or the staged
   // parts changed.
   bool NeedsCheckpoint() const;
@@ -208,6 +210,7 @@ class ShardState {
   std::optional<paxos::Birth> birth_;
   std::optional<paxos::Takeover> takeover_;
   bool has_checkpoint_ = false;
+  size_t installed_bytes_ = 0;
 };
 
 }  // namespace txn

@@ -12,14 +12,13 @@ namespace txn {
 absl::StatusOr<CommandResult> ShardState::Apply(Stage* stage, Timestamp) {
   ASSIGN_OR_RETURN(const std::optional<CommandResult> known, Known(stage->id));
   if (known) return *known;
-  ASSIGN_OR_RETURN(const std::vector<PartRecord> records, DecodePart(stage->part));
-  const auto [first, last] = std::ranges::minmax(records, {}, &PartRecord::key);
-  const KeyRange span{Key(first.key), storage::KeyAfter(last.key)};
+  ASSIGN_OR_RETURN(const KeyRange span, SpanOfPart(stage->part));
   if (offers_keys_ || !descriptor_.keys.Contains(span)) return WrongRange();
-  Key last_key(last.key);
+  Key last_key = span.end.substr(0, span.end.size() - 1);
   ASSIGN_OR_RETURN(storage::View* const read, view());
   RETURN_IF_ERROR(
       staging_.Add(stage->id, stage->number, std::move(stage->part), std::move(last_key), read));
+  staging_.NoteOverwrites(stage->id, stage->overwrites);
   return CommandResult{};
 }
 
@@ -34,7 +33,9 @@ absl::StatusOr<CommandResult> ShardState::Apply(Unstage* unstage, Timestamp) {
   ASSIGN_OR_RETURN(const std::optional<std::string> part, staging_.Take(id, read));
   if (installing == prepared_.end()) return CommandResult{};  // An aborted part is dropped.
   if (part) {
-    RETURN_IF_ERROR(InstallPart(*part, known->timestamp, batch_));
+    const LaterWrites later{staging_.IsLastTakenOverwritten(id), installing->second->writes};
+    ASSIGN_OR_RETURN(const size_t bytes, InstallPart(*part, later, known->timestamp, batch_));
+    installed_bytes_ += bytes;
     return CommandResult{};
   }
   // The writes of the Prepare itself are the newest, so they go last.

@@ -19,6 +19,7 @@ absl::Status StagingArea::Restore(storage::View* view) {
     ASSIGN_OR_RETURN(const TransactionId id, IdOfKey(entry.key));
     ASSIGN_OR_RETURN(const auto record, wire::Parse<wire::proto::StagedRecord>(entry.value));
     summaries_[id] = {record.parts(), record.next(), record.last_key()};
+    summaries_[id].overwritten.insert(record.overwritten().begin(), record.overwritten().end());
   }
   return absl::OkStatus();
 }
@@ -34,6 +35,17 @@ absl::Status StagingArea::Add(const TransactionId& id, uint64_t number, std::str
   if (last_key > summary.last_key) summary.last_key = std::move(last_key);
   changed_.insert(id);
   return absl::OkStatus();
+}
+
+void StagingArea::NoteOverwrites(const TransactionId& id, const std::vector<uint64_t>& numbers) {
+  if (numbers.empty()) return;
+  summaries_.at(id).overwritten.insert(numbers.begin(), numbers.end());
+  changed_.insert(id);
+}
+
+bool StagingArea::IsLastTakenOverwritten(const TransactionId& id) const {
+  const Summary& summary = summaries_.at(id);
+  return summary.overwritten.contains(summary.next - 1);
 }
 
 absl::StatusOr<std::optional<std::string>> StagingArea::Take(const TransactionId& id,
@@ -78,6 +90,7 @@ void StagingArea::Checkpoint(GroupId group, storage::ApplyBatch* batch) const {
     record.set_parts(summary->second.parts);
     record.set_next(summary->second.next);
     record.set_last_key(summary->second.last_key);
+    for (const uint64_t number : summary->second.overwritten) record.add_overwritten(number);
     batch->PutState(group, StagedKey(id), record.SerializeAsString());
   }
 }
@@ -103,6 +116,12 @@ absl::StatusOr<std::vector<Write>> StagingArea::ReadWrites(const TransactionId& 
     ASSIGN_OR_RETURN(const std::optional<storage::StateEntry> part, FindFrom(id, next, view));
     if (!part) return writes;
     next = NumberOfPartKey(part->key) + 1;
+    if (const std::optional<absl::string_view> file = FileOfPart(part->value)) {
+      RETURN_IF_ERROR(VisitRowsOfFile(*file, [&](absl::string_view key, absl::string_view value) {
+        writes.push_back({Key(key), std::string(value)});
+      }));
+      continue;
+    }
     ASSIGN_OR_RETURN(const std::vector<PartRecord> records, DecodePart(part->value));
     for (const PartRecord& record : records) {
       if (record.kind == PartRecord::Kind::kPiece) {

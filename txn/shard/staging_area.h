@@ -26,9 +26,10 @@ namespace txn {
 class StagingArea {
  public:
   struct Summary {
-    uint64_t parts = 0;  // The number of parts ever added.
-    uint64_t next = 0;   // The parts below this number were taken.
-    Key last_key;        // The highest key in any part.
+    uint64_t parts = 0;                   // The number of parts ever added.
+    uint64_t next = 0;                    // The parts below this number were taken.
+    Key last_key;                         // The highest key in any part.
+    std::set<uint64_t> overwritten = {};  // The files that later parts overwrite (TX-FILE).
   };
 
   absl::Status Restore(storage::View* view);
@@ -36,8 +37,13 @@ class StagingArea {
   // Adds a part, unless the transaction already has one with this number.
   absl::Status Add(const TransactionId& id, uint64_t number, std::string part, Key last_key,
                    storage::View* view);
+  // Notes that a part which was just added may have keys of the files with these numbers.
+  void NoteOverwrites(const TransactionId& id, const std::vector<uint64_t>& numbers);
   // Removes and returns the part with the lowest number. If none is left, forgets the transaction.
   absl::StatusOr<std::optional<std::string>> Take(const TransactionId& id, storage::View* view);
+
+  // Whether a later part overwrites the one that Take() has just returned.
+  bool IsLastTakenOverwritten(const TransactionId& id) const;
 
   // Whether there are changes that the store lacks.
   bool changed() const { return !changed_.empty(); }
