@@ -157,6 +157,10 @@ class CutterOfSqlRows final : public storage::RowCutter {
     return cut;
   }
 
+  absl::string_view IndexOf(absl::string_view key) const override {
+    return key.substr(0, IndexPrefixBytes(key));
+  }
+
   void CutValue(absl::string_view value, std::vector<storage::FieldCut>* fields) const override {
     storage::Decoder in(value);
     const auto first = static_cast<char>(in.TakeByte());

@@ -31,6 +31,9 @@ class RowCutter {
   // Appends the fields of `value`, whose tags should ascend. If they do not describe exactly its
   // bytes, the value is stored as the one field kWholeValue.
   virtual void CutValue(absl::string_view value, std::vector<FieldCut>* fields) const = 0;
+  // Returns the start of `key` that all keys of its index share, including those of the rows that
+  // are interleaved in it. A writer may end its file where that changes.
+  virtual absl::string_view IndexOf(absl::string_view /*key*/) const { return {}; }
 };
 
 }  // namespace storage

@@ -1,4 +1,4 @@
-// Bloom filters over keys, from LevelDB. They take two bytes per key, for one false match in 2,000.
+// Bloom filters in memory. They take two bytes per key, for one false match in 2,000.
 
 #ifndef STORAGE_STORE_BLOOM_FILTER_H_
 #define STORAGE_STORE_BLOOM_FILTER_H_
@@ -6,13 +6,13 @@
 #include <string>
 #include <vector>
 
-#include "storage/key_range.h"
+#include "absl/strings/string_view.h"
 
 namespace storage {
 
-std::string MakeBloomFilter(const std::vector<Key>& keys);
+std::string MakeBloomFilter(const std::vector<absl::string_view>& keys);
 // Returns false only if `key` was not among the filter's keys.
-bool BloomFilterMayContain(const std::string& filter, const Key& key);
+bool BloomFilterMayContain(const std::string& filter, absl::string_view key);
 
 }  // namespace storage
 

@@ -4,6 +4,7 @@ add_isochron_test(
     commands_test.cc
     deadlock_test.cc
     deferred_locks_test.cc
+    file_parts_test.cc
     gateway_faults_test.cc
     gateway_walk_test.cc
     hot_row_test.cc

@@ -3,7 +3,10 @@
 #include <leveldb/cache.h>
 
 #include <map>
+#include <memory>
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -48,7 +51,7 @@ TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndReadPoints) {
     runtime::Random random(seed);
     const auto any_key = [&random] { return absl::StrCat(random.Uniform(0, 300)); };
     simulated::MemoryScratch scratch;
-    WriteBuffer writes(SIZE_MAX);
+    WriteBuffer writes(SIZE_MAX, /*bulk_bytes=*/100 * seed);
     WriteSpiller spiller(&writes, &scratch, 1000 * seed);
     SpillModel model;
     std::vector<std::pair<WriteBuffer::Savepoint, SpillModel>> savepoints;
@@ -81,6 +84,89 @@ TEST(Spilling, AgreesWithAModelThroughMergesRollbacksAndReadPoints) {
     }
     ExpectWrites(writes, model, {});
     check_points();
+  }
+}
+
+// Counts the bytes that are written, and the files that are open.
+class CountedScratch final : public runtime::ScratchSpace {
+ public:
+  absl::StatusOr<std::unique_ptr<runtime::ScratchFile>> Create() override {
+    return std::make_unique<File>(this, *memory_.Create());
+  }
+
+  size_t written = 0;
+  int open = 0;
+
+ private:
+  class File final : public runtime::ScratchFile {
+   public:
+    File(CountedScratch* space, std::unique_ptr<runtime::ScratchFile> file)
+        : space_(*space), file_(std::move(file)) {
+      ++space_.open;
+    }
+    ~File() override { --space_.open; }
+    absl::Status Write(uint64_t offset, absl::string_view bytes) override {
+      space_.written += bytes.size();
+      return file_->Write(offset, bytes);
+    }
+    absl::Status Read(uint64_t offset, absl::Span<char> bytes) override {
+      return file_->Read(offset, bytes);
+    }
+
+   private:
+    CountedScratch& space_;
+    std::unique_ptr<runtime::ScratchFile> file_;
+  };
+
+  simulated::MemoryScratch memory_;
+};
+
+TEST(Spilling, WritesALoadAboutOnceAndKeepsFewFilesOpen) {
+  constexpr int kRows = 8000;
+  constexpr size_t kValueBytes = 2000;
+  CountedScratch scratch;
+  WriteBuffer writes(SIZE_MAX, /*bulk_bytes=*/0);
+  WriteSpiller spiller(&writes, &scratch, 400'000);
+  for (int i = 0; i < kRows; ++i) {
+    for (const char* index : {"b", "a"}) {
+      ASSERT_TRUE(
+          writes.Set(absl::StrCat(index, kRows * 2 + i), std::string(kValueBytes, 'x')).ok());
+      ASSERT_TRUE(spiller.SpillIfFull().ok());
+    }
+    if (const auto spilled = spiller.TakeSpilled()) {
+      ASSERT_TRUE(spilled->order.ascends);
+      ASSERT_EQ(spilled->order.ends.size(), 2u);
+      ASSERT_EQ(spilled->order.covered.size(), 2u);
+    }
+    ASSERT_LT(scratch.open, 24);
+  }
+  EXPECT_EQ(writes.runs().front().run->level(), 2u);
+  EXPECT_LT(scratch.written, 2 * kRows * kValueBytes * 12 / 10);
+}
+
+TEST(Spilling, AgreesWithAModelWhenMergesReferToBlocks) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    runtime::Random random(seed);
+    simulated::MemoryScratch scratch;
+    WriteBuffer writes(SIZE_MAX, /*bulk_bytes=*/0);
+    WriteSpiller spiller(&writes, &scratch, 15'000 * seed);
+    SpillModel model;
+    std::optional<std::pair<WriteBuffer::Savepoint, SpillModel>> saved;
+    for (int64_t step = 0; step < 2000; ++step) {
+      const int64_t number = random.Chance(0.02) ? random.Uniform(0, step + 50) : step;
+      const Key key = absl::StrCat(random.Uniform(1, 2), 10'000 + number);
+      model[key] = absl::StrCat(step, std::string(random.Chance(0.02) ? 9000 : 1000, 'x'));
+      if (random.Chance(0.05)) model[key].reset();
+      ASSERT_TRUE(writes.Set(key, model[key]).ok() && spiller.SpillIfFull().ok());
+      if (random.Chance(0.005)) saved.emplace(writes.Save(), model);
+      if (saved && random.Chance(0.002)) {
+        writes.RollBackTo(saved->first);
+        model = saved->second;
+      }
+      if (step % 100 == 0) ExpectWrites(writes, model, {absl::StrCat(1, 10'000 + step / 2), key});
+    }
+    ExpectWrites(writes, model, {});
+    for (const auto& [key, value] : model) ASSERT_TRUE(**FindWrite(writes, key) == value) << key;
   }
 }
 

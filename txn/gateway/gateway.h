@@ -28,6 +28,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
+#include "storage/files/row_file_builder.h"
 #include "storage/ids.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
@@ -61,6 +62,8 @@ inline constexpr CalmOptions kAlwaysCalm{
     .quiet_reads = 0, .version_age = {}, .pause_after_change = {}};
 
 struct GatewayOptions {
+  size_t file_bytes_max() const { return parts_per_file * part_bytes; }
+
   // Timeout of a whole read, commit or other call, including its retries. It includes lock waits,
   // except those of a patient transaction.
   runtime::Duration call_max = std::chrono::seconds(10);
@@ -94,6 +97,11 @@ struct GatewayOptions {
   // recent row costs a second round trip, which confirms the locks in other groups.
   runtime::Duration promise_length = std::chrono::milliseconds(500);
   CalmOptions calm = {};
+  // Staged rows of one index form a row file if they have this size (TX-FILE).
+  size_t file_bytes_min = 64 << 10;
+  // A file takes the rows of up to this number of parts. It must fit into the log's window.
+  size_t parts_per_file = 8;
+  storage::RowFileBuilder::Options files = {};
 };
 
 // What a gateway fixes about an attempt that another one runs for it, so that it can Conclude() the

@@ -1,17 +1,24 @@
 #include "txn/gateway/part_sender.h"
 
 #include <algorithm>
+#include <iterator>
+#include <optional>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "runtime/admission/account.h"
 #include "runtime/admission/throttle.h"
+#include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
+#include "runtime/status_macros.h"
+#include "storage/store/bloom_filter.h"
 #include "txn/calls/bills.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/write_reader.h"
+#include "txn/shard/part.h"
 
 namespace txn {
 
@@ -19,11 +26,22 @@ using runtime::Task;
 
 namespace {
 
-// Writes in less order wait for the commit, which merges their runs. Overlapping runs would cost
-// the stores more compactions than sending them early saves.
-constexpr size_t kWritesPerDescentMin = 16;
-// Each waiting run keeps its temporary file.
-constexpr size_t kWaitingRunsMax = 64;
+// A wave has this number of parts, but with files at most twice the rows of as many lists.
+constexpr size_t kPartsPerWave = 8;
+// The queue holds up to a wave of lists, or the rows of this number of full files.
+constexpr size_t kFullFilesQueued = 6;
+// Each waiting source keeps its runs, even after they have been merged.
+constexpr size_t kWaitingSourcesMax = 64;
+// What a file may take beyond the largest size of its rows. The log has no room for much more.
+constexpr size_t kFileOverheadMax = 2 << 10;
+
+std::vector<absl::string_view> KeysOfPart(const PartRows& rows) {
+  std::vector<absl::string_view> keys;
+  for (storage::Decoder decoder(rows.records); !decoder.at_end();) {
+    keys.push_back(TakePartRecord(&decoder).key);
+  }
+  return keys;
+}
 
 }  // namespace
 
@@ -32,43 +50,54 @@ PartSender::PartSender(GatewayCore* core, TransactionId id)
   idle_.Set();
 }
 
-void PartSender::NoteWrite(const Key& key) {
-  ++writes_;
-  if (key < last_key_) ++descents_;
-  last_key_ = key;
+bool PartSender::MakesFiles() const {
+  return core_.world().level().Allows(runtime::feature::kRowFiles);
 }
 
-void PartSender::NoteSpill(SpilledRun run, WriteBuffer* writes, const LockLedger& ledger) {
-  const bool ascends =
-      std::exchange(descents_, 0) * kWritesPerDescentMin <= std::exchange(writes_, 0);
+// --- Loads ---
+
+void PartSender::NoteSpill(WriteSpiller::Spilled spilled, WriteBuffer* writes,
+                           const LockLedger& ledger) {
+  auto& [run, order] = spilled;
   if (timing_ == Timing::kUndecided) {
-    const bool ahead = ascends && core_.world().level().Allows(runtime::feature::kPartsAhead);
+    const bool ahead = order.ascends && core_.world().level().Allows(runtime::feature::kPartsAhead);
     timing_ = ahead ? Timing::kAhead : Timing::kAtCommit;
   }
   if (stopped_ || timing_ != Timing::kAhead || run.run->layer_min() > 0) return;
   run.layer_max = 0;  // TX-STAGE-AHEAD: a rollback may undo the other layers.
-  cutter_.Add(WriteReader(std::move(run)));
+  gathered_.push_back(std::move(run));
+  std::ranges::move(gathered_order_.covered, std::back_inserter(order.covered));
+  gathered_order_ = std::move(order);
+  if (gathered_.size() < gathered_order_.ends.size()) return;
+  AddGathered();
   // The savepoint ends layer 0, so all later writes wait for the commit.
-  if (!ascends || cutter_.sources() >= kWaitingRunsMax) writes->Save();
+  if (cutter_.sources() >= kWaitingSourcesMax) writes->Save();
   for (const auto& [group, known] : ledger.groups()) {
     if (known.ballot) locked_groups_.insert(group);
   }
+  FillQueue().IgnoreError();  // The next wave meets the error again.
   if (!idle_.is_set()) return;
   idle_.Reset();
   core_.Spawn(runtime::KeepingPriority(SendAhead(shared_from_this())));
 }
 
+void PartSender::AddGathered() {
+  if (gathered_.empty()) return;
+  cutter_.Add(WriteReader(gathered_), std::exchange(gathered_order_, {}), MakesFiles());
+  gathered_.clear();
+  ++early_sources_;
+}
+
 Task<void> PartSender::SendAhead(std::shared_ptr<PartSender> self) {
   // A leader drops the parts of a transaction that holds no lock there.
-  const auto is_kept = [&self](const PartCutter::Part* part) {
+  const auto is_kept = [&self](const std::shared_ptr<Part>& part) {
     return self->locked_groups_.contains(part->group);
   };
   while (!self->stopped_) {
-    absl::StatusOr<PartCutter::Wave> wave = self->cutter_.NextWave(self->core_.map());
-    if (!wave.ok() || wave->empty()) break;
+    absl::StatusOr<Wave> wave = co_await self->NextWave();
+    if (!wave.ok() || wave->empty() || self->stopped_) break;
     if (!std::ranges::all_of(*wave, is_kept)) {
-      // A wave that was ever sent does not come here.
-      for (const PartCutter::Part* const part : *wave) self->cutter_.GiveBack(part->number);
+      self->TakeBackWave();  // A wave that was ever sent does not come here.
       break;
     }
     self->core_.world().experiments().Probe("txn.staged_ahead");
@@ -80,22 +109,125 @@ Task<void> PartSender::SendAhead(std::shared_ptr<PartSender> self) {
 Task<absl::Status> PartSender::Idle() { co_return co_await idle_.Wait(); }
 
 void PartSender::AddRest(const WriteBuffer* writes) {
-  const size_t spilled_layer_min = timing_ == Timing::kAhead ? 1 : 0;
-  cutter_.Add(WriteReader(writes, {}, /*backward=*/false, spilled_layer_min));
+  AddGathered();
+  const bool ahead = timing_ == Timing::kAhead;
+  cutter_.Add(WriteReader(writes, {}, /*backward=*/false, /*spilled_layer_min=*/ahead ? 1 : 0),
+              ahead ? writes->Order() : WriteOrder(), MakesFiles());
 }
 
-Task<absl::Status> PartSender::Send(PartCutter::Wave wave) {
+// --- The queue ---
+
+absl::Status PartSender::FillQueue() {
+  const GatewayOptions& options = core_.options();
+  while (true) {
+    size_t lists = 0;
+    size_t file_bytes = 0;
+    for (const std::shared_ptr<Part>& part : queue_) {
+      lists += part->rows.for_file ? 0 : 1;
+      file_bytes += part->rows.for_file ? part->rows.records.size() : 0;
+    }
+    if (lists >= kPartsPerWave || file_bytes >= kFullFilesQueued * options.file_bytes_max()) break;
+    ASSIGN_OR_RETURN(std::optional<PartRows> rows, cutter_.Next());
+    if (!rows) break;
+    Enqueue(queue_.size(), *std::move(rows));
+  }
+  return absl::OkStatus();
+}
+
+std::optional<ShardLocation> PartSender::ShardOf(const PartRows& rows) const {
+  std::optional<ShardLocation> shard = core_.map().Find(rows.first_key);
+  return shard && shard->range.Contains(rows.last_key) ? shard : std::nullopt;
+}
+
+void PartSender::Enqueue(size_t place, PartRows rows) {
+  std::vector<PartRows> pieces;
+  // After an error the rows stay together, and BeginWave() tries again.
+  if (!ShardOf(rows)) pieces = cutter_.CutAtShards(rows, core_.map()).value_or(pieces);
+  if (pieces.empty()) pieces.push_back(std::move(rows));
+  for (PartRows& piece : pieces) {
+    const auto part = std::make_shared<Part>(std::move(piece));
+    queue_.insert(queue_.begin() + static_cast<ptrdiff_t>(place++), part);
+    if (part->rows.for_file) {
+      const bool early = part->rows.source < early_sources_;
+      core_.Spawn(runtime::KeepingPriority(MakeFile(&core_, part, early)));
+    } else {
+      part->ready.Set();
+    }
+  }
+}
+
+Task<void> PartSender::MakeFile(GatewayCore* core, std::shared_ptr<Part> part, bool early) {
+  const GatewayOptions& options = core->options();
+  const size_t bytes_max =
+      std::max(options.file_bytes_max(), part->rows.records.size()) + kFileOverheadMax;
+  auto make = [part, files = options.files, bytes_max, early] {
+    absl::StatusOr<std::string> file = MakeFilePart(part->rows.records, files);
+    if (!file.ok() || file->size() > bytes_max) return std::pair<std::string, std::string>();
+    return std::pair(*std::move(file),
+                     early ? storage::MakeBloomFilter(KeysOfPart(part->rows)) : std::string());
+  };
+  std::tie(part->file, part->filter) = co_await runtime::RunBlocking(
+      &core->world().blocking(), std::move(make), runtime::Blocks::kForClient);
+  part->ready.Set();
+}
+
+// --- Waves ---
+
+absl::Status PartSender::BeginWave() {
+  size_t bytes = 0;
+  while (unanswered_.size() < kPartsPerWave &&
+         bytes < 2 * kPartsPerWave * core_.options().part_bytes) {
+    RETURN_IF_ERROR(FillQueue());
+    if (queue_.empty() || (queue_.front()->rows.ordered && !unanswered_.empty())) break;
+    const std::shared_ptr<Part> part = queue_.front();
+    const std::optional<ShardLocation> shard = ShardOf(part->rows);
+    if (!shard) {
+      ASSIGN_OR_RETURN(std::vector<PartRows> pieces, cutter_.CutAtShards(part->rows, core_.map()));
+      if (part->rows.for_file) core_.world().experiments().Probe("txn.file_cut_again");
+      queue_.pop_front();
+      for (size_t i = pieces.size(); i-- > 0;) Enqueue(0, std::move(pieces[i]));
+      continue;
+    }
+    queue_.pop_front();
+    part->group = shard->group;
+    part->range_start = shard->range.start;
+    part->number = ++last_number_;
+    bytes += part->rows.records.size();
+    unanswered_[part->number] = part;
+  }
+  return absl::OkStatus();
+}
+
+void PartSender::TakeBackWave() {
+  for (auto part = unanswered_.rbegin(); part != unanswered_.rend(); ++part) {
+    queue_.push_front(part->second);
+  }
+  unanswered_.clear();
+}
+
+Task<absl::StatusOr<PartSender::Wave>> PartSender::NextWave() {
+  if (unanswered_.empty()) CO_RETURN_IF_ERROR(BeginWave());
+  Wave wave;
+  for (const auto& [number, part] : unanswered_) wave.push_back(part);
+  for (const std::shared_ptr<Part>& part : wave) CO_RETURN_IF_ERROR(co_await part->ready.Wait());
+  co_return wave;
+}
+
+Task<absl::Status> PartSender::Send(Wave wave) {
   std::vector<Task<absl::Status>> tasks;
   tasks.reserve(wave.size());
-  for (const PartCutter::Part* const part : wave) tasks.push_back(SendPart(part));
+  for (std::shared_ptr<Part>& part : wave) tasks.push_back(SendPart(std::move(part)));
   co_return co_await AllOrFirstError(std::move(tasks));
 }
 
-Task<absl::Status> PartSender::SendPart(const PartCutter::Part* part) {
+Task<absl::Status> PartSender::SendPart(std::shared_ptr<Part> part) {
   proto::StageRequest request;
   wire::Encode(id_, request.mutable_stage()->mutable_id());
   request.mutable_stage()->set_number(part->number);
-  request.mutable_stage()->set_part(part->bytes);
+  request.mutable_stage()->set_part(part->file.empty() ? part->rows.records : part->file);
+  for (const uint64_t number : FindOverwritten(part->rows)) {
+    request.mutable_stage()->add_overwrites(number);
+  }
   runtime::Account* const account = runtime::CurrentAccount();
   request.set_priority(wire::EncodePriority(account));
   const storage::GroupId group = part->group;
@@ -103,14 +235,54 @@ Task<absl::Status> PartSender::SendPart(const PartCutter::Part* part) {
   const absl::StatusOr<proto::StageReply> reply =
       co_await core_.caller().CallPatiently(kStage, group, std::move(request), deadline);
   const absl::Status& staged = reply.status();
-  if (staged.ok()) cutter_.Acknowledged(part->number);
-  if (staged.ok() && reply->rest_after() > 0) {
+  if (!staged.ok() && !IsWrongRange(staged)) co_return staged;
+  unanswered_.erase(part->number);
+  if (staged.ok()) {
+    NoteStaged(part.get());
+    if (reply->rest_after() <= 0) co_return staged;
     co_return co_await runtime::ThrottleOf(&core_.world().blocking())
         .RestUntil(account, runtime::Now() + wire::DecodeRest(reply->rest_after()));
   }
-  if (!IsWrongRange(staged)) co_return staged;
-  cutter_.GiveBack(part->number);
+  // No shard has stored it, and it needs no order among the other parts of its wave.
+  queue_.push_front(std::move(part));
   co_return co_await core_.Refresh(group, staged, deadline);
+}
+
+// All parts of earlier sources have been acknowledged before these rows are sent.
+std::vector<uint64_t> PartSender::FindOverwritten(const PartRows& rows) const {
+  std::vector<uint64_t> numbers;
+  if (rows.for_file || early_files_.empty()) return numbers;
+  std::vector<absl::string_view> keys = KeysOfPart(rows);
+  std::ranges::sort(keys);
+  for (const EarlyFile& file : early_files_) {
+    if (file.source == rows.source) break;
+    const auto first = std::ranges::lower_bound(keys, absl::string_view(file.first_key));
+    const auto end = std::upper_bound(first, keys.end(), absl::string_view(file.last_key));
+    const auto may_be_in_file = [&file](absl::string_view key) {
+      return storage::BloomFilterMayContain(file.filter, key);
+    };
+    if (std::any_of(first, end, may_be_in_file)) numbers.push_back(file.number);
+  }
+  if (!numbers.empty()) core_.world().experiments().Probe("txn.file_overwritten");
+  return numbers;
+}
+
+void PartSender::NoteStaged(Part* part) {
+  if (!part->filter.empty()) {
+    early_files_.push_back({part->number, part->rows.source, part->rows.first_key,
+                            part->rows.last_key, std::move(part->filter)});
+  }
+  const RangeCover empty(core_.options().lock_bytes_max / kEscalationFactor);
+  StagedInGroup& staged =
+      staged_.try_emplace(part->group, StagedInGroup{0, empty, empty}).first->second;
+  ++staged.parts;
+  staged.written.AddWall(part->range_start);
+  staged.deleted.AddWall(part->range_start);
+  for (storage::Decoder decoder(part->rows.records); !decoder.at_end();) {
+    const PartRecord record = TakePartRecord(&decoder);
+    if (record.kind == PartRecord::Kind::kDeletion) staged.deleted.AddKey(record.key);
+    staged.written.AddKey(record.key);
+  }
 }
 
 }  // namespace txn

@@ -19,7 +19,8 @@ ReadWrite::ReadWrite(GatewayCore* core, TransactionId id, TransactionOptions opt
       id_(id),
       age_(options.age.value_or(Age::Of(id))),
       writes_(core->options().scratch != nullptr ? std::numeric_limits<size_t>::max()
-                                                 : core->options().write_bytes_max),
+                                                 : core->options().write_bytes_max,
+              /*bulk_bytes=*/core->options().write_bytes_max / 8),
       spiller_(&writes_, core->options().scratch, core->options().write_bytes_max),
       after_staging_(core->options().write_bytes_max),
       spares_locks_(options.spares_locks && age_.first == id),
@@ -159,11 +160,10 @@ absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value, ColumnMask column
   RETURN_IF_ERROR(CheckOpen());
   followed_.NoteWrite(key, columns);
   if (!staged_.empty()) RETURN_IF_ERROR(after_staging_.Set(key, value));
-  if (writes_.bytes() > core_.options().write_bytes_max / 2) sender().NoteWrite(key);
   RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value), columns));
   absl::Status spilled = spiller_.SpillIfFull();
-  if (std::optional<SpilledRun> run = spiller_.TakeSpilled()) {
-    sender().NoteSpill(*std::move(run), &writes_, ledger_);
+  if (std::optional<WriteSpiller::Spilled> last = spiller_.TakeSpilled()) {
+    sender().NoteSpill(*std::move(last), &writes_, ledger_);
   }
   return spilled;
 }

@@ -330,7 +330,7 @@ class ReadWrite final : public Transaction {
   bool MayBeOutOfDate() const;
   runtime::Task<absl::Status> StageWrites();
   // Takes a lock in each group of the wave, because only that makes its leader keep the parts.
-  runtime::Task<absl::Status> OpenGroupsOf(PartCutter::Wave wave);
+  runtime::Task<absl::Status> OpenGroupsOf(PartSender::Wave wave);
   PartSender& sender();
   isochron::txn::StagedWrites StagedIn(storage::GroupId group);
   // Waits until the committed rows are readable, for as long as the leaders answer.
@@ -385,7 +385,7 @@ class ReadWrite final : public Transaction {
   absl::Status end_;  // The error that calls return after the transaction has ended.
   WriteBuffer writes_;
   WriteSpiller spiller_;
-  std::shared_ptr<PartSender> sender_;  // Null while the writes are few.
+  std::shared_ptr<PartSender> sender_;  // Null until a spill or the staging.
   std::map<storage::GroupId, StagedInGroup> staged_;
   WriteBuffer after_staging_;  // The writes that came too late for the parts.
   LockLedger ledger_;

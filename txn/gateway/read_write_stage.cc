@@ -50,12 +50,13 @@ Task<absl::Status> ReadWrite::StageWrites() {
   parts->AddRest(&writes_);
   while (true) {
     CO_RETURN_IF_ERROR(CheckOpen());
-    CO_ASSIGN_OR_RETURN(PartCutter::Wave wave, parts->cutter().NextWave(core_.map()));
+    CO_ASSIGN_OR_RETURN(PartSender::Wave wave, co_await parts->NextWave());
+    CO_RETURN_IF_ERROR(CheckOpen());
     if (wave.empty()) break;
     CO_RETURN_IF_ERROR(co_await OpenGroupsOf(wave));
     CO_RETURN_IF_ERROR(co_await parts->Send(std::move(wave)));
   }
-  staged_ = parts->cutter().TakeStaged();
+  staged_ = parts->TakeStaged();
   std::vector<Lock> locks;
   for (auto& [group, staged] : staged_) {
     for (const KeyRange& keys : staged.written.Ranges()) {
@@ -66,12 +67,12 @@ Task<absl::Status> ReadWrite::StageWrites() {
   co_return co_await LockAll(std::move(locks), core_.Deadline());
 }
 
-Task<absl::Status> ReadWrite::OpenGroupsOf(PartCutter::Wave wave) {
+Task<absl::Status> ReadWrite::OpenGroupsOf(PartSender::Wave wave) {
   if (must_reclaim_) CO_RETURN_IF_ERROR(co_await ConfirmAllLocks());
   std::vector<Lock> locks;
-  for (const PartCutter::Part* const part : wave) {
+  for (const auto& part : wave) {
     if (!HoldsIn(part->group)) {
-      locks.push_back({PointRange(part->first_key), LockMode::kExclusive});
+      locks.push_back({PointRange(part->rows.first_key), LockMode::kExclusive});
     }
   }
   co_return co_await LockAll(std::move(locks), core_.Deadline());

@@ -9,6 +9,15 @@
 
 namespace txn {
 
+namespace {
+
+constexpr size_t kStreamsMax = 8;
+// Writes in less order wait for the commit, which merges their runs. Overlapping runs would cost
+// the stores more than sending them early saves.
+constexpr size_t kWritesPerStrayMin = 16;
+
+}  // namespace
+
 size_t WriteBuffer::Cost(const Key& key, const Value& value) {
   return kWriteOverhead + key.size() + (value ? value->size() : 0);
 }
@@ -17,10 +26,66 @@ size_t WriteBuffer::Cost(const Before& before) {
   return Cost(before.key, before.written ? before.written->value : std::nullopt);
 }
 
+WriteBuffer::Place WriteBuffer::Locate(const Key& key) {
+  if (writes_.empty()) return {writes_.end()};
+  const std::vector<Stream>& all = streams_.all;
+  const auto highest = std::prev(writes_.end());
+  size_t number = all.empty() ? 0 : all[streams_.current].follower;
+  for (size_t tries = all.size(); tries > 0; --tries, number = (number + 1) % all.size()) {
+    const Writes::iterator last = all[number].last;
+    const int order = key.compare(last->first);
+    if (order == 0) return {last, number};
+    if (order < 0) continue;
+    if (last == highest) return {writes_.end(), number};
+    if (const auto next = std::next(last); key <= next->first) return {next, number};
+  }
+  return {highest->first < key ? writes_.end() : writes_.lower_bound(key)};
+}
+
+void WriteBuffer::NoteInStream(std::optional<size_t> stream, Writes::iterator written) {
+  std::vector<Stream>& all = streams_.all;
+  (streams_.recent <<= 1)[0] = !stream;
+  if (!stream) {
+    ++streams_.strays;
+    if (all.size() < kStreamsMax) all.emplace_back();
+    stream = static_cast<size_t>(std::ranges::min_element(all, {}, &Stream::used_at) - all.begin());
+    all[*stream] = {};
+  }
+  all[std::exchange(streams_.current, *stream)].follower = *stream;
+  Stream& continued = all[*stream];
+  continued.last = written;
+  ++continued.writes;
+  continued.used_at = ++streams_.writes;
+}
+
+WriteOrder WriteBuffer::Order() const {
+  if (writes_.empty()) return {};
+  // The first write of each stream is a stray.
+  const size_t starts = std::clamp<size_t>(streams_.writes / kStreamsMax, 1, kStreamsMax);
+  const auto is_orderly = [starts](size_t strays, size_t writes) {
+    return strays <= starts + (writes / kWritesPerStrayMin);
+  };
+  // The recent writes tell whether a load has just ended.
+  WriteOrder order{.ascends = is_orderly(streams_.strays, streams_.writes) &&
+                              is_orderly(streams_.recent.count(), streams_.recent.size())};
+  std::vector<Stream> streams = streams_.all;
+  std::ranges::sort(streams, {}, [](const Stream& one) -> const Key& { return one.last->first; });
+  auto next = writes_.begin();
+  for (const Stream& stream : streams) {
+    const Key& end = stream.last->first;
+    if (stream.writes * 2 * kStreamsMax > streams_.writes) order.ends.push_back(end);
+    if (next == writes_.end() || end < next->first) continue;
+    order.covered.push_back({next->first, storage::KeyAfter(end)});
+    next = std::next(stream.last);
+  }
+  if (next != writes_.end()) {
+    order.covered.push_back({next->first, storage::KeyAfter(writes_.rbegin()->first)});
+  }
+  return order;
+}
+
 absl::Status WriteBuffer::Set(Key key, Value value, ColumnMask columns) {
-  // Bulk writes often come in key order, and then need no search.
-  const bool is_last = writes_.empty() || writes_.rbegin()->first < key;
-  const auto found = is_last ? writes_.end() : writes_.lower_bound(key);
+  auto [found, stream] = Locate(key);
   const bool is_new = found == writes_.end() || found->first != key;
   const size_t layer = boundaries_.size();
   std::optional<Before> before;
@@ -40,10 +105,12 @@ absl::Status WriteBuffer::Set(Key key, Value value, ColumnMask columns) {
   if (before) undo_.push_back(*std::move(before));
   if (!runs_.empty()) columns = kAllColumns;  // A run may have an earlier write of the key.
   if (is_new) {
-    writes_.emplace_hint(found, std::move(key), Written{std::move(value), layer, undo, columns});
+    found = writes_.emplace_hint(found, std::move(key),
+                                 Written{std::move(value), layer, undo, columns});
   } else {
     found->second = {std::move(value), layer, undo, found->second.columns | columns};
   }
+  if (bytes_ + spilled_bytes_ > bulk_bytes_) NoteInStream(stream, found);
   return absl::OkStatus();
 }
 
@@ -93,6 +160,7 @@ ReadPoint WriteBuffer::TakeReadPoint() {
 void WriteBuffer::Clear() {
   CHECK(runs_.empty());
   writes_.clear();
+  streams_ = {};
   undo_.clear();
   boundaries_.clear();
   visible_layer_ = SIZE_MAX;
@@ -102,6 +170,7 @@ void WriteBuffer::Clear() {
 
 void WriteBuffer::RollBackTo(Savepoint savepoint) {
   CHECK(savepoint < boundaries_.size()) << "there is no savepoint " << savepoint;
+  streams_ = {};
   while (undo_.size() > boundaries_[savepoint].undo_size) {
     Before& before = undo_.back();
     bytes_ -= Cost(before);

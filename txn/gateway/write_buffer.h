@@ -6,11 +6,14 @@
 // Read points: a read point is a savepoint that is only read at. Once it is dropped, the next
 //              Save() or TakeReadPoint() frees its versions, unless they have been spilled.
 // Limit:       counts the bytes of keys and values, including those saved for undo.
+// Streams:     a load writes a few ascending sequences of keys in turn, such as a table and its
+//              indexes. A large buffer keeps its place in each, so such a write needs no search.
 // Spilling:    WriteSpiller moves the writes from memory to runs in temporary files.
 // Concurrency: one loop.
 #ifndef TXN_GATEWAY_WRITE_BUFFER_H_
 #define TXN_GATEWAY_WRITE_BUFFER_H_
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -36,6 +39,15 @@ struct SpilledRun {
   friend bool operator==(const SpilledRun&, const SpilledRun&) = default;
 };
 
+// The order in which the writes in memory have come.
+struct WriteOrder {
+  bool ascends = true;  // Nearly all of them have continued a stream.
+  // The last key of each stream that has a fair share of them, sorted.
+  std::vector<Key> ends = {};
+  // Ranges with all their keys. They leave out the gap behind each stream.
+  std::vector<KeyRange> covered = {};
+};
+
 class WriteBuffer {
  public:
   using Value = std::optional<std::string>;  // Nullopt deletes the row.
@@ -51,7 +63,11 @@ class WriteBuffer {
   // The bookkeeping bytes charged for each write, on top of its key and value.
   static constexpr size_t kWriteOverhead = 64;
 
-  explicit WriteBuffer(size_t bytes_max) : bytes_max_(bytes_max) {}
+  // It looks for streams once it has more than `bulk_bytes`.
+  explicit WriteBuffer(size_t bytes_max, size_t bulk_bytes = SIZE_MAX)
+      : bytes_max_(bytes_max), bulk_bytes_(bulk_bytes) {}
+  WriteBuffer(const WriteBuffer&) = delete;
+  WriteBuffer& operator=(const WriteBuffer&) = delete;
 
   // Returns RESOURCE_EXHAUSTED, and changes nothing, if the write would exceed the limit.
   absl::Status Set(Key key, Value value, ColumnMask columns = kAllColumns);
@@ -78,6 +94,7 @@ class WriteBuffer {
   bool empty() const { return writes_.empty() && runs_.empty(); }
   // The size of the writes in memory and of all that were spilled.
   size_t bytes() const { return bytes_ + spilled_bytes_; }
+  WriteOrder Order() const;
 
  private:
   friend class WriteSpiller;
@@ -95,6 +112,27 @@ class WriteBuffer {
     std::weak_ptr<size_t> read_point = {};
   };
 
+  struct Stream {
+    Writes::iterator last;
+    size_t writes = 0;
+    size_t used_at = 0;   // The value of Streams::writes after its last write.
+    size_t follower = 0;  // The stream that came after it the last time.
+  };
+  struct Streams {
+    std::vector<Stream> all;
+    size_t current = 0;
+    size_t writes = 0;
+    size_t strays = 0;       // The writes that have continued no stream.
+    std::bitset<64> recent;  // Which of the last writes were such.
+  };
+  // The first entry at or after a key, and the stream that the key continues.
+  struct Place {
+    Writes::iterator found;
+    std::optional<size_t> stream = {};
+  };
+
+  Place Locate(const Key& key);
+  void NoteInStream(std::optional<size_t> stream, Writes::iterator written);
   // Returns the boundary after the writes so far.
   Boundary& EndLayer();
   // Removes the last boundary, and the versions that only it needed.
@@ -103,7 +141,9 @@ class WriteBuffer {
   static size_t Cost(const Before& before);
 
   const size_t bytes_max_;
+  const size_t bulk_bytes_;
   Writes writes_;
+  Streams streams_;
   std::vector<Before> undo_;
   std::vector<Boundary> boundaries_;
   size_t visible_layer_ = SIZE_MAX;

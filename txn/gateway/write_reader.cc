@@ -15,6 +15,12 @@ SpilledRun VisibleRun(const WriteBuffer& writes, size_t number) {
   return {all.run, std::min(all.layer_max, writes.visible_layer())};
 }
 
+// Copies a result of WriteRun::ValueOf(), or takes it from `*large`.
+WriteBuffer::Value OwnValue(std::optional<absl::string_view> value, std::string* large) {
+  if (!value) return std::nullopt;
+  return value->data() == large->data() ? std::move(*large) : std::string(*value);
+}
+
 }  // namespace
 
 absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& writes,
@@ -26,8 +32,9 @@ absl::StatusOr<std::optional<WriteBuffer::Value>> FindWrite(const WriteBuffer& w
     const WriteRun::Cursor cursor(VisibleRun(writes, i), PointRange(key), /*backward=*/false);
     RETURN_IF_ERROR(cursor.status());
     if (!cursor.valid()) continue;
-    ASSIGN_OR_RETURN(WriteBuffer::Value value, cursor.run().ValueOf(cursor.versions().front()));
-    return Found(std::in_place, std::move(value));
+    std::string large;
+    ASSIGN_OR_RETURN(const auto value, WriteRun::ValueOf(cursor.versions().front(), &large));
+    return Found(std::in_place, OwnValue(value, &large));
   }
   return Found();
 }
@@ -57,57 +64,79 @@ WriteReader::WriteReader(const WriteBuffer* writes, const KeyRange& range, bool 
     if (writes->runs()[i].layer_max < spilled_layer_min) continue;
     status_.Update(runs_.emplace_back(VisibleRun(*writes, i), range, backward).status());
   }
+  ChooseSource();
   Settle();
 }
 
-WriteReader::WriteReader(SpilledRun run) {
-  status_.Update(runs_.emplace_back(std::move(run), KeyRange(), backward_).status());
-  Settle();
+WriteReader::WriteReader(const std::vector<SpilledRun>& runs) {
+  for (size_t i = runs.size(); i-- > 0;) {
+    status_.Update(runs_.emplace_back(runs[i], KeyRange(), backward_).status());
+  }
+  ChooseSource();
 }
 
 bool WriteReader::deleted() const {
   return source_ ? runs_[*source_].versions().front().deleted : !memory_->value();
 }
 
-WriteBuffer::Value WriteReader::ReadValue() {
+std::optional<absl::string_view> WriteReader::ViewValue() {
   if (!source_) return memory_->value();
-  const WriteRun::Cursor& cursor = runs_[*source_];
-  absl::StatusOr<WriteBuffer::Value> value = cursor.run().ValueOf(cursor.versions().front());
+  const auto value = WriteRun::ValueOf(runs_[*source_].versions().front(), &large_);
   status_.Update(value.status());
-  return std::move(value).value_or(std::nullopt);
+  return value.value_or(std::nullopt);
 }
 
+WriteBuffer::Value WriteReader::ReadValue() { return OwnValue(ViewValue(), &large_); }
+
 void WriteReader::Next() {
-  LeaveKey();
+  Step();
   Settle();
 }
 
 void WriteReader::Settle() {
-  ChooseSource();
-  while (source_ && runs_[*source_].versions().front().layer < spilled_layer_min_) {
-    LeaveKey();
-    ChooseSource();
-  }
+  while (source_ && runs_[*source_].versions().front().layer < spilled_layer_min_) Step();
 }
 
-void WriteReader::LeaveKey() {
-  if (!source_) memory_->Next();
-  for (size_t i = source_.value_or(0); i < runs_.size(); ++i) {
+void WriteReader::Step() {
+  const bool is_overwritten = rival_ == absl::string_view(key_);
+  std::optional<absl::string_view> next;
+  if (source_) {
+    WriteRun::Cursor& cursor = runs_[*source_];
+    cursor.Next();
+    status_.Update(cursor.status());
+    if (cursor.valid()) next = cursor.key();
+  } else {
+    memory_->Next();
+    if (memory_->valid()) next = memory_->key();
+  }
+  // The runs of a load hardly overlap, so the source mostly stays the same.
+  if (next && (!rival_ || Precedes(*next, *rival_))) {
+    key_.assign(next->data(), next->size());
+    return;
+  }
+  for (size_t i = source_.value_or(0); is_overwritten && i < runs_.size(); ++i) {
     if (!runs_[i].valid() || runs_[i].key() != key_) continue;
     runs_[i].Next();
     status_.Update(runs_[i].status());
   }
+  ChooseSource();
 }
 
 void WriteReader::ChooseSource() {
   std::optional<absl::string_view> first;
   if (memory_ && memory_->valid()) first = memory_->key();
   source_.reset();
+  rival_.reset();
   for (size_t i = 0; i < runs_.size(); ++i) {
     if (!runs_[i].valid()) continue;
-    if (first && (backward_ ? runs_[i].key() <= *first : runs_[i].key() >= *first)) continue;
-    first = runs_[i].key();
-    source_ = i;
+    const absl::string_view key = runs_[i].key();
+    if (rival_ && !Precedes(key, *rival_)) continue;
+    if (first && !Precedes(key, *first)) {
+      rival_ = key;
+    } else {
+      rival_ = std::exchange(first, key);
+      source_ = i;
+    }
   }
   valid_ = first.has_value();
   if (first) key_.assign(first->data(), first->size());

@@ -4,6 +4,7 @@
 #define TXN_GATEWAY_WRITE_READER_H_
 
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "txn/gateway/write_buffer.h"
@@ -26,22 +27,27 @@ class WriteReader {
   // It leaves out the spilled writes of the layers below `spilled_layer_min`.
   WriteReader(const WriteBuffer* writes, const KeyRange& range, bool backward,
               size_t spilled_layer_min = 0);
-  // Reads one whole run, forwards.
-  explicit WriteReader(SpilledRun run);
+  // Reads whole runs, forwards. The oldest comes first.
+  explicit WriteReader(const std::vector<SpilledRun>& runs);
 
   // False at the end, and after an error.
   bool valid() const { return valid_ && status_.ok(); }
   const absl::Status& status() const { return status_; }
   const Key& key() const { return key_; }
   bool deleted() const;
-  // Returns nullopt for a deletion, and on an error.
+  // These return nullopt for a deletion, and on an error. The view lasts until the next call.
+  std::optional<absl::string_view> ViewValue();
   WriteBuffer::Value ReadValue();
   void Next();
 
  private:
-  void LeaveKey();
+  bool Precedes(absl::string_view a, absl::string_view b) const {
+    return backward_ ? a > b : a < b;
+  }
+  // Goes to the next write of any layer.
+  void Step();
   void ChooseSource();
-  // Chooses the source of the next write that is not left out.
+  // Skips the writes that are left out.
   void Settle();
 
   const bool backward_ = false;
@@ -49,7 +55,9 @@ class WriteReader {
   std::optional<WriteCursor> memory_;
   std::vector<WriteRun::Cursor> runs_;  // Newest first.
   std::optional<size_t> source_;        // The run of the current write, unless that is in memory.
+  std::optional<absl::string_view> rival_;  // The first key of all other sources.
   Key key_;
+  std::string large_;
   bool valid_ = false;
   absl::Status status_;
 };

@@ -15,6 +15,9 @@ namespace txn {
 namespace {
 
 constexpr size_t kRunBlockBytes = 8 << 10;
+constexpr size_t kBlocksAtOnceMax = 256;
+// Referring to a block takes about as long as writing this number of bytes.
+constexpr uint64_t kWorkOfReference = 128;
 
 enum class ValueForm : uint8_t { kDeleted, kInBlock, kLarge };
 
@@ -30,16 +33,17 @@ bool WriteRun::MayContain(const Key& key) const {
   return storage::BloomFilterMayContain(blocks_[FindBlock(key)].filter, key);
 }
 
-absl::StatusOr<WriteBuffer::Value> WriteRun::ValueOf(const Version& version) const {
+absl::StatusOr<std::optional<absl::string_view>> WriteRun::ValueOf(const Version& version,
+                                                                   std::string* large) {
   if (version.deleted) return std::nullopt;
-  if (version.large_value.size == 0) return std::string(version.value);
-  ASSIGN_OR_RETURN(std::string value, Read(version.large_value));
-  return value;
+  if (version.large_value.size == 0) return version.value;
+  ASSIGN_OR_RETURN(*large, Read(version.large_value));
+  return absl::string_view(*large);
 }
 
-absl::StatusOr<std::string> WriteRun::Read(const Extent& extent) const {
+absl::StatusOr<std::string> WriteRun::Read(const Extent& extent) {
   std::string bytes(extent.size, '\0');
-  RETURN_IF_ERROR(file_->Read(extent.offset, absl::MakeSpan(bytes)));
+  RETURN_IF_ERROR(extent.file->scratch->Read(extent.offset, absl::MakeSpan(bytes)));
   if (storage::Crc32c(bytes) == extent.checksum) return bytes;
   return absl::DataLossError("a temporary file with the transaction's writes is damaged");
 }
@@ -49,6 +53,7 @@ absl::StatusOr<std::shared_ptr<const WriteRun::Block>> WriteRun::ReadBlock(size_
   const auto block = std::make_shared<Block>();
   block->number = number;
   ASSIGN_OR_RETURN(block->bytes, Read(blocks_[number].extent));
+  if (last_read_ != nullptr) block->versions.reserve(last_read_->versions.size() + 1);
   storage::Decoder decoder(block->bytes);
   while (!decoder.at_end() && !decoder.failed()) {
     Version version{.key = decoder.TakeBytes(), .layer = decoder.TakeVarint()};
@@ -56,7 +61,8 @@ absl::StatusOr<std::shared_ptr<const WriteRun::Block>> WriteRun::ReadBlock(size_
     version.deleted = form == ValueForm::kDeleted;
     if (form == ValueForm::kInBlock) version.value = decoder.TakeBytes();
     if (form == ValueForm::kLarge) {
-      version.large_value = {decoder.TakeVarint(), decoder.TakeVarint(), decoder.TakeFixed32()};
+      version.large_value = {blocks_[number].extent.file, decoder.TakeVarint(),
+                             decoder.TakeVarint(), decoder.TakeFixed32()};
     }
     block->versions.push_back(version);
   }
@@ -67,24 +73,20 @@ absl::StatusOr<std::shared_ptr<const WriteRun::Block>> WriteRun::ReadBlock(size_
 
 // --- Builder ---
 
-WriteRun::Builder::Builder(std::unique_ptr<runtime::ScratchFile> file, size_t level) {
-  run_->file_ = std::move(file);
+WriteRun::Builder::Builder(std::shared_ptr<File> file, size_t level) : file_(std::move(file)) {
+  run_->files_.push_back(file_);
   run_->level_ = level;
 }
 
 absl::Status WriteRun::Builder::Add(absl::string_view key, size_t layer,
-                                    const WriteBuffer::Value& value) {
-  if (bytes() == 0) {
-    run_->first_key_ = Key(key);
-    run_->layer_min_ = layer;
-  }
+                                    std::optional<absl::string_view> value) {
+  if (work() == 0) run_->first_key_ = Key(key);
   run_->layer_min_ = std::min(run_->layer_min_, layer);
-  layer_max_ = std::max(layer_max_, layer);
-  if (keys_.empty() || keys_.back() != key) {
-    if (block_.size() >= kRunBlockBytes) RETURN_IF_ERROR(FinishBlock());
-    keys_.emplace_back(key);
-  }
+  run_->layer_max_ = std::max(run_->layer_max_, layer);
+  const bool is_new = keys_.empty() || KeyAt(keys_.size() - 1) != key;
+  if (is_new && block_.size() >= kRunBlockBytes) RETURN_IF_ERROR(FinishBlock());
   storage::AppendBytes(key, &block_);
+  if (is_new) keys_.emplace_back(block_.size() - key.size(), key.size());
   storage::AppendVarint(layer, &block_);
   if (!value) {
     block_.push_back(static_cast<char>(ValueForm::kDeleted));
@@ -93,6 +95,7 @@ absl::Status WriteRun::Builder::Add(absl::string_view key, size_t layer,
     storage::AppendBytes(*value, &block_);
   } else {
     ASSIGN_OR_RETURN(const Extent extent, Append(*value));
+    large_bytes_ += extent.size;
     block_.push_back(static_cast<char>(ValueForm::kLarge));
     storage::AppendVarint(extent.offset, &block_);
     storage::AppendVarint(extent.size, &block_);
@@ -101,23 +104,60 @@ absl::Status WriteRun::Builder::Add(absl::string_view key, size_t layer,
   return absl::OkStatus();
 }
 
+absl::StatusOr<bool> WriteRun::Builder::AddBlocks(Cursor* cursor,
+                                                  std::optional<absl::string_view> end) {
+  const WriteRun& from = cursor->run();
+  const bool at_start = cursor->versions_.data() == cursor->block_->versions.data();
+  if (!at_start || cursor->run_.layer_max < from.layer_max_) return false;
+  const size_t first = cursor->block_->number;
+  size_t next = first;
+  for (; next < std::min(from.blocks_.size(), first + kBlocksAtOnceMax); ++next) {
+    const BlockHandle& block = from.blocks_[next];
+    // References to the files of merges would keep ever more files open.
+    if (!block.extent.file->shared || (end && absl::string_view(block.last_key) >= *end)) break;
+    if (work() == 0) run_->first_key_ = Key(cursor->key());
+    RETURN_IF_ERROR(FinishBlock());
+    const auto owner = [](const std::shared_ptr<const File>& file) { return file.get(); };
+    if (std::ranges::count(run_->files_, block.extent.file, owner) == 0) {
+      run_->files_.push_back(*std::ranges::find(from.files_, block.extent.file, owner));
+    }
+    run_->blocks_.push_back(block);
+    run_->bytes_ += block.bytes;
+    work_ += kWorkOfReference;
+  }
+  if (next == first) return false;
+  run_->layer_min_ = std::min(run_->layer_min_, from.layer_min_);
+  run_->layer_max_ = std::max(run_->layer_max_, from.layer_max_);
+  cursor->unread_ = {};
+  cursor->last_block_ = true;
+  if (next < from.blocks_.size()) cursor->Load(next);
+  cursor->Next();
+  return true;
+}
+
 absl::StatusOr<WriteRun::Extent> WriteRun::Builder::Append(absl::string_view bytes) {
-  const Extent extent{file_bytes_, bytes.size(), storage::Crc32c(bytes)};
-  const absl::Status written = run_->file_->Write(file_bytes_, bytes);
+  const Extent extent{file_.get(), file_->bytes, bytes.size(), storage::Crc32c(bytes)};
+  const absl::Status written = file_->scratch->Write(file_->bytes, bytes);
   if (absl::IsResourceExhausted(written)) {
     return absl::ResourceExhaustedError(
         absl::StrCat(storage::kDiskFullPhrase, ": ", written.message()));
   }
   RETURN_IF_ERROR(written);
-  file_bytes_ += bytes.size();
+  file_->bytes += bytes.size();
+  work_ += bytes.size();
   return extent;
 }
 
 absl::Status WriteRun::Builder::FinishBlock() {
+  if (block_.empty()) return absl::OkStatus();
   BlockHandle handle;
   ASSIGN_OR_RETURN(handle.extent, Append(block_));
-  handle.filter = storage::MakeBloomFilter(keys_);
-  handle.last_key = std::move(keys_.back());
+  std::vector<absl::string_view> keys(keys_.size());
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = KeyAt(i);
+  handle.filter = storage::MakeBloomFilter(keys);
+  handle.last_key = Key(keys.back());
+  handle.bytes = block_.size() + std::exchange(large_bytes_, 0);
+  run_->bytes_ += handle.bytes;
   run_->blocks_.push_back(std::move(handle));
   block_.clear();
   keys_.clear();
@@ -126,7 +166,8 @@ absl::Status WriteRun::Builder::FinishBlock() {
 
 absl::StatusOr<SpilledRun> WriteRun::Builder::Finish() {
   RETURN_IF_ERROR(FinishBlock());
-  return SpilledRun{std::move(run_), layer_max_};
+  const size_t layer_max = run_->layer_max_;
+  return SpilledRun{std::move(run_), layer_max};
 }
 
 // --- Cursor ---

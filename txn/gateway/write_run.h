@@ -4,6 +4,8 @@
 //              first. So a rollback only lowers SpilledRun::layer_max, and rewrites nothing.
 // Memory:      one key and one Bloom filter per block, and the block that was read last. A large
 //              value lies outside its block, and is read only on request.
+// Files:       spills share a few files. A merged run refers to those of their blocks that overlap
+//              no other input, so a load is written only once.
 // Concurrency: one loop. Reads and writes are synchronous.
 
 #ifndef TXN_GATEWAY_WRITE_RUN_H_
@@ -13,6 +15,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -24,8 +27,15 @@ namespace txn {
 
 class WriteRun {
  public:
-  // Checksummed bytes in the file.
+  // A temporary file to which builders append. It lives as long as a run has a block in it.
+  struct File {
+    std::unique_ptr<runtime::ScratchFile> scratch;
+    bool shared = false;  // It takes the runs of several spills.
+    uint64_t bytes = 0;
+  };
+  // Checksummed bytes in a file.
   struct Extent {
+    const File* file = nullptr;
     uint64_t offset = 0;
     uint64_t size = 0;
     uint32_t checksum = 0;
@@ -44,9 +54,13 @@ class WriteRun {
   // The number of merges that produced this run.
   size_t level() const { return level_; }
   size_t layer_min() const { return layer_min_; }
+  // The size of its blocks and large values.
+  uint64_t bytes() const { return bytes_; }
   // Returns false only if the run lacks the key. Does not read the file.
   bool MayContain(const Key& key) const;
-  absl::StatusOr<WriteBuffer::Value> ValueOf(const Version& version) const;
+  // Returns nullopt for a deletion. The result points into the version's block, or into `*large`.
+  static absl::StatusOr<std::optional<absl::string_view>> ValueOf(const Version& version,
+                                                                  std::string* large);
 
  private:
   // All versions of a key are in one block.
@@ -54,6 +68,7 @@ class WriteRun {
     Key last_key;
     std::string filter;
     Extent extent;
+    uint64_t bytes = 0;  // With its large values.
   };
   struct Block {
     size_t number = 0;
@@ -63,36 +78,46 @@ class WriteRun {
 
   // Returns the first block that reaches `key`, or the number of blocks.
   size_t FindBlock(const Key& key) const;
-  absl::StatusOr<std::string> Read(const Extent& extent) const;
+  static absl::StatusOr<std::string> Read(const Extent& extent);
   absl::StatusOr<std::shared_ptr<const Block>> ReadBlock(size_t number) const;
 
-  std::unique_ptr<runtime::ScratchFile> file_;
+  std::vector<std::shared_ptr<const File>> files_;
   std::vector<BlockHandle> blocks_;
   Key first_key_;
   size_t level_ = 0;
-  size_t layer_min_ = 0;
+  size_t layer_min_ = SIZE_MAX;
+  size_t layer_max_ = 0;
+  uint64_t bytes_ = 0;
   mutable std::shared_ptr<const Block> last_read_;
 };
 
 class WriteRun::Builder {
  public:
-  Builder(std::unique_ptr<runtime::ScratchFile> file, size_t level);
+  Builder(std::shared_ptr<File> file, size_t level);
 
-  // Keys must ascend, and the layers of one key must descend.
-  absl::Status Add(absl::string_view key, size_t layer, const WriteBuffer::Value& value);
+  // Keys must ascend, and the layers of one key must descend. Nullopt deletes the row.
+  absl::Status Add(absl::string_view key, size_t layer, std::optional<absl::string_view> value);
+  // Adds whole blocks below `end` by reference, and moves the cursor past them. It must go forwards
+  // over a whole run. Returns false if its next block cannot be taken like that.
+  absl::StatusOr<bool> AddBlocks(Cursor* cursor, std::optional<absl::string_view> end);
   // Requires at least one version.
   absl::StatusOr<SpilledRun> Finish();
-  uint64_t bytes() const { return file_bytes_ + block_.size(); }
+  // The bytes that it has written, and a few for each block that it refers to.
+  uint64_t work() const { return work_ + block_.size(); }
 
  private:
   absl::StatusOr<Extent> Append(absl::string_view bytes);
   absl::Status FinishBlock();
+  absl::string_view KeyAt(size_t number) const {
+    return absl::string_view(block_).substr(keys_[number].first, keys_[number].second);
+  }
 
   std::shared_ptr<WriteRun> run_ = std::make_shared<WriteRun>();
-  uint64_t file_bytes_ = 0;
-  size_t layer_max_ = 0;
+  std::shared_ptr<File> file_;
+  uint64_t work_ = 0;
   std::string block_;
-  std::vector<Key> keys_;  // The keys of `block_`.
+  uint64_t large_bytes_ = 0;                     // The size of the large values of `block_`.
+  std::vector<std::pair<size_t, size_t>> keys_;  // The offset and size of each key in `block_`.
 };
 
 // Visits the keys of a range that have a version that was not rolled back.
@@ -103,12 +128,14 @@ class WriteRun::Cursor {
   // False at the end, and after an error.
   bool valid() const { return !versions_.empty(); }
   const absl::Status& status() const { return status_; }
-  const WriteRun& run() const { return *run_.run; }
   absl::string_view key() const { return versions_.front().key; }
   absl::Span<const Version> versions() const { return versions_; }
   void Next();
 
  private:
+  friend class Builder;
+
+  const WriteRun& run() const { return *run_.run; }
   void Load(size_t number);
 
   SpilledRun run_;

@@ -15,6 +15,24 @@ constexpr ptrdiff_t kRunsPerMerge = 8;
 
 }  // namespace
 
+absl::StatusOr<std::shared_ptr<WriteRun::File>> WriteSpiller::NewFile(bool shared) {
+  ASSIGN_OR_RETURN(auto scratch, scratch_->Create());
+  return std::make_shared<WriteRun::File>(WriteRun::File{std::move(scratch), shared});
+}
+
+// A shared file takes runs until it is half as large as all of them. So the number of such files is
+// logarithmic, and the space of runs that were merged or rolled back is freed in time.
+absl::StatusOr<std::shared_ptr<WriteRun::File>> WriteSpiller::FileForSpill() {
+  uint64_t bytes = 0;
+  for (const SpilledRun& one : writes_.runs_) bytes += one.run->bytes();
+  std::shared_ptr<WriteRun::File> file = shared_.lock();
+  if (file == nullptr || 2 * file->bytes >= bytes) {
+    ASSIGN_OR_RETURN(file, NewFile(/*shared=*/true));
+    shared_ = file;
+  }
+  return file;
+}
+
 absl::Status WriteSpiller::Spill() {
   std::vector<const WriteBuffer::Before*> older;
   for (const WriteBuffer::Before& before : writes_.undo_) {
@@ -24,20 +42,27 @@ absl::Status WriteSpiller::Spill() {
     return std::tie(a->key, b->written->layer) < std::tie(b->key, a->written->layer);
   });
 
-  ASSIGN_OR_RETURN(auto file, scratch_->Create());
+  WriteOrder order = writes_.Order();
+  const bool ends_load =
+      all_ascend_ && !order.ascends && !writes_.runs_.empty() && writes_.boundaries_.empty();
+  ASSIGN_OR_RETURN(auto file, FileForSpill());
   WriteRun::Builder builder(std::move(file), /*level=*/0);
   auto next = older.begin();
   for (const auto& [key, written] : writes_.writes_) {
-    RETURN_IF_ERROR(builder.Add(key, written.layer, written.value));
+    RETURN_IF_ERROR(builder.Add(key, ends_load ? 1 : written.layer, written.value));
     for (; next != older.end() && (*next)->key == key; ++next) {
       RETURN_IF_ERROR(builder.Add(key, (*next)->written->layer, (*next)->written->value));
     }
   }
   ASSIGN_OR_RETURN(SpilledRun run, builder.Finish());
-  spilled_ = run;
+  const uint64_t bytes = 2 * builder.work();
+  all_ascend_ = all_ascend_ && order.ascends;
+  spilled_ = {run, std::move(order)};
   writes_.runs_.push_back(std::move(run));
   writes_.writes_.clear();
+  writes_.streams_ = {};
   writes_.undo_.clear();
+  if (ends_load) writes_.boundaries_.emplace_back();
   for (WriteBuffer::Boundary& boundary : writes_.boundaries_) {
     boundary.undo_size = 0;
     boundary.permanent = true;
@@ -45,7 +70,7 @@ absl::Status WriteSpiller::Spill() {
   writes_.spilled_bytes_ += std::exchange(writes_.bytes_, 0);
 
   for (size_t level = 0; level <= writes_.runs_.front().run->level(); ++level) {
-    if (const absl::Status merged = Advance(level, 2 * builder.bytes()); !merged.ok()) {
+    if (const absl::Status merged = Advance(level, bytes); !merged.ok()) {
       merges_.clear();
       return merged;
     }
@@ -65,7 +90,7 @@ absl::Status WriteSpiller::Advance(size_t level, uint64_t bytes) {
   const std::vector<SpilledRun> inputs(first, first + kRunsPerMerge);
   // A rollback that changes the inputs restarts the merge.
   if (!merges_.contains(level) || merges_.at(level).inputs != inputs) {
-    ASSIGN_OR_RETURN(auto file, scratch_->Create());
+    ASSIGN_OR_RETURN(auto file, NewFile(/*shared=*/false));
     Merge merge{inputs, {}, WriteRun::Builder(std::move(file), level + 1)};
     for (size_t i = inputs.size(); i-- > 0;) {
       merge.cursors.emplace_back(inputs[i], KeyRange(), /*backward=*/false);
@@ -73,7 +98,7 @@ absl::Status WriteSpiller::Advance(size_t level, uint64_t bytes) {
     merges_.insert_or_assign(level, std::move(merge));
   }
   Merge& merge = merges_.at(level);
-  for (const uint64_t end = merge.output.bytes() + bytes; merge.output.bytes() < end;) {
+  for (const uint64_t end = merge.output.work() + bytes; merge.output.work() < end;) {
     ASSIGN_OR_RETURN(const bool more, MergeKey(&merge));
     if (more) continue;
     ASSIGN_OR_RETURN(*first, merge.output.Finish());
@@ -85,24 +110,37 @@ absl::Status WriteSpiller::Advance(size_t level, uint64_t bytes) {
 }
 
 absl::StatusOr<bool> WriteSpiller::MergeKey(Merge* merge) {
-  const WriteRun::Cursor* lowest = nullptr;
-  for (const WriteRun::Cursor& cursor : merge->cursors) {
+  WriteRun::Cursor* lowest = nullptr;
+  std::optional<absl::string_view> second;  // The lowest key of the other cursors.
+  for (WriteRun::Cursor& cursor : merge->cursors) {
     RETURN_IF_ERROR(cursor.status());
-    if (cursor.valid() && (lowest == nullptr || cursor.key() < lowest->key())) lowest = &cursor;
+    if (!cursor.valid() || (second && cursor.key() >= *second)) continue;
+    if (lowest != nullptr) second = std::max(cursor.key(), lowest->key());
+    if (lowest == nullptr || cursor.key() < lowest->key()) lowest = &cursor;
   }
   if (lowest == nullptr) return false;
-  const Key key(lowest->key());
+  ASSIGN_OR_RETURN(const bool referred, merge->output.AddBlocks(lowest, second));
+  if (referred) return true;
   size_t layer = std::numeric_limits<size_t>::max();
-  for (WriteRun::Cursor& cursor : merge->cursors) {
-    if (!cursor.valid() || cursor.key() != key) continue;
+  std::string large;
+  const auto copy = [&](const WriteRun::Cursor& cursor) -> absl::Status {
     for (const WriteRun::Version& version : cursor.versions()) {
       if (version.layer >= layer) continue;  // It was overwritten within its layer.
       layer = version.layer;
-      ASSIGN_OR_RETURN(const WriteBuffer::Value value, cursor.run().ValueOf(version));
-      RETURN_IF_ERROR(merge->output.Add(key, layer, value));
+      ASSIGN_OR_RETURN(const auto value, WriteRun::ValueOf(version, &large));
+      RETURN_IF_ERROR(merge->output.Add(version.key, layer, value));
     }
-    cursor.Next();
+    return absl::OkStatus();
+  };
+  RETURN_IF_ERROR(copy(*lowest));
+  if (second == lowest->key()) {
+    for (WriteRun::Cursor& cursor : merge->cursors) {
+      if (&cursor == lowest || !cursor.valid() || cursor.key() != lowest->key()) continue;
+      RETURN_IF_ERROR(copy(cursor));
+      cursor.Next();
+    }
   }
+  lowest->Next();
   return true;
 }
 

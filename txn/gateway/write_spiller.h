@@ -3,12 +3,15 @@
 // Merges:      eight runs of one level become one run of the next, so the number of runs is
 //              logarithmic. Each spill advances the merges by twice its own size, so no call takes
 //              long.
+// Loads:       if the writes have ascended and no longer do, layer 0 ends before their run. So only
+//              runs that ascend are staged ahead (TX-STAGE-AHEAD).
 // Concurrency: one loop. No method suspends.
 
 #ifndef TXN_GATEWAY_WRITE_SPILLER_H_
 #define TXN_GATEWAY_WRITE_SPILLER_H_
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -21,6 +24,11 @@ namespace txn {
 
 class WriteSpiller {
  public:
+  struct Spilled {
+    SpilledRun run;
+    WriteOrder order;
+  };
+
   // The arguments must outlive this object. `scratch` may be null if the buffer refuses writes
   // beyond `bytes_max` itself.
   WriteSpiller(WriteBuffer* writes, runtime::ScratchSpace* scratch, size_t bytes_max)
@@ -32,7 +40,7 @@ class WriteSpiller {
     return full() && writes_.bytes_ - bytes_max_ > bytes_max_ / 8 ? Spill() : absl::OkStatus();
   }
   // Returns the run of the last spill, once, even if it has been merged since.
-  std::optional<SpilledRun> TakeSpilled() { return std::exchange(spilled_, std::nullopt); }
+  std::optional<Spilled> TakeSpilled() { return std::exchange(spilled_, std::nullopt); }
   // Whether the writes exceed `bytes_max`.
   bool outgrown() const { return full() || !writes_.runs_.empty(); }
 
@@ -45,16 +53,20 @@ class WriteSpiller {
 
   bool full() const { return writes_.bytes_ > bytes_max_; }
   absl::Status Spill();
+  absl::StatusOr<std::shared_ptr<WriteRun::File>> NewFile(bool shared);
+  absl::StatusOr<std::shared_ptr<WriteRun::File>> FileForSpill();
   // Starts or continues the merge of a level, if it has enough runs.
   absl::Status Advance(size_t level, uint64_t bytes);
-  // Copies the versions of the lowest key. Returns false if no key is left.
+  // Copies the lowest key, or takes the blocks that start with it. Returns false if no key is left.
   static absl::StatusOr<bool> MergeKey(Merge* merge);
 
   WriteBuffer& writes_;
   runtime::ScratchSpace* const scratch_;
   const size_t bytes_max_;
-  std::optional<SpilledRun> spilled_;
-  std::map<size_t, Merge> merges_;  // By the level of the inputs.
+  std::optional<Spilled> spilled_;
+  bool all_ascend_ = true;                // Whether all spills have.
+  std::weak_ptr<WriteRun::File> shared_;  // The file of the last spill.
+  std::map<size_t, Merge> merges_;        // By the level of the inputs.
 };
 
 }  // namespace txn
