@@ -19,6 +19,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/rows/sql_cutter.h"
 
 namespace server {
 
@@ -63,6 +64,12 @@ NodeOptions WithHistoryBound(NodeOptions options) {
   return options;
 }
 
+// Makes the row files of gateways and stores hold SQL rows by column.
+NodeOptions WithSqlCutter(NodeOptions options) {
+  options.gateway.files.cutter = options.host.store.files.cutter = &sql::SqlCutter();
+  return options;
+}
+
 FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter,
                               FrontOptions options) {
   options.database.table_shards = shards;
@@ -72,13 +79,26 @@ FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter
 
 }  // namespace
 
+void UseTinyFiles(NodeOptions* options) {
+  constexpr size_t kBlockRows = 32;
+  options->gateway.write_bytes_max = 900;
+  options->gateway.file_bytes_min = 100;
+  options->gateway.files.block_rows = kBlockRows;
+  storage::RowFileOptions& files = options->host.store.files;
+  files.block_rows = kBlockRows;
+  files.cold_after = 100ms;
+  files.fold_bytes_min = 100;
+  files.fold_bytes = 32 << 10;
+  options->host.collect_period = 200ms;
+}
+
 Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
            std::unique_ptr<cluster::DataDirectory> data, NodeOptions options)
     : network_switch_(world),
       relay_(options.front.database.experiments ? &network_switch_.world() : world,
              options.shard_loops),
       world_(relay_.world()),
-      options_(WithHistoryBound(std::move(options))),
+      options_(WithSqlCutter(WithHistoryBound(std::move(options)))),
       data_(std::move(data)),
       truetime_(&world_, std::move(source), options_.truetime),
       clock_exchange_(&world_, {}, &truetime_.peers().detector()),

@@ -67,6 +67,9 @@ struct NodeOptions {
 };
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of construction.
+// For tests: makes the node stage transactions of a dozen rows as row files, and fold rows at once.
+void UseTinyFiles(NodeOptions* options);
+
 class Node {
  public:
   Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,

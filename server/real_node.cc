@@ -29,7 +29,6 @@
 #include "server/disk_wait.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/functions/random_uuid.h"
-#include "sql/rows/sql_cutter.h"
 #include "storage/store/whole_file.h"
 #include "truetime/chrony_source.h"
 #include "truetime/fixed_source.h"
@@ -68,7 +67,7 @@ storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
           .block_cache = storage::NewBlockCache(sizes.block_cache_bytes()),
           .open_files_max = sizes.open_files / sizes.shard_loops,
           .compact_period = std::chrono::seconds(2),
-          .files = {.cutter = &sql::SqlCutter(), .folds = true}};
+          .files = {.folds = true}};
 }
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
@@ -500,6 +499,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.database.history.disk_is_low = std::bind_front(DiskIsLow, node->options_.data);
   options.shards.participant.wound_wait = node->options_.wound_wait;
   options.gateway.scratch = &node->scratch_;
+  if (node->options_.tiny_files) UseTinyFiles(&options);
   options.master.processor_time = [world] { return world->ReadProcessorTime(); };
   options.front.database.dial = std::bind_front(real::Dial, &world->blocking());
   options.front.backup.open_store = real::OpenObjectStore;

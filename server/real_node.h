@@ -92,6 +92,7 @@ struct RealNodeOptions {
   // Allows SQL functions to change the clock uncertainty, to demonstrate commit wait.
   bool experiments = false;
   bool spread_tables = false;  // See sql::DatabaseOptions.
+  bool tiny_files = false;     // See UseTinyFiles().
   bool wound_wait = false;     // See txn::ParticipantOptions.
   bool rest_when_idle = true;  // See paxos::HostOptions::rest_after.
   // Polled during long waits. Returns true to stop the node.

@@ -231,6 +231,7 @@ void StartCommand::DescribeModes() {
   start_->add_flag("--spread-tables", options_.spread_tables,
                    "Start each table that this node creates in the shard with the fewest tables, "
                    "not beside the others of its database");
+  start_->add_flag("--tiny-files", options_.tiny_files)->group("");
   start_->add_flag("--wound-wait", options_.wound_wait,
                    "In the shards that this node leads, an older transaction aborts a younger one "
                    "instead of waiting for it");

@@ -16,30 +16,48 @@ from comparison import PREAMBLE, Servers, compare, report, shrink
 SKIPPED = 77
 
 
+def lies_in_files(seed: int) -> bool:
+    """Whether the seed runs on a node that keeps even small tables in row files."""
+    return seed % 3 == 0
+
+
+def _prepared(database: databases.Database) -> databases.Database:
+    with database.cursor() as cursor:
+        cursor.execute(PREAMBLE)
+    return database
+
+
+@contextlib.contextmanager
+def start_node(binary: str, together: bool, *flags: str) -> Iterator[databases.Database]:
+    # Tables in different shards put more of the protocol to the test.
+    with databases.isochron(binary, 1, *flags, *([] if together else ["--spread-tables"])) as nodes:
+        yield _prepared(nodes[0])
+
+
 @contextlib.contextmanager
 def start_servers(binary: str, together: bool = False) -> Iterator[Servers]:
-    # Tables in different shards put more of the protocol to the test.
-    node = databases.isochron(binary, 1, *([] if together else ["--spread-tables"]))
-    with node as (ours,), databases.postgresql() as theirs:
-        for database in ours, theirs:
-            with database.cursor() as cursor:
-                cursor.execute(PREAMBLE)
-        yield Servers(ours, theirs)
+    with start_node(binary, together) as ours, databases.postgresql() as theirs:
+        yield Servers(ours, _prepared(theirs))
 
 
 def run_seeds(flags: argparse.Namespace, seeds: range, deadline: float) -> None:
     """Goes on past differences, and then exits with status 1."""
     tally: Counter[str] = Counter()
     without = frozenset(flags.without.split(","))
-    with start_servers(flags.binary, flags.together) as servers:
+    with (
+        start_servers(flags.binary, flags.together) as usual,
+        start_node(flags.binary, flags.together, "--tiny-files") as with_files,
+    ):
         for seed in seeds:
+            servers = usual._replace(ours=with_files) if lies_in_files(seed) else usual
             case = cases.draw(seed, without)
             if found := compare(servers, cases.script(case)[1], tally):
                 tally["differences"] += 1
                 try:
                     found = shrink(servers, case, found)
                 finally:  # If the node has crashed, the whole script is all there is.
-                    print(report(seed, found), flush=True)
+                    note = "-- The node has --tiny-files.\n" if lies_in_files(seed) else ""
+                    print(report(seed, found) + note, flush=True)
             tally["seeds"] += 1
             if time.monotonic() > deadline:
                 break
