@@ -86,6 +86,36 @@ absl::Status RewriteWorkload::WriteRows(txn::Transaction* transaction, int64_t e
   return transaction->Put(kEditionKey, absl::StrCat(edition));
 }
 
+// Writes all rows in a few ascending streams. Some are drafts, which a second pass replaces.
+Task<absl::Status> RewriteWorkload::LoadRows(WorkloadClient* client, txn::Transaction* transaction,
+                                             int64_t edition) const {
+  runtime::Random& random = *client->random;
+  // Parts go ahead only to shards in which the transaction has a lock.
+  std::vector<Key> spread;
+  for (int64_t row = 0; row < rows_; row += (rows_ / 12) + 1) spread.push_back(RowKey(row));
+  CO_RETURN_IF_ERROR((co_await transaction->Get(spread, txn::LockMode::kExclusive)).status());
+  const EditionValues values(edition);
+  const int64_t streams = random.Uniform(1, 2);
+  const int64_t length = (rows_ + streams - 1) / streams;
+  const int64_t drafts = random.Uniform(2, 30);
+  for (const bool corrects : {false, true}) {
+    for (int64_t i = 0; i < streams * length; ++i) {
+      const int64_t row = (i % streams * length) + (i / streams);
+      if (row >= rows_ || (corrects && row % drafts != 0)) continue;
+      const std::string* const value = values.Find(row);
+      if (!corrects && row % drafts == 0) {
+        CO_RETURN_IF_ERROR(transaction->Put(RowKey(row), "draft"));
+      } else {
+        CO_RETURN_IF_ERROR(value ? transaction->Put(RowKey(row), *value)
+                                 : transaction->Delete(RowKey(row)));
+      }
+    }
+    CO_RETURN_IF_ERROR(
+        co_await runtime::SleepFor(std::chrono::milliseconds(random.Uniform(0, 200))));
+  }
+  co_return transaction->Put(kEditionKey, absl::StrCat(edition));
+}
+
 Task<absl::Status> RewriteWorkload::Rewrite(WorkloadClient* client, txn::Transaction* transaction,
                                             int64_t edition) {
   runtime::Random& random = *client->random;
@@ -93,7 +123,11 @@ Task<absl::Status> RewriteWorkload::Rewrite(WorkloadClient* client, txn::Transac
                       co_await transaction->Get({kEditionKey}, txn::LockMode::kExclusive));
   based_on_[edition] = ParseEdition(read[0].value_or("0"));
   rows_handled_ += rows_;
-  CO_RETURN_IF_ERROR(WriteRows(transaction, edition, rows_));
+  if (random.Chance(0.5)) {
+    CO_RETURN_IF_ERROR(co_await LoadRows(client, transaction, edition));
+  } else {
+    CO_RETURN_IF_ERROR(WriteRows(transaction, edition, rows_));
+  }
   const txn::Transaction::Savepoint savepoint = transaction->Save();
   CO_RETURN_IF_ERROR(WriteRows(transaction, edition + 1, random.Uniform(0, rows_ / 4)));
   transaction->RollBackTo(savepoint);

@@ -3,6 +3,7 @@
 // The table's first row names its edition, which determines every other row: its value, its size,
 // and whether it exists. So each snapshot must equal one edition exactly. Each writer derives its
 // edition from the one that it read, so no edition may have two committed successors.
+// A writer may begin with a load in key order, which it then corrects (TX-STAGE-AHEAD, TX-FILE).
 
 #ifndef WORKLOAD_REWRITES_H_
 #define WORKLOAD_REWRITES_H_
@@ -29,6 +30,8 @@ class RewriteWorkload final : public TransactionWorkload {
  private:
   const Key& RowKey(int64_t row) const { return keys_[static_cast<size_t>(row)]; }
   absl::Status WriteRows(txn::Transaction* transaction, int64_t edition, int64_t count) const;
+  runtime::Task<absl::Status> LoadRows(WorkloadClient* client, txn::Transaction* transaction,
+                                       int64_t edition) const;
   runtime::Task<absl::Status> Rewrite(WorkloadClient* client, txn::Transaction* transaction,
                                       int64_t edition);
   // Checks that `found` is one whole edition, and returns that.

@@ -8,6 +8,22 @@ namespace simulation {
 using runtime::Duration;
 using namespace std::chrono_literals;
 
+namespace {
+
+// With these sizes, a few rows make a file, and a file has several blocks.
+storage::RowFileOptions DrawRowFileOptions(runtime::Random* random) {
+  return {.block_rows = OneOf<size_t>(random, {2, 16, 2048}),
+          .overlap_max = OneOf<size_t>(random, {1, 3, 8}),
+          .open_max = OneOf<size_t>(random, {2, 1024}),
+          .folds = random->Chance(0.6),
+          .cold_after = OneOf<Duration>(random, {200ms, 2s}),
+          .overdue_after = OneOf<Duration>(random, {1s, 1h}),
+          .fold_bytes_min = OneOf<size_t>(random, {1, 300}),
+          .fold_bytes = OneOf<size_t>(random, {1 << 10, 32 << 10})};
+}
+
+}  // namespace
+
 paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   paxos::HostOptions host;
   const Duration lease = OneOf<Duration>(random, {1s, 2s, 3s});
@@ -41,6 +57,7 @@ paxos::HostOptions DrawHostOptions(runtime::Random* random) {
   host.snapshot_chunk_bytes_max = OneOf<size_t>(random, {256, 4 << 10, 1 << 20});
   host.call_timeout = OneOf<Duration>(random, {300ms, 1s, 2s});
   host.join_pause = 200ms;
+  host.store.files = DrawRowFileOptions(random);
   return host;
 }
 
@@ -58,6 +75,10 @@ void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway) {
   gateway->call_max = OneOf<Duration>(random, {2s, 5s, 10s});
   gateway->attempt_max = OneOf<Duration>(random, {300ms, 1s, 2s});
   gateway->hedge_after = OneOf<Duration>(random, {1ms, 20ms, 100ms});
+  // The drawn parts may be nearly as large as the log's window.
+  gateway->parts_per_file = 1;
+  gateway->file_bytes_min = OneOf<size_t>(random, {1, 1, 60, gateway->file_bytes_min});
+  gateway->files.block_rows = OneOf<size_t>(random, {4, 16, 2048});
 }
 
 void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,

@@ -389,7 +389,8 @@ Scenario SqlBackupScenario() {
           "increments and restores under faults: each copy equals the model at its time",
           RunSqlBackup,
           {"simulation.restore_compared", "backup.step_taken_back", "backup.backup_resumed",
-           "backup.restore_resumed", "backup.wait.rebuild", "simulation.check_ended"}};
+           "backup.restore_resumed", "backup.wait.rebuild", "simulation.check_ended",
+           "txn.file_installed"}};
 }
 
 }  // namespace simulation

@@ -174,10 +174,11 @@ void RunSqlLoadScenario(simulated::Universe* universe) {
 }  // namespace
 
 Scenario SqlLoadScenario() {
-  return {"sql-load",
-          "loads keep exactly their last writes, and builds find exactly the duplicates",
-          RunSqlLoadScenario,
-          {"txn.staged_ahead", "load.build_committed", "load.duplicate_found"}};
+  return {
+      "sql-load",
+      "loads keep exactly their last writes, and builds find exactly the duplicates",
+      RunSqlLoadScenario,
+      {"txn.staged_ahead", "txn.file_installed", "load.build_committed", "load.duplicate_found"}};
 }
 
 }  // namespace simulation
