@@ -123,6 +123,17 @@ TEST_F(StoreFilesTest, AReplayAdoptsNoSecondCopy) {
   EXPECT_EQ(Rows(Timestamp(4)), 0u);
 }
 
+TEST_F(StoreFilesTest, AFileBringsRowsIntoADeadStretch) {
+  Put(0, 300, 5, "");
+  View old = rig_.NewView();
+  ASSERT_EQ(Rows(), 0u);
+  ASSERT_TRUE(Adopt(100, 200, 6).ok());
+  EXPECT_EQ(Rows(), 100u);
+  // This scan finds the whole stretch dead again, through a view from before the adoption.
+  EXPECT_TRUE(ScanAll(&old, {.range = {}, .at = kLater}).value().empty());
+  EXPECT_EQ(Rows(), 100u);
+}
+
 TEST_F(StoreFilesTest, ABatchTellsTheRangesOfItsFiles) {
   ApplyBatch batch = rig_.NewBatch();
   ASSERT_TRUE(batch.AdoptFile(FileOf(3, 10), Timestamp(5)).ok());

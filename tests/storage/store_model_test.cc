@@ -14,6 +14,7 @@
 #include "runtime/sleep.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
+#include "tests/walk_seeds.h"
 
 namespace storage {
 namespace {
@@ -188,13 +189,18 @@ TEST_P(StoreModelTest, TheContentsMatchAPrefixOfTheBatches) {
   }
 }
 
-TEST_P(StoreModelTest, RowFilesChangeNoRead) {
-  ModelRun run(GetParam(), /*with_files=*/true);
-  ASSERT_EQ(run.Run(6), "") << "PX-FILES, seed " << GetParam();
-  EXPECT_GT(run.folded(), 0u);
-}
-
 INSTANTIATE_TEST_SUITE_P(Seeds, StoreModelTest, testing::Range<uint64_t>(0, 8));
+
+TEST(RowFilesWalkTest, NoReadDependsOnWhereARowLies) {
+  uint64_t folded = 0;
+  tests::WalkSeeds(4, [&folded](uint64_t seed) {
+    ModelRun run(seed, /*with_files=*/true);
+    const std::string wrong = run.Run(6);
+    folded += run.folded();
+    return wrong.empty() ? wrong : "PX-FILES: " + wrong;
+  });
+  EXPECT_GT(folded, 0u);
+}
 
 }  // namespace
 }  // namespace storage
