@@ -1,6 +1,7 @@
 add_floor(
   txn
   SOURCES calls/call_parts.cc calls/group_caller.cc calls/read_rows.cc calls/shard_map.cc
+          calls/program_page.cc calls/row_program.cc
           gateway/gateway.cc gateway/gateway_core.cc gateway/lock_ledger.cc gateway/nearest.cc
           gateway/newest_nearby.cc gateway/page_spreader.cc shard/outcome_records.cc
           gateway/page_maker.cc gateway/read_write.cc gateway/read_write_commit.cc

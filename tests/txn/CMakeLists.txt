@@ -19,6 +19,7 @@ add_isochron_test(
     protocol_test.cc
     read_protocol_test.cc
     row_program_test.cc
+    program_page_test.cc
     shard_calls.cc
     shard_cluster.cc
     shard_cluster_test.cc

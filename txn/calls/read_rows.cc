@@ -1,15 +1,12 @@
 #include "txn/calls/read_rows.h"
 
 #include <algorithm>
-#include <bit>
 #include <iterator>
 #include <utility>
 
-#include "absl/functional/function_ref.h"
 #include "runtime/executor.h"
-#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "storage/store/range_scan.h"
+#include "txn/calls/program_page.h"
 #include "txn/shard/shard_machine.h"
 
 namespace txn {
@@ -31,12 +28,6 @@ constexpr size_t kKeysWithNeighboursMax = 4;
 // A page of wide rows is full with few of them. The cache would not serve it anyway.
 constexpr size_t kFilledBytesMax = RowCache::kScanBytesMax;
 
-// A program ends its page early after this time. An expensive one would otherwise outlast the
-// call's timeout, and keep its thread from other scans.
-constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
-// The clock is read after 1, 2, 4, ... rows, and at least once in this number of rows.
-constexpr size_t kRowsPerLook = 64;
-
 storage::ScanRequest RequestFor(const ScanQuery& query, Timestamp at) {
   const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
   return {query.range, at, order, query.rows_max, query.bytes_max};
@@ -46,30 +37,6 @@ size_t BytesOfRows(const std::vector<storage::Row>& rows) {
   size_t bytes = 0;
   for (const storage::Row& row : rows) bytes += row.key.size() + row.value.size();
   return bytes;
-}
-
-// Passes the rows of a scan to a visitor, as storage::VisitRows() does.
-using RowSource = absl::FunctionRef<absl::StatusOr<storage::ScanResult>(storage::RowVisitor)>;
-
-absl::StatusOr<storage::ScanResult> RunProgram(const RowProgram& program, RowSource source,
-                                               runtime::Executor* clock) {
-  const std::unique_ptr<RowProgram::Pass> pass = program.Begin();
-  const runtime::MonotonicTime end = clock->Now() + kProgramSlice;
-  size_t rows = 0;
-  const auto add = [&](absl::string_view key, Timestamp, absl::string_view value) {
-    pass->Add(key, value);
-    ++rows;
-    const bool look = rows < kRowsPerLook ? std::has_single_bit(rows) : rows % kRowsPerLook == 0;
-    return !look || (clock->Now() < end && !runtime::Interrupted());
-  };
-  ASSIGN_OR_RETURN(storage::ScanResult result, source(add));
-  for (const storage::Row& large : std::exchange(result.rows, {}))
-    pass->Add(large.key, large.value);
-  for (ScannedRow& row : pass->Finish()) {
-    result.rows.push_back({std::move(row.key), {}, std::move(row.value)});
-  }
-  RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
-  return result;
 }
 
 // A read that can be done in two steps: a brief one on the loop, and the remainder on a helper.
@@ -170,36 +137,22 @@ class RowReader {
   }
 
   absl::Status ScanWithProgram() {
-    const auto source = [this](storage::RowVisitor visit) {
-      const storage::ScanRequest request = RequestFor(*wanted_.scan, read_.at());
-      return cached_ ? VisitCached(request, visit) : VisitStored(request, visit);
-    };
-    ASSIGN_OR_RETURN(found_.scanned, RunProgram(*wanted_.program, source, clock_));
+    ProgramPage page(wanted_.program.get(), RequestFor(*wanted_.scan, read_.at()), clock_);
+    ASSIGN_OR_RETURN(found_.scanned, cached_ ? page.RunOn(*cached_) : RunOnStore(&page));
     scan_left_.reset();
     return absl::OkStatus();
   }
 
-  absl::StatusOr<storage::ScanResult> VisitCached(const storage::ScanRequest& request,
-                                                  storage::RowVisitor visit) const {
-    for (const storage::Row& row : cached_->rows) {
-      if (visit(row.key, row.timestamp, row.value)) continue;
-      return storage::ScanResult{.rows = {}, .rest = RestAfter(request, row.key)};
-    }
-    return storage::ScanResult{.rows = {}, .rest = cached_->rest};
-  }
-
-  absl::StatusOr<storage::ScanResult> VisitStored(const storage::ScanRequest& request,
-                                                  storage::RowVisitor visit) {
+  absl::StatusOr<storage::ScanResult> RunOnStore(ProgramPage* page) {
     long_scan_ = !fills_since_;
     size_t bytes = 0;
     const auto keep = [&](absl::string_view key, Timestamp timestamp, absl::string_view value) {
       bytes += key.size() + value.size();
       long_scan_ = long_scan_ || input_.size() == kFilledRowsMax || bytes > kFilledBytesMax;
       if (!long_scan_) input_.push_back({Key(key), timestamp, std::string(value)});
-      return visit(key, timestamp, value);
     };
-    ASSIGN_OR_RETURN(storage::ScanResult result, storage::VisitRows(&read_.view(), request, keep));
-    long_scan_ = long_scan_ || !result.rows.empty();  // A row in pieces was not visited.
+    absl::StatusOr<storage::ScanResult> result = page->RunOn(&read_.view(), keep);
+    long_scan_ = long_scan_ || !page->has_shown_all();
     return result;
   }
 

@@ -7,14 +7,23 @@
 #ifndef TXN_CALLS_ROW_PROGRAM_H_
 #define TXN_CALLS_ROW_PROGRAM_H_
 
+#include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "txn/kernel/rows.h"
+
+namespace storage {
+class BlockOutline;
+class RowBlock;
+}  // namespace storage
 
 namespace txn {
 
@@ -26,14 +35,40 @@ class RowProgram {
     virtual ~Pass() = default;
     // The bytes are valid only during the call.
     virtual void Add(absl::string_view key, absl::string_view value) = 0;
-    // Returns the output, in which errors are encoded too.
+    // Returns false if no row of a block of a row file can matter, so that the scan may skip it.
+    virtual bool Wants(const storage::BlockOutline& /*outline*/) { return true; }
+    // Takes some rows of such a block, by their ascending numbers. By default it rebuilds each row
+    // for Add().
+    virtual void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
+                          absl::Span<const uint16_t> rows);
+
+    // A pass may hold rows back to work on many at once. This does the work for all rows so far.
+    virtual void Flush() {}
+    // Whether a few rows may take long. The caller then hands over and flushes few at a time.
+    virtual bool is_costly() const { return true; }
+    // The approximate size of the output for the rows that are done.
+    virtual size_t output_bytes() const { return 0; }
+
+    // Returns the output, in which the program's own errors are encoded too.
     virtual std::vector<ScannedRow> Finish() = 0;
+    // The first error in reading a block. It makes the output meaningless.
+    const absl::Status& status() const { return status_; }
+
+   protected:
+    // Does nothing if `error` is OK.
+    void Fail(const absl::Status& error) { status_.Update(error); }
+
+   private:
+    absl::Status status_;
   };
 
   virtual ~RowProgram() = default;
 
   virtual std::unique_ptr<Pass> Begin() const = 0;
   virtual std::string ToBytes() const = 0;
+  // If true, a row in a row file counts only as a fraction toward the limits of a page. The page
+  // ends when output_bytes() reaches its limit on bytes.
+  virtual bool wants_large_pages() const { return false; }
 
   // Makes one pass over rows that were already fetched.
   std::vector<ScannedRow> Run(const std::vector<ScannedRow>& rows) const {

@@ -1,0 +1,125 @@
+// Tests where the pages of a program end, over rows in files and in LevelDB.
+#include "txn/calls/program_page.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_format.h"
+#include "storage/files/row_file_builder.h"
+#include "tests/storage/store_rig.h"
+
+namespace txn {
+namespace {
+
+using ::testing::ElementsAre;
+
+// Outputs all rows, and pretends that each takes some bytes.
+struct CopyRows final : RowProgram {
+  struct Copier final : Pass {
+    explicit Copier(const CopyRows* of) : program(*of) {}
+    void Add(absl::string_view key, absl::string_view value) override {
+      rows.push_back({Key(key), std::string(value)});
+    }
+    bool is_costly() const override { return program.costly; }
+    size_t output_bytes() const override { return rows.size() * program.row_bytes; }
+    std::vector<ScannedRow> Finish() override { return std::move(rows); }
+
+    const CopyRows& program;
+    std::vector<ScannedRow> rows;
+  };
+
+  std::unique_ptr<Pass> Begin() const override { return std::make_unique<Copier>(this); }
+  std::string ToBytes() const override { return {}; }
+  bool wants_large_pages() const override { return large_pages; }
+
+  bool large_pages = false;
+  bool costly = false;
+  size_t row_bytes = 0;
+};
+
+// The rows up to 1,000 lie in a file with blocks of 100. The next 50 lie in LevelDB.
+class ProgramPages : public testing::Test {
+ protected:
+  ProgramPages() {
+    rig_.world().level().Set(runtime::Level::k3);
+    CHECK(rig_.Open().ok());
+    storage::RowFileBuilder builder({.block_rows = 100});
+    storage::ApplyBatch batch = rig_.NewBatch();
+    for (int row = 0; row < 1000; ++row) CHECK(builder.Add(KeyOf(row), "file").ok());
+    CHECK(batch.AdoptFile(builder.Finish(), runtime::Timestamp(10)).ok());
+    for (int row = 1000; row < 1050; ++row) batch.Put(KeyOf(row), runtime::Timestamp(10), "later");
+    batch.SetApplied(storage::StoreRig::kGroup, "applied");
+    CHECK(rig_.Write(std::move(batch)).ok());
+  }
+  static Key KeyOf(int row) { return absl::StrFormat("%06d", row); }
+
+  // Returns the number of rows in each page, and checks that they are the rows of a plain scan.
+  std::vector<size_t> Pages(size_t rows_max, size_t bytes_max = 1 << 20) {
+    storage::View view = rig_.NewView();
+    storage::ScanRequest request{.range = {"0", "9"}, .at = runtime::Timestamp(99)};
+    request.rows_max = 2000;
+    std::vector<ScannedRow> expected;
+    storage::ScanResult all = view.Scan(request).value();
+    for (storage::Row& row : all.rows)
+      expected.push_back({std::move(row.key), std::move(row.value)});
+    request.rows_max = rows_max;
+    request.bytes_max = bytes_max;
+    std::vector<ScannedRow> rows;
+    std::vector<size_t> sizes;
+    for (std::optional<KeyRange> rest = request.range; rest;) {
+      request.range = *rest;
+      ProgramPage page(&program_, request, &rig_.world().loop(0));
+      storage::ScanResult result = page.RunOn(&view, [](auto, auto, auto) {}).value();
+      for (storage::Row& row : result.rows) rows.push_back({row.key, row.value});
+      sizes.push_back(result.rows.size());
+      rest = std::move(result.rest);
+    }
+    EXPECT_EQ(rows, expected);
+    return sizes;
+  }
+
+  storage::StoreRig rig_{1};
+  CopyRows program_;
+};
+
+TEST_F(ProgramPages, KeepToTheLimitOfRows) {
+  EXPECT_THAT(Pages(430), ElementsAre(430, 430, 190));
+  program_.costly = true;
+  EXPECT_THAT(Pages(430), ElementsAre(430, 430, 190));
+}
+
+TEST_F(ProgramPages, AreLargeOnlyOverFiles) {
+  program_.large_pages = true;
+  EXPECT_THAT(Pages(30), ElementsAre(480, 480, 40 + 28, 22));
+}
+
+TEST_F(ProgramPages, EndWhenTheirOutputIsLarge) {
+  program_.large_pages = true;
+  program_.row_bytes = 100;
+  EXPECT_THAT(Pages(1000, 35'000), ElementsAre(400, 400, 250));
+  // A costly program takes 64 rows at a time, and so stops within a block.
+  program_.costly = true;
+  EXPECT_THAT(Pages(1000, 35'000), ElementsAre(384, 384, 282));
+}
+
+TEST_F(ProgramPages, HaveEachRowOfAFileThatIsPartlyOverwritten) {
+  storage::ApplyBatch batch = rig_.NewBatch();
+  for (int row = 3; row < 1000; row += 17) batch.Put(KeyOf(row), runtime::Timestamp(20), "new");
+  for (int row = 5; row < 1000; row += 51) batch.Delete(KeyOf(row), runtime::Timestamp(21));
+  ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  program_.row_bytes = 10;
+  for (const int traits : {0, 1, 2, 3}) {
+    program_.costly = traits % 2 == 1;
+    program_.large_pages = traits >= 2;
+    for (const size_t rows_max : {1, 7, 300}) EXPECT_GT(Pages(rows_max, 900).size(), 5U);
+  }
+}
+
+}  // namespace
+}  // namespace txn

@@ -1,0 +1,115 @@
+#include "txn/calls/program_page.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "storage/files/row_block.h"
+#include "txn/kernel/row_cache.h"
+
+namespace txn {
+namespace {
+
+constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
+// The clock is read after 1, 2, 4, ... rows, and then once in this number of rows, or for each
+// block.
+constexpr size_t kRowsPerLook = 64;
+// In a large page, the rows in files may have this many times the bytes that the request allows.
+constexpr size_t kFileBytesPerByte = 64;
+
+size_t SaturatedProduct(size_t a, size_t b) { return std::min(a, SIZE_MAX / b) * b; }
+
+}  // namespace
+
+ProgramPage::ProgramPage(const RowProgram* program, storage::ScanRequest request,
+                         runtime::Executor* clock)
+    : pass_(program->Begin()),
+      request_(std::move(request)),
+      clock_(*clock),
+      end_(clock->Now() + kProgramSlice),
+      is_costly_(pass_->is_costly()),
+      row_weight_(program->wants_large_pages() ? kFileRowsPerRow : 1) {}
+
+absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(const storage::ScanResult& scanned) {
+  for (const storage::Row& row : scanned.rows) {
+    if (!TakeRow(row.key, row.value) && &row != &scanned.rows.back())
+      return Finish(RestAfter(request_, row.key));
+  }
+  return Finish(scanned.rest);
+}
+
+absl::StatusOr<storage::ScanResult> ProgramPage::RunOn(storage::View* view, Watcher watch) {
+  storage::ScanRequest wider = request_;
+  if (row_weight_ > 1) {
+    wider.rows_max = SaturatedProduct(wider.rows_max, kFileRowsPerRow);
+    wider.bytes_max = SaturatedProduct(wider.bytes_max, kFileBytesPerByte);
+  }
+  const auto take = [&](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
+    watch(key, at, value);
+    return TakeRow(key, value);
+  };
+  ASSIGN_OR_RETURN(storage::ScanResult result,
+                   storage::VisitBlocks(view, wider, storage::BlockOrder::kByKey, this, take));
+  for (const storage::Row& in_pieces : result.rows) {
+    has_shown_all_ = false;
+    pass_->Add(in_pieces.key, in_pieces.value);
+  }
+  if (!last_key_) return Finish(std::move(result.rest));
+  RETURN_IF_ERROR(last_key_->status());
+  return Finish(RestAfter(request_, **last_key_));
+}
+
+bool ProgramPage::Wants(const storage::BlockOutline& outline) {
+  has_shown_all_ = false;
+  return pass_->Wants(outline);
+}
+
+bool ProgramPage::Take(const std::shared_ptr<const storage::RowBlock>& block,
+                       absl::Span<const uint16_t> rows) {
+  has_shown_all_ = false;
+  for (;;) {
+    const absl::Span<const uint16_t> some = is_costly_ ? rows.subspan(0, next_look_ - rows_) : rows;
+    rows.remove_prefix(some.size());
+    pass_->AddBlock(block, some);
+    const bool goes_on = Count(some.size(), some.size());
+    if (rows.empty()) return goes_on;
+    if (goes_on) continue;
+    std::string buffer;
+    const absl::StatusOr<absl::string_view> key = block->ReadKey(some.back(), &buffer);
+    last_key_ = key.ok() ? absl::StatusOr<Key>(Key(*key)) : key.status();
+    return false;
+  }
+}
+
+bool ProgramPage::TakeRow(absl::string_view key, absl::string_view value) {
+  pass_->Add(key, value);
+  single_bytes_ += key.size() + value.size();
+  return Count(1, row_weight_) && single_bytes_ < request_.bytes_max;
+}
+
+bool ProgramPage::Count(size_t rows, size_t weight) {
+  rows_ += rows;
+  weight_ += weight;
+  if (weight_ / row_weight_ >= request_.rows_max) return false;
+  if (rows_ < next_look_) return true;
+  next_look_ = rows_ + std::min(rows_, kRowsPerLook);
+  if (is_costly_) pass_->Flush();
+  if (pass_->output_bytes() >= request_.bytes_max) return false;
+  return pass_->status().ok() && clock_.Now() < end_ && !runtime::Interrupted();
+}
+
+absl::StatusOr<storage::ScanResult> ProgramPage::Finish(std::optional<KeyRange> rest) {
+  storage::ScanResult result{.rows = {}, .rest = std::move(rest)};
+  std::vector<ScannedRow> output = pass_->Finish();
+  RETURN_IF_ERROR(pass_->status());
+  RETURN_IF_ERROR(runtime::CheckInterrupt());  // The program may have stopped early.
+  result.rows.reserve(output.size());
+  for (ScannedRow& row : output)
+    result.rows.push_back({std::move(row.key), {}, std::move(row.value)});
+  return result;
+}
+
+}  // namespace txn
