@@ -443,6 +443,20 @@ absl::string_view ColumnReader::TakeLongText(const Type& type, size_t bytes_min)
   return text;
 }
 
+std::optional<int64_t> ColumnReader::TakeShortNumeric(const Type& type, int* scale) {
+  if (form_ != kBytes || type.id != TypeId::kNumeric || type.array) return std::nullopt;
+  Decoder rest = bytes_;
+  Decoder numeric(rest.TakeBytes());
+  if (static_cast<NumericForm>(numeric.TakeByte()) != NumericForm::kSmall) return std::nullopt;
+  const uint64_t places = numeric.TakeVarint();
+  const int64_t number = Unzigzag(numeric.TakeVarint());
+  if (numeric.failed() || !numeric.at_end() || places > Decimal::kScaleMax) return std::nullopt;
+  bytes_ = rest;
+  taken_ = true;
+  *scale = static_cast<int>(places);
+  return number;
+}
+
 Datum AdoptText(const Type& type, absl::string_view text, std::string&& buffer) {
   text = TextOf(type, text);
   const size_t blanks = type.id == TypeId::kBpchar ? PaddingOf(type, text) : 0;

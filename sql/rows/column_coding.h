@@ -67,6 +67,9 @@ class ColumnReader {
   // Takes the current column if it is a string that is stored as it is, and has more than
   // `bytes_min` bytes. Otherwise it returns an empty view. See AdoptText().
   absl::string_view TakeLongText(const Type& type, size_t bytes_min);
+  // Takes the current column if it is a numeric of up to 18 digits, and returns it times ten to the
+  // power of `*scale`.
+  std::optional<int64_t> TakeShortNumeric(const Type& type, int* scale);
 
   // DATA_LOSS if the bytes are malformed.
   const absl::Status& status() const { return status_; }

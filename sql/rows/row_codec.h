@@ -73,6 +73,8 @@ class IndexCodec {
   bool Has(absl::string_view key) const;
   // Sets this column of a whole row to its value in `key`, which must belong to the index.
   absl::Status ReadKeyColumn(absl::string_view key, size_t column, Row* row) const;
+  // Whether the keys give this column's value. An entry's value may still override it.
+  bool IsInKey(size_t column) const { return places_[column].in_key != Place::kNotInKey; }
   // Whether the index's entries contain all columns in `wanted`.
   bool Covers(absl::Span<const size_t> wanted) const;
   // Returns the key of the table row that a secondary index entry points to. Has() must hold.
