@@ -89,6 +89,7 @@ inline constexpr Feature kDeferredLocks{Level::k3, "a read that defers its lock"
 inline constexpr Feature kLaggingFollowers{Level::k3, "a follower that gets its entries late"};
 inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 inline constexpr Feature kOutcomePages{Level::k3, "a page of outcomes"};
+inline constexpr Feature kColumnScans{Level::k3, "a scan that joins, or answers by column"};
 
 }  // namespace feature
 }  // namespace runtime

@@ -68,6 +68,8 @@ void AddActualNumbers(const syntax::Explain& explain, const ExplainedStep& step,
     numbers->counts.emplace_back(joins ? "Rows Removed by Join Filter" : "Rows Removed by Filter",
                                  per_loop(removed));
   if (figures.read > 0) numbers->counts.emplace_back("Rows Read", absl::StrCat(figures.read));
+  if (figures.skipped_blocks > 0)
+    numbers->counts.emplace_back("Blocks Skipped", absl::StrCat(figures.skipped_blocks));
   if (figures.round_trips == 0) return;
   numbers->counts.emplace_back("Shards", absl::StrCat(figures.shards.size()));
   numbers->counts.emplace_back("Round Trips", absl::StrCat(figures.round_trips));

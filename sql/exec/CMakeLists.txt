@@ -10,7 +10,9 @@ add_floor(
           join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
           scan/long_scan.cc scan/partition_reader.cc scan/posting_merge.cc
-          scan/pretest.cc
+          scan/batch_pass.cc scan/block_bounds.cc scan/block_columns.cc scan/column_pack.cc
+          scan/entry_batch.cc scan/pass_steps.cc scan/shard_work.cc
+          column_keys.cc scan/column_groups.cc scan/probe_table.cc
           scan/program_coding.cc scan/scan.cc scan/scan_hints.cc scan/scan_passes.cc
           scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc

@@ -111,10 +111,6 @@ absl::Status AggregateCalls::EndInput() {
   return absl::OkStatus();
 }
 
-void AggregateCalls::Save(size_t group, Row* values) const {
-  for (const Call& call : calls_) call.states[group].accumulator->Save(values);
-}
-
 absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, size_t group) {
   for (Call& call : calls_) {
     State& state = call.states[group];

@@ -27,9 +27,7 @@ class AggregateCalls {
 
   absl::Status AddGroup();
   absl::Status Add(const Row& row, size_t group);
-  // Save() appends a group's partial state to `values`, and Merge() adds such a state to a group.
-  // Neither supports calls with DISTINCT or ORDER BY.
-  void Save(size_t group, Row* values) const;
+  // Adds the partial states of all calls to a group. No call may have DISTINCT or ORDER BY.
   absl::Status Merge(absl::Span<const Datum> values, size_t group);
 
   // Call it once, after the last Add(). It accumulates the values that DISTINCT and ORDER BY held

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/kept_rows.h"
 #include "sql/exec/rehearsal.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/step.h"
 #include "sql/exec/subquery.h"
 #include "sql/exec/write/constraint_queue.h"
@@ -43,6 +44,12 @@ class MeasuredCursor final : public Cursor {
   bool Alternate() override { return step_->Alternate(); }
   void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
     step_->Omit(columns, appends_stored);
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    const MeasuredWork measured(&context_, number_);
+    absl::StatusOr<bool> described = co_await step_->Delegate(work);
+    work->measured.push_back(number_);
+    co_return described;
   }
 
  private:

@@ -43,6 +43,7 @@ class RowStore;
 struct TransitionTables;  // Defined in trigger_call.h.
 struct JoinFilter;        // Defined in scan_hints.h.
 struct TopRows;
+struct ShardWork;  // Defined in shard_work.h.
 
 class Cursor : public runtime::Recycled {
  public:
@@ -71,6 +72,9 @@ class Cursor : public runtime::Recycled {
   // opened, and serves another run with the same context. If this returns false, the cursor can
   // only be destroyed. No Next() may be under way.
   [[nodiscard]] virtual bool Rewind() { return false; }
+  // Describes the cursor's rows as work for the shards, or returns false if it cannot. Joins build
+  // their tables for that. Call it before the first Next(), which may follow with either result.
+  virtual runtime::Task<absl::StatusOr<bool>> Delegate(ShardWork* /*work*/) { co_return false; }
 };
 
 // One step's statistics for EXPLAIN ANALYZE.
@@ -83,6 +87,7 @@ struct StepFigures {
   uint64_t removed = 0;  // Rows that failed the step's condition.
   uint64_t round_trips = 0;
   std::set<uint64_t> shards = {};
+  uint64_t skipped_blocks = 0;  // Their rows count neither as read nor as removed.
 };
 
 // The only rows that one run of a plan from PlanBatch() may change.
@@ -112,6 +117,7 @@ struct ExecutionContext {
   // point. If it is null, Open() sets it to `rows`.
   RowAccess* writes = nullptr;
   bool has_several_writers = false;  // One part of the statement may change what another wrote.
+  bool scans_by_column = false;      // Set it if the cluster allows feature::kColumnScans.
   std::optional<BatchRange> batch = {};
   // These belong to the cursor that Open() returns.
   ConstraintQueue* constraints = nullptr;  // Null until the statement begins its changes.

@@ -27,15 +27,6 @@ absl::StatusOr<bool> Groups::Add(const Row& row) {
   return group.has_value();
 }
 
-std::vector<Row> Groups::Save() {
-  std::vector<Row> saved(count_);
-  for (size_t i = 0; i < count_; ++i) {
-    if (!by_.empty()) saved[i] = keys_.TakeKey(i);
-    calls_.Save(i, &saved[i]);
-  }
-  return saved;
-}
-
 absl::StatusOr<bool> Groups::Merge(const Row& saved) {
   key_.assign(saved.begin(), saved.begin() + std::ssize(by_));
   ASSIGN_OR_RETURN(const std::optional<size_t> group, Find());

@@ -1,7 +1,6 @@
 // Groups: the hash table of a GROUP BY, from grouping keys to aggregate states.
 //
-// For partial aggregation, several instances each see some rows and Save() their states. Another
-// instance then merges these.
+// It takes rows, or the partial aggregates that the shards have computed (scan/column_groups.h).
 #ifndef SQL_EXEC_GROUPS_H_
 #define SQL_EXEC_GROUPS_H_
 
@@ -29,9 +28,7 @@ class Groups {
   // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's
   // group.
   absl::StatusOr<bool> Add(const Row& row);
-  // Returns one row per group for Merge(): the keys, then the partial states. The groups cannot be
-  // used afterwards.
-  std::vector<Row> Save();
+  // `saved` has the keys, and then the partial states.
   absl::StatusOr<bool> Merge(const Row& saved);
 
   // Whether the rows of further groups should be partitioned at `level`.

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
@@ -52,6 +53,12 @@ class ProjectCursor final : public Cursor {
     if (!has_effects_) return input_->Alternate();
     rows_max_ = 1;
     return true;
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    if (appends_ || waits_) co_return false;
+    CO_ASSIGN_OR_RETURN(const bool described, co_await input_->Delegate(work));
+    work->steps.push_back({.kind = PassStep::Kind::kProject, .values = expressions_});
+    co_return described;
   }
   bool Rewind() override {
     if (!input_->Rewind()) return false;

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/read_ahead.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
@@ -125,6 +126,12 @@ class FilterCursor final : public Cursor {
     input_->Expect(rows);
   }
   bool Alternate() override { return has_effects_ || input_->Alternate(); }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    if (Waits(*condition_)) co_return false;
+    CO_ASSIGN_OR_RETURN(const bool described, co_await input_->Delegate(work));
+    work->steps.push_back({.kind = PassStep::Kind::kFilter, .condition = condition_});
+    co_return described;
+  }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
     SetPace();

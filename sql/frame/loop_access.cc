@@ -14,7 +14,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
-#include "sql/exec/scan/scan_passes.h"
+#include "sql/exec/scan/batch_pass.h"
 #include "sql/exec/step.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/passing_rows.h"

@@ -361,6 +361,7 @@ absl::Status QueryRun::BeginExecution(const QueryOptions& options) {
   context.session = &frame_;
   // Only a node with peers has measured a round trip.
   context.reads_ahead = database.world().network().round_trip() > runtime::Duration(0);
+  context.scans_by_column = database.world().level().Allows(runtime::feature::kColumnScans);
   frame_.partitions_ = &execution_->partitions();
   if (written_ != nullptr && !options.planner) {
     context.parameters.swap(literals_);

@@ -135,7 +135,10 @@ class Explainer {
     std::vector<std::string> calls;
     for (const AggregateCallPlan& call : plan.aggregates) calls.push_back(TextOf(call));
     if (!calls.empty()) List("Aggregates", std::move(calls));
-    if (plan.at_shards) Detail("At Shards", "partial sums");
+    if (plan.at_shards) {
+      const bool joins = !std::holds_alternative<ScanPlan>(plan.input->node);
+      Detail("At Shards", joins ? "small joins, partial sums" : "partial sums");
+    }
     Add(plan.input);
   }
   void operator()(const WindowPlan& plan) {

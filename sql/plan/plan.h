@@ -250,7 +250,8 @@ struct AggregatePlan {
   std::vector<ExpressionPtr> groups;
   std::vector<AggregateCallPlan> aggregates;
   bool sorted = false;  // The input comes sorted by the groups.
-  // The input is a scan. The shards compute partial aggregates, which this step merges.
+  // The shards compute partial aggregates, which this step merges. The input is a scan, or else
+  // joins above one: the shards then sum only if the joined tables turn out to be small.
   bool at_shards = false;
 };
 

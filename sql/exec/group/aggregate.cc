@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "runtime/status_macros.h"
@@ -20,6 +21,10 @@ namespace {
 
 std::unique_ptr<Groups> NewGroups(const AggregatePlan& plan, const ExecutionContext& context) {
   return std::make_unique<Groups>(&plan.groups, &plan.aggregates, &context);
+}
+
+bool SumsScan(const AggregatePlan& plan) {
+  return plan.at_shards && std::holds_alternative<ScanPlan>(plan.input->node);
 }
 
 // Other aggregates, such as string_agg() and sums of floats, show the order of a sorted subquery.
@@ -113,12 +118,16 @@ class HashAggregateCursor final : public Cursor {
   };
 
   Task<absl::Status> ReadInput() {
+    if (plan_.at_shards && !SumsScan(plan_)) {
+      CO_ASSIGN_OR_RETURN(sums_,
+                          co_await ShardSums::MakeOverJoins(&plan_, input_.get(), &context_));
+    }
     groups_ = NewGroups(plan_, context_);
     for (bool ended = false; !ended;) {
       auto next = sums_ != nullptr ? sums_->Next() : input_->Next();
       CO_ASSIGN_OR_RETURN(Batch batch, co_await std::move(next));
       for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return Add(&row, 0); }));
-      ended = batch.empty() || (input_ != nullptr && input_->ended());
+      ended = batch.empty() || (sums_ == nullptr && input_->ended());
     }
     co_return Guarded([&] { return EndPass(0); });
   }
@@ -157,9 +166,9 @@ class HashAggregateCursor final : public Cursor {
   }
 
   const AggregatePlan& plan_;
-  const std::unique_ptr<ShardSums> sums_;
+  std::unique_ptr<ShardSums> sums_;
   const CursorPtr input_;
-  const ExecutionContext& context_;
+  ExecutionContext& context_;
   const bool takes_any_order_ =
       input_ != nullptr && std::ranges::all_of(plan_.aggregates, TakesAnyOrder);
   std::unique_ptr<Groups> groups_;
@@ -170,7 +179,7 @@ class HashAggregateCursor final : public Cursor {
 }  // namespace
 
 CursorPtr OpenStep(const AggregatePlan& node, ExecutionContext* context) {
-  std::unique_ptr<ShardSums> sums = node.at_shards ? ShardSums::Make(&node, context) : nullptr;
+  std::unique_ptr<ShardSums> sums = SumsScan(node) ? ShardSums::Make(&node, context) : nullptr;
   if (sums == nullptr && node.sorted)
     return std::make_unique<SortedAggregateCursor>(&node, context);
   return std::make_unique<HashAggregateCursor>(&node, std::move(sums), context);

@@ -10,6 +10,7 @@
 #include "sql/exec/join/partitioned_join.h"
 #include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -150,6 +151,15 @@ class HashJoinCursor final : public Cursor {
     keeps_order_ = false;
     left_->IgnoreOrder();
     right_->IgnoreOrder();
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    if (rules_.nulls_match || rules_.matches_once || std::exchange(begun_, true)) co_return false;
+    CO_RETURN_IF_ERROR(co_await Build());
+    if (partitioned_ != nullptr || stored_left_ != nullptr || left_ended_ || !left_rows_.empty())
+      co_return false;
+    CO_ASSIGN_OR_RETURN(const bool described, co_await left_->Delegate(work));
+    if (!described) co_return false;
+    co_return Guarded([&] { return work->AddJoin(rules_.plan, table_->rows(), context_); });
   }
 
  private:

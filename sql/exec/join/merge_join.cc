@@ -92,7 +92,8 @@ class MergeJoinCursor final : public Cursor {
           plan_.left_keys[i]->type != filter.type) {
         continue;
       }
-      right_.cursor().ExpectMatches({right->slot, filter.type, filter.words});
+      right_.cursor().ExpectMatches(
+          {right->slot, filter.type, filter.words, filter.min, filter.max});
     }
   }
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/read_ahead.h"
-#include "sql/exec/scan/scan_passes.h"
+#include "sql/exec/scan/batch_pass.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"

@@ -7,9 +7,11 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/scan/column_pack.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/exec/spill/workspace.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
 
@@ -45,32 +47,54 @@ class LongScanCursor final : public Cursor {
   }
 
  private:
-  bool has_entry() const { return !pack_.at_end() || next_ < page_.size(); }
-
-  PackedEntry TakeEntry() {
-    if (pack_.at_end()) {
-      const txn::ScannedRow& row = page_[next_++];
-      if (!row.key.empty()) return {.passed = false, .key = row.key, .value = row.value};
-      pack_ = storage::Decoder(row.value);
-    }
-    return TakePackedEntry(&pack_);
+  bool has_entry() const {
+    return next_of_columns_ < columns_.size || !pack_.at_end() || next_ < page_.size();
   }
 
   absl::Status DecodeEntries(Batch* batch) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     batch->reserve(kBatchRows);
-    for (size_t i = 0; i < kBatchRows && has_entry(); ++i) {
-      const PackedEntry entry = TakeEntry();
-      if (pack_.failed()) return pack_.Finish("a page of a scan");
+    BatchMeter meter;
+    for (size_t i = 0; i < kBatchRows && has_entry() && !meter.IsFull(*batch); ++i) {
       Row row;
-      ASSIGN_OR_RETURN(bool wanted, decoder_.Decode(entry.key, entry.value, &row));
-      if (wanted && plan_.filter != nullptr && !(shards_filter_ && entry.passed)) {
+      bool passed = true;
+      ASSIGN_OR_RETURN(bool wanted, TakeRow(&row, &passed));
+      if (wanted && plan_.filter != nullptr && !(shards_filter_ && passed)) {
         ASSIGN_OR_RETURN(wanted, Holds(*plan_.filter, On(&context_, &row)));
         if (!wanted) CountFigure(context_, &StepFigures::removed);
       }
       if (wanted) batch->push_back(std::move(row));
     }
     return absl::OkStatus();
+  }
+
+  // Returns false if the entry belongs to another index. Clears `*passed` if no shard has tested
+  // it.
+  absl::StatusOr<bool> TakeRow(Row* row, bool* passed) {
+    if (next_of_columns_ == columns_.size) {
+      if (pack_.at_end()) {
+        const txn::ScannedRow& entry = page_[next_++];
+        *passed = entry.key.empty();
+        if (!entry.key.empty()) return decoder_.Decode(entry.key, entry.value, row);
+        pack_ = storage::Decoder(entry.value);
+      }
+      if (const auto item = static_cast<PackedItem>(pack_.TakeByte());
+          item != PackedItem::kColumns) {
+        *passed = item == PackedItem::kPassedEntry;
+        const EntryView entry{.key = pack_.TakeBytes(), .value = pack_.TakeBytes()};
+        if (pack_.failed()) return pack_.Finish("a page of a scan");
+        return decoder_.Decode(entry.key, entry.value, row);
+      }
+      next_of_columns_ = 0;
+      ASSIGN_OR_RETURN(columns_, TakeColumns(&pack_));
+      if (columns_.size == 0 || columns_.columns.size() != plan_.columns.size())
+        return absl::DataLossError("a page of a scan has other columns than were asked for");
+    }
+    row->reserve(columns_.columns.size());
+    for (const ColumnValuesPtr& column : columns_.columns)
+      row->push_back(column->At(next_of_columns_));
+    ++next_of_columns_;
+    return true;
   }
 
   const ScanPlan& plan_;
@@ -81,7 +105,9 @@ class LongScanCursor final : public Cursor {
   txn::RangeReader pages_;
   std::vector<txn::ScannedRow> page_;
   size_t next_ = 0;
-  storage::Decoder pack_{""};  // The unread entries of the row before `next_`.
+  storage::Decoder pack_{""};  // The unread items of the row before `next_`.
+  ColumnBatch columns_;        // The last item of this kind.
+  size_t next_of_columns_ = 0;
 };
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, const ScanPlan* plan,
@@ -100,6 +126,8 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
                                 txn::RowProgramPtr program, bool in_order,
                                 const ExecutionContext& context) {
   constexpr size_t kLaterPageRows = 16 << 10;
+  const Workspace* const workspace = context.memory->limits().workspace;
+  const size_t cores = workspace != nullptr ? workspace->cores() : 1;
   const bool backward = in_order && plan.backward;
   if (backward) std::ranges::reverse(ranges);
   std::vector<txn::ScanQuery> queries;
@@ -112,14 +140,15 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
           {.read = std::bind_front(ScanAndTally, context.rows, &plan, std::move(program),
                                    context.running),
            .in_order = in_order,
+           .pages_max = std::clamp<size_t>(cores, 8, 32),
            .later_rows = kLaterPageRows}};
 }
 
 CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, ScanHints hints,
-                       ExecutionContext* context) {
+                       bool reads_all, ExecutionContext* context) {
   return std::make_unique<LongScanCursor>(
-      &plan, std::move(ranges), ScanProgram::MakePacking(plan, std::move(hints), *context),
-      context);
+      &plan, std::move(ranges),
+      ScanProgram::MakePacking(plan, std::move(hints), reads_all, *context), context);
 }
 
 }  // namespace sql

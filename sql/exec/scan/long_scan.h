@@ -13,9 +13,10 @@
 namespace sql {
 
 // Returns the rows of `ranges` that pass the plan's filter. It applies no limit. The index must
-// cover the plan's columns, and `plan` and `context` must outlive the cursor.
+// cover the plan's columns, and `plan` and `context` must outlive the cursor. `reads_all` says that
+// the caller is unlikely to stop early.
 CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, ScanHints hints,
-                       ExecutionContext* context);
+                       bool reads_all, ExecutionContext* context);
 
 // Runs a program over the ranges, several pages at a time, from a small first page on. `ranges` are
 // disjoint. They are in the plan's order if `in_order`, and else ascend.

@@ -11,6 +11,7 @@
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/scan/long_scan.h"
 #include "sql/exec/scan/partition_reader.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
@@ -65,6 +66,12 @@ class ScanCursor final : public Cursor {
   }
   void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
     reader_.Omit(columns, appends_stored);
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    work->scan = &plan_;
+    work->hints = hints_;
+    co_return !begun_ && plan_.keys.empty() && plan_.limit == nullptr && reader_.covers() &&
+        IsShared(plan_.lock) && !reader_.spans().are_points() && !context_.batch;
   }
   bool Rewind() override;
 
@@ -220,7 +227,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
       const std::vector<txn::KeyRange>& parts = ranges_.parts();
       long_scan_ = OpenLongScan(
           plan_, {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()},
-          std::move(hints_), &context_);
+          std::move(hints_), /*reads_all=*/!may_stop_early_, &context_);
     }));
   }
   CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());

@@ -17,17 +17,7 @@ struct FilterBits {
   uint64_t mask = 0;
 };
 
-// All nodes must agree on these bits. They derive from the key encoding, because Hash() may differ
-// between builds.
-FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
-  uint64_t hash = 0;
-  if (value.kind() == Datum::Kind::kInteger) {
-    hash = static_cast<uint64_t>(value.integer());
-  } else {
-    storage::KeyBuilder key{storage::Key()};
-    AppendToKey(filter.type, {}, value, &key);
-    hash = storage::Crc32c(key.key());
-  }
+FilterBits BitsOfNumber(const JoinFilter& filter, uint64_t hash) {
   for (int round = 0; round < 2; ++round) {
     hash *= 0x9E3779B97F4A7C15U;
     hash ^= hash >> 32;
@@ -37,20 +27,42 @@ FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
   return bits;
 }
 
+// All nodes must agree on these bits. They derive from the key encoding, because Hash() may differ
+// between builds.
+FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
+  if (value.kind() == Datum::Kind::kInteger)
+    return BitsOfNumber(filter, static_cast<uint64_t>(value.integer()));
+  storage::KeyBuilder key{storage::Key()};
+  AppendToKey(filter.type, {}, value, &key);
+  return BitsOfNumber(filter, storage::Crc32c(key.key()));
+}
+
 }  // namespace
 
 std::optional<JoinFilter> JoinFilter::Make(size_t slot, const Type& type, size_t values) {
   if (values > kValuesMax || !IsKeyType(type)) return std::nullopt;
-  return JoinFilter{.slot = slot, .type = type, .words = std::vector<uint64_t>(values / 4 + 1)};
+  return JoinFilter{.slot = slot,
+                    .type = type,
+                    .words = std::vector<uint64_t>(values / 4 + 1),
+                    .min = INT64_MAX,
+                    .max = INT64_MIN};
 }
 
 void JoinFilter::Add(const Datum& value) {
   const FilterBits bits = BitsOf(*this, value);
   words[bits.word] |= bits.mask;
+  if (value.kind() != Datum::Kind::kInteger) return;
+  min = std::min(min, value.integer());
+  max = std::max(max, value.integer());
 }
 
 bool JoinFilter::MayContain(const Datum& value) const {
   const FilterBits bits = BitsOf(*this, value);
+  return (words[bits.word] & bits.mask) == bits.mask;
+}
+
+bool JoinFilter::MayContainInteger(int64_t value) const {
+  const FilterBits bits = BitsOfNumber(*this, static_cast<uint64_t>(value));
   return (words[bits.word] & bits.mask) == bits.mask;
 }
 
@@ -64,7 +76,7 @@ std::vector<size_t*> ScanHints::Slots() {
   return slots;
 }
 
-std::string ScanHints::ToBytes() const {
+std::string ScanHints::ToBytes(bool with_bounds) const {
   std::string out;
   storage::AppendVarint(joins.size(), &out);
   for (const JoinFilter& join : joins) {
@@ -74,13 +86,19 @@ std::string ScanHints::ToBytes() const {
     for (const uint64_t word : join.words) storage::AppendFixed64(word, &out);
   }
   storage::AppendVarint(top ? top->count : 0, &out);
-  if (!top) return out;
-  storage::AppendVarint(top->order.size(), &out);
-  for (const SortColumn& column : top->order) {
-    storage::AppendVarint(column.slot, &out);
-    AppendType(column.type, &out);
-    out.push_back(column.order.descending ? 1 : 0);
-    out.push_back(column.order.nulls_first ? 1 : 0);
+  if (top) {
+    storage::AppendVarint(top->order.size(), &out);
+    for (const SortColumn& column : top->order) {
+      storage::AppendVarint(column.slot, &out);
+      AppendType(column.type, &out);
+      out.push_back(column.order.descending ? 1 : 0);
+      out.push_back(column.order.nulls_first ? 1 : 0);
+    }
+  }
+  if (!with_bounds) return out;
+  for (const JoinFilter& join : joins) {
+    storage::AppendFixed64(static_cast<uint64_t>(join.min), &out);
+    storage::AppendFixed64(static_cast<uint64_t>(join.max), &out);
   }
   return out;
 }
@@ -99,6 +117,12 @@ absl::StatusOr<ScanHints> ScanHints::Read(absl::string_view bytes, size_t width)
     for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
       top.order.push_back(
           {in.TakeVarint(), TakeType(&in), {in.TakeByte() != 0, in.TakeByte() != 0}});
+    }
+  }
+  if (!in.at_end()) {
+    for (JoinFilter& join : hints.joins) {
+      join.min = static_cast<int64_t>(in.TakeFixed64());
+      join.max = static_cast<int64_t>(in.TakeFixed64());
     }
   }
   RETURN_IF_ERROR(in.Finish("the hints of a scan"));

@@ -27,10 +27,14 @@ struct JoinFilter {
   void Add(const Datum& value);
   // Returns false only if no equal value was added.
   bool MayContain(const Datum& value) const;
+  bool MayContainInteger(int64_t value) const;
 
   size_t slot = 0;  // The column to test.
   Type type;
   std::vector<uint64_t> words = {};
+  // No integer that was added lies outside these.
+  int64_t min = INT64_MIN;
+  int64_t max = INT64_MAX;
 };
 
 // Only the first `count` rows in this order are used. Of equal rows, the earlier comes first.
@@ -45,7 +49,8 @@ struct ScanHints {
 
   // Returns all mentions of columns, so that the caller can renumber them.
   std::vector<size_t*> Slots();
-  std::string ToBytes() const;
+  // The bounds of the join filters need level 3. Without them, the filters let more blocks pass.
+  std::string ToBytes(bool with_bounds) const;
   // Fails with DATA_LOSS unless the bytes are hints for rows of `width` columns.
   static absl::StatusOr<ScanHints> Read(absl::string_view bytes, size_t width);
 };

@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <numeric>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/groups.h"
+#include "sql/exec/scan/column_pack.h"
+#include "sql/expression/batches/value_order.h"
 #include "sql/plan/statistics.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -16,149 +18,203 @@
 namespace sql {
 namespace {
 
-// Decodes entries, and tests them with a filter and the filters of joins.
-class EntryTest {
+class FilteringPass final : public BatchPass {
  public:
-  EntryTest(const RowDecoder* decoder, const Expression* filter, uint64_t* removed)
-      : decoder_(*decoder), filter_(filter), removed_(removed) {}
-  void AddJoin(const JoinFilter* join) { joins_.push_back(join); }
-  bool passes_all() const { return filter_ == nullptr && joins_.empty(); }
-
-  absl::StatusOr<bool> Passes(absl::string_view key, absl::string_view value) {
-    ASSIGN_OR_RETURN(const bool own, decoder_.Decode(key, value, &row_));
-    if (!own || (!joins_.empty() && !MayJoin())) return false;
-    if (filter_ == nullptr) return true;
-    ASSIGN_OR_RETURN(const bool holds, Holds(*filter_, {.row = &row_}));
-    if (!holds && removed_ != nullptr) ++*removed_;
-    return holds;
-  }
-  // The row of the last entry.
-  const Row& row() const { return row_; }
+  explicit FilteringPass(const PassRules* rules) : BatchPass(rules) {}
 
  private:
-  // Join filters that let this number of consecutive rows pass are not worth their cost.
-  static constexpr int kMatchesMax = 256;
-
-  bool MayJoin() {
-    const bool matches = std::ranges::all_of(
-        joins_, [this](const JoinFilter* join) { return join->MayContain(row_[join->slot]); });
-    matches_ = matches ? matches_ + 1 : 0;
-    if (matches_ == kMatchesMax) joins_.clear();
-    return matches;
+  void Consume(ColumnBatch batch) override {
+    NarrowDespiteErrors(&batch);
+    for (const uint32_t row : batch.selected) {
+      const EntryView entry = EntryAt(row);
+      rows_.push_back({txn::Key(entry.key), std::string(entry.value)});
+      bytes_ += entry.key.size() + entry.value.size();
+    }
   }
+  size_t output_bytes() const override { return bytes_; }
+  std::vector<txn::ScannedRow> TakeOutput() override { return std::move(rows_); }
 
-  const RowDecoder& decoder_;
-  const Expression* const filter_;
-  uint64_t* const removed_;
-  std::vector<const JoinFilter*> joins_;
-  int matches_ = 0;
-  Row row_;
-};
-
-class FilteringPass final : public txn::RowProgram::Pass {
- public:
-  explicit FilteringPass(EntryTest test) : test_(std::move(test)) {}
-
-  void Add(absl::string_view key, absl::string_view value) override {
-    if (test_.Passes(key, value).value_or(true))
-      rows_.push_back({txn::Key(key), std::string(value)});
-  }
-  std::vector<txn::ScannedRow> Finish() override { return std::move(rows_); }
-
- private:
-  EntryTest test_;
   std::vector<txn::ScannedRow> rows_;
+  size_t bytes_ = 0;
 };
 
 // --- Packs ---
 
-void AppendPackedEntry(const PackedEntry& entry, std::string* pack) {
-  pack->push_back(entry.passed ? 1 : 0);
+void AppendPackedEntry(bool passed, EntryView entry, std::string* pack) {
+  pack->push_back(
+      static_cast<char>(passed ? PackedItem::kPassedEntry : PackedItem::kUntestedEntry));
   storage::AppendBytes(entry.key, pack);
   storage::AppendBytes(entry.value, pack);
 }
 
-// Keeps the entries whose rows come first in an order.
-class TopEntries {
- public:
-  explicit TopEntries(const TopRows* top) : top_(*top) {}
+std::vector<txn::ScannedRow> OutputOfPack(std::string pack) {
+  std::vector<txn::ScannedRow> rows;
+  if (!pack.empty()) rows.push_back({.key = {}, .value = std::move(pack)});
+  return rows;
+}
 
-  void Add(const Row& row, const PackedEntry& entry) {
-    const auto before = [this](const Kept& a, const Kept& b) {
-      const int compared = CompareRows(top_.order, a.row, b.row);
-      return compared != 0 ? compared < 0 : a.number < b.number;
-    };
-    if (heap_.size() < top_.count) {
-      heap_.emplace_back();
-    } else if (CompareRows(top_.order, row, heap_.front().row) < 0) {
-      std::ranges::pop_heap(heap_, before);
-    } else {
-      return;
-    }
-    Kept& kept = heap_.back();
-    kept.row = row;
-    kept.number = added_++;
-    kept.packed.clear();
-    AppendPackedEntry(entry, &kept.packed);
-    std::ranges::push_heap(heap_, before);
+class PackingPass final : public BatchPass {
+ public:
+  PackingPass(const PassRules* rules, bool by_column)
+      : BatchPass(rules), by_column_(by_column), slots_(rules->layout.slots.size()) {
+    std::iota(slots_.begin(), slots_.end(), 0);
   }
-  // Appends the entries in the order in which they were added.
-  void Finish(std::string* pack) {
-    std::ranges::sort(heap_, {}, &Kept::number);
-    for (const Kept& kept : heap_) pack->append(kept.packed);
+
+ private:
+  void Consume(ColumnBatch batch) override {
+    const Selection failed = NarrowDespiteErrors(&batch);
+    if (batch.selected.empty()) return;
+    if (by_column_ && failed.empty() && Guarded([&] { return Load(slots_, &batch); }).ok()) {
+      pack_.push_back(static_cast<char>(PackedItem::kColumns));
+      return AppendColumns(batch, &pack_);
+    }
+    for (const uint32_t row : batch.selected)
+      AppendPackedEntry(!std::ranges::binary_search(failed, row), EntryAt(row), &pack_);
+  }
+  size_t output_bytes() const override { return pack_.size(); }
+  std::vector<txn::ScannedRow> TakeOutput() override { return OutputOfPack(std::move(pack_)); }
+
+  const bool by_column_;
+  std::vector<size_t> slots_;  // All of them.
+  std::string pack_;
+};
+
+// Packs the entries whose rows come first in an order.
+class TopPass final : public BatchPass {
+ public:
+  explicit TopPass(const PassRules* rules)
+      : BatchPass(rules),
+        count_(rules->hints.top->count),
+        order_(rules->hints.top->order),
+        may_skip_(!rules->filter || rules->filter_is_harmless) {
+    for (SortColumn& column : order_) {
+      slots_.push_back(std::exchange(column.slot, slots_.size()));
+      orders_.emplace_back(column.type);
+    }
   }
 
  private:
   struct Kept {
-    Row row;
+    Row key = {};
     size_t number = 0;
-    std::string packed;
+    std::string packed = {};
   };
 
-  const TopRows& top_;
-  std::vector<Kept> heap_;  // The row that comes last is at the front.
-  size_t added_ = 0;
-};
+  bool is_full() const { return heap_.size() == count_; }
 
-class PackingPass final : public txn::RowProgram::Pass {
- public:
-  PackingPass(EntryTest test, const ScanHints* hints) : test_(std::move(test)) {
-    for (const JoinFilter& join : hints->joins) test_.AddJoin(&join);
-    if (hints->top) top_.emplace(&*hints->top);
+  bool MayUse(ShapeOfSlot shapes) const override {
+    return !may_skip_ || !is_full() ||
+           MayReachInBlock(order_[0], heap_.front().key[0], shapes(slots_[0]));
   }
 
-  void Add(absl::string_view key, absl::string_view value) override {
-    const PackedEntry entry{.passed = true, .key = key, .value = value};
-    if (test_.passes_all() && !top_) {
-      AppendPackedEntry(entry, &pack_);
-    } else if (!Guarded([&] { return AddIfPasses(entry); }).ok()) {
-      AppendPackedEntry({.passed = false, .key = key, .value = value}, &pack_);
+  void Consume(ColumnBatch batch) override {
+    const Selection failed = NarrowDespiteErrors(&batch);
+    for (const uint32_t row : failed) AppendPackedEntry(false, EntryAt(row), &pack_);
+    std::erase_if(batch.selected,
+                  [&](uint32_t row) { return std::ranges::binary_search(failed, row); });
+    if (batch.selected.empty()) return;
+    const Selection passed = batch.selected;
+    if (Guarded([&] { return AddPassed(&batch); }).ok()) return;
+    // The gateway meets the same error when it decodes or sorts these rows.
+    for (const uint32_t row : passed) AppendPackedEntry(true, EntryAt(row), &pack_);
+  }
+
+  absl::Status AddPassed(ColumnBatch* batch) {
+    if (is_full()) {
+      RETURN_IF_ERROR(Load({slots_[0]}, batch));
+      KeepBeforeLast(batch);
+      if (batch->selected.empty()) return absl::OkStatus();
     }
-  }
-  std::vector<txn::ScannedRow> Finish() override {
-    if (top_) top_->Finish(&pack_);
-    std::vector<txn::ScannedRow> rows;
-    if (!pack_.empty()) rows.push_back({.key = {}, .value = std::move(pack_)});
-    return rows;
-  }
-
- private:
-  absl::Status AddIfPasses(const PackedEntry& entry) {
-    ASSIGN_OR_RETURN(const bool passes, test_.Passes(entry.key, entry.value));
-    if (passes && top_) top_->Add(test_.row(), entry);
-    if (passes && !top_) AppendPackedEntry(entry, &pack_);
+    RETURN_IF_ERROR(Load(slots_, batch));
+    if (batch->selected.size() > count_) KeepFirst(batch);
+    for (const uint32_t row : batch->selected) {
+      Row key;
+      for (const size_t slot : slots_) key.push_back(batch->columns[slot]->At(row));
+      if (!is_full() || CompareRows(order_, key, heap_.front().key) < 0) Keep(std::move(key), row);
+    }
     return absl::OkStatus();
   }
 
-  EntryTest test_;
-  std::optional<TopEntries> top_;
+  // Drops the rows that the first column alone puts behind all kept ones.
+  void KeepBeforeLast(ColumnBatch* batch) const {
+    const ColumnValues last = ColumnValues::OfConstant(heap_.front().key[0], 1);
+    const ColumnValues& values = *batch->columns[slots_[0]];
+    const int most = slots_.size() == 1 ? -1 : 0;
+    std::erase_if(batch->selected, [&](uint32_t row) {
+      return orders_[0].CompareForSort(order_[0].order, values, row, last, 0) > most;
+    });
+  }
+
+  void KeepFirst(ColumnBatch* batch) const {
+    const auto before = [&](uint32_t a, uint32_t b) {
+      for (size_t i = 0; i < slots_.size(); ++i) {
+        const ColumnValues& values = *batch->columns[slots_[i]];
+        if (const int compared = orders_[i].CompareForSort(order_[i].order, values, a, values, b))
+          return compared < 0;
+      }
+      return a < b;
+    };
+    Selection& rows = batch->selected;
+    std::ranges::nth_element(rows, rows.begin() + static_cast<ptrdiff_t>(count_), before);
+    rows.resize(count_);
+    std::ranges::sort(rows);
+  }
+
+  void Keep(Row key, size_t row) {
+    const auto before = [this](const Kept& a, const Kept& b) {
+      const int compared = CompareRows(order_, a.key, b.key);
+      return compared != 0 ? compared < 0 : a.number < b.number;
+    };
+    if (is_full()) {
+      std::ranges::pop_heap(heap_, before);
+    } else {
+      heap_.emplace_back();
+    }
+    Kept& kept = heap_.back();
+    kept.key = std::move(key);
+    kept.number = added_++;
+    kept_bytes_ -= kept.packed.size();
+    kept.packed.clear();
+    AppendPackedEntry(true, EntryAt(row), &kept.packed);
+    kept_bytes_ += kept.packed.size();
+    std::ranges::push_heap(heap_, before);
+  }
+
+  size_t output_bytes() const override { return pack_.size() + kept_bytes_; }
+  // The entries come in the order in which they were added.
+  std::vector<txn::ScannedRow> TakeOutput() override {
+    std::ranges::sort(heap_, {}, &Kept::number);
+    for (const Kept& kept : heap_) pack_.append(kept.packed);
+    return OutputOfPack(std::move(pack_));
+  }
+
+  const size_t count_;
+  std::vector<SortColumn> order_;  // Its slots are those of Kept::key.
+  std::vector<size_t> slots_;      // Those of the same columns in a batch.
+  std::vector<ValueOrder> orders_;
+  const bool may_skip_;     // A skipped block hides no error of the filter.
+  std::vector<Kept> heap_;  // The row that comes last is at the front.
+  size_t added_ = 0;
+  size_t kept_bytes_ = 0;
   std::string pack_;
 };
 
-// --- Aggregation. A result holds a group's keys and partial states, or an error ---
+// --- Aggregation ---
+
+// Each value of the output starts with this byte.
+enum class SumsItem : uint8_t { kError = 0, kGroup = 1, kCounts = 2 };
+
+std::string WriteCounts(const std::vector<StepCounts>& counts) {
+  std::string value(1, static_cast<char>(SumsItem::kCounts));
+  for (const StepCounts& step : counts) {
+    storage::AppendVarint(step.rows, &value);
+    storage::AppendVarint(step.removed, &value);
+  }
+  return value;
+}
 
 std::string WriteSums(const Row& row) {
-  std::string value(1, '\1');
+  std::string value(1, static_cast<char>(SumsItem::kGroup));
   storage::AppendVarint(row.size(), &value);
   for (const Datum& datum : row) AppendDatum(datum, &value);
   return value;
@@ -166,7 +222,7 @@ std::string WriteSums(const Row& row) {
 
 std::string WriteError(const absl::Status& error) {
   const ErrorReport report = ReportOf(error);
-  std::string value(1, '\0');
+  std::string value(1, static_cast<char>(SumsItem::kError));
   for (const std::string* text :
        {&report.sqlstate, &report.message, &report.detail, &report.hint}) {
     storage::AppendBytes(*text, &value);
@@ -175,65 +231,47 @@ std::string WriteError(const absl::Status& error) {
   return value;
 }
 
-class SummingPass final : public txn::RowProgram::Pass {
+class SummingPass final : public BatchPass {
  public:
-  SummingPass(EntryTest test, const std::vector<ExpressionPtr>* by,
-              const std::vector<AggregateCallPlan>* calls)
-      : test_(std::move(test)), groups_(by, calls, &context_) {}
-
-  void Add(absl::string_view key, absl::string_view value) override {
-    if (!status_.ok()) return;
-    status_ = Guarded([&]() -> absl::Status {
-      ASSIGN_OR_RETURN(const bool passes, test_.Passes(key, value));
-      return passes ? groups_.Add(test_.row()).status() : absl::OkStatus();
-    });
-  }
-  std::vector<txn::ScannedRow> Finish() override {
-    std::vector<Row> sums;
-    if (status_.ok()) status_ = Guarded([&] { sums = groups_.Save(); });
-    if (!status_.ok()) return {{.key = {}, .value = WriteError(status_)}};
-    std::vector<txn::ScannedRow> rows;
-    rows.reserve(sums.size());
-    for (const Row& row : sums) rows.push_back({.key = {}, .value = WriteSums(row)});
-    return rows;
-  }
+  SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups)
+      : BatchPass(rules), steps_(*steps), counts_(steps->size() + 1), groups_(groups, &memory_) {}
 
  private:
   // The memory limit for aggregating one page.
   static constexpr size_t kMemoryMax = 64 << 20;
 
-  EntryTest test_;
-  MemoryBudget memory_{kMemoryMax};
-  const ExecutionContext context_{.memory = &memory_};
-  Groups groups_;
-  absl::Status status_;
-};
-
-// --- Tallies and samples ---
-
-constexpr char kTallyKey[] = "#";  // The key of a stored row is longer.
-
-class TallyingPass final : public txn::RowProgram::Pass {
- public:
-  explicit TallyingPass(absl::FunctionRef<ScanPassPtr(uint64_t*)> begin)
-      : pass_(begin(&removed_)) {}
-
-  void Add(absl::string_view key, absl::string_view value) override {
-    ++read_;
-    pass_->Add(key, value);
+  void Consume(ColumnBatch batch) override {
+    if (!error_.ok()) return;
+    error_ = Guarded([&]() -> absl::Status {
+      // The error of an earlier row comes first.
+      const absl::Status filtered = Narrow(&batch);
+      if (batch.selected.empty()) return filtered;
+      RETURN_IF_ERROR(Load(steps_.slots(), &batch));
+      RETURN_IF_ERROR(steps_.Run(std::move(batch), absl::MakeSpan(counts_),
+                                 [this](const ColumnBatch& rows) { return groups_.Add(rows); }));
+      return filtered;
+    });
   }
-  std::vector<txn::ScannedRow> Finish() override {
-    std::vector<txn::ScannedRow> rows = pass_->Finish();
-    rows.push_back({.key = kTallyKey, .value = {}});
-    for (const uint64_t count : {read_, removed_}) storage::AppendVarint(count, &rows.back().value);
+  // A group takes several times as much memory as its output.
+  size_t output_bytes() const override { return memory_.taken() / 4; }
+  std::vector<txn::ScannedRow> TakeOutput() override {
+    std::vector<txn::ScannedRow> rows;
+    rows.reserve(groups_.size() + 2);
+    for (size_t i = 0; i < groups_.size() && error_.ok(); ++i)
+      error_ = Guarded([&] { rows.push_back({.key = {}, .value = WriteSums(groups_.Save(i))}); });
+    if (!error_.ok()) return {{.key = {}, .value = WriteError(error_)}};
+    if (steps_.size() > 0) rows.push_back({.key = {}, .value = WriteCounts(counts_)});
     return rows;
   }
 
- private:
-  uint64_t read_ = 0;
-  uint64_t removed_ = 0;
-  const ScanPassPtr pass_;
+  const PassSteps& steps_;
+  std::vector<StepCounts> counts_;
+  MemoryBudget memory_{kMemoryMax};
+  ColumnGroups groups_;
+  absl::Status error_;
 };
+
+// --- Samples ---
 
 // All nodes must compute the same hash, which rules out Abseil's.
 uint64_t SampleHashOf(absl::string_view key) {
@@ -247,21 +285,24 @@ uint64_t SampleHashOf(absl::string_view key) {
 
 class SamplingPass final : public txn::RowProgram::Pass {
  public:
-  SamplingPass(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,
-               uint64_t hash_max)
-      : table_(*table), keys_(codec, {}), decoder_(*decoder), hash_max_(hash_max) {}
+  SamplingPass(const EntryLayout* layout, uint64_t hash_max)
+      : layout_(*layout), hash_max_(hash_max) {
+    for (const EntryLayout::Slot& slot : layout->slots) columns_.push_back(slot.position);
+  }
 
-  // A row that cannot be decoded is left to the queries that read it.
   void Add(absl::string_view key, absl::string_view value) override {
-    if (!keys_.Decode(key, value, &row_).value_or(false)) return;
-    ++count_;
-    const uint64_t hash = SampleHashOf(key);
-    Row row;
-    if (hash > hash_max_ || !decoder_.Decode(key, value, &row).value_or(false)) return;
-    txn::ScannedRow& sampled = output_.emplace_back();
-    storage::AppendFixed64(hash, &sampled.key);
-    for (size_t i = 0; i < row.size(); ++i)
-      AppendDatum(Sampled(table_.columns[i].type, std::move(row[i])), &sampled.value);
+    if (Draws(key)) Sample(key, value);
+  }
+  void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
+                absl::Span<const uint16_t> rows) override {
+    for (const uint16_t row : rows) {
+      const absl::StatusOr<absl::string_view> key = block->ReadKey(row, &key_);
+      if (!key.ok()) return Fail(key.status());
+      if (!Draws(*key)) continue;
+      const absl::StatusOr<absl::string_view> value = block->ReadValue(row, &value_);
+      if (!value.ok()) return Fail(value.status());
+      Sample(*key, *value);
+    }
   }
   std::vector<txn::ScannedRow> Finish() override {
     storage::AppendVarint(count_, &output_.front().value);
@@ -269,76 +310,77 @@ class SamplingPass final : public txn::RowProgram::Pass {
   }
 
  private:
-  const Table& table_;
-  const RowDecoder keys_;  // Tells the table's own rows from those that are interleaved with them.
-  const RowDecoder& decoder_;
+  // Counts a row of the table, and returns whether it belongs to the sample. A row that cannot be
+  // decoded is left to the queries that read it.
+  bool Draws(absl::string_view key) {
+    if (!layout_.keys.Decode(key, {}, &row_).value_or(false)) return false;
+    ++count_;
+    return SampleHashOf(key) <= hash_max_;
+  }
+  void Sample(absl::string_view key, absl::string_view value) {
+    std::optional<Row> row = layout_.codec.Decode(key, value, columns_).value_or(std::nullopt);
+    if (!row) return;
+    txn::ScannedRow& sampled = output_.emplace_back();
+    storage::AppendFixed64(SampleHashOf(key), &sampled.key);
+    for (size_t i = 0; i < row->size(); ++i)
+      AppendDatum(Sampled(layout_.slots[i].column->type, std::move((*row)[i])), &sampled.value);
+  }
+
+  const EntryLayout& layout_;
   const uint64_t hash_max_;
+  std::vector<size_t> columns_;
   Row row_;
+  std::string key_;
+  std::string value_;
   uint64_t count_ = 0;
   std::vector<txn::ScannedRow> output_ = std::vector<txn::ScannedRow>(1);
 };
 
+absl::Status TakeErrorOfSums(storage::Decoder* in) {
+  ErrorReport report;
+  for (std::string* text : {&report.sqlstate, &report.message, &report.detail, &report.hint}) {
+    *text = std::string(in->TakeBytes());
+  }
+  report.position = static_cast<int>(in->TakeFixed32());
+  RETURN_IF_ERROR(in->Finish("a partial aggregate"));
+  return SqlError(std::move(report));
+}
+
 }  // namespace
 
-ScanPassPtr BeginTallying(absl::FunctionRef<ScanPassPtr(uint64_t* removed)> begin) {
-  return std::make_unique<TallyingPass>(begin);
+ScanPassPtr BeginSampling(const PassRules* rules, uint64_t hash_max) {
+  return std::make_unique<SamplingPass>(&rules->layout, hash_max);
 }
 
-bool IsTally(const txn::ScannedRow& row) { return row.key.size() == 1 && row.key == kTallyKey; }
-
-uint64_t TakeTallies(std::vector<txn::ScannedRow>* output, StepFigures* figures) {
-  uint64_t read = 0;
-  uint64_t removed = 0;
-  std::erase_if(*output, [&](const txn::ScannedRow& row) {
-    if (!IsTally(row)) return false;
-    storage::Decoder tally(row.value);
-    read += tally.TakeVarint();
-    removed += tally.TakeVarint();
-    return true;
-  });
-  if (figures != nullptr) {
-    figures->read += read;
-    figures->removed += removed;
-  }
-  return read;
+ScanPassPtr BeginFiltering(const PassRules* rules) {
+  return std::make_unique<FilteringPass>(rules);
 }
 
-ScanPassPtr BeginSampling(const Table* table, const IndexCodec* codec, const RowDecoder* decoder,
-                          uint64_t hash_max) {
-  return std::make_unique<SamplingPass>(table, codec, decoder, hash_max);
+ScanPassPtr BeginPacking(const PassRules* rules, bool by_column) {
+  if (rules->hints.top && !rules->hints.top->order.empty()) return std::make_unique<TopPass>(rules);
+  return std::make_unique<PackingPass>(rules, by_column);
 }
 
-ScanPassPtr BeginFiltering(const RowDecoder* decoder, const Expression* filter, uint64_t* removed) {
-  return std::make_unique<FilteringPass>(EntryTest(decoder, filter, removed));
+ScanPassPtr BeginSumming(const PassRules* rules, const PassSteps* steps, const GroupRules* groups) {
+  return std::make_unique<SummingPass>(rules, steps, groups);
 }
 
-ScanPassPtr BeginPacking(const RowDecoder* decoder, const Expression* filter,
-                         const ScanHints* hints, uint64_t* removed) {
-  return std::make_unique<PackingPass>(EntryTest(decoder, filter, removed), hints);
-}
-
-ScanPassPtr BeginSumming(const RowDecoder* decoder, const Expression* filter,
-                         const std::vector<ExpressionPtr>* by,
-                         const std::vector<AggregateCallPlan>* calls, uint64_t* removed) {
-  return std::make_unique<SummingPass>(EntryTest(decoder, filter, removed), by, calls);
-}
-
-absl::StatusOr<Row> ReadSums(absl::string_view value) {
+absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value,
+                                            absl::Span<StepCounts> counts) {
   storage::Decoder in(value);
-  if (in.TakeByte() == 0) {
-    ErrorReport report;
-    for (std::string* text : {&report.sqlstate, &report.message, &report.detail, &report.hint}) {
-      *text = std::string(in.TakeBytes());
+  const auto item = static_cast<SumsItem>(in.TakeByte());
+  if (item == SumsItem::kError) return TakeErrorOfSums(&in);
+  std::optional<Row> row;
+  if (item == SumsItem::kCounts) {
+    for (StepCounts& step : counts) {
+      step.rows += in.TakeVarint();
+      step.removed += in.TakeVarint();
     }
-    report.position = static_cast<int>(in.TakeFixed32());
-    RETURN_IF_ERROR(in.Finish("a partial aggregate"));
-    return SqlError(std::move(report));
-  }
-  const uint64_t count = in.TakeVarint();
-  Row row;
-  for (uint64_t i = 0; i < count; ++i) {
-    ASSIGN_OR_RETURN(Datum datum, TakeDatum(&in));
-    row.push_back(std::move(datum));
+  } else {
+    row.emplace();
+    for (uint64_t left = in.TakeVarint(); left > 0; --left) {
+      ASSIGN_OR_RETURN(row->emplace_back(), TakeDatum(&in));
+    }
   }
   RETURN_IF_ERROR(in.Finish("a partial aggregate"));
   return row;

@@ -7,14 +7,18 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
-#include "sql/exec/scan/pretest.h"
+#include "sql/exec/key_table.h"
+#include "sql/exec/scan/column_pack.h"
+#include "sql/exec/scan/probe_table.h"
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/expression/batches/batch_node.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/optimize/term_order.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -23,6 +27,14 @@ namespace {
 // What a program of level 2 does besides.
 constexpr char kTallies = 1;
 constexpr char kSamples = 2;
+// A program of level 3 has this byte there, and then one with the flags below.
+constexpr char kExtended = 3;
+constexpr uint8_t kFlagTallies = 1;
+constexpr uint8_t kFlagLargePages = 2;
+constexpr uint8_t kFlagByColumn = 4;
+
+// Joins that make more rows of one row make a program costly.
+constexpr size_t kCheapFanOutMax = 8;
 
 absl::Status InvalidProgram() { return absl::DataLossError("invalid scan program"); }
 
@@ -76,6 +88,38 @@ bool AlwaysHolds(const ExpressionPtr& filter) {
          constant->value.boolean();
 }
 
+// Returns the position of `column` in `columns`, and appends it if necessary.
+size_t PlaceAmong(std::vector<size_t>* columns, size_t column) {
+  const auto place = std::ranges::find(*columns, column) - columns->begin();
+  if (place == std::ssize(*columns)) columns->push_back(column);
+  return static_cast<size_t>(place);
+}
+
+// Rewrites an expression over the table columns `from` into one over `to`, which it extends.
+ExpressionPtr OverColumns(const ExpressionPtr& expression, const std::vector<size_t>& from,
+                          std::vector<size_t>* to) {
+  return Rewrite(expression, [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const auto* const column = As<ColumnRef>(part);
+    if (column == nullptr) return nullptr;
+    return MakeColumnRef(part->type, PlaceAmong(to, from[column->slot]), column->name);
+  });
+}
+
+// Whether the values are about as short in a column of a pack as in their entries.
+bool PacksByColumn(const Column& column) {
+  return RepresentationOf(column.type) < Datum::Kind::kArray && column.type.id != TypeId::kEnum;
+}
+
+// Whether the expression, which may be null, calls a function that has no loop.
+bool HasCallByRows(const ExpressionPtr& expression) {
+  return expression != nullptr && AnyPart(*expression, [](const Expression& part) {
+           if (const auto* const call = std::get_if<Call>(&part.node))
+             return FindLoop(*call->function) == nullptr;
+           const auto* const search = std::get_if<ArrayComparisonExpression>(&part.node);
+           return search != nullptr && search->function->comparison == Comparison::kNone;
+         });
+}
+
 // --- Lists ---
 
 void Append(const std::vector<ExpressionPtr>& expressions, std::string* out) {
@@ -112,6 +156,48 @@ absl::StatusOr<const Function*> FindAggregate(absl::string_view name,
   return InvalidProgram();
 }
 
+bool AreWithin(const std::vector<ExpressionPtr>& expressions, size_t width) {
+  const std::vector<size_t> slots = SlotsReadBy(expressions);
+  return slots.empty() || slots.back() < width;
+}
+
+// --- Steps ---
+
+void AppendPassStep(const PassStep& step, std::string* out) {
+  out->push_back(static_cast<char>(step.kind));
+  Append(step.values, out);
+  Append(ListOf(step.condition), out);
+  if (step.is_join()) AppendColumns(step.table->rows(), out);
+}
+
+absl::StatusOr<PassStep> TakePassStep(storage::Decoder* in) {
+  PassStep step{.kind = static_cast<PassStep::Kind>(in->TakeByte())};
+  RETURN_IF_ERROR(Take(in, &step.values));
+  RETURN_IF_ERROR(Take(in, &step.condition));
+  if (step.kind > PassStep::Kind::kAnti ||
+      (!step.is_join() && (step.kind == PassStep::Kind::kFilter) != (step.condition != nullptr))) {
+    return InvalidProgram();
+  }
+  if (!step.is_join()) return step;
+  ASSIGN_OR_RETURN(ColumnBatch rows, TakeColumns(in));
+  if (rows.columns.size() < step.values.size()) return InvalidProgram();
+  step.table = std::make_shared<const ProbeTable>(TypesOf(step.values), std::move(rows));
+  return step;
+}
+
+// Whether the steps and the aggregation above them read only columns that their inputs have.
+bool ReadOwnColumns(const std::vector<PassStep>& steps, const std::vector<ExpressionPtr>& by,
+                    const std::vector<AggregateCallPlan>& calls, size_t width) {
+  for (const PassStep& step : steps) {
+    const size_t tested = width + (step.is_join() ? step.table->width() : 0);
+    if (!AreWithin(step.values, width) || !AreWithin(ListOf(step.condition), tested)) return false;
+    width = WidthAfter(step, width);
+  }
+  return AreWithin(by, width) && std::ranges::all_of(calls, [width](const AggregateCallPlan& call) {
+           return AreWithin(call.arguments, width) && AreWithin(ListOf(call.filter), width);
+         });
+}
+
 bool WantsTallies(const ExecutionContext& context) {
   const UsageTally* const usage = context.rows != nullptr ? context.rows->usage() : nullptr;
   return context.figures != nullptr || (usage != nullptr && usage->asks_shards);
@@ -119,10 +205,45 @@ bool WantsTallies(const ExecutionContext& context) {
 
 }  // namespace
 
+struct ScanProgram::Prepared {
+  Prepared(const Parts& parts, const IndexCodec* codec)
+      : rules{.layout = EntryLayout(*parts.table, codec, parts.columns),
+              .hints = parts.hints,
+              .tallies = parts.tallies,
+              .is_costly = IsCostly(parts)} {
+    if (rules.layout.rows_max < kColumnBatchRows) rules.is_costly = true;
+    if (!AlwaysHolds(parts.filter)) {
+      rules.filter.emplace(parts.filter);
+      rules.bounds = TermsForBounds(parts.filter);
+      rules.filter_is_harmless = IsHarmless(parts.filter);
+    }
+    if (!parts.sums) return;
+    groups.emplace(parts.by, parts.calls);
+    steps.emplace(parts.steps, parts.columns.size(), groups->slots);
+  }
+
+  static bool IsCostly(const Parts& parts) {
+    const auto any = [](const std::vector<ExpressionPtr>& list, const ExpressionPtr& condition) {
+      return std::ranges::any_of(list, HasCallByRows) || HasCallByRows(condition);
+    };
+    const auto in_call = [&](const auto& call) { return any(call.arguments, call.filter); };
+    const auto in_step = [&](const auto& step) { return any(step.values, step.condition); };
+    return any(parts.by, parts.filter) || std::ranges::any_of(parts.calls, in_call) ||
+           std::ranges::any_of(parts.steps, in_step) || FanOutOf(parts.steps) > kCheapFanOutMax;
+  }
+
+  PassRules rules;
+  // These two are set for sums.
+  std::optional<GroupRules> groups;
+  std::optional<PassSteps> steps;
+};
+
 ScanProgram::ScanProgram(Parts parts)
     : parts_(std::move(parts)),
       codec_(*parts_.catalog, *parts_.table, *parts_.index),
-      decoder_(&codec_, parts_.columns) {}
+      prepared_(std::make_unique<const Prepared>(parts_, &codec_)) {}
+
+ScanProgram::~ScanProgram() = default;
 
 txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContext& context) {
   Fixer fix(&context);
@@ -132,33 +253,40 @@ txn::RowProgramPtr ScanProgram::Make(const ScanPlan& scan, const ExecutionContex
   return MakeFilter(scan, *context.catalog, std::move(parts));
 }
 
-ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hints,
+ScanProgram::Packing ScanProgram::MakePacking(const ScanPlan& scan, ScanHints hints, bool reads_all,
                                               const ExecutionContext& context) {
   Fixer fix(&context);
   ExpressionPtr filter = fix(scan.filter);
   if (filter == nullptr || !fix.portable()) filter = MakeConstant(kBooleanType, Datum(true));
   if (!fix.portable()) hints.top.reset();
-  Parts parts{.catalog = nullptr, .filter = std::move(filter), .hints = std::move(hints)};
+  Parts parts{
+      .catalog = nullptr, .filter = std::move(filter), .packs = true, .hints = std::move(hints)};
   parts.tallies = WantsTallies(context);
+  if (context.scans_by_column) {
+    const auto suits = [&](size_t column) { return PacksByColumn(scan.table->columns[column]); };
+    parts.is_extended = true;
+    parts.large_pages = reads_all;
+    parts.by_column = !parts.hints.top && std::ranges::all_of(scan.columns, suits);
+    if (parts.by_column) parts.columns = scan.columns;
+  }
   return {MakeFilter(scan, *context.catalog, std::move(parts)), fix.portable()};
 }
 
 txn::RowProgramPtr ScanProgram::MakeFilter(const ScanPlan& scan, const Catalog& catalog,
                                            Parts parts) {
-  // Decode only the columns that the filter and the hints use.
+  // Add the columns that the filter and the hints use.
   parts.filter = Fold(OverColumns(parts.filter, scan.columns, &parts.columns));
-  if (parts.hints) {
-    for (size_t* const slot : parts.hints->Slots())
-      *slot = PlaceAmong(&parts.columns, scan.columns[*slot]);
-  }
+  for (size_t* const slot : parts.hints.Slots())
+    *slot = PlaceAmong(&parts.columns, scan.columns[*slot]);
   parts.catalog = CatalogOf(catalog, scan.table);
   parts.table = scan.table;
   parts.index = scan.index;
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }
 
-txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionContext& context) {
-  const auto& scan = std::get<ScanPlan>(sums.input->node);
+txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ShardWork& work,
+                                     const ExecutionContext& context) {
+  const ScanPlan& scan = *work.scan;
   Fixer fix(&context);
   Parts parts{.catalog = nullptr,
               .table = scan.table,
@@ -168,7 +296,14 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ExecutionC
               .sums = true,
               .by = sums.groups,
               .calls = sums.aggregates,
-              .tallies = WantsTallies(context)};
+              .hints = work.hints,
+              .tallies = WantsTallies(context),
+              .is_extended = !work.steps.empty(),
+              .steps = work.steps};
+  for (PassStep& step : parts.steps) {
+    fix.Fix(&step.values);
+    step.condition = fix(step.condition);
+  }
   fix.Fix(&parts.by);
   for (AggregateCallPlan& call : parts.calls) {
     fix.Fix(&call.arguments);
@@ -191,19 +326,10 @@ txn::RowProgramPtr ScanProgram::MakeSampling(const Catalog& catalog, const Table
 }
 
 ScanPassPtr ScanProgram::Begin() const {
-  if (parts_.sample_hash_max)
-    return BeginSampling(parts_.table, &codec_, &decoder_, *parts_.sample_hash_max);
-  const Expression* const filter = AlwaysHolds(parts_.filter) ? nullptr : parts_.filter.get();
-  const auto main_pass = [&](uint64_t* removed) {
-    if (parts_.sums) return BeginSumming(&decoder_, filter, &parts_.by, &parts_.calls, removed);
-    if (parts_.hints) return BeginPacking(&decoder_, filter, &*parts_.hints, removed);
-    return BeginFiltering(&decoder_, filter, removed);
-  };
-  const auto begin = [&](uint64_t* removed) {
-    return WithPretest(main_pass(removed), parts_.filter, *parts_.table, parts_.columns, &codec_,
-                       removed);
-  };
-  return parts_.tallies ? BeginTallying(begin) : begin(nullptr);
+  const PassRules* const rules = &prepared_->rules;
+  if (parts_.sample_hash_max) return BeginSampling(rules, *parts_.sample_hash_max);
+  if (parts_.sums) return BeginSumming(rules, &*prepared_->steps, &*prepared_->groups);
+  return parts_.packs ? BeginPacking(rules, parts_.by_column) : BeginFiltering(rules);
 }
 
 // --- Serialization ---
@@ -221,9 +347,8 @@ std::string ScanProgram::ToBytes() const {
   Append(ListOf(parts_.filter), &out);
   out.push_back(parts_.sums ? 1 : 0);
   // Hints take the place of the grouping keys, where a release without hints ignores them.
-  Append(parts_.hints ? ListOf(MakeConstant({TypeId::kBytea}, Datum(parts_.hints->ToBytes())))
-                      : parts_.by,
-         &out);
+  const std::string hints = parts_.hints.ToBytes(/*with_bounds=*/parts_.is_extended);
+  Append(parts_.packs ? ListOf(MakeConstant({TypeId::kBytea}, Datum(hints))) : parts_.by, &out);
   storage::AppendVarint(parts_.calls.size(), &out);
   for (const AggregateCallPlan& call : parts_.calls) {
     storage::AppendBytes(call.aggregate->name, &out);
@@ -233,6 +358,17 @@ std::string ScanProgram::ToBytes() const {
     Append(ListOf(call.filter), &out);
   }
   // The programs of level 1 end here.
+  if (parts_.is_extended) {
+    out.push_back(kExtended);
+    out.push_back(static_cast<char>((parts_.tallies ? kFlagTallies : 0) |
+                                    (parts_.large_pages ? kFlagLargePages : 0) |
+                                    (parts_.by_column ? kFlagByColumn : 0)));
+    if (!parts_.sums) return out;
+    storage::AppendBytes(hints, &out);
+    storage::AppendVarint(parts_.steps.size(), &out);
+    for (const PassStep& step : parts_.steps) AppendPassStep(step, &out);
+    return out;
+  }
   if (parts_.tallies || parts_.sample_hash_max) out.push_back(parts_.tallies ? kTallies : kSamples);
   if (parts_.sample_hash_max) storage::AppendFixed64(*parts_.sample_hash_max, &out);
   return out;
@@ -261,6 +397,8 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
     const auto* const hints = As<Constant>(parts.by.front());
     if (hints == nullptr || hints->value.kind() != Datum::Kind::kText) return InvalidProgram();
     ASSIGN_OR_RETURN(parts.hints, ScanHints::Read(hints->value.text(), parts.columns.size()));
+    parts.packs = true;
+    parts.by.clear();
   }
   for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
     const absl::string_view name = in.TakeBytes();
@@ -273,22 +411,45 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
     RETURN_IF_ERROR(Take(&in, &call.arguments));
     RETURN_IF_ERROR(Take(&in, &call.filter));
   }
-  if (!in.at_end()) {
-    const uint8_t extra = in.TakeByte();
-    if (extra != kTallies && extra != kSamples) return InvalidProgram();
-    parts.tallies = extra == kTallies;
-    if (extra == kSamples) parts.sample_hash_max = in.TakeFixed64();
-    if (extra == kSamples && parts.columns.size() != parts.table->columns.size())
-      return InvalidProgram();
-  }
+  if (!in.at_end()) RETURN_IF_ERROR(ReadExtras(&in, &parts));
   RETURN_IF_ERROR(in.Finish("a program of a scan"));
+  const size_t width = parts.columns.size();
+  if (!AreWithin(ListOf(parts.filter), width) ||
+      !ReadOwnColumns(parts.steps, parts.by, parts.calls, width)) {
+    return InvalidProgram();
+  }
   return parts;
 }
 
+absl::Status ScanProgram::ReadExtras(storage::Decoder* in, Parts* parts) {
+  const uint8_t extra = in->TakeByte();
+  parts->tallies = extra == kTallies;
+  if (extra == kTallies) return absl::OkStatus();
+  if (extra == kSamples) {
+    parts->sample_hash_max = in->TakeFixed64();
+    return parts->columns.size() == parts->table->columns.size() ? absl::OkStatus()
+                                                                 : InvalidProgram();
+  }
+  const uint8_t flags = in->TakeByte();
+  if (extra != kExtended || flags >= 2 * kFlagByColumn) return InvalidProgram();
+  parts->is_extended = true;
+  parts->tallies = (flags & kFlagTallies) != 0;
+  parts->large_pages = (flags & kFlagLargePages) != 0;
+  parts->by_column = (flags & kFlagByColumn) != 0;
+  if (!parts->sums) return absl::OkStatus();
+  ASSIGN_OR_RETURN(parts->hints, ScanHints::Read(in->TakeBytes(), parts->columns.size()));
+  for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {
+    ASSIGN_OR_RETURN(parts->steps.emplace_back(), TakePassStep(in));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<txn::RowProgramPtr> ScanProgram::Read(absl::string_view bytes) {
-  ASSIGN_OR_RETURN(Parts parts, Guarded([&] { return ReadParts(bytes); }));
-  if (!parts.sums && parts.filter == nullptr) return InvalidProgram();
-  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+  return Guarded([&]() -> absl::StatusOr<txn::RowProgramPtr> {
+    ASSIGN_OR_RETURN(Parts parts, ReadParts(bytes));
+    if (!parts.sums && parts.filter == nullptr) return InvalidProgram();
+    return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+  });
 }
 
 }  // namespace sql

@@ -17,25 +17,28 @@
 #include "sql/catalog/catalog.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/scan_hints.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/plan/plan.h"
 #include "sql/rows/row_codec.h"
+#include "storage/coding.h"
 #include "txn/calls/row_program.h"
 
 namespace sql {
 
 class ScanProgram final : public txn::RowProgram {
  public:
-  // These build the program for a filtered scan and for an aggregation over a scan. They return
+  // These build the program for a filtered scan and for an aggregation over `work`. They return
   // null if an expression depends on more than the row.
   static txn::RowProgramPtr Make(const ScanPlan& scan, const ExecutionContext& context);
-  static txn::RowProgramPtr Make(const AggregatePlan& sums, const ExecutionContext& context);
+  static txn::RowProgramPtr Make(const AggregatePlan& sums, const ShardWork& work,
+                                 const ExecutionContext& context);
   // Builds a program whose output is packed (scan_passes.h). Nodes of releases without packs ignore
-  // the hints and return plain rows.
+  // the hints and return plain rows. With `reads_all`, its pages over row files are large.
   struct Packing {
     txn::RowProgramPtr program;
     bool has_filter = false;  // False if the scan's filter cannot run at the shards.
   };
-  static Packing MakePacking(const ScanPlan& scan, ScanHints hints,
+  static Packing MakePacking(const ScanPlan& scan, ScanHints hints, bool reads_all,
                              const ExecutionContext& context);
   // Builds the program of BeginSampling(). It, and any program of a measured statement, may be sent
   // to other nodes only at level 2.
@@ -44,8 +47,11 @@ class ScanProgram final : public txn::RowProgram {
   // Decodes the output of ToBytes(). Used as ShardServerOptions::programs.
   static absl::StatusOr<txn::RowProgramPtr> Read(absl::string_view bytes);
 
+  ~ScanProgram() override;
+
   std::unique_ptr<Pass> Begin() const override;
   std::string ToBytes() const override;
+  bool wants_large_pages() const override { return parts_.sums || parts_.large_pages; }
 
  private:
   struct Parts {
@@ -55,21 +61,30 @@ class ScanProgram final : public txn::RowProgram {
     std::vector<size_t> columns = {};  // Table positions of the columns that expressions use.
     ExpressionPtr filter = {};
     bool sums = false;
+    bool packs = false;
     std::vector<ExpressionPtr> by = {};
     std::vector<AggregateCallPlan> calls = {};
-    std::optional<ScanHints> hints = {};  // Set if the output is packed.
+    ScanHints hints = {};
     bool tallies = false;
     std::optional<uint64_t> sample_hash_max = {};
+    // The rest needs level 3, and so do hints for sums.
+    bool is_extended = false;
+    bool large_pages = false;
+    bool by_column = false;  // The pack may have `columns` in place of entries.
+    std::vector<PassStep> steps = {};
   };
+  struct Prepared;  // What all passes share.
   explicit ScanProgram(Parts parts);
 
   static absl::StatusOr<Parts> ReadParts(absl::string_view bytes);
+  // Reads what only programs of levels 2 and 3 have.
+  static absl::Status ReadExtras(storage::Decoder* in, Parts* parts);
   // Completes `parts`, whose filter and hints refer to the columns of `scan`.
   static txn::RowProgramPtr MakeFilter(const ScanPlan& scan, const Catalog& catalog, Parts parts);
 
   const Parts parts_;
   const IndexCodec codec_;
-  const RowDecoder decoder_;
+  const std::unique_ptr<const Prepared> prepared_;
 };
 
 }  // namespace sql

@@ -9,9 +9,9 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
-#include "sql/exec/scan/key_spans.h"
+#include "sql/exec/scan/pass_steps.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/plan/plan.h"
-#include "sql/rows/row_codec.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/range_reader.h"
 
@@ -19,24 +19,29 @@ namespace sql {
 
 class ShardSums {
  public:
-  // Returns null if the aggregation cannot be pushed down. Both arguments must outlive the result.
+  // These return null if the aggregation cannot be pushed down. The first is for an input that is a
+  // scan. The second is for `input`, the cursor of joins. All arguments must outlive the result.
   static std::unique_ptr<ShardSums> Make(const AggregatePlan* plan, ExecutionContext* context);
+  static runtime::Task<absl::StatusOr<std::unique_ptr<ShardSums>>> MakeOverJoins(
+      const AggregatePlan* plan, Cursor* input, ExecutionContext* context);
 
   // Returns rows for Groups::Merge(), or none at the end.
   runtime::Task<absl::StatusOr<std::vector<Row>>> Next();
 
  private:
-  ShardSums(const Plan* scan, txn::RowProgramPtr program, ExecutionContext* context);
+  explicit ShardSums(ExecutionContext* context) : context_(*context), work_(context->memory) {}
 
-  const ScanPlan& scan_;
-  const size_t step_;
-  const txn::RowProgramPtr program_;
+  absl::Status Begin();
+  // Moves `counts_` to the figures of the steps.
+  void CountSteps(runtime::Duration time);
+
   ExecutionContext& context_;
-  const IndexCodec codec_;
-  const KeySpans spans_;
+  ShardWork work_;
+  txn::RowProgramPtr program_;
   std::optional<txn::RangeReader> pages_;
   std::vector<txn::ScannedRow> output_;
-  size_t next_ = 0;  // In `output_`.
+  size_t next_ = 0;                 // In `output_`.
+  std::vector<StepCounts> counts_;  // Empty if the work has no steps.
 };
 
 }  // namespace sql

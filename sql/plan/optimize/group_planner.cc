@@ -113,6 +113,33 @@ bool RunsAnywhere(const ExpressionPtr& expression) {
   return std::all_of(parts.begin(), parts.end(), RunsAnywhere);
 }
 
+// Returns the scan below hash joins, filters and projections that the shards could run on its rows.
+// Returns null unless the scan is long, and there is a join and all right sides look small.
+const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool joins = false) {
+  constexpr double kRightRowsMax = 64 << 10;
+  const auto all = [](const std::vector<ExpressionPtr>& expressions) {
+    return !AnyWaits(expressions) && std::ranges::all_of(expressions, RunsAnywhere);
+  };
+  if (const auto* const join = std::get_if<HashJoinPlan>(&plan.node)) {
+    const bool keeps_left = join->kind != JoinKind::kRight && join->kind != JoinKind::kFull;
+    if (!keeps_left || join->kind == JoinKind::kNullAnti || join->right->rows > kRightRowsMax ||
+        !all(join->left_keys) || (join->condition != nullptr && !all({join->condition}))) {
+      return nullptr;
+    }
+    return ScanBelowSmallJoins(*join->left, true);
+  }
+  if (const auto* const filter = std::get_if<FilterPlan>(&plan.node))
+    return all({filter->condition}) ? ScanBelowSmallJoins(*filter->input, joins) : nullptr;
+  if (const auto* const project = std::get_if<ProjectPlan>(&plan.node)) {
+    if (project->appends || !all(project->expressions)) return nullptr;
+    return ScanBelowSmallJoins(*project->input, joins);
+  }
+  const auto* const scan = std::get_if<ScanPlan>(&plan.node);
+  if (scan == nullptr || !joins || scan->hashed != nullptr || scan->partitions != nullptr)
+    return nullptr;
+  return plan.rows >= 2 * kManyEntries && scan->keys.empty() ? scan : nullptr;
+}
+
 // Whether the shards can compute partial aggregates over the scan. Precondition: all calls on its
 // rows are immutable, and each aggregate can merge partial states in any order.
 bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
@@ -203,6 +230,9 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
       scan != nullptr && input.long_scan && !aggregate.sorted && CanSumAtShards(aggregate, *scan)) {
     aggregate.at_shards = true;
     scan->filter_at_shards = scan->filter != nullptr;
+  } else if (const ScanPlan* const joined = ScanBelowSmallJoins(*input.plan)) {
+    aggregate.at_shards =
+        Allows(PlanRewrite::kAtShards) && !aggregate.sorted && CanSumAtShards(aggregate, *joined);
   }
   const double rows = binding_.estimator().GroupsOf(node, input.plan->rows);
   aggregate.input = std::move(input.plan);

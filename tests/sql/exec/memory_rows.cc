@@ -1,10 +1,15 @@
 #include "tests/sql/exec/memory_rows.h"
 
 #include <iterator>
+#include <optional>
 #include <utility>
 
+#include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/rows/sql_cutter.h"
+#include "storage/files/row_file.h"
+#include "storage/files/row_file_builder.h"
 
 namespace sql {
 
@@ -49,11 +54,54 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> MemoryRows::ScanEach(
     CO_ASSIGN_OR_RETURN(program, ScanProgram::Read(program->ToBytes()));
   }
   pages_at_once_ = std::max(pages_at_once_, queries.size());
-  CO_ASSIGN_OR_RETURN(auto pages, co_await RowAccess::ScanEach(std::move(queries), lock, program));
-  for (const txn::ScanPage& page : pages) {
+  const bool backward = !queries.empty() && queries.front().backward;
+  CO_ASSIGN_OR_RETURN(auto pages, co_await RowAccess::ScanEach(std::move(queries), lock, nullptr));
+  for (txn::ScanPage& page : pages) {
+    if (program != nullptr)
+      page.rows = backward ? program->Run(page.rows) : RunOnBlocks(*program, page.rows);
     for (const txn::ScannedRow& row : page.rows) program_bytes_ += program ? row.value.size() : 0;
   }
   co_return pages;
+}
+
+void MemoryRows::PutIntoBlocks(size_t block_rows) {
+  storage::RowFileBuilder builder({.cutter = &SqlCutter(), .block_rows = block_rows});
+  for (const auto& [key, value] : rows_) CHECK(builder.Add(key, value).ok());
+  const auto file =
+      storage::RowFile::InMemory(builder.Finish(), {.adopted = runtime::Timestamp(1)}).value();
+  blocks_.clear();
+  auto next = rows_.begin();
+  for (size_t number = 0; number < file->blocks().size(); ++number) {
+    blocks_.push_back(file->ReadBlock(number, storage::BlockCaching::kLeave).value());
+    for (size_t row = 0; row < blocks_.back()->rows(); ++row)
+      in_blocks_[(next++)->first] = {number, static_cast<uint16_t>(row)};
+  }
+}
+
+std::vector<txn::ScannedRow> MemoryRows::RunOnBlocks(
+    const txn::RowProgram& program, const std::vector<txn::ScannedRow>& rows) const {
+  const std::unique_ptr<txn::RowProgram::Pass> pass = program.Begin();
+  std::optional<size_t> block;
+  bool is_wanted = false;
+  std::vector<uint16_t> stretch;
+  const auto end_stretch = [&] {
+    if (!stretch.empty()) pass->AddBlock(blocks_[*block], std::exchange(stretch, {}));
+  };
+  for (const txn::ScannedRow& row : rows) {
+    const auto place = in_blocks_.find(row.key);
+    if (place == in_blocks_.end() || place->second.first != block) end_stretch();
+    if (place == in_blocks_.end()) {
+      pass->Add(row.key, row.value);
+      continue;
+    }
+    if (std::exchange(block, place->second.first) != place->second.first)
+      is_wanted = pass->Wants(blocks_[*block]->outline());
+    if (is_wanted) stretch.push_back(place->second.second);
+  }
+  end_stretch();
+  std::vector<txn::ScannedRow> output = pass->Finish();
+  CHECK(pass->status().ok()) << pass->status();
+  return output;
 }
 
 const MemoryRows::Stored* MemoryRows::FirstIn(const txn::KeyRange& range) const {
@@ -69,6 +117,7 @@ const MemoryRows::Stored* MemoryRows::LastIn(const txn::KeyRange& range) const {
 }
 
 absl::Status MemoryRows::Put(txn::Key key, std::string value) {
+  in_blocks_.erase(key);
   ++counts_.writes;
   written_.insert(key);
   rows_.insert_or_assign(std::move(key), std::move(value));

@@ -4,9 +4,12 @@
 #define TESTS_SQL_EXEC_MEMORY_ROWS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sql/exec/row_access.h"
@@ -49,6 +52,10 @@ class MemoryRows final : public RowAccess {
     return copy;
   }
 
+  // From now on, programs get the present rows in blocks of this size, as from a row file. They get
+  // those that are written later singly.
+  void PutIntoBlocks(size_t block_rows);
+
   const std::map<txn::Key, std::string>& all() const { return rows_; }
   // Returns the counts and resets them.
   Counts TakeCounts() { return std::exchange(counts_, {}); }
@@ -64,7 +71,13 @@ class MemoryRows final : public RowAccess {
   const Stored* FirstIn(const txn::KeyRange& range) const;
   const Stored* LastIn(const txn::KeyRange& range) const;
 
+  std::vector<txn::ScannedRow> RunOnBlocks(const txn::RowProgram& program,
+                                           const std::vector<txn::ScannedRow>& rows) const;
+
   std::map<txn::Key, std::string> rows_;
+  std::vector<std::shared_ptr<const storage::RowBlock>> blocks_;
+  // The block of each row that lies in one, and its number there.
+  std::map<txn::Key, std::pair<size_t, uint16_t>> in_blocks_;
   std::set<txn::Key> written_;  // Since the last read point.
   MemoryRows* newest_ = nullptr;
   Counts counts_;

@@ -117,7 +117,8 @@ absl::StatusOr<std::vector<Row>> StatementRunner::RunCursor(const Opener& opener
                               .session = this,
                               .parameters = std::move(parameters),
                               .memory = &memory,
-                              .figures = figures_};
+                              .figures = figures_,
+                              .scans_by_column = scans_by_column_};
   Result result;
   {
     absl::StatusOr<std::unique_ptr<Cursor>> cursor = opener(&context);

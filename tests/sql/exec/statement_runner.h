@@ -42,6 +42,7 @@ class StatementRunner final : public SessionFacts {
   void set_memory_max(size_t bytes) { limits_ = {.bytes_max = bytes}; }
   void set_limits(const MemoryLimits& limits) { limits_ = limits; }
   void set_figures(std::vector<StepFigures>* figures) { figures_ = figures; }
+  void set_scans_by_column(bool allowed) { scans_by_column_ = allowed; }
   void set_view_rows(std::vector<Row> rows) { view_rows_ = std::move(rows); }
 
   // --- SessionFacts ---
@@ -75,6 +76,7 @@ class StatementRunner final : public SessionFacts {
   MemoryRows store_;
   MemoryLimits limits_ = {.bytes_max = 64 << 20};
   std::vector<StepFigures>* figures_ = nullptr;
+  bool scans_by_column_ = true;
   uint64_t rows_changed_ = 0;
   std::vector<Row> view_rows_;  // Every system view has these rows.
 };

@@ -1,0 +1,52 @@
+// ShardWork: a scan and the steps above it, in a form that the passes at the shards can run. An
+// aggregate gets it from its input with Cursor::Delegate().
+#ifndef SQL_EXEC_SCAN_SHARD_WORK_H_
+#define SQL_EXEC_SCAN_SHARD_WORK_H_
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/exec/execute.h"
+#include "sql/exec/scan/scan_hints.h"
+#include "sql/exec/spill/row_store.h"
+#include "sql/plan/plan.h"
+
+namespace sql {
+
+class ProbeTable;  // Defined in probe_table.h.
+
+struct PassStep {
+  // Other nodes read these numbers.
+  enum class Kind : uint8_t { kFilter, kProject, kInner, kLeft, kSemi, kAnti };
+
+  bool is_join() const { return kind >= Kind::kInner; }
+  bool gives_both() const { return kind == Kind::kInner || kind == Kind::kLeft; }
+
+  Kind kind = Kind::kFilter;
+  std::vector<ExpressionPtr> values = {};  // The output of a projection, or a join's left keys.
+  ExpressionPtr condition = {};            // A join may have none.
+  std::shared_ptr<const ProbeTable> table = {};
+};
+
+struct ShardWork {
+  explicit ShardWork(MemoryBudget* budget) : memory(budget) {}
+
+  // Adds a join above the other steps, if its table is small enough to travel with each page's
+  // request. Returns whether it has. Call it within Guarded().
+  absl::StatusOr<bool> AddJoin(const HashJoinPlan& join, const RowStore& right,
+                               const ExecutionContext& context);
+
+  const ScanPlan* scan = nullptr;
+  ScanHints hints;
+  std::vector<PassStep> steps;  // From the scan upwards.
+  // If the statement is measured, the Plan::step of the scan and of each of `steps`.
+  std::vector<size_t> measured;
+  MemoryShare memory;  // The tables are charged to it.
+};
+
+}  // namespace sql
+
+#endif  // SQL_EXEC_SCAN_SHARD_WORK_H_
