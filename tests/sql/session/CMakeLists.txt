@@ -47,6 +47,7 @@ add_isochron_test(
     internal_error_test.cc
     coordination_test.cc
     rewrites_test.cc
+    file_scans_test.cc
     replay_inputs_test.cc
     past_rights_test.cc
     audit_trail_test.cc
