@@ -90,6 +90,9 @@ Task<> Evaluator::Finish() {
   do {
     const Step& step = program_->steps[next_ - 1];
     Row arguments = std::exchange(extra().waiting_arguments, {});
+    const bool keeps = step.cache_key != 0 && in_.subqueries != nullptr &&
+                       in_.subqueries->KeepsCallsOf(*step.function, use_ == Use::kFilter);
+    Row kept = keeps ? arguments : Row();
     auto wait = step.op == Program::Op::kSubquery
                     ? in_.subqueries->Run(&std::get<SubqueryExpression>(step.expression->node),
                                           std::move(arguments))
@@ -99,6 +102,7 @@ Task<> Evaluator::Finish() {
       error_ = std::move(result).status();
       co_return;
     }
+    if (keeps) in_.subqueries->KeepCall(step.cache_key, std::move(kept), *result);
     own_[step.target] = *std::move(result);
     if (!Keep(step)) co_return;
   } while (!Run());
@@ -331,6 +335,8 @@ bool Evaluator::BeginWait(const Step& step) {
     known = in_.subqueries->Find(*subquery, arguments);
   } else if (step.function->strict && std::ranges::any_of(arguments, &Datum::is_null)) {
     known = &kNullResult;
+  } else if (step.cache_key != 0 && in_.subqueries != nullptr) {
+    known = in_.subqueries->FindCall(step.cache_key, arguments);
   }
   if (known == nullptr) {
     extra().waiting_arguments = std::move(arguments);

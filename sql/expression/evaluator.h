@@ -32,7 +32,8 @@
 
 namespace sql {
 
-// Runs the subqueries in the expressions of one statement. The executor implements it.
+// Runs the subqueries in the expressions of one statement, and keeps the results of those and of
+// stable routines. The executor implements it.
 class Subqueries {
  public:
   virtual ~Subqueries() = default;
@@ -41,6 +42,14 @@ class Subqueries {
   // `subquery` outlives the call.
   virtual runtime::Task<absl::StatusOr<Datum>> Run(const SubqueryExpression* subquery,
                                                    Row arguments) = 0;
+
+  // These are for a call of a routine whose arguments read no column. `place` identifies the call.
+  virtual bool KeepsCallsOf(const Function& /*function*/, bool /*in_condition*/) const {
+    return false;
+  }
+  virtual void KeepCall(uint64_t /*place*/, Row&& /*arguments*/, const Datum& /*result*/) {}
+  // Returns the last result if that had the same arguments, and else null.
+  virtual const Datum* FindCall(uint64_t /*place*/, const Row& /*arguments*/) { return nullptr; }
 };
 
 class Evaluator {

@@ -144,7 +144,11 @@ class ProgramCompiler {
       Add(Op::kCompare, target, left, right).function = &function;
     } else {
       const Op op = function.waits() ? Op::kWaitingCall : Op::kCall;
-      AddWithArguments(op, node.arguments, expression, target).function = &function;
+      Program::Step& step = AddWithArguments(op, node.arguments, expression, target);
+      step.function = &function;
+      if (function.routine != nullptr && std::ranges::none_of(node.arguments, HasColumn) &&
+          VolatilityOf(expression) != Volatility::kVolatile)
+        step.cache_key = NewExpressionId();
     }
     position_ = outer;
     return Register(target);

@@ -71,7 +71,8 @@ struct Program {
     const Expression* expression = nullptr;
     bool all = false;                        // kSearch: ALL instead of ANY.
     const SortedElements* sorted = nullptr;  // kSearch: set if b is a long constant array.
-    uint64_t cache_key = 0;                  // The step's entry in the ArrayCache, unless it is 0.
+    // Unless it is 0, the step's entry in the ArrayCache, or for a call among the kept results.
+    uint64_t cache_key = 0;
   };
 
   std::vector<Step> steps;

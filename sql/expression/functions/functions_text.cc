@@ -14,6 +14,7 @@
 #include "sql/expression/batches/function_loop.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/blanks.h"
 #include "sql/types/collation.h"
@@ -337,7 +338,7 @@ constexpr FunctionEntry kTextFunctions[] = {
     {"position(text, text) int4", Wrap<PositionInText>},
     {"position(bytea, bytea) int4", Wrap<BytePosition>},
     {"strpos(text, text) int4", Wrap<PositionInText>},
-    {"starts_with(text, text) bool", Wrap<StartsWith>},
+    {"starts_with(text, text) bool", Wrap<StartsWith>, 0, runtime::Level::k1, &kStartsWithSupport},
     {"overlay(text, text, int4) text", Wrap<OverlayAll<false>>},
     {"overlay(text, text, int4, int4) text", Wrap<Overlay<false>>},
     {"overlay(bytea, bytea, int4) bytea", Wrap<OverlayAll<true>>, 0, runtime::Level::k2},

@@ -97,7 +97,7 @@ constexpr FunctionEntry kTextOperators[] = {
     {"!~*(text, text) bool", Wrap<Matches<false, true>>},
     {"~*(bpchar, text) bool", Wrap<Matches<true, true>>},
     {"!~*(bpchar, text) bool", Wrap<Matches<false, true>>},
-    {"^@(text, text) bool", Wrap<BeginsWith>},
+    {"^@(text, text) bool", Wrap<BeginsWith>, 0, runtime::Level::k1, &kStartsWithSupport},
 };
 
 constexpr LoopEntry kTextOperatorLoops[] = {

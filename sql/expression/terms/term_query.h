@@ -59,6 +59,7 @@ struct IndexSupport {
   MakeQuery left = nullptr;
   MakeQuery right = nullptr;
   // For an ordered index on the left operand: the start of every text that matches `pattern`.
+  // PrefixCall() in sql/plan/key_tests.cc lists the records that have this.
   std::string (*prefix)(const std::string& pattern) = nullptr;
   const IndexSupport* next = nullptr;  // How other kinds of terms serve the same operator.
   bool needs_overlap = false;  // It holds only for values whose extents meet (sql/rows/extent.h).
@@ -72,7 +73,7 @@ extern const IndexSupport kJsonbContainsSupport, kJsonbContainedSupport;
 extern const IndexSupport kJsonbKeySupport, kJsonbAnyKeySupport, kJsonbAllKeysSupport;
 extern const IndexSupport kVectorMatchesSupport, kQueryMatchesSupport;
 extern const IndexSupport kLikeSupport, kAnyCaseLikeSupport, kTextsEqualSupport;
-extern const IndexSupport kRegexSupport, kAnyCaseRegexSupport;
+extern const IndexSupport kRegexSupport, kAnyCaseRegexSupport, kStartsWithSupport;
 
 }  // namespace sql
 

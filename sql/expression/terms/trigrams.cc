@@ -4,6 +4,8 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/patterns/regex_pattern.h"
@@ -98,6 +100,21 @@ std::string PrefixOfLike(const std::string& pattern) {
   return prefix;
 }
 
+// It knows only ^ and the plain characters after it. A quantifier may take the last one back.
+std::string PrefixOfRegex(const std::string& pattern) {
+  if (!pattern.starts_with('^') || pattern.find('|') != std::string::npos) return {};
+  const auto is_plain = [](char c) {
+    return absl::ascii_isalnum(c) || absl::StrContains(" !\"%&',-/:;<=>@_", c);
+  };
+  const auto end = std::find_if_not(pattern.begin() + 1, pattern.end(), is_plain);
+  std::string prefix(pattern.begin() + 1, end);
+  // A comment in parentheses may stand between a character and its quantifier.
+  if (end != pattern.end() && absl::StrContains("*?{(", *end) && !prefix.empty()) prefix.pop_back();
+  return prefix;
+}
+
+std::string WholeText(const std::string& text) { return text; }
+
 // Whether all characters of the set have the same lower case.
 bool IsOneLetter(const regex::CharacterSet& set) {
   if (set.negated || !set.classes.empty() || set.ranges.size() != 1) return false;
@@ -150,8 +167,10 @@ absl::StatusOr<TermQuery> QueryRegex(const TermRequest& request) {
 
 const IndexSupport kLikeSupport{.terms = kTrigramTerms, .left = QueryLike, .prefix = PrefixOfLike};
 const IndexSupport kAnyCaseLikeSupport{kTrigramTerms, QueryLike};
-const IndexSupport kRegexSupport{kTrigramTerms, QueryRegex<false>};
+const IndexSupport kRegexSupport{
+    .terms = kTrigramTerms, .left = QueryRegex<false>, .prefix = PrefixOfRegex};
 const IndexSupport kAnyCaseRegexSupport{kTrigramTerms, QueryRegex<true>};
+const IndexSupport kStartsWithSupport{.prefix = WholeText};
 const IndexSupport kTextsEqualSupport{kTrigramTerms, QueryEqualText, QueryEqualText, nullptr,
                                       &kComparisonSupport};
 
