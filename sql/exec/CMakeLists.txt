@@ -3,7 +3,7 @@ add_floor(
   SOURCES aggregate_calls.cc execute.cc function_scan.cc groups.cc joined_rows.cc kept_rows.cc
           key_table.cc lock_rows.cc partition_rows.cc projection.cc read_ahead.cc recursion.cc
           rehearsal.cc row_access.cc row_order.cc row_steps.cc sort.cc subquery.cc
-          merge_append.cc
+          member_set.cc merge_append.cc
           group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
           group/frame_finder.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc

@@ -110,7 +110,7 @@ class StatementCursor final : public Cursor {
  private:
   // What the steps and expressions of one run remember.
   struct Remembered {
-    explicit Remembered(ExecutionContext* context) : subqueries(context) {}
+    Remembered(ExecutionContext* context, const KeptCalls* calls) : subqueries(context, calls) {}
 
     SubqueryRunner subqueries;
     ArrayCache arrays;
@@ -119,7 +119,7 @@ class StatementCursor final : public Cursor {
 
   // Sets the fields of the context that a run changes.
   void PrepareRun() {
-    Remembered& remembered = remembered_.emplace(&context_);
+    Remembered& remembered = remembered_.emplace(&context_, &statement_.kept_calls);
     context_.kept = &remembered.rows;
     context_.subqueries = &remembered.subqueries;
     context_.arrays = &remembered.arrays;

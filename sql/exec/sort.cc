@@ -1,10 +1,17 @@
 // ORDER BY. With a limit of n rows, at most about 2n rows stay in memory.
+//
+// An input that comes sorted by the first keys is sorted in parts, each of which ends where these
+// keys change. So the step reads little more than its caller takes.
 #include <algorithm>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
+#include "absl/types/span.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/row_order.h"
 #include "sql/exec/scan/scan_hints.h"
+#include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -25,21 +32,24 @@ class SortCursor final : public Cursor {
         sorter_(order_.columns(), context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!sorted_) {
-      CO_RETURN_IF_ERROR(co_await ReadAll());
-      sorted_ = true;
-    }
+    if (!is_last_part_ && sorter_.remaining() == 0) CO_RETURN_IF_ERROR(co_await SortPart());
     co_return Guarded([&] { return sorter_.TakeBatch(plan_.input->output.size()); });
   }
-  bool ended() const override { return sorted_ && sorter_.remaining() == 0; }
+  bool ended() const override { return is_last_part_ && sorter_.remaining() == 0; }
+  void Expect(size_t rows) override { part_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
   bool Rewind() override {
     sorter_.Rewind();
-    sorted_ = false;
+    begun_ = is_last_part_ = false;
+    part_rows_ = kBatchRows;
+    edge_.clear();
+    ClearBuffer(&later_);
     return input_->Rewind();
   }
 
  private:
-  Task<absl::Status> ReadAll();
+  Task<absl::Status> SortPart();
+  absl::Status Begin();
+  // Adds the rows that belong to the current part, and leaves the others in `later_`.
   absl::Status Add(Batch batch);
 
   const SortPlan& plan_;
@@ -47,31 +57,67 @@ class SortCursor final : public Cursor {
   const ExecutionContext& context_;
   const RowOrder order_;
   RowSorter sorter_;
-  bool sorted_ = false;
+  bool begun_ = false;
+  bool is_last_part_ = false;
+  std::optional<uint64_t> limit_;
+  // A part of a presorted input has this many rows, and those that tie with the last of them.
+  uint64_t part_rows_ = kBatchRows;
+  uint64_t added_ = 0;
+  Row edge_;  // The last row that was needed, once it has been read.
+  Batch later_;
 };
 
-Task<absl::Status> SortCursor::ReadAll() {
-  CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
-  if (limit == 0u) co_return absl::OkStatus();
-  if (limit) sorter_.set_limit(*limit);
+absl::Status SortCursor::Begin() {
+  ASSIGN_OR_RETURN(limit_, LimitOf(plan_.limit, &context_));
   const auto is_column = [](const SortKey& key) {
     return As<ColumnRef>(key.expression) != nullptr;
   };
-  if (limit && *limit <= kBatchRows && std::ranges::all_of(plan_.keys, is_column)) {
-    input_->ExpectTop({.order = order_.columns(), .count = *limit});
+  if (plan_.presorted > 0) {
+    part_rows_ = limit_.value_or(part_rows_);
+    if (part_rows_ < kBatchRows) input_->Expect(part_rows_ + 1);
+  } else if (limit_ && *limit_ > 0 && *limit_ <= kBatchRows &&
+             std::ranges::all_of(plan_.keys, is_column)) {
+    input_->ExpectTop({.order = order_.columns(), .count = *limit_});
   }
-  while (!input_->ended()) {
+  return absl::OkStatus();
+}
+
+Task<absl::Status> SortCursor::SortPart() {
+  if (std::exchange(begun_, true)) {
+    sorter_.Rewind();
+    part_rows_ = std::min<uint64_t>(2 * part_rows_, kBatchRows);
+  } else {
+    CO_RETURN_IF_ERROR(Begin());
+  }
+  is_last_part_ = true;
+  if (limit_ == 0U) co_return absl::OkStatus();
+  if (limit_) sorter_.set_limit(*limit_);
+  added_ = 0;
+  if (!later_.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::exchange(later_, {})); }));
+  while (later_.empty() && !input_->ended()) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
     if (batch.empty()) break;
     CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::move(batch)); }));
   }
+  // The first part has all rows within a limit.
+  is_last_part_ = later_.empty() || limit_.has_value();
   co_return Guarded([&] { return sorter_.Finish(); });
 }
 
 absl::Status SortCursor::Add(Batch batch) {
+  const auto presorted = absl::MakeConstSpan(order_.columns()).first(plan_.presorted);
   sorter_.Expect(batch.size());
-  for (Row& row : batch) {
+  for (size_t i = 0; i < batch.size(); ++i) {
+    Row& row = batch[i];
     RETURN_IF_ERROR(order_.AddKeys(&row));
+    if (!presorted.empty()) {
+      if (added_ >= part_rows_ && CompareRows(presorted, edge_, row) != 0) {
+        row.resize(plan_.input->output.size());
+        later_ = SplitBatch(&batch, i);
+        break;
+      }
+      if (++added_ == part_rows_) edge_ = row;
+    }
     RETURN_IF_ERROR(sorter_.Add(std::move(row)));
   }
   return absl::OkStatus();

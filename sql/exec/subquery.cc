@@ -72,6 +72,32 @@ Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan
   co_return Datum(!batch.empty());
 }
 
+// These two run a subquery of the kind kAny, whose variables are set.
+Task<absl::Status> LoadMembers(const Subplan* plan, MemberSet* members, ExecutionContext* context) {
+  for (const CursorPtr subquery = OpenPlan(*plan->query, context);;) {
+    CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
+    if (batch.empty()) co_return absl::OkStatus();
+    for (const Row& row : batch)
+      CO_RETURN_IF_ERROR(Guarded([&] { return members->Add(row[0].record().fields); }));
+  }
+}
+
+Task<absl::StatusOr<Datum>> SearchRows(const Subplan* plan, const Row* values,
+                                       ExecutionContext* context) {
+  Datum result(false);
+  for (const CursorPtr subquery = OpenPlan(*plan->query, context);;) {
+    CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
+    if (batch.empty()) co_return result;
+    for (const Row& row : batch) {
+      Datum equal;
+      CO_RETURN_IF_ERROR(Guarded(
+          [&] { equal = EqualityOfRows(plan->compared, *values, row[0].record().fields); }));
+      if (equal.is_null()) result = Datum();
+      if (!equal.is_null() && equal.boolean()) co_return equal;
+    }
+  }
+}
+
 class SubqueryCursor final : public Cursor {
  public:
   SubqueryCursor(const SubqueryPlan* plan, ExecutionContext* context)
@@ -274,35 +300,88 @@ class LateralJoinCursor final : public Cursor {
 
 const Datum* SubqueryRunner::Find(const SubqueryExpression& subquery, const Row& arguments) {
   if (subquery.is_volatile) return nullptr;
-  if (real_ != nullptr) return arguments.empty() ? real_->Find(subquery, arguments) : nullptr;
-  const auto last = last_runs_.find(subquery.number);
-  if (last == last_runs_.end() ||
-      !std::ranges::equal(last->second.arguments, arguments, AreIdentical) ||
-      !context_.kept->Reuse(last->second.dependence))
+  const auto values = arguments.begin() + std::ssize(subquery.plan->variables);
+  if (real_ != nullptr)
+    return values == arguments.begin() ? real_->Find(subquery, arguments) : nullptr;
+  const auto found = last_runs_.find(subquery.number);
+  if (found == last_runs_.end()) return nullptr;
+  LastRun& last = found->second;
+  if (last.is_too_large ||
+      !std::equal(last.arguments.begin(), last.arguments.end(), arguments.begin(), values,
+                  AreIdentical) ||
+      !context_.kept->Reuse(last.dependence))
     return nullptr;
-  return &last->second.result;
+  if (last.members != nullptr) last.result = last.members->Contains(Row(values, arguments.end()));
+  return &last.result;
 }
 
 Task<absl::StatusOr<Datum>> SubqueryRunner::Run(const SubqueryExpression* subquery, Row arguments) {
   const Subplan& plan = *subquery->plan;
-  LastRun run{.arguments = arguments};
+  Row values(arguments.begin() + std::ssize(plan.variables), arguments.end());
+  arguments.resize(plan.variables.size());
   for (size_t i = 0; i < arguments.size(); ++i)
-    context_.variables[plan.variables[i]] = std::move(arguments[i]);
-  if (real_ != nullptr) {
-    if (arguments.empty()) co_return Rehearsal::Stop();
-    co_return co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_);
-  }
+    context_.variables[plan.variables[i]] = arguments[i];
+  if (real_ != nullptr && arguments.empty()) co_return Rehearsal::Stop();
+  if (plan.kind == SubqueryPlan::Kind::kAny)
+    co_return co_await LookFor(std::move(values), subquery, std::move(arguments));
+  if (real_ != nullptr) co_return co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_);
+  LastRun run{.arguments = std::move(arguments)};
   const KeptRows::Dependence outer = context_.kept->BeginResult();
   CO_ASSIGN_OR_RETURN(run.result,
                       co_await ResultOfSubquery(plan.kind, plan.query.get(), &context_));
   run.dependence = context_.kept->EndResult(outer);
   LastRun& last = last_runs_[subquery->number];
-  memory_.Give(last.bytes);
-  last = {};
-  run.bytes = BytesOf(run.arguments) + run.result.bytes();
-  CO_RETURN_IF_ERROR(memory_.Take(run.bytes));
-  last = std::move(run);
+  CO_RETURN_IF_ERROR(Remember(std::move(run), &last));
   co_return last.result;
+}
+
+// Rows that do not fit into memory are read again for each test.
+Task<absl::StatusOr<Datum>> SubqueryRunner::LookFor(Row values, const SubqueryExpression* subquery,
+                                                    Row outer) {
+  const Subplan* const plan = subquery->plan.get();
+  const auto known = last_runs_.find(subquery->number);
+  if (real_ != nullptr || subquery->is_volatile ||
+      (known != last_runs_.end() && known->second.is_too_large))
+    co_return co_await SearchRows(plan, &values, &context_);
+  if (known != last_runs_.end()) known->second.members.reset();
+  LastRun run{.arguments = std::move(outer),
+              .members = std::make_unique<MemberSet>(plan->compared, &context_)};
+  const KeptRows::Dependence around = context_.kept->BeginResult();
+  const absl::Status loaded = co_await LoadMembers(plan, run.members.get(), &context_);
+  run.dependence = context_.kept->EndResult(around);
+  if (HasState(loaded, sqlstate::kOutOfMemory)) {
+    run = {.is_too_large = true};
+  } else {
+    CO_RETURN_IF_ERROR(loaded);
+    CO_RETURN_IF_ERROR(Guarded([&] { run.result = run.members->Contains(values); }));
+  }
+  LastRun& last = last_runs_[subquery->number];
+  CO_RETURN_IF_ERROR(Remember(std::move(run), &last));
+  if (last.is_too_large) co_return co_await SearchRows(plan, &values, &context_);
+  co_return last.result;
+}
+
+absl::Status SubqueryRunner::Remember(LastRun run, LastRun* last) {
+  memory_.Give(last->bytes);
+  *last = {};
+  run.bytes = BytesOf(run.arguments) + run.result.bytes();
+  RETURN_IF_ERROR(memory_.Take(run.bytes));
+  *last = std::move(run);
+  return absl::OkStatus();
+}
+
+void SubqueryRunner::KeepCall(uint64_t place, Row&& arguments, const Datum& result) {
+  // Without room for the result, the next row makes the call again.
+  if (!Remember({.arguments = std::move(arguments), .result = result}, &last_calls_[place]).ok())
+    last_calls_.erase(place);
+}
+
+const Datum* SubqueryRunner::FindCall(uint64_t place, const Row& arguments) {
+  if (real_ != nullptr) return real_->FindCall(place, arguments);
+  const auto last = last_calls_.find(place);
+  if (last == last_calls_.end()) return nullptr;
+  return std::ranges::equal(last->second.arguments, arguments, AreIdentical) ? &last->second.result
+                                                                             : nullptr;
 }
 
 Task<absl::Status> ComputeKeys(const ScanPlan* scan, ExecutionContext* context) {

@@ -33,7 +33,8 @@ add_floor(
           optimize/pair_planner.cc optimize/set_planner.cc optimize/unique_rows.cc
           optimize/window_limits.cc
           step_parts.cc write/routine_reach.cc write/write_order.cc
-          key_libraries.cc
+          key_libraries.cc kept_calls.cc premises.cc bind/hashed_subquery.cc bind/inlined_table.cc
+          optimize/decided_choices.cc optimize/search_joins.cc optimize/sort_planner.cc
           bind/field_call_binder.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings

@@ -89,6 +89,11 @@ Attribute Binding::AddTableAsRange(const Table& table, std::string_view alias) {
   return first;
 }
 
+void Binding::MarkAsInFunction(Attribute first) {
+  for (Attribute attribute = first; attribute < attributes_.size(); ++attribute)
+    attributes_[attribute].in_function = true;
+}
+
 TableColumns Binding::ColumnsOf(const Table& table, Attribute first, bool only) const {
   TableColumns columns{.table = &table, .first = first};
   if (std::ranges::any_of(table.indexes, &Index::partial) ||
@@ -124,6 +129,10 @@ absl::StatusOr<const syntax::Select*> Binding::OpenView(const Table& view) {
   if (!view.view->query.resolved()) ReadsOldText();
   relations_.insert(view.id);
   return views_.emplace_back(std::move(tree)).query.get();
+}
+
+const syntax::Select* Binding::KeepQuery(std::unique_ptr<syntax::Select> query) {
+  return views_.emplace_back(syntax::Tree{.query = std::move(query)}).query.get();
 }
 
 absl::StatusOr<const syntax::Expression*> Binding::OpenCondition(const Definition& condition) {

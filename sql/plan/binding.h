@@ -43,6 +43,7 @@ struct AttributeInfo {
   // If set, references to the attribute stand for this expression (change_target.h).
   ExpressionPtr definition = {};
   std::string_view range = {};  // The name of its FROM item in EXPLAIN, or empty.
+  bool in_function = false;     // It belongs to the body of an inlined function.
 };
 
 class Binding {
@@ -62,6 +63,8 @@ class Binding {
   OpenLiterals* literals() const { return literals_; }
   void set_literals(OpenLiterals* literals) { literals_ = literals; }
   absl::StatusOr<ExpressionPtr> BindPlaceholder(const syntax::Literal& placeholder, int position);
+  // While the body of a function is inlined, the values that its parameters stand for. Else null.
+  const std::vector<ExpressionPtr>*& arguments() { return arguments_; }
 
   // Passes on an expression that was bound elsewhere, such as a default, and collects its traits.
   absl::StatusOr<ExpressionPtr> Use(absl::StatusOr<ExpressionPtr> bound);
@@ -88,6 +91,9 @@ class Binding {
   void Define(Attribute attribute, ExpressionPtr value) {
     attributes_[attribute].definition = std::move(value);
   }
+
+  // Sets AttributeInfo::in_function for the attributes from `first` on.
+  void MarkAsInFunction(Attribute first);
 
   const AttributeInfo& Info(Attribute attribute) const { return attributes_[attribute]; }
   size_t attributes() const { return attributes_.size(); }
@@ -126,6 +132,7 @@ class Binding {
     logical::Subquery subquery;
     std::vector<Attribute> outer = {};         // The attribute for which each argument stands.
     std::shared_ptr<const Subplan> plan = {};  // All copies of the expression share it.
+    std::vector<Type> compared = {};           // See Subplan.
   };
   std::vector<InlineSubquery>& inline_subqueries() { return inline_subqueries_; }
 
@@ -156,6 +163,8 @@ class Binding {
   std::set<TableId>& related() { return related_; }
   // Decodes a view's query, and keeps it for the lifetime of the binding.
   absl::StatusOr<const syntax::Select*> OpenView(const Table& view);
+  // Keeps the body of a function likewise.
+  const syntax::Select* KeepQuery(std::unique_ptr<syntax::Select> query);
   // The views that are being expanded, outermost first.
   std::vector<TableId>& open_views() { return open_views_; }
 
@@ -232,6 +241,7 @@ class Binding {
   size_t variables_ = 0;
   std::vector<InlineSubquery> inline_subqueries_;
   std::vector<ExpressionBinder*> enclosing_;
+  const std::vector<ExpressionPtr>* arguments_ = nullptr;
 };
 
 }  // namespace sql

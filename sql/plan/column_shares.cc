@@ -18,6 +18,16 @@ namespace {
 constexpr size_t kValuesLookedUp = 100;
 // The share of a range that has two bounds, one of which is unknown.
 constexpr double kUnknownWindowShare = 0.005;
+// The share beyond a bound that a routine computes, such as `at > cutoff()`. It is low enough for
+// an index, which at worst costs a few scans of the table.
+constexpr double kCalledBoundShare = 0.05;
+
+bool CallsRoutineOnce(const Expression& value) {
+  return Waits(value) && !AnyPart(value, [](const Expression& part) {
+           return std::holds_alternative<ColumnRef>(part.node) ||
+                  std::holds_alternative<SubqueryExpression>(part.node);
+         });
+}
 
 bool IsFixedInRun(const Expression& value) {
   return !AnyPart(value,
@@ -26,26 +36,6 @@ bool IsFixedInRun(const Expression& value) {
                            std::holds_alternative<VariableRef>(part.node);
                   }) &&
          !Waits(value) && VolatilityOf(value) != Volatility::kVolatile;
-}
-
-// Returns nullopt if the value is not known before the statement runs.
-std::optional<Datum> ValueBeforeRun(const ExpressionPtr& value, const Evaluation& in) {
-  // A literal of a template is read as a parameter, so the plan gets an assumption and no pin.
-  if (const auto* const constant = std::get_if<Constant>(&value->node)) return constant->value;
-  const auto is_missing = [&in](const Expression& part) {
-    const auto* const parameter = std::get_if<ParameterRef>(&part.node);
-    return parameter != nullptr &&
-           (in.parameters == nullptr || parameter->index >= in.parameters->size() ||
-            !IsHeldAs(part.type, (*in.parameters)[parameter->index]));
-  };
-  if (const ParameterRef* const parameter = As<ParameterRef>(value))
-    return is_missing(*value) ? std::nullopt : std::optional((*in.parameters)[parameter->index]);
-  if (!IsFixedInRun(*value) || AnyPart(*value, is_missing) ||
-      (in.session == nullptr && VolatilityOf(*value) != Volatility::kImmutable))
-    return std::nullopt;
-  absl::StatusOr<Datum> result = Evaluate(*value, in);
-  if (!result.ok()) return std::nullopt;
-  return *std::move(result);
 }
 
 // The share of the rows that have neither null nor a common value.
@@ -150,19 +140,47 @@ double ShareOfRange(const ColumnTest& test, const Evaluation& in) {
   std::optional<Datum> low;
   std::optional<Datum> high;
   bool known = true;
+  double of_unknown = kRangeSelectivity;
   for (const auto& [bound, value] : {std::pair(&test.low, &low), std::pair(&test.high, &high)}) {
     if (!*bound) continue;
     *value = ValueBeforeRun((*bound)->value, in);
     if (*value && (*value)->is_null()) return 0;
     if (*value && !IsHeldAs(test.column->type, **value)) value->reset();
     known &= value->has_value();
+    if (!*value && CallsRoutineOnce(*(*bound)->value)) of_unknown = kCalledBoundShare;
   }
   const double share = ShareBetween(test, low, high);
   if (known) return share;
-  return test.low && test.high && !low && !high ? kUnknownWindowShare : share * kRangeSelectivity;
+  return test.low && test.high && !low && !high ? kUnknownWindowShare : share * of_unknown;
 }
 
 }  // namespace
+
+std::optional<Datum> ValueBeforeRun(const ExpressionPtr& value, const Evaluation& in) {
+  // A literal of a template is read as a parameter, so the plan gets an assumption and no pin.
+  if (const auto* const constant = std::get_if<Constant>(&value->node)) return constant->value;
+  const auto is_missing = [&in](const Expression& part) {
+    const auto* const parameter = std::get_if<ParameterRef>(&part.node);
+    return parameter != nullptr &&
+           (in.parameters == nullptr || parameter->index >= in.parameters->size() ||
+            !IsHeldAs(part.type, (*in.parameters)[parameter->index]));
+  };
+  if (const ParameterRef* const parameter = As<ParameterRef>(value))
+    return is_missing(*value) ? std::nullopt : std::optional((*in.parameters)[parameter->index]);
+  if (!IsFixedInRun(*value) || AnyPart(*value, is_missing) ||
+      (in.session == nullptr && VolatilityOf(*value) != Volatility::kImmutable))
+    return std::nullopt;
+  absl::StatusOr<Datum> result = Evaluate(*value, in);
+  if (!result.ok()) return std::nullopt;
+  return *std::move(result);
+}
+
+double RowsOfLimit(const ExpressionPtr& limit, const Evaluation& in) {
+  constexpr double kAllRows = 1e18;
+  const std::optional<Datum> count = ValueBeforeRun(limit, in);
+  if (!count || !IsHeldAs(kBigintType, *count)) return kUnknownLimit;
+  return count->is_null() ? kAllRows : std::max(0.0, static_cast<double>(count->integer()));
+}
 
 double ColumnTest::Share(const Evaluation& in) const {
   const double share = values.empty() ? ShareOfRange(*this, in) : ShareOfValues(*this, in);
@@ -182,7 +200,8 @@ bool Assumption::HoldsIn(const Evaluation& in) const {
   constexpr double kFactor = 3;
   constexpr double kRowsThatDoNotMatter = 5;
   const double assumed = share * test.rows + kRowsThatDoNotMatter;
-  const double found = test.Share(in) * test.rows + kRowsThatDoNotMatter;
+  const double found = (limit != nullptr ? RowsOfLimit(limit, in) : test.Share(in) * test.rows) +
+                       kRowsThatDoNotMatter;
   return found <= kFactor * assumed && assumed <= kFactor * found;
 }
 

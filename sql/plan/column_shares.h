@@ -35,10 +35,17 @@ struct ColumnTest {
 struct Assumption {
   ColumnTest test;
   double share = 0;
+  // If set, the assumption is that this LIMIT allows about `share` rows, and `test` is empty.
+  ExpressionPtr limit = {};
 
   // Whether about the assumed number of rows pass with these parameters and this session.
   bool HoldsIn(const Evaluation& in) const;
 };
+
+// Returns nullopt if `in` does not determine the value, or if computing it fails.
+std::optional<Datum> ValueBeforeRun(const ExpressionPtr& value, const Evaluation& in);
+// Returns the number of rows that a LIMIT allows, or a guess.
+double RowsOfLimit(const ExpressionPtr& limit, const Evaluation& in);
 
 // Evaluates a condition on the listed values of a column, which it must read from slot 0.
 double ShareAmongListedValues(const ColumnStatistics& column, const Expression& condition);

@@ -54,10 +54,7 @@ struct RowEstimate {
   }
   double operator()(const logical::Limit& node) const {
     if (node.barrier) return RowsOf(*node.input);
-    const Constant* const count = node.count == nullptr ? nullptr : As<Constant>(node.count);
-    const double rows = count == nullptr || count->value.is_null()
-                            ? kUnknownLimit
-                            : static_cast<double>(count->value.integer());
+    const double rows = node.count == nullptr ? kUnknownLimit : estimator.RowsAllowedBy(node.count);
     return std::min(rows, RowsOf(*node.input));
   }
   double operator()(const logical::SetOperation& node) const {
@@ -92,8 +89,8 @@ bool IsSameTest(const ColumnTest& a, const ColumnTest& b) {
   const auto value = [](const std::optional<KeySpan::Bound>& bound) {
     return bound ? bound->value : nullptr;
   };
-  return a.column == b.column && a.values == b.values && value(a.low) == value(b.low) &&
-         value(a.high) == value(b.high);
+  return a.column == b.column && a.values == b.values && IsSameValue(value(a.low), value(b.low)) &&
+         IsSameValue(value(a.high), value(b.high));
 }
 
 }  // namespace
@@ -158,6 +155,12 @@ const Estimator::Known* Estimator::Find(Attribute attribute) const {
 
 std::vector<TableId> Estimator::DecisiveTables() const {
   return chose_ ? counted_ : std::vector<TableId>();
+}
+
+std::vector<Assumption> Estimator::TakeAssumptions() {
+  if (!chose_)
+    std::erase_if(assumptions_, [](const Assumption& made) { return made.limit != nullptr; });
+  return std::move(assumptions_);
 }
 
 const ColumnStatistics* Estimator::Known::StatisticsOf(size_t column) const {
@@ -430,6 +433,16 @@ double Estimator::GroupsOf(const logical::Aggregation& node, double rows) const 
 
 double Estimator::RowsOf(const logical::Relation& relation) {
   return std::visit(RowEstimate{*this}, relation.node);
+}
+
+double Estimator::RowsAllowedBy(const ExpressionPtr& limit) {
+  if (!ReadsOnlyParameters(*limit)) return RowsOfLimit(limit, {});
+  if (!Allows(PlanRewrite::kParameterValues)) return kUnknownLimit;
+  const auto is_same = [&limit](const Assumption& made) { return IsSameValue(made.limit, limit); };
+  const double rows = RowsOfLimit(limit, run_);
+  if (std::ranges::none_of(assumptions_, is_same))
+    assumptions_.push_back({.test = {}, .share = rows, .limit = limit});
+  return rows;
 }
 
 AttributeSet FixedColumnsOf(const Conditions& conditions, const AttributeSet& varying) {

@@ -21,6 +21,7 @@
 #include "sql/plan/conditions.h"
 #include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
+#include "sql/plan/premises.h"
 #include "sql/plan/rewrites.h"
 #include "sql/plan/table_sizes.h"
 
@@ -52,8 +53,12 @@ class Estimator {
   bool Allows(PlanRewrite rewrite) const { return !disabled_.Has(rewrite); }
   RewriteSet disabled() const { return disabled_; }
   void set_disabled(RewriteSet disabled) { disabled_ = disabled; }
+  // Likewise, it has the object that answers questions about the parameters.
+  Premises* premises() const { return &premises_; }
 
   double RowsOf(const logical::Relation& relation);
+  // The number of rows that a LIMIT allows.
+  double RowsAllowedBy(const ExpressionPtr& limit);
   // The share of the rows of a join that satisfy all conditions. The attributes in `fixed` have
   // one value in all these rows.
   double ShareOf(const Conditions& conditions, AttributeSet fixed = {});
@@ -73,7 +78,7 @@ class Estimator {
   void NoteChoice() { chose_ = true; }
   // The tables whose statistics could change such a choice.
   std::vector<TableId> DecisiveTables() const;
-  std::vector<Assumption> TakeAssumptions() { return std::move(assumptions_); }
+  std::vector<Assumption> TakeAssumptions();
 
  private:
   struct Known {
@@ -107,6 +112,7 @@ class Estimator {
   std::vector<Assumption> assumptions_;
   std::vector<std::pair<ExpressionPtr, double>> evaluated_;  // The results of ShareByValues().
   RewriteSet disabled_;
+  mutable Premises premises_;
 };
 
 // Returns the columns that a condition equates with a value that reads none of `varying`.
@@ -136,7 +142,7 @@ inline constexpr double kKeepCost = 2;
 // The assumed length of an array that is unknown at planning time.
 inline constexpr double kArrayLength = 10;
 
-// The assumed value of a limit that is unknown at planning time (LIMIT $1).
+// The assumed value of a limit that is unknown at planning time.
 inline constexpr double kUnknownLimit = 100;
 
 }  // namespace sql

@@ -57,7 +57,8 @@ class Explainer {
     if (relationship != nullptr) Fact("Parent Relationship", relationship);
     for (size_t i = outer_subplans; i < subplans_.size(); ++i) {
       const std::string name = absl::StrCat("SubPlan ", subplans_[i]->number + 1);
-      Add(subplans_[i]->plan->query, "SubPlan", name + ": ");
+      const bool hashed = subplans_[i]->plan->kind == SubqueryPlan::Kind::kAny;
+      Add(subplans_[i]->plan->query, "SubPlan", name + (hashed ? ": Hash of " : ": "));
       step_->inputs.back().facts.emplace_back("Subplan Name", name);
     }
     subplans_.resize(outer_subplans);
@@ -105,8 +106,15 @@ class Explainer {
     Add(plan.input);
   }
   void operator()(const SortPlan& plan) {
-    Title(plan.limit == nullptr ? "Sort" : "Top-N Sort", "Sort");
-    List("Sort Key", Texts(plan.keys));
+    if (plan.presorted > 0) {
+      Title("Incremental Sort");
+    } else {
+      Title(plan.limit == nullptr ? "Sort" : "Top-N Sort", "Sort");
+    }
+    std::vector<std::string> keys = Texts(plan.keys);
+    List("Sort Key", keys);
+    keys.resize(plan.presorted);
+    if (!keys.empty()) List("Presorted Key", std::move(keys));
     Add(plan.input);
   }
   void operator()(const LimitPlan& plan) {

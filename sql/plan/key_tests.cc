@@ -4,7 +4,9 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 
+#include "sql/expression/functions/records.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/system_view.h"
@@ -19,27 +21,64 @@ std::optional<size_t> ColumnOf(const TableColumns& table, const ExpressionPtr& e
   return column->slot - table.first;
 }
 
-// Derives the range ['abc', 'abd') from column LIKE 'abc%'.
-void AddPrefixTests(const KeyTest& test, const Call& call, std::vector<KeyTest>* tests) {
+template <const IndexSupport* kSupport>
+std::string PrefixOfPattern(const std::string& pattern) {
+  return kSupport->prefix(pattern);
+}
+
+// Returns the least text above all that start with `prefix`. No text has the byte 0xff.
+std::string EndOfPrefix(const std::string& prefix) {
+  std::string end = prefix;
+  while (!end.empty() && static_cast<unsigned char>(end.back()) == 0xff) end.pop_back();
+  if (end.empty()) return "\xff";
+  end.back() = static_cast<char>(end.back() + 1);
+  return end;
+}
+
+// Returns an expression for the start of every text that matches the pattern, or null.
+ExpressionPtr PrefixCall(const IndexSupport* support, const ExpressionPtr& pattern) {
+  const Type& type = pattern->type;
+  if (support == &kLikeSupport)
+    return InternalCall<PrefixOfPattern<&kLikeSupport>, true>("like_prefix", type, {pattern});
+  if (support == &kRegexSupport)
+    return InternalCall<PrefixOfPattern<&kRegexSupport>, true>("regex_prefix", type, {pattern});
+  return support == &kStartsWithSupport ? pattern : nullptr;
+}
+
+// Derives the range ['abc', 'abd') from column LIKE 'abc%'. Unless the pattern is a constant, each
+// run computes the bounds. They are right for any pattern, and span all texts if it has no prefix.
+void AddPrefixTests(const TableColumns& table, KeyTest test, const Call& call,
+                    std::vector<KeyTest>* tests) {
   const IndexSupport* const support = call.function->index;
   if (support == nullptr || support->prefix == nullptr) return;
   if (!call.arguments[0]->type.collation.compares_bytes()) return;
   const ExpressionPtr& pattern = call.arguments[1];
-  const Constant* const constant = As<Constant>(pattern);
-  if (constant == nullptr || constant->value.is_null()) return;
-  std::string prefix = support->prefix(constant->value.text());
-  if (prefix.empty()) return;
-  KeyTest from = test;
-  from.exact = false;
-  from.comparison = Comparison::kGreaterEqual;
-  from.values = {MakeConstant(pattern->type, Datum(prefix))};
-  tests->push_back(from);
-  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xff) prefix.pop_back();
-  if (prefix.empty()) return;
-  prefix.back() = static_cast<char>(prefix.back() + 1);
-  from.comparison = Comparison::kLess;
-  from.values = {MakeConstant(pattern->type, Datum(prefix))};
-  tests->push_back(std::move(from));
+  ExpressionPtr start;
+  ExpressionPtr end;
+  if (const auto* const constant = std::get_if<Constant>(&pattern->node)) {
+    const std::string prefix =
+        constant->value.is_null() ? "" : support->prefix(constant->value.text());
+    if (prefix.empty()) return;
+    start = MakeConstant(pattern->type, Datum(prefix));
+    end = MakeConstant(pattern->type, Datum(EndOfPrefix(prefix)));
+  } else {
+    if (!IsInOrderedIndex(table, test.column) || !AttributesOf(*pattern).empty() ||
+        IsVolatile(pattern) || table.estimator == nullptr ||
+        !table.estimator->Allows(PlanRewrite::kParameterValues))
+      return;
+    start = PrefixCall(support, pattern);
+    if (start == nullptr || table.estimator->premises()->Ask(
+                                kTextType, start, Datum(std::string())) == Standing::kEqual)
+      return;
+    end = InternalCall<EndOfPrefix, true>("prefix_end", pattern->type, {start});
+  }
+  test.exact = false;
+  test.comparison = Comparison::kGreaterEqual;
+  test.values = {std::move(start)};
+  tests->push_back(test);
+  test.comparison = Comparison::kLess;
+  test.values = {std::move(end)};
+  tests->push_back(std::move(test));
 }
 
 // Whether the operator holds only for ranges or networks that overlap or touch, or are empty.
@@ -69,7 +108,8 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
   const Comparison comparison = call.function->comparison;
   if (comparison == Comparison::kNone) {
     const std::optional<size_t> column = ColumnOf(table, call.arguments[0]);
-    if (column.has_value()) AddPrefixTests({.column = *column, .condition = number}, call, tests);
+    if (column.has_value())
+      AddPrefixTests(table, {.column = *column, .condition = number}, call, tests);
     return;
   }
   if (comparison == Comparison::kNotEqual) return;
@@ -132,6 +172,12 @@ bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
   bool known = VolatilityOf(*value) != Volatility::kVolatile;
   AttributesOf(*value).ForEach([&](Attribute attribute) { known &= !table.Has(attribute); });
   return known;
+}
+
+bool IsInOrderedIndex(const TableColumns& table, size_t column) {
+  return std::ranges::any_of(table.table->indexes, [column](const Index& index) {
+    return !index.inverted && std::ranges::count(index.columns, column, &IndexColumn::column) > 0;
+  });
 }
 
 std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,

@@ -51,6 +51,11 @@ struct TableColumns {
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();
   }
+  AttributeSet attributes() const {
+    AttributeSet all;
+    all.AddRange(first, table->columns.size());
+    return all;
+  }
 };
 
 // Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
@@ -71,6 +76,9 @@ std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableC
 
 // Whether the value is the same for all rows of the table.
 bool IsKnown(const TableColumns& table, const ExpressionPtr& value);
+
+// Whether the column, given by its position, is a key of an index that is not inverted.
+bool IsInOrderedIndex(const TableColumns& table, size_t column);
 
 // Returns the comparison that holds with its operands swapped.
 Comparison Mirrored(Comparison comparison);

@@ -195,6 +195,8 @@ struct SortPlan {
   PlanPtr input;
   std::vector<SortKey> keys;
   ExpressionPtr limit = {};  // Keeps only the top rows. A null pointer or SQL NULL keeps all.
+  // The input comes sorted by this many of the first keys, so only their ties need sorting.
+  size_t presorted = 0;
 };
 struct LimitPlan {
   PlanPtr input;
@@ -364,6 +366,7 @@ struct SubqueryPlan {
     kScalar,  // The single value: null if there is no row, error 21000 if there are several.
     kExists,
     kArray,
+    kAny,  // Only in a Subplan: whether a row of values is among the records that it returns.
   };
   Kind kind = Kind::kScalar;
   PlanPtr input;
@@ -377,6 +380,8 @@ struct Subplan {
   SubqueryPlan::Kind kind = SubqueryPlan::Kind::kScalar;
   PlanPtr query;
   std::vector<size_t> variables;
+  // For kAny, the further arguments are the values to look for. They compare as these types.
+  std::vector<Type> compared = {};
 };
 // FROM a, LATERAL (SELECT ... a.x ...): the input's columns, then the subquery's. A join also looks
 // up the rows of any other subquery in this way.

@@ -16,8 +16,10 @@
 #include "sql/plan/column_masks.h"
 #include "sql/plan/column_shares.h"
 #include "sql/plan/idle_executions.h"
+#include "sql/plan/kept_calls.h"
 #include "sql/plan/needs.h"
 #include "sql/plan/plan.h"
+#include "sql/plan/premises.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -76,6 +78,8 @@ struct PlannedStatement {
   // For a template: they test the literals of a text, and turn them into the plan's parameters.
   std::vector<LiteralStep> literal_steps;
   std::vector<CursorKey> cursor_keys;
+  std::vector<Premise> premises;  // The plan is wrong for parameters that give other answers.
+  KeptCalls kept_calls;
   // It is the last field, because its cursors must be destroyed first.
   mutable IdleExecutions idle = {};
 

@@ -130,6 +130,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
                          std::back_inserter(planned.relations));
   std::ranges::set_difference(binding->related(), binding->relations(),
                               std::back_inserter(planned.related));
+  planned.kept_calls = KeptCallsOf(planned, binding);
+  planned.premises = binding->estimator().premises()->Take();
   KeepEstimates(&planned, binding);
   return planned;
 }
@@ -174,6 +176,10 @@ absl::StatusOr<PlannedStatement> PlanNode(const syntax::Statement& statement, Bi
 absl::StatusOr<PlannedStatement> PlanWritten(const syntax::Statement& statement, Binding* binding,
                                              std::shared_ptr<const Catalog> catalog) {
   binding->access().of_statement = true;
+  if (const Estimator& estimator = binding->estimator();
+      estimator.Allows(PlanRewrite::kParameterValues)) {
+    estimator.premises()->Open(&binding->parameters().types, estimator.run().parameters);
+  }
   ASSIGN_OR_RETURN(PlannedStatement planned,
                    Guarded([&] { return PlanNode(statement, binding, std::move(catalog)); }));
   RETURN_IF_ERROR(CheckParameters(planned.parameters, static_cast<size_t>(statement.parameters)));

@@ -17,7 +17,8 @@ namespace sql {
 
 // Plans SELECT, INSERT, UPDATE, DELETE or MERGE, and fails with XX000 for other statements.
 // `parameters` holds the types that the client declared, with kUnknown for the rest. `sizes`
-// and `run` serve the estimates, and may be empty. Errors carry a SQLSTATE and a position.
+// and `run` may be empty. If `run` has parameters, the plan suits only those for which its premises
+// hold. Errors carry a SQLSTATE and a position.
 absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statement,
                                                std::shared_ptr<const Catalog> catalog,
                                                std::vector<Type> parameters,

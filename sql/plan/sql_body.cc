@@ -50,6 +50,16 @@ bool IsAssignableResult(const Type& from, const Type& to) {
   return Resolver::CanCast(from, to, CastContext::kAssignment);
 }
 
+bool IsRowResult(const Type& result) {
+  return result.id == TypeId::kRecord && !result.array && !IsDomain(result);
+}
+
+bool IsWholeResult(const Function& function, const std::vector<ExpressionPtr>& columns) {
+  return columns.size() == 1 && function.routine->form != Routine::Form::kProcedure &&
+         (!IsRowResult(function.result) || columns[0]->type.id == TypeId::kRecord) &&
+         IsAssignableResult(columns[0]->type, function.result);
+}
+
 absl::StatusOr<ExpressionPtr> RecordOfColumns(Resolver* resolver, const Function& function,
                                               std::vector<ExpressionPtr> columns) {
   const std::vector<RecordField>& fields = FieldsOf(function.result);
@@ -109,13 +119,9 @@ absl::StatusOr<Definition> ResolveBodyStatement(const DefinitionSource& source,
 absl::StatusOr<ExpressionPtr> BindSqlResult(Resolver* resolver, const Function& function,
                                             std::vector<ExpressionPtr> columns) {
   const Type& result = function.result;
-  const bool is_row = result.id == TypeId::kRecord && !result.array && !IsDomain(result);
-  if (columns.size() == 1 && function.routine->form != Routine::Form::kProcedure &&
-      (!is_row || columns[0]->type.id == TypeId::kRecord) &&
-      IsAssignableResult(columns[0]->type, result)) {
+  if (IsWholeResult(function, columns))
     return resolver->Cast(columns[0], result, CastContext::kAssignment, -1);
-  }
-  if (!is_row) {
+  if (!IsRowResult(result)) {
     return ResultMismatch(
         function, columns.size() == 1 ? "Actual return type is " + KindName(columns[0]->type) + "."
                                       : "Final statement must return exactly one column.");
@@ -126,6 +132,11 @@ absl::StatusOr<ExpressionPtr> BindSqlResult(Resolver* resolver, const Function& 
     if (const auto* const named = As<ColumnRef>(column)) names.push_back(named->name);
   }
   return resolver->MakeRow(std::move(columns), names, -1);
+}
+
+bool AreFieldsOfResult(const Function& function, const std::vector<ExpressionPtr>& columns) {
+  return IsRowResult(function.result) && function.result.definition &&
+         !IsWholeResult(function, columns);
 }
 
 absl::Status MissingSqlResult(const Function& function) {

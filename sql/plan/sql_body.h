@@ -26,6 +26,8 @@ absl::StatusOr<Definition> ResolveBodyStatement(const DefinitionSource& source,
 // not fit. The result must not be `void`.
 absl::StatusOr<ExpressionPtr> BindSqlResult(Resolver* resolver, const Function& function,
                                             std::vector<ExpressionPtr> columns);
+// Whether the columns are the fields of that result, which then has them as its parts.
+bool AreFieldsOfResult(const Function& function, const std::vector<ExpressionPtr>& columns);
 // Returns that error for a last statement that returns no rows.
 absl::Status MissingSqlResult(const Function& function);
 

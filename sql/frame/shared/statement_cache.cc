@@ -21,7 +21,8 @@ namespace {
 constexpr size_t kTextsMax = 1000;
 constexpr size_t kTextBytesMax = 16 << 10;
 // The maximum number of plans per statement. Drivers declare different parameter types, and each
-// combination needs its own plan. So do values that select very different numbers of rows.
+// combination needs its own plan. So do values that select very different numbers of rows, or that
+// switch conditions on and off.
 constexpr size_t kPlansMax = 8;
 constexpr size_t kSeenMax = 16 * kTextsMax;
 constexpr size_t kStampsMax = 32;
@@ -86,18 +87,23 @@ bool MayBeTemplate(const syntax::Statement& statement) {
          !statement.current_of;
 }
 
-// Whether the plan is right for the literals, and good for the values of `run`. Either may be null.
-// If it is, `literals` become its parameters.
+// Whether the plan is right for the literals, and right and good for the values of `run`. Either
+// may be null. If it is, `literals` become its parameters.
 bool PlanSuits(const PlannedStatement& plan, const Evaluation* run, Row* literals) {
   const size_t written = literals != nullptr ? literals->size() : 0;
   const auto passes = [literals](const LiteralStep& step) { return step(literals); };
   const auto holds = [run](const Assumption& assumption) {
     return Guarded([&] { return absl::StatusOr<bool>(assumption.HoldsIn(*run)); }).value_or(true);
   };
-  const auto is_right = [&] {
-    return absl::StatusOr<bool>(std::ranges::all_of(plan.literal_steps, passes));
+  const auto is_true = [&plan, run](const Premise& premise) {
+    return premise.StandingWith(plan.parameters, run->parameters) == premise.standing;
   };
-  if ((plan.literal_steps.empty() || Guarded(is_right).value_or(false)) &&
+  const auto is_right = [&] {
+    return absl::StatusOr<bool>(std::ranges::all_of(plan.literal_steps, passes) &&
+                                (run == nullptr || std::ranges::all_of(plan.premises, is_true)));
+  };
+  const bool is_general = plan.literal_steps.empty() && plan.premises.empty();
+  if ((is_general || Guarded(is_right).value_or(false)) &&
       (run == nullptr || std::ranges::all_of(plan.assumptions, holds))) {
     return true;
   }

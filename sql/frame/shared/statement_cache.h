@@ -2,7 +2,8 @@
 //
 // Parsing and planning often take longer than execution. A plan is rebuilt when an object that it
 // uses changes or is shadowed (catalog_uses.h), or when its tables have new sizes or statistics. A
-// statement may have several plans, for parameters that select few or many rows.
+// statement may have several plans, for parameters that select few or many rows, or that decide a
+// condition (plan/premises.h).
 //
 // Texts that differ only in their literals share a template (syntax/text_template.h), whose plans
 // each say which literals they suit (expression/literals.h). A client's text or template is kept
@@ -78,7 +79,7 @@ class ParsedStatement {
   // Records that a result of Plan() has passed all checks under this stamp (frame/validity.h).
   void NoteChecked(const PlannedPtr& plan, uint64_t stamp);
   // Like Plan(), but returns only a plan that was checked under `stamp`, or else null. If `run` is
-  // null, the plan need not be a good one for the values.
+  // null, the plan only describes the statement, and must not run.
   PlannedPtr CheckedPlan(uint64_t stamp, const std::vector<Type>& parameters, Isolation isolation,
                          const Evaluation* run, Row* literals);
 

@@ -227,6 +227,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnKey
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Parameter& node,
                                                          int position) {
+  if (const auto* const arguments = binding_.arguments()) return arguments->at(node.number - 1);
   return binding_.resolver().Parameter(node.number, position);
 }
 

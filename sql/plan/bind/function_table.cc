@@ -1,6 +1,7 @@
 #include "sql/plan/bind/function_table.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -9,6 +10,7 @@
 #include "sql/expression/routine_function.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/column_name.h"
+#include "sql/plan/bind/inlined_table.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
@@ -114,6 +116,16 @@ logical::RelationPtr RowsOfCall(RowFunction function, bool with_ordinality,
       logical::Values{.rows = {std::move(function.arguments)}, .columns = std::move(columns)});
 }
 
+// Returns nullopt unless the rows come from a routine whose body can take its place.
+absl::StatusOr<std::optional<InlinedTable>> InlineCall(Binding* binding,
+                                                       const syntax::FunctionTable& node,
+                                                       const RowFunction& function) {
+  const bool has_rows = function.function != nullptr && function.arguments.size() == 1;
+  const Call* const call = has_rows ? As<Call>(function.arguments[0]) : nullptr;
+  if (call == nullptr || node.with_ordinality) return std::nullopt;
+  return InlineTable(binding, *call, node.call->position);
+}
+
 }  // namespace
 
 absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
@@ -129,6 +141,11 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
   if (node.with_ordinality) {
     function.columns.push_back({.name = "ordinality", .type = kBigintType});
   }
+  std::optional<InlinedTable> inlined;
+  if (found.subqueries.empty()) {
+    ASSIGN_OR_RETURN(inlined, InlineCall(binding, node, function));
+  }
+  const bool has_fields = inlined && !inlined->fields.empty();
   Query query;
   std::vector<Attribute> columns;
   bool composite = false;
@@ -136,23 +153,30 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
     const size_t place = query.columns.size();
     columns.push_back(
         binding->Add(place < node.column_aliases.size() ? node.column_aliases[place] : name, type));
-    const ExpressionPtr value = binding->Ref(columns.back());
+    ExpressionPtr value = binding->Ref(columns.back());
     if (type.id != TypeId::kRecord || type.array) {
+      if (inlined) value = inlined->value;
       // The ordinality after a composite type keeps its number when the type gains a field.
       query.columns.push_back({name, value, {.column = composite ? UINT32_MAX : 0}});
       range->scalar = function.columns.size() == 1;
       continue;
     }
+    if (inlined && !has_fields) {
+      inlined->rows = logical::Make(
+          logical::Extend{.input = inlined->rows, .columns = {{columns.back(), inlined->value}}});
+    }
     composite = IdentityOf(type) != 0;
     for (size_t i = 0; i < FieldsOf(type).size(); ++i) {
       const RecordField& field = FieldsOf(type)[i];
-      query.columns.push_back(
-          {binding->Keep(field.name), MakeFieldAt(value, i), {.column = composite ? field.id : 0}});
+      query.columns.push_back({binding->Keep(field.name),
+                               has_fields ? inlined->fields[i] : MakeFieldAt(value, i),
+                               {.column = composite ? field.id : 0}});
     }
   }
-  query.relation =
-      JoinSubqueries(RowsOfCall(std::move(function), node.with_ordinality, std::move(columns)),
-                     std::move(found.subqueries));
+  query.relation = inlined ? std::move(inlined->rows)
+                           : JoinSubqueries(RowsOfCall(std::move(function), node.with_ordinality,
+                                                       std::move(columns)),
+                                            std::move(found.subqueries));
   return query;
 }
 

@@ -60,6 +60,8 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
                                                    const syntax::CommonTable& table,
                                                    const Scope* scope, const CommonTables& before);
 
+// Returns an expression that runs the subquery when the evaluation reaches it.
+ExpressionPtr ExpressionOfSubquery(Binding* binding, logical::Subquery subquery);
 // Adds the subqueries' results to `relation` as join inputs, which may reorder the rows.
 logical::RelationPtr JoinSubqueries(logical::RelationPtr relation,
                                     std::vector<logical::Subquery> subqueries);

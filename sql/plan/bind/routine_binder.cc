@@ -218,23 +218,27 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
                         Call{function, std::move(inputs)});
 }
 
+// A call that the user may not make stays, and fails if it is reached.
+bool MayInline(Binding* binding, const Routine& routine) {
+  const std::vector<ObjectId>& open = binding->open_routines();
+  return routine.language == Routine::Language::kSql && routine.result != pseudo_type::kVoid &&
+         !routine.security_definer && routine.settings.empty() && open.size() < kInlinedDepthMax &&
+         std::ranges::count(open, routine.id) == 0 &&
+         Rights(binding->catalog()).Require(routine, privilege::kExecute).ok();
+}
+
 // Precondition: the body is one expression without a subquery, is no more volatile than declared,
 // and runs with the caller's rights and settings. An argument that is not cheap runs once.
 ExpressionPtr Inlined(Binding* binding, const ExpressionPtr& call) {
   if (!binding->estimator().Allows(PlanRewrite::kInlineFunctions)) return call;
   const auto& [function, arguments] = *As<Call>(call);
   const Routine& routine = *function->routine;
-  const std::vector<ObjectId>& open = binding->open_routines();
-  // A call that the user may not make stays, and fails if it is reached.
-  if (routine.language != Routine::Language::kSql || routine.returns_set ||
-      routine.result == pseudo_type::kRecord || routine.result == pseudo_type::kVoid ||
-      routine.security_definer || !routine.settings.empty() || binding->resolution() != nullptr ||
-      open.size() >= kInlinedDepthMax || std::ranges::count(open, routine.id) > 0 ||
-      !Rights(binding->catalog()).Require(routine, privilege::kExecute).ok()) {
+  if (routine.returns_set || routine.result == pseudo_type::kRecord ||
+      binding->resolution() != nullptr || !MayInline(binding, routine)) {
     return call;
   }
   Binding inner(binding->catalog(), function->arguments);
-  inner.open_routines() = open;
+  inner.open_routines() = binding->open_routines();
   inner.open_routines().push_back(routine.id);
   inner.access().of_statement = !routine.statements.has_value();
   const ExpressionPtr body = BindBodyAsExpression(*function, &inner);

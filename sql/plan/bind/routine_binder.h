@@ -28,6 +28,10 @@ absl::StatusOr<std::optional<RoutineMatch>> MatchCall(Binding* binding,
 absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch& match,
                                             std::vector<ExpressionPtr> arguments, int position);
 
+// Whether the routine is in SQL, runs with its caller's rights and settings, and may be called.
+// A call within its own body, or within too many others, stays too.
+bool MayInline(Binding* binding, const Routine& routine);
+
 // Returns the body in place of the call, if the routine is an SQL function that only computes one
 // expression, and no caller can tell the difference. Otherwise it returns the call.
 ExpressionPtr Inlined(Binding* binding, const ExpressionPtr& call);

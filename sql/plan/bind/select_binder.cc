@@ -43,6 +43,16 @@ void CollectScans(RelationPtr* relation, std::vector<logical::Scan*>* scans) {
   }
 }
 
+// Leaves out the tables of inlined functions, which no locking clause or cursor reaches.
+std::vector<logical::Scan*> ScansOfFrom(const Binding& binding, RelationPtr* relation) {
+  std::vector<logical::Scan*> scans;
+  CollectScans(relation, &scans);
+  std::erase_if(scans, [&binding](const logical::Scan* scan) {
+    return binding.Info(scan->table.first).in_function;
+  });
+  return scans;
+}
+
 // Returns the lock of the locking clause. SERIALIZABLE reads no row under less than a shared one.
 RowLock LockOfClause(const syntax::Select& select, Isolation isolation) {
   using Locking = syntax::Select::Locking;
@@ -139,10 +149,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
   binding_.LocksRows();
   const RowLock of_clause = LockOfClause(select_, binding_.isolation());
   const RowLock lock = of_clause == RowLock::kDelete ? RowLock::kExclusive : of_clause;
-  std::vector<logical::Scan*> scans;
-  CollectScans(&relation_, &scans);
   std::vector<TableColumns> tables;
-  for (logical::Scan* const scan : scans) {
+  for (logical::Scan* const scan : ScansOfFrom(binding_, &relation_)) {
     // A table that OF does not name is read as in any other query.
     const auto left_out = [&](const Scope::Column& column) {
       return scan->table.Has(column.attribute) && column.table != Scope::kNoTable &&
@@ -193,8 +201,7 @@ void SelectBinder::AddCursorKeys() {
     return;
   }
   std::vector<Scope::TableEntry> ranges = scope_.tables();
-  std::vector<logical::Scan*> scans;
-  CollectScans(&relation_, &scans);
+  std::vector<logical::Scan*> scans = ScansOfFrom(binding_, &relation_);
   std::erase_if(scans, [this](const logical::Scan* scan) {
     return !relation_->attributes.Has(scan->table.first);
   });

@@ -11,6 +11,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/literals.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/hashed_subquery.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
@@ -114,21 +115,6 @@ RelationPtr ForExists(const Binding& binding, RelationPtr relation) {
   return WithoutOrder(binding, std::move(limit->input), {});
 }
 
-// Returns an expression that runs the subquery when the evaluation reaches it.
-ExpressionPtr ExpressionOfSubquery(Binding* binding, logical::Subquery subquery) {
-  const AttributeSet outer = OuterAttributesOf(subquery);
-  const Type type = binding->Info(subquery.result).type;
-  SubqueryExpression node{.number = binding->inline_subqueries().size(),
-                          .arguments = {},
-                          .is_volatile = !outer.empty() && IsVolatileSubquery(binding, subquery)};
-  Binding::InlineSubquery& kept = binding->inline_subqueries().emplace_back(std::move(subquery));
-  outer.ForEach([&](Attribute attribute) {
-    kept.outer.push_back(attribute);
-    node.arguments.push_back(binding->Ref(attribute));
-  });
-  return MakeExpression(type, std::move(node));
-}
-
 // Removes and returns a filter's conditions that refer to `outer`, for use as join conditions.
 Conditions TakeCorrelated(RelationPtr* relation, const AttributeSet& outer) {
   Conditions taken;
@@ -196,6 +182,9 @@ class WhereBinder {
     }
     const Membership membership = AsMembership(term);
     if (membership.subquery != nullptr) return AddMembership(membership, term.position);
+    // A subquery that reads no row stays within an OR, where it can be the key of one branch.
+    if (std::holds_alternative<syntax::Or>(term.node))
+      found_.reach = std::max(found_.reach, Found::Reach::kAfterTerms);
     ASSIGN_OR_RETURN(ExpressionPtr condition, binder_.BindCondition(term));
     if (conditions_.empty() && joins_.empty()) RETURN_IF_ERROR(CheckConstantCondition(condition));
     AddCondition(std::move(condition));
@@ -370,6 +359,20 @@ absl::StatusOr<RelationPtr> BindWhere(Binding* binding, const Scope& scope,
   return binder.Finish();
 }
 
+ExpressionPtr ExpressionOfSubquery(Binding* binding, logical::Subquery subquery) {
+  const AttributeSet outer = OuterAttributesOf(subquery);
+  const Type type = binding->Info(subquery.result).type;
+  SubqueryExpression node{.number = binding->inline_subqueries().size(),
+                          .arguments = {},
+                          .is_volatile = !outer.empty() && IsVolatileSubquery(binding, subquery)};
+  Binding::InlineSubquery& kept = binding->inline_subqueries().emplace_back(std::move(subquery));
+  outer.ForEach([&](Attribute attribute) {
+    kept.outer.push_back(attribute);
+    node.arguments.push_back(binding->Ref(attribute));
+  });
+  return MakeExpression(type, std::move(node));
+}
+
 RelationPtr JoinSubqueries(RelationPtr relation, std::vector<logical::Subquery> subqueries) {
   for (logical::Subquery& subquery : subqueries)
     relation = Combine(std::move(relation), logical::Make(std::move(subquery)));
@@ -529,10 +532,18 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
   RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
   ASSIGN_OR_RETURN(ExpressionPtr equal, Compare(node.operator_name, left, right, position));
   RETURN_IF_ERROR(CheckComparison(*equal, position));
+  const auto with_passed = [&](const ExpressionPtr& part) -> ExpressionPtr {
+    const ColumnRef* const column = As<ColumnRef>(part);
+    if (column == nullptr) return nullptr;
+    const auto argument = std::ranges::find(passed, column->slot, &logical::Computed::attribute);
+    return argument == passed.end() ? nullptr : argument->value;
+  };
+  RelationPtr rows = WithoutOrder(binding_, std::move(query.relation), right);
+  if (const ExpressionPtr hashed = HashedComparison(&binding_, scope_, &found_, rows, equal, all))
+    return Rewrite(hashed, with_passed);
   // ALL is false if any comparison is false.
   if (all) equal = MakeExpression(kBooleanType, NotExpression{std::move(equal)});
-  logical::Aggregation any{
-      .input = WithoutOrder(binding_, std::move(query.relation), right), .groups = {}, .calls = {}};
+  logical::Aggregation any{.input = std::move(rows), .groups = {}, .calls = {}};
   std::vector<ExpressionPtr> results;
   for (ExpressionPtr condition : {equal, MakeExpression(kBooleanType, IsNullExpression{equal})}) {
     ASSIGN_OR_RETURN(Resolver::AggregateCall call,
@@ -554,12 +565,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
                    AddSubquery(SubqueryPlan::Kind::kScalar, logical::Make(std::move(any)),
                                std::move(value), kBooleanType, "any"));
   found_.reach = reach;
-  return Rewrite(result, [&](const ExpressionPtr& part) -> ExpressionPtr {
-    const ColumnRef* const column = As<ColumnRef>(part);
-    if (column == nullptr) return nullptr;
-    const auto argument = std::ranges::find(passed, column->slot, &logical::Computed::attribute);
-    return argument == passed.end() ? nullptr : argument->value;
-  });
+  return Rewrite(result, with_passed);
 }
 
 }  // namespace sql

@@ -20,6 +20,10 @@ using NameConflict = syntax::VariableUse::Conflict;
 
 // Returns null if the statement gets no value for the variable, as in a view or a default.
 const Type* TypeOfVariable(const syntax::VariableUse& use, Binding* binding) {
+  if (const auto* const arguments = binding->arguments()) {
+    if (use.parameter == 0 || use.parameter > std::ssize(*arguments)) return nullptr;
+    return &(*arguments)[static_cast<size_t>(use.parameter) - 1]->type;
+  }
   const std::vector<Type>& types = binding->parameters().types;
   if (use.parameter == 0 || use.parameter > std::ssize(types)) return nullptr;
   return &types[static_cast<size_t>(use.parameter) - 1];
@@ -30,8 +34,11 @@ bool MayHaveFields(const Type* type) {
 }
 
 // A read checks no domain. The fields of a row variable are null after INTO has found no row.
-ExpressionPtr RowVariable(const Type& type, const syntax::VariableUse& use, int position) {
-  return MakeExpression(type, ParameterRef{static_cast<size_t>(use.parameter) - 1}, position);
+ExpressionPtr RowVariable(Binding* binding, const Type& type, const syntax::VariableUse& use,
+                          int position) {
+  const size_t index = static_cast<size_t>(use.parameter) - 1;
+  if (const auto* const arguments = binding->arguments()) return (*arguments)[index];
+  return MakeExpression(type, ParameterRef{index}, position);
 }
 
 absl::Status VariableOrColumn(const std::string& name, int position) {
@@ -83,7 +90,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Colum
   }
   if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
   if (!MayHaveFields(type)) return BindNode(syntax::Parameter{use.parameter}, position);
-  const ExpressionPtr value = RowVariable(*type, use, position);
+  const ExpressionPtr value = RowVariable(&binding_, *type, use, position);
   return fields == 0 ? value : Resolver::MakeField(value, node.name.back(), position);
 }
 
@@ -98,7 +105,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindVariable(const syntax::Star&
   }
   if (!type->definition) return RecordNotAssigned(node.table.back());
   if (Resolution* const resolution = binding_.resolution()) resolution->NoteVariable(use);
-  return RowVariable(*type, use, position);
+  return RowVariable(&binding_, *type, use, position);
 }
 
 }  // namespace sql

@@ -8,9 +8,9 @@
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/key_libraries.h"
-#include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/term_order.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rewrites.h"
 #include "sql/plan/term_tests.h"
@@ -146,6 +146,20 @@ Match MatchIndex(const TableColumns& table, const Index& index, const std::vecto
   return match;
 }
 
+// Whether a term fails on no row, once the values that it compares the rows with are computed. An
+// equality counts too if it calls no routine on the row, because an index may have its expression.
+bool FailsOnlyInKeys(const TableColumns& table, const ExpressionPtr& term) {
+  std::vector<ExpressionPtr> parts = PartsOf(*term);
+  if (As<Call>(term) == nullptr && As<InExpression>(term) == nullptr &&
+      As<ArrayComparisonExpression>(term) == nullptr)
+    return IsHarmless(term);
+  for (ExpressionPtr& part : parts) {
+    if (IsKnown(table, part)) part = MakeConstant(part->type, Datum());
+  }
+  const ExpressionPtr on_row = WithParts(*term, std::move(parts));
+  return IsHarmless(on_row) || (IsEquality(on_row) && !Waits(*on_row));
+}
+
 class PathChooser {
  public:
   explicit PathChooser(const AccessRequest& request)
@@ -178,7 +192,9 @@ class PathChooser {
         if (!best) best = PathOfAllRows(index);
         continue;
       }
-      if (index.partial() && !HasAllRows(index)) continue;
+      // No index beats a single key, so the plan need not depend on the values in a predicate.
+      const bool is_settled = best && best->unique && best->covering && best->entries == 1;
+      if (index.partial() && (is_settled || !HasAllRows(index))) continue;
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
       if (path && (!best || path->cost < best->cost)) best = std::move(path);
     }
@@ -199,29 +215,38 @@ class PathChooser {
 
  private:
   // Reads each branch of an OR through an index of its own, if that is clearly below `cost`.
-  // Precondition: the conditions may run several times for a row, so none waits or is volatile.
+  // Precondition: the conditions may run several times for a row, so none is volatile.
   std::optional<AccessPath> UnionFor(size_t condition, double cost) const {
     constexpr size_t kBranchesMax = 32;
-    const auto* const any = As<OrExpression>(request_.conditions[condition]);
-    if (any == nullptr || !estimator_.Allows(PlanRewrite::kIndexUnions) ||
-        any->terms.size() > kBranchesMax || AnyWaits(request_.conditions) ||
-        std::ranges::any_of(request_.conditions, IsVolatile))
+    const TableColumns& table = request_.table;
+    const Conditions branches = BranchesOf(table, request_.conditions[condition]);
+    if (branches.empty() || !estimator_.Allows(PlanRewrite::kIndexUnions) ||
+        branches.size() > kBranchesMax || std::ranges::any_of(request_.conditions, IsVolatile) ||
+        (table.table->partitioning && table.partitions == nullptr) ||
+        (AnyWaits(request_.conditions) && !estimator_.Allows(PlanRewrite::kCallOnce)))
       return std::nullopt;
-    AccessPath path{.index = &request_.table.table->primary()};
-    path.rows = std::max(1.0, request_.table.rows * selectivity_);
-    for (const ExpressionPtr& term : any->terms) {
-      // The earlier branches may guard this one.
-      if (!path.branches.empty() && MayFail(*term) && !IsEquality(term)) return std::nullopt;
+    AccessPath path{.index = &table.table->primary(), .united = condition};
+    path.rows = std::max(1.0, table.rows * selectivity_);
+    double found = 0;
+    for (const ExpressionPtr& term : branches) {
+      Conditions terms = TermsOf(term);
+      // The earlier branches may guard a term that can fail, so it runs only within the whole OR.
+      const auto needs_guard = [&](const ExpressionPtr& one) {
+        return !FailsOnlyInKeys(table, one);
+      };
+      if (!path.branches.empty() && std::erase_if(terms, needs_guard) > 0)
+        terms.push_back(request_.conditions[condition]);
       Conditions branch = request_.conditions;
-      const Conditions terms = TermsOf(term);
       branch.insert(branch.erase(branch.begin() + static_cast<ptrdiff_t>(condition)), terms.begin(),
                     terms.end());
       const AccessPath part =
-          ChooseAccess({.table = request_.table, .conditions = branch, .wanted = request_.wanted});
+          ChooseAccess({.table = table, .conditions = branch, .wanted = request_.wanted});
       path.cost += part.cost + kKeepCost * part.rows;
+      found += part.rows;
       if (part.spans.empty() || 2 * path.cost > cost || runtime::Interrupted()) return std::nullopt;
       path.branches.push_back(std::move(branch));
     }
+    path.rows = std::min(path.rows, found);
     return path;
   }
 
@@ -255,7 +280,8 @@ class PathChooser {
     const TableColumns& table = request_.table;
     return table.rules != nullptr && estimator_.Allows(PlanRewrite::kPartialIndexes) &&
            Implies(MakeAnd(request_.conditions),
-                   OnAttributes(table.rules->Of(index).predicate, table.first));
+                   OnAttributes(table.rules->Of(index).predicate, table.first),
+                   estimator_.premises());
   }
 
   // Treats conditions on the index's expressions as conditions on their hidden columns.
@@ -460,14 +486,14 @@ class PathChooser {
     Ordering ordering;
     const Table& table = *request_.table.table;
     const auto add = [&](const IndexColumn& column) {
-      ordering.columns.push_back({.attribute = request_.table.first + column.column,
+      ordering.columns.push_back({.attribute = AttributeInOrders(index, column),
                                   .order = column.order,
                                   .not_null = table.columns[column.column].not_null});
     };
     for (size_t i = 0; i < index.columns.size(); ++i) {
       if (index.columns[i].by_extent) return ordering;
       if (i < match.single) {
-        ordering.constants.Add(request_.table.first + index.columns[i].column);
+        ordering.constants.Add(AttributeInOrders(index, index.columns[i]));
       } else {
         add(index.columns[i]);
       }
@@ -477,6 +503,19 @@ class PathChooser {
     }
     ordering.total = true;
     return ordering;
+  }
+
+  Attribute AttributeInOrders(const Index& index, const IndexColumn& column) const {
+    const TableColumns& table = request_.table;
+    const Attribute own = table.first + column.column;
+    if (table.rules == nullptr || request_.order.empty()) return own;
+    for (const ComputedColumn& key : table.rules->Of(index).expressions) {
+      if (key.column != column.column) continue;
+      const Type& type = table.table->columns[key.column].type;
+      return IndexedValueOf(table, *Relabelled(OnAttributes(key.value, table.first), type))
+          .value_or(own);
+    }
+    return own;
   }
 
   const AccessRequest& request_;
@@ -493,6 +532,22 @@ AccessPath ChooseAccess(const AccessRequest& request) { return PathChooser(reque
 
 bool FixesUniqueKey(const AccessRequest& request, const Index& index) {
   return index.unique && PathChooser(request).FixesUniqueKey(index);
+}
+
+Conditions BranchesOf(const TableColumns& table, const ExpressionPtr& condition) {
+  Conditions branches;
+  if (const auto* const any = As<OrExpression>(condition)) {
+    for (const ExpressionPtr& term : any->terms) {
+      Conditions inner = BranchesOf(table, term);
+      MoveBehind(&branches, inner.empty() ? Conditions{term} : std::move(inner));
+    }
+  } else if (const auto* const in = As<InExpression>(condition);
+             in != nullptr && IsKnown(table, in->operand) &&
+             AttributesOf(in->values).HasAnyOf(table.attributes())) {
+    for (const ExpressionPtr& value : in->values)
+      branches.push_back(MakeExpression(kBooleanType, Call{in->equal, {in->operand, value}}));
+  }
+  return branches;
 }
 
 void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace) {

@@ -45,11 +45,16 @@ struct AccessPath {
   // If not empty, the rows are the union of those that satisfy each list of conditions, and only
   // the estimates above are meaningful.
   std::vector<std::vector<ExpressionPtr>> branches = {};
+  size_t united = 0;  // The position of the condition whose branches these are.
 };
 
 AccessPath ChooseAccess(const AccessRequest& request);
 // Whether the conditions give one value to each column of a unique index that has all wanted rows.
 bool FixesUniqueKey(const AccessRequest& request, const Index& index);
+
+// Returns the branches of an OR, or of `value IN (a, b)` on columns of the table. Any other
+// condition has none.
+std::vector<ExpressionPtr> BranchesOf(const TableColumns& table, const ExpressionPtr& condition);
 
 // Replaces each value in the spans of `path` with the result of `replace`.
 void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace);

@@ -149,13 +149,12 @@ Effort EffortOf(PhysicalPlanner* planner, const logical::RelationPtr& relation,
 }
 
 Effort EffortOfScan(const logical::Scan& scan, const Conditions& conditions, const Wanted& wanted) {
-  const Table& table = *scan.table.table;
   const AccessPath path = ChooseAccess({.table = scan.table,
                                         .conditions = conditions,
                                         .wanted = wanted.attributes,
                                         .order = wanted.order,
                                         .rows_wanted = wanted.rows,
-                                        .may_unite = !table.partitioning && !table.partition});
+                                        .may_unite = true});
   return {path.rows, path.cost, path.ordering.Satisfies(wanted.order)};
 }
 

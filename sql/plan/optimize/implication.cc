@@ -15,13 +15,17 @@ struct ConstantTest {
   ExpressionPtr operand;
   Comparison comparison = Comparison::kEqual;
   Type type = kBooleanType;
-  std::vector<ExpressionPtr> values = {};  // Constants, which are read only if the operands match.
+  std::vector<ExpressionPtr> values = {};  // They are read only if the operands match.
 };
+
+bool IsConstantOrParameter(const ExpressionPtr& value) {
+  return IsConstant(value) || ReadsOnlyParameters(*value);
+}
 
 std::optional<ConstantTest> TestAgainst(ConstantTest test,
                                         const std::vector<ExpressionPtr>& values) {
   for (const ExpressionPtr& value : values) {
-    if (!IsConstant(value) || IsNullConstant(value)) return std::nullopt;
+    if (!IsConstantOrParameter(value) || IsNullConstant(value)) return std::nullopt;
     test.values.push_back(value);
   }
   return test;
@@ -32,7 +36,7 @@ std::optional<ConstantTest> AsConstantTest(const ExpressionPtr& condition) {
     return TestAgainst({.operand = in->operand, .type = in->equal->arguments[0]}, in->values);
   const Call* const call = As<Call>(condition);
   if (call != nullptr && call->function->comparison != Comparison::kNone) {
-    const size_t side = IsConstant(call->arguments[0]) ? 1 : 0;
+    const size_t side = IsConstantOrParameter(call->arguments[0]) ? 1 : 0;
     const Comparison comparison = call->function->comparison;
     return TestAgainst({.operand = call->arguments[side],
                         .comparison = side == 0 ? comparison : Mirrored(comparison),
@@ -54,13 +58,27 @@ bool ComparisonImplies(Comparison known, Comparison wanted, int order) {
   return true;
 }
 
-bool TestImplies(const ConstantTest& known, const ConstantTest& wanted) {
+bool ValueImplies(const ConstantTest& known, const ExpressionPtr& value, Comparison wanted,
+                  const Datum& bound, Premises* premises) {
+  const Standing standing =
+      premises != nullptr ? premises->Ask(known.type, value, bound) : Standing::kUnknown;
+  if (standing == Standing::kNull) return true;  // No row passes a comparison with null.
+  int order = standing == Standing::kBelow ? -1 : static_cast<int>(standing == Standing::kAbove);
+  if (standing == Standing::kUnknown) {
+    const Constant* const constant = As<Constant>(value);
+    if (constant == nullptr) return false;
+    order = Compare(known.type, constant->value, bound);
+  }
+  return ComparisonImplies(known.comparison, wanted, order);
+}
+
+bool TestImplies(const ConstantTest& known, const ConstantTest& wanted, Premises* premises) {
   if (!SameKind(known.type, wanted.type) || !AlikeButForType(*known.operand, *wanted.operand))
     return false;
   return std::ranges::all_of(known.values, [&](const ExpressionPtr& a) {
     return std::ranges::any_of(wanted.values, [&](const ExpressionPtr& b) {
-      const int order = Compare(known.type, As<Constant>(a)->value, As<Constant>(b)->value);
-      return ComparisonImplies(known.comparison, wanted.comparison, order);
+      const Constant* const bound = As<Constant>(b);
+      return bound != nullptr && ValueImplies(known, a, wanted.comparison, bound->value, premises);
     });
   });
 }
@@ -78,10 +96,14 @@ bool IsStrictIn(const ExpressionPtr& expression, const Expression& operand) {
 
 }  // namespace
 
-bool Implies(const ExpressionPtr& condition, const ExpressionPtr& predicate) {
+bool Implies(const ExpressionPtr& condition, const ExpressionPtr& predicate, Premises* premises) {
   if (Alike(*condition, *predicate)) return true;
-  const auto follows = [&](const ExpressionPtr& term) { return Implies(condition, term); };
-  const auto suffices = [&](const ExpressionPtr& term) { return Implies(term, predicate); };
+  const auto follows = [&](const ExpressionPtr& term) {
+    return Implies(condition, term, premises);
+  };
+  const auto suffices = [&](const ExpressionPtr& term) {
+    return Implies(term, predicate, premises);
+  };
   if (const auto* all = As<AndExpression>(predicate))
     return std::ranges::all_of(all->terms, follows);
   if (const auto* any = As<OrExpression>(condition))
@@ -96,7 +118,7 @@ bool Implies(const ExpressionPtr& condition, const ExpressionPtr& predicate) {
   }
   const std::optional<ConstantTest> known = AsConstantTest(condition);
   const std::optional<ConstantTest> wanted = AsConstantTest(predicate);
-  return known && wanted && TestImplies(*known, *wanted);
+  return known && wanted && TestImplies(*known, *wanted, premises);
 }
 
 ExpressionPtr OnAttributes(const ExpressionPtr& expression, Attribute first) {

@@ -35,15 +35,17 @@ std::optional<AccessRequest> ProbeFor(const AggregateCallPlan& call, AccessReque
   if ((!greatest && !call.aggregate->Has(kLeast)) || call.filter != nullptr || !call.order.empty())
     return std::nullopt;
   const TableColumns& table = request.table;
-  const ColumnRef* const column = As<ColumnRef>(call.arguments[0]);
-  if (column == nullptr || !table.Has(column->slot)) return std::nullopt;
-  if (greatest && !table.table->columns[column->slot - table.first].not_null) {
+  const ExpressionPtr& value = call.arguments[0];
+  const ColumnRef* const column = As<ColumnRef>(value);
+  const std::optional<Attribute> key =
+      column != nullptr ? column->slot : IndexedValueOf(table, *value);
+  if (!key || !table.Has(*key)) return std::nullopt;
+  if (greatest && !table.table->columns[*key - table.first].not_null) {
     request.conditions.push_back(MakeExpression(
-        kBooleanType,
-        NotExpression{MakeExpression(kBooleanType, IsNullExpression{call.arguments[0]})}));
+        kBooleanType, NotExpression{MakeExpression(kBooleanType, IsNullExpression{value})}));
   }
-  request.wanted.Add(column->slot);
-  request.order = {{column->slot, {.descending = greatest, .nulls_first = greatest}}};
+  AddAttributes(*value, &request.wanted);
+  request.order = {{*key, {.descending = greatest, .nulls_first = greatest}}};
   request.rows_wanted = 1;
   return request;
 }
@@ -54,10 +56,10 @@ Step ScanUnion(const logical::Scan& scan, const AccessPath& path, AttributeSet w
                PhysicalPlanner* planner) {
   const TableColumns& table = scan.table;
   std::vector<ExpressionPtr> keys;
-  for (const IndexColumn& key : table.table->primary().columns) {
-    const Column& column = table.table->columns[key.column];
-    wanted.Add(table.first + key.column);
-    keys.push_back(MakeColumnRef(column.type, table.first + key.column, column.name));
+  for (const size_t key : table.table->IdentifyingColumns()) {
+    const Column& column = table.table->columns[key];
+    wanted.Add(table.first + key);
+    keys.push_back(MakeColumnRef(column.type, table.first + key, column.name));
   }
   std::vector<Step> steps;
   steps.reserve(path.branches.size());
@@ -68,10 +70,18 @@ Step ScanUnion(const logical::Scan& scan, const AccessPath& path, AttributeSet w
   return planner->MakeStep(std::move(distinct), std::move(all.layout), path.rows);
 }
 
-// Precondition: each call is min() or max() of a column. Each probe tests the conditions again, so
-// they neither wait nor are volatile.
+// Precondition: each call is min() or max() of a column, or of the expression of an index. Each
+// probe tests the conditions again, so they neither wait nor are volatile.
 std::optional<Step> ProbeExtremes(const logical::Aggregation& node, PhysicalPlanner* planner) {
-  if (!node.groups.empty() || node.calls.size() < 2 || !planner->Allows(PlanRewrite::kExtremes))
+  // Every probe reads the columns of an expression, which could give any value for nulls.
+  AttributeSet in_expressions;
+  for (const logical::Aggregation::Call& call : node.calls) {
+    for (const ExpressionPtr& argument : call.plan.arguments) {
+      if (As<ColumnRef>(argument) == nullptr) AddAttributes(*argument, &in_expressions);
+    }
+  }
+  if (!node.groups.empty() || (node.calls.size() < 2 && in_expressions.empty()) ||
+      !planner->Allows(PlanRewrite::kExtremes))
     return std::nullopt;
   const auto* const filter = logical::As<logical::Join>(node.input);
   if (filter != nullptr && filter->inputs.size() != 1) return std::nullopt;
@@ -79,7 +89,7 @@ std::optional<Step> ProbeExtremes(const logical::Aggregation& node, PhysicalPlan
       logical::As<logical::Scan>(filter != nullptr ? filter->inputs[0] : node.input);
   if (scan == nullptr || scan->table.table->indexes.empty() || scan->lock != RowLock::kPlain)
     return std::nullopt;
-  AccessRequest whole{.table = scan->table};
+  AccessRequest whole{.table = scan->table, .wanted = in_expressions};
   if (filter != nullptr) whole.conditions = filter->conditions;
   if (AnyWaits(whole.conditions) || std::ranges::any_of(whole.conditions, IsVolatile))
     return std::nullopt;

@@ -9,12 +9,13 @@
 
 namespace sql {
 
-// Reads each of the path's branches, and keeps one row for each primary key.
+// Reads each of the path's branches, and keeps each row once.
 Step ScanUnion(const logical::Scan& scan, const AccessPath& path, AttributeSet wanted,
                PhysicalPlanner* planner);
 
-// For several calls of min() and max() on one table, reads only the first row of an index for each.
-// The result is the input of the aggregation. Returns nullopt if one scan is cheaper.
+// For calls of min() and max() on one table, reads only the first row of an index for each. The
+// result is the input of the aggregation. Returns nullopt if one scan is cheaper, and for a single
+// call on a column.
 std::optional<Step> ProbeExtremes(const logical::Aggregation& node, PhysicalPlanner* planner);
 
 }  // namespace sql

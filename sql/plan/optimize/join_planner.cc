@@ -10,6 +10,7 @@
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/search_joins.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/plan/optimize/window_limits.h"
 #include "sql/plan/rewrites.h"
@@ -318,6 +319,8 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
   if (way.lookup.has_value()) return Lookup(kind, std::move(left), right, way, conditions, wanted);
   if (way.in_subquery != nullptr)
     return LookUpInSubquery(kind, left, right, way, conditions, wanted);
+  if (way.searches)
+    return JoinBySearches(kind, std::move(left), right, conditions, wanted, way.rows, &planner_);
   if (const logical::RelationPtr rows = ViewToLookUp(kind, *left.plan, right, conditions)) {
     return planner_.LateralJoin(kind, std::move(left), *rows, {}, wanted);
   }

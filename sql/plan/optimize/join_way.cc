@@ -5,6 +5,7 @@
 
 #include "sql/plan/estimates.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/search_joins.h"
 #include "sql/plan/rewrites.h"
 
 namespace sql {
@@ -125,6 +126,7 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   if (right.scan == nullptr || !possible || conditions.empty() ||
       !estimator.Allows(PlanRewrite::kLookupJoins))
     return way;
+  ConsiderSearches(kind, left_rows, right, conditions, wanted, &way);
   AccessRequest request{.table = right.scan->table,
                         .conditions = right.conditions,
                         .wanted = wanted,

@@ -33,6 +33,7 @@ struct JoinWay {
   std::optional<AccessPath> lookup = {};
   size_t lookups_max = 0;    // After this number, the lookups have cost as much as a scan.
   bool first_match = false;  // Each lookup stops at its first row.
+  bool searches = false;     // Without `lookup`, it searches the table (search_joins.h).
   double rows = 0;
   double cost = 0;
   bool many_to_many = false;                    // It uses neither a unique key nor an index.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "sql/plan/optimize/implication.h"
+
 namespace sql {
 
 bool Ordering::Satisfies(const std::vector<OrderColumn>& wanted) const {
@@ -61,6 +63,21 @@ std::optional<std::vector<OrderColumn>> OrderBefore(const std::vector<OrderColum
     before.push_back(column);
   }
   return before;
+}
+
+// Each index has hidden columns of its own, so the first one stands for all that are alike.
+std::optional<Attribute> IndexedValueOf(const TableColumns& table, const Expression& value) {
+  if (table.rules == nullptr) return std::nullopt;
+  for (const IndexRules& index : table.rules->indexes) {
+    for (const ComputedColumn& key : index.expressions) {
+      const Type& type = table.table->columns[key.column].type;
+      if (SameKind(type, value.type) && type.collation == value.type.collation &&
+          AlikeButForType(value, *OnAttributes(key.value, table.first))) {
+        return table.first + key.column;
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace sql

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "sql/plan/attribute.h"
+#include "sql/plan/key_tests.h"
 #include "sql/plan/logical.h"
 #include "sql/plan/plan.h"
 #include "sql/types/datum.h"
@@ -39,6 +40,10 @@ std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys);
 std::optional<std::vector<OrderColumn>> OrderBefore(const std::vector<OrderColumn>& order,
                                                     const std::vector<logical::Computed>& columns,
                                                     const AttributeSet& given);
+
+// Returns the hidden column that stands for `value` in orders, if an index of the table has that
+// expression. No step may read the column, because the table does not store it.
+std::optional<Attribute> IndexedValueOf(const TableColumns& table, const Expression& value);
 
 }  // namespace sql
 

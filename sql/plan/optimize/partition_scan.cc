@@ -13,6 +13,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/optimize/access_path.h"
+#include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/physical_planner.h"
 #include "sql/types/internal_error.h"
 
@@ -54,7 +55,7 @@ Step LookUpInLeaf(const logical::Scan& scan, Conditions conditions, const Attrib
 
 Step ScanLeafInOrder(const logical::Scan& scan, Conditions conditions, const Wanted& wanted,
                      PhysicalPlanner* planner) {
-  Step step = planner->Scan(scan, std::move(conditions), wanted);
+  Step step = planner->Scan(scan, std::move(conditions), wanted, /*may_unite=*/false);
   if (step.ordering.Satisfies(wanted.order)) return step;
   SortPlan sort{.input = step.plan, .keys = {}, .limit = wanted.first};
   for (const OrderColumn& column : wanted.order) {
@@ -115,7 +116,6 @@ absl::Status AddValuesOfBounds(const TableColumns& columns, Binding* binding,
 // leaf has a partial index. So the conditions get constants for all other literals.
 Conditions WithLiteralsForLeaves(const PartitionTree& tree, Conditions conditions,
                                  OpenLiterals* literals) {
-  if (literals == nullptr) return conditions;
   const bool has_partial = std::ranges::any_of(tree.leaves(), [](const PartitionTree::Leaf& leaf) {
     return std::ranges::any_of(leaf.table->indexes, &Index::partial);
   });
@@ -132,6 +132,20 @@ Conditions WithLiteralsForLeaves(const PartitionTree& tree, Conditions condition
       if (!AttributesOf(*part).empty()) part = literals->Pinned(part);
     }
     condition = WithParts(*condition, std::move(parts));
+  }
+  return conditions;
+}
+
+// The plan of a leaf has no premises of its own. So it gets the predicates of the table's partial
+// indexes as conditions, where only the parameters imply them.
+Conditions WithImpliedPredicates(const TableColumns& table, Conditions conditions) {
+  if (table.rules == nullptr) return conditions;
+  const ExpressionPtr all = MakeAnd(conditions);
+  for (const IndexRules& index : table.rules->indexes) {
+    if (index.predicate == nullptr) continue;
+    const ExpressionPtr predicate = OnAttributes(index.predicate, table.first);
+    if (!Implies(all, predicate) && Implies(all, predicate, table.estimator->premises()))
+      MoveBehind(&conditions, TermsOf(predicate));
   }
   return conditions;
 }
@@ -249,7 +263,9 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
   const size_t leaves = table.partitions->leaves().size();
   const Row* const parameters = binding_.estimator().run().parameters;
   const Conditions of_leaves =
-      WithLiteralsForLeaves(*table.partitions, conditions, binding_.literals());
+      binding_.literals() != nullptr
+          ? WithLiteralsForLeaves(*table.partitions, conditions, binding_.literals())
+          : WithImpliedPredicates(table, conditions);
   return {.catalog = &catalog,
           .tree = table.partitions,
           .conditions = Lower(of_leaves, layout),

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
+#include "sql/expression/functions/records.h"
 #include "sql/plan/estimates.h"
 #include "sql/types/internal_error.h"
 
@@ -23,6 +24,16 @@ bool IsWrittenNull(const ExpressionPtr& expression) {
   const Call* const call = As<Call>(expression);
   return call != nullptr && call->function->is_cast && call->function->strict &&
          IsWrittenNull(call->arguments[0]);
+}
+
+// Null stands for no limit. The step that has a negative count reports that itself.
+std::optional<int64_t> SumOfCounts(const Datum& count, const Datum& offset) {
+  const int64_t skipped = offset.is_null() ? 0 : offset.integer();
+  int64_t rows = 0;
+  if (count.is_null() || skipped < 0 || count.integer() < 0 ||
+      __builtin_add_overflow(count.integer(), skipped, &rows))
+    return std::nullopt;
+  return rows;
 }
 
 }  // namespace
@@ -337,52 +348,25 @@ Step PhysicalPlanner::BuildNode(const logical::Distinct& node, const Wanted& wan
   return MakeStep(std::move(distinct), std::move(input.layout), rows, std::move(input.ordering));
 }
 
-// Precondition of skipping the sort: all keys are columns. A key under another collation is a call.
-Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted) {
-  const std::vector<OrderColumn> order =
-      Allows(PlanRewrite::kSkipSort) ? ColumnsOf(node.keys) : std::vector<OrderColumn>();
-  Wanted below = AllRows(wanted.attributes);
-  for (const SortKey& key : node.keys) AddAttributes(*key.expression, &below.attributes);
-  below.order = order;
-  // The parent's row limit applies here only if this sort satisfies the parent's order.
-  const bool same = wanted.order.empty() || Ordering{.columns = order}.Satisfies(wanted.order);
-  const ExpressionPtr first = same ? wanted.first : nullptr;
-  if (!order.empty() && same) {
-    below.rows = wanted.rows;
-    below.first = first;
-  }
-  Step input = Build(*node.input, below);
-  if (!order.empty() && input.ordering.Satisfies(order)) return input;
-  const double rows = first == nullptr ? input.plan->rows : std::min(input.plan->rows, wanted.rows);
-  std::vector<SortKey> keys = LowerOn(node.keys, &input);
-  SortPlan sort{.input = std::move(input.plan), .keys = std::move(keys), .limit = Lower(first, {})};
-  return MakeStep(std::move(sort), std::move(input.layout), rows, {.columns = order});
-}
-
-// Returns LIMIT plus OFFSET, or null if the sum cannot be expressed at planning time.
+// Returns LIMIT plus OFFSET, or null if the steps below cannot compute that.
 ExpressionPtr PhysicalPlanner::FirstRows(const logical::Limit& limit) {
-  // The steps below would compute the count a second time.
-  if (limit.count == nullptr || Waits(*limit.count) ||
-      VolatilityOf(*limit.count) == Volatility::kVolatile)
-    return nullptr;
+  // They would compute the counts a second time.
+  const auto may_repeat = [](const ExpressionPtr& count) {
+    return count != nullptr && !Waits(*count) && !IsVolatile(count);
+  };
+  if (!may_repeat(limit.count)) return nullptr;
   if (limit.offset == nullptr) return limit.count;
-  const Constant* const count = As<Constant>(limit.count);
-  const Constant* const offset = As<Constant>(limit.offset);
-  if (count == nullptr || offset == nullptr || count->value.is_null()) return nullptr;
-  const int64_t skipped = offset->value.is_null() ? 0 : offset->value.integer();
-  int64_t rows = 0;
-  if (skipped < 0 || count->value.integer() < 0 ||
-      __builtin_add_overflow(count->value.integer(), skipped, &rows))
-    return nullptr;
-  return MakeConstant(kBigintType, Datum(rows));
+  if (!may_repeat(limit.offset)) return nullptr;
+  const ExpressionPtr sum = Fold(
+      InternalCall<SumOfCounts, false>("first_rows", kBigintType, {limit.count, limit.offset}));
+  return IsNullConstant(sum) ? nullptr : sum;
 }
 
 Step PhysicalPlanner::BuildNode(const logical::Limit& node, const Wanted& wanted) {
   Wanted below = AllRows(wanted.attributes);
   below.first = FirstRows(node);
-  const Constant* const first = below.first == nullptr ? nullptr : As<Constant>(below.first);
-  if (first != nullptr && !first->value.is_null()) {
-    below.rows = std::max(1.0, static_cast<double>(first->value.integer()));
+  if (below.first != nullptr) {
+    below.rows = std::max(1.0, binding_.estimator().RowsAllowedBy(below.first));
   } else if (node.count != nullptr) {
     below.rows = kUnknownLimit;
   }

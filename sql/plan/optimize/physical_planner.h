@@ -148,6 +148,9 @@ class PhysicalPlanner {
   Step BuildNode(const logical::Window& node, const Wanted& wanted);
   Step BuildNode(const logical::Distinct& node, const Wanted& wanted);
   Step BuildNode(const logical::Sort& node, const Wanted& wanted);
+  // Replaces the unsorted `*input` with one that has the order of some first columns of
+  // `wanted.order`, if that spares most of its rows. Returns their number.
+  size_t Presort(const logical::Sort& node, Wanted wanted, Step* input);
   Step BuildNode(const logical::Limit& node, const Wanted& wanted);
   Step BuildNode(const logical::LockRows& node, const Wanted& wanted);
   Step BuildNode(const logical::SetOperation& node, const Wanted& wanted);
@@ -201,6 +204,7 @@ class PhysicalPlanner {
   Binding& binding_;
   Frame* frame_ = nullptr;  // Null in the outermost query.
   absl::Status mistake_;
+  int presort_tries_ = 0;
 };
 
 // Whether the condition uses the ctid of a partitioned table, which no leaf has.

@@ -13,6 +13,7 @@
 #include "sql/plan/estimates.h"
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/carried_constants.h"
+#include "sql/plan/optimize/decided_choices.h"
 #include "sql/plan/optimize/delayed_columns.h"
 #include "sql/plan/optimize/null_rows.h"
 #include "sql/plan/optimize/semi_joins.h"
@@ -42,8 +43,10 @@ void AddTerms(const ExpressionPtr& condition, bool folds, Conditions* terms) {
 // Returns the terms of the conditions, in the order in which to test them.
 Conditions SimplifiedTerms(const Conditions& conditions, const Estimator& estimator) {
   Conditions flat;
-  for (const ExpressionPtr& condition : conditions)
-    AddTerms(condition, estimator.Allows(PlanRewrite::kFoldConditions), &flat);
+  for (const ExpressionPtr& condition : conditions) {
+    AddTerms(DecidedCondition(condition, estimator.premises()),
+             estimator.Allows(PlanRewrite::kFoldConditions), &flat);
+  }
   const bool factors = estimator.Allows(PlanRewrite::kFactorOr);
   Conditions terms;
   Conditions factored;  // A term that follows its OR already must not be added again.

@@ -22,6 +22,22 @@ std::string RangeOfScan(const Binding& binding, const logical::Scan& scan) {
   return std::string(binding.Info(scan.table.first).range);
 }
 
+// Removes and returns the first conditions, as long as they call a routine and read none of `own`.
+Conditions TakeGates(Conditions* conditions, const AttributeSet& own) {
+  bool leads = true;
+  return TakeIf(conditions, [&](const ExpressionPtr& condition) {
+    leads = leads && Waits(*condition) && !HasSubquery(condition) && !IsVolatile(condition) &&
+            !AttributesOf(*condition).HasAnyOf(own);
+    return leads;
+  });
+}
+
+// Whether the rows that a condition selects can be kept for all runs of a subquery. A condition on
+// an outer row is tested on the kept rows, where nothing can wait.
+bool SuitsKeptRows(const ExpressionPtr& condition, const AttributeSet& own) {
+  return !Waits(*condition) || (!HasSubquery(condition) && own.HasAll(AttributesOf(*condition)));
+}
+
 }  // namespace
 
 // --- Tables ---
@@ -118,23 +134,27 @@ Step PhysicalPlanner::ScanView(const logical::Scan& scan,
 Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr> conditions,
                            const Wanted& wanted, bool may_unite) {
   const TableColumns& table = scan.table;
-  AttributeSet own;
-  own.AddRange(table.first, table.table->columns.size());
+  const AttributeSet own = table.attributes();
+  if (AnyWaits(conditions) && Allows(PlanRewrite::kCallOnce)) {
+    // The gates precede all other conditions, so every row would reach them.
+    if (const Conditions gates = TakeGates(&conditions, own); !gates.empty())
+      return Gated(Scan(scan, std::move(conditions), wanted, may_unite), gates);
+  }
   GuardKeys(own, &conditions);
   if (table.table->indexes.empty()) return ScanView(scan, conditions, wanted);
-  AccessPath path = ChooseAccess(
-      {.table = table,
-       .conditions = conditions,
-       .wanted = wanted.attributes,
-       .order = wanted.order,
-       .rows_wanted = wanted.rows,
-       .may_unite = may_unite && !table.table->partitioning && !table.table->partition});
+  AccessPath path = ChooseAccess({.table = table,
+                                  .conditions = conditions,
+                                  .wanted = wanted.attributes,
+                                  .order = wanted.order,
+                                  .rows_wanted = wanted.rows,
+                                  .may_unite = may_unite});
   if (!path.branches.empty()) return ScanUnion(scan, path, wanted.attributes, this);
   const bool may_hash = frame_ != nullptr && frame_->repeated && IsShared(scan.lock) &&
-                        !AnyWaits(conditions) && Allows(PlanRewrite::kHashedScans);
+                        Allows(PlanRewrite::kHashedScans);
   if (table.partitions != nullptr) {
     Step step = ScanPartitions(scan, conditions, path, wanted);
-    if (may_hash) AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
+    if (may_hash && !AnyWaits(conditions))
+      AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
     return step;
   }
   // Without locks, a row need not match the index entry that led to it.
@@ -162,13 +182,15 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
     if (waiting.empty()) plan.limit = Lower(wanted.first, {});
   }
   Step step = MakeStep(std::move(plan), std::move(layout), rows, std::move(path.ordering));
-  if (AnyWaits(conditions)) {
-    step = Filter(std::move(step), waiting);
-    step.plan->rows = rows;
-    return step;
+  step.long_scan = is_long && !AnyWaits(conditions);
+  if (may_hash && std::ranges::none_of(waiting, IsVolatile)) {
+    std::erase_if(conditions, [&waiting](const ExpressionPtr& condition) {
+      return std::ranges::count(waiting, condition) > 0;
+    });
+    AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
   }
-  step.long_scan = is_long;
-  if (may_hash) AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
+  step = Filter(std::move(step), waiting);
+  step.plan->rows = rows;
   return step;
 }
 
@@ -195,14 +217,17 @@ void AddHashKey(const ExpressionPtr& condition, const AttributeSet& own, HashedS
 // The switch comes when the single runs have cost as much as reading all rows would. The total is
 // then at most twice that of the better choice, however many outer rows there are.
 //
-// Precondition: no condition waits or is volatile, and the scan takes no exclusive lock.
+// Precondition: no condition is volatile, all suit kept rows, and the scan takes no exclusive lock.
 void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions conditions,
                                     const Wanted& wanted, double cost, Step* step) {
   constexpr double kTestsPerRead = 10;  // Testing a kept row is much cheaper than reading one.
   constexpr double kLookupsMin = 16;    // A few lookups must not lock a whole table.
-  if (VolatilityOf(*MakeAnd(conditions)) == Volatility::kVolatile) return;
-  AttributeSet own;
-  own.AddRange(scan.table.first, scan.table.table->columns.size());
+  constexpr size_t kWholeScansMax = 3;  // An EXISTS without an index may never stop early.
+  const AttributeSet own = scan.table.attributes();
+  const auto suits = [&own](const ExpressionPtr& condition) {
+    return !IsVolatile(condition) && SuitsKeptRows(condition, own);
+  };
+  if (!std::ranges::all_of(conditions, suits)) return;
   const Conditions correlated = TakeIf(&conditions, [&](const ExpressionPtr& condition) {
     return !own.HasAll(AttributesOf(*condition));
   });
@@ -213,9 +238,11 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
   for (const Attribute attribute : step->layout) read.attributes.Add(attribute);
   if (step->ordering.Satisfies(wanted.order)) read.order = wanted.order;
   for (const OrderColumn& column : read.order) read.attributes.Add(column.attribute);
-  if (!std::ranges::all_of(read.order,
-                           [&](const OrderColumn& column) { return own.Has(column.attribute); }))
-    return;
+  const auto is_stored = [&](const OrderColumn& column) {
+    return own.Has(column.attribute) &&
+           !scan.table.table->columns[column.attribute - scan.table.first].is_index_expression();
+  };
+  if (!std::ranges::all_of(read.order, is_stored)) return;
   if (!scan.table.table->indexes.empty()) {
     const AccessPath path =
         ChooseAccess({.table = scan.table, .conditions = conditions, .wanted = read.attributes});
@@ -230,6 +257,9 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
     hashed.after_runs = static_cast<size_t>(
         cost >= path.cost ? 1
                           : std::max(kLookupsMin, kKeepCost * path.cost / (kRoundTripCost + cost)));
+    const auto& each = std::get<ScanPlan>(step->plan->node);
+    if (each.spans.empty() && each.partitions == nullptr && only_keys)
+      hashed.after_runs = std::min(hashed.after_runs, kWholeScansMax);
   }
 
   Frame* const frame = std::exchange(frame_, nullptr);
@@ -305,7 +335,8 @@ PlanPtr PhysicalPlanner::BuildSubquery(const logical::Subquery& subquery, Frame*
 std::shared_ptr<const Subplan> PhysicalPlanner::SubplanOf(const SubqueryExpression& expression) {
   Binding::InlineSubquery& bound = binding_.inline_subqueries()[expression.number];
   if (bound.plan != nullptr) return bound.plan;
-  Subplan plan{.kind = bound.subquery.kind, .query = nullptr, .variables = {}};
+  Subplan plan{
+      .kind = bound.subquery.kind, .query = nullptr, .variables = {}, .compared = bound.compared};
   Frame frame{.around = frame_, .repeated = !bound.outer.empty()};
   for (const Attribute attribute : bound.outer) {
     plan.variables.push_back(binding_.AddVariable());

@@ -35,7 +35,7 @@ class ReachFinder {
     while (!open_.empty()) {
       const Routine& routine = *open_.back();
       open_.pop_back();
-      if (!IsReadable(routine)) reach_.outside = reach_.sequences = true;
+      if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
       Read(routine.source);
     }
     return reach_;
@@ -102,7 +102,7 @@ class ReachFinder {
     reach_.outside |= std::ranges::any_of(kStatementWords, is_word) ||
                       (word.IsWord("from") && !last.IsWord("distinct") &&
                        std::ranges::count(kFunctionsWithFrom, function) == 0);
-    if (word.IsWord("execute")) reach_.sequences = reach_.settings = true;
+    if (word.IsWord("execute")) reach_.sequences = reach_.settings = reach_.varies = true;
     const auto is_last = [&last](const char* one) { return last.IsWord(one); };
     reach_.settings |= (word.IsWord("set") || word.IsWord("reset")) &&
                        (last.text.empty() || last.text == ";" ||
@@ -113,8 +113,10 @@ class ReachFinder {
     const absl::StatusOr<Overloads> found = binding_.resolver().FindFunctions(name, -1);
     if (!found.ok()) return;
     for (const Routine* const routine : found->routines) Open(routine);
-    for (const Function* const function : found->functions)
+    for (const Function* const function : found->functions) {
       reach_.settings |= ChangesSetting(*function);
+      reach_.varies |= function->volatility == Volatility::kVolatile;
+    }
     if (std::ranges::none_of(found->functions, &Function::waits)) return;
     reach_.outside = true;
     reach_.sequences |= IsSequenceFunction(name.back());

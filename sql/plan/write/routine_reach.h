@@ -15,6 +15,8 @@ struct RoutineReach {
   bool outside = false;
   // It may call nextval(), currval(), lastval() or setval().
   bool sequences = false;
+  // It may call a volatile built-in function, such as random() or nextval().
+  bool varies = false;
   // Its text has SET, RESET, EXECUTE or set_config(). Unlike the others, this is false in doubt.
   bool settings = false;
 };

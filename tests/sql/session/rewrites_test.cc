@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/types/error.h"
@@ -22,7 +23,7 @@ constexpr const char* kRewriteTables[] = {
     "CREATE EXTENSION citext",
     R"(CREATE TABLE big (id int PRIMARY KEY, mid int, kind int, n numeric, tag text);
        CREATE INDEX ON big (mid); CREATE INDEX ON big (kind); CREATE INDEX ON big (lower(tag));
-       CREATE INDEX ON big (n) WHERE kind = 1;
+       CREATE INDEX ON big (n) WHERE kind = 1; CREATE INDEX ON big USING gin ((ARRAY[mid, id]));
        CREATE TABLE mid (id int PRIMARY KEY, few int, n numeric, f float8, name citext);
        CREATE TABLE few (id int, mask int, n numeric, f float8, name citext);
        CREATE TABLE part (id int PRIMARY KEY, v int) PARTITION BY RANGE (id);
@@ -39,7 +40,12 @@ constexpr const char* kRewriteTables[] = {
        INSERT INTO part SELECT i, i % 4 FROM generate_series(1, 20) i)",
     R"(CREATE VIEW guarded WITH (security_barrier) AS SELECT * FROM mid WHERE few > 0;
        CREATE FUNCTION twice(int) RETURNS int STRICT IMMUTABLE LANGUAGE sql
-         AS 'SELECT coalesce($1, 1) * 2')",
+         AS 'SELECT coalesce($1, 1) * 2';
+       CREATE FUNCTION of_few(int) RETURNS SETOF mid STABLE LANGUAGE sql
+         AS 'SELECT * FROM mid WHERE few = $1';
+       CREATE FUNCTION same(a int) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN a; END';
+       CREATE FUNCTION given(query text) RETURNS SETOF text LANGUAGE plpgsql
+         AS 'BEGIN RETURN QUERY EXECUTE query USING 3; END')",
     "ANALYZE"};
 
 struct RewriteCase {
@@ -48,6 +54,7 @@ struct RewriteCase {
 };
 constexpr RewriteCase kRewriteCases[] = {
     {"inline_functions", "SELECT twice(few) FROM mid"},
+    {"inline_tables", "SELECT f.id, m FROM few f LEFT JOIN of_few(f.id) m ON m.id < 20"},
     {"inline_with", "WITH w AS (SELECT * FROM mid) SELECT * FROM w WHERE id = 5"},
     {"semi_joins", "SELECT id FROM mid WHERE few IN (SELECT id FROM few)"},
     {"semi_joins", "SELECT id FROM mid WHERE few NOT IN (SELECT id FROM few)"},
@@ -137,6 +144,15 @@ constexpr RewriteCase kRewriteCases[] = {
     {"prune_partitions", "SELECT id FROM part WHERE NOT (id < 10 OR id IN (11, 12))"},
     {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 6 AND v > 0 ORDER BY id"},
     {"home_first", "SELECT id FROM part WHERE id * 7 % 23 = 7 AND v > 1"},
+    {"hashed_subqueries",
+     "SELECT id, (few, n) NOT IN (SELECT id, n FROM few WHERE id > 0) FROM mid"},
+    {"parameter_values", "SELECT id::text FROM big WHERE $1 IS NULL OR mid = $1"},
+    {"call_once", "SELECT id FROM big WHERE mid = same(3) OR id = same(4)"},
+    {"search_joins", "SELECT f.id, b.id FROM few f LEFT JOIN big b ON f.id IN (b.id, b.mid)"},
+    {"search_joins", R"(SELECT id FROM few f
+       WHERE EXISTS (SELECT FROM big WHERE ARRAY[mid, id] @> ARRAY[f.mask]))"},
+    {"sort_ties", "SELECT id FROM big ORDER BY mid DESC, n, id LIMIT 20"},
+    {"expression_indexes", "SELECT lower(tag) FROM big ORDER BY 1 DESC LIMIT 5"},
     {"at_shards", "SELECT n::int % 7, count(mid), sum(n), min(tag) FROM big GROUP BY 1"},
     {"pull_up", R"(SELECT f.id, q FROM few f LEFT JOIN
        (SELECT id, coalesce(mid, 0) AS m, 1 AS one FROM big) q ON q.id = f.mask + 6)"},
@@ -161,8 +177,9 @@ constexpr RewriteCase kRewriteCases[] = {
 
 class RewritesTest : public testing::Test {
  protected:
-  // Returns the sorted rows.
-  std::vector<std::string> Run(const std::string& text, const std::string& client = "on") {
+  // Returns the sorted rows. A query that tests $1 runs with a parameter.
+  std::vector<std::string> Run(std::string text, const std::string& client = "on") {
+    if (absl::StrContains(text, "$1 IS")) text = absl::StrCat("SELECT given($q$", text, "$q$)");
     Client& ran = cluster_.Run(client, text);
     EXPECT_EQ(ran.status(), absl::OkStatus()) << text;
     std::vector<std::string> rows = ran.TakeRows();

@@ -129,6 +129,8 @@ TEST_F(Templates, ServeAllKindsOfLiterals) {
        {"SELECT s FROM t WHERE id = $0", "SELECT s FROM t WHERE id = '$0'",
         "SELECT id FROM t WHERE s = 'v$0' ORDER BY 1 LIMIT 3",
         "SELECT id FROM t WHERE id IN ($0, -$0, 5000000000$0) AND d <> $0.5",
+        "SELECT id FROM t LIMIT $0", "SELECT id FROM t WHERE s LIKE 'v$0%' LIMIT 5 OFFSET $0",
+        "SELECT id FROM t WHERE $0 = 0 OR id = $0",
         "SELECT sum(n) FROM t WHERE id BETWEEN $0 AND $0 + 99",
         "SELECT date '2020-01-$0' + interval '$0 hours', '$0'::numeric(5, 1), ARRAY[$0, 1]",
         "SELECT n % 7, count(*) FROM t WHERE id < $0 GROUP BY n % 7",
@@ -142,8 +144,7 @@ TEST_F(Templates, ServeAllKindsOfLiterals) {
 }
 
 TEST_F(Templates, ArePlannedAnewForAValueThatThePlannerHasRead) {
-  for (const char* form : {"SELECT id FROM t LIMIT $0", "SELECT id FROM t WHERE s LIKE 'v$0%'",
-                           "SELECT 'a'::varchar($0)", "SELECT id FROM t WHERE id = ANY ('{$0}')"}) {
+  for (const char* form : {"SELECT 'a'::varchar($0)", "SELECT id FROM t WHERE id = ANY ('{$0}')"}) {
     EXPECT_FALSE(SharesPlan(form)) << form;
   }
 }
@@ -168,7 +169,8 @@ TEST_F(Templates, UseTheIndexesThatTheTextWouldUse) {
   EXPECT_TRUE(PlanHas(expression, {"1", "2", "7"}, "shifted"));
   EXPECT_FALSE(PlanHas(expression, {"8"}, "shifted"));
   const char* const prefix = "SELECT n FROM t WHERE s LIKE '$0' AND d IS NULL";
-  EXPECT_TRUE(PlanHas(prefix, {"%1", "%2", "v12%"}, "'v13'"));
+  EXPECT_TRUE(PlanHas(prefix, {"%1", "%2", "v12%"}, "prefix_end"));
+  EXPECT_FALSE(PlanHas(prefix, {"%3"}, "prefix_end"));
   // A partial index pins only the values that are compared with its own.
   EXPECT_TRUE(SharesPlan("SELECT id FROM t WHERE s = 'v$0' AND n > 960"));
 }
@@ -236,7 +238,8 @@ TEST_F(Templates, KeepATextOnlyWhenItComesAgain) {
 
 TEST_F(Templates, KeepTextsThatNeedMorePlansThanATemplateHolds) {
   const auto run_all = [this] {
-    for (int limit = 1; limit <= 20; ++limit) Run(absl::StrCat("SELECT n FROM t LIMIT ", limit));
+    for (int id = 1; id <= 20; ++id)
+      Run(absl::StrCat("SELECT n FROM t WHERE id = ANY ('{", id, "}')"));
   };
   for (int round = 0; round < 3; ++round) run_all();
   const uint64_t before = Work();
