@@ -50,6 +50,12 @@ PLAIN: Entries = [
     Entry("ARRAY[x.k, x.v::int] {&& | @>} ARRAY[{number}]", 0.5),
     Entry("int4range(x.k::int, x.k::int + 2) @> {number}", 0.3),
     Entry("to_tsvector('simple', x.s) @@ '{b | ab1 | !b}'", 0.3),
+    Entry("({{number} = 0 | {optional} IS NULL} OR x.{id | k | v} = {number})", 0.7),
+    Entry("x.k = coalesce({optional}, x.k)", 0.3),
+    Entry("CASE WHEN {optional} > 2 THEN x.k = {number} ELSE x.id < {id} END", 0.3),
+    Entry("x.s {LIKE | ~} concat({'Ab' | '^Ab'}, {optional}, {'%' | '?'})", 0.3),
+    Entry("(x.k = {same({optional}) | (SELECT {number})} OR x.id = same({id}))", 0.5),
+    Entry("{number} IN (x.id, x.k, x.v)", 0.3),
 ]
 
 CONDITIONS: Entries = [
@@ -61,6 +67,7 @@ CONDITIONS: Entries = [
     Entry("{ |  | NOT }EXISTS (SELECT FROM {other} y WHERE {link})", 4),
     Entry("{value} { | NOT }IN (SELECT y.{k | v | id} FROM {other} y{ |  WHERE {link}})", 1.5),
     Entry("(x.k, x.v) { | NOT }IN (SELECT y.k, y.v FROM {other} y)", 0.5),
+    Entry("({plain} OR (x.k, x.{v | id}) { | NOT }IN (SELECT y.k, y.v FROM {other} y))", 0.5),
     Entry("x.v {< | = | >=} {ANY | ALL} (SELECT y.v FROM {other} y{ |  WHERE {link}})", 0.7),
     Entry("{ | NOT }EXISTS (SELECT FROM {target} y WHERE y.id = x.v AND {link})", 0.7),
     Entry("(x.id = {id} AND { | NOT }EXISTS (SELECT FROM ({view}) y WHERE {key_link}))", 0.7),
@@ -75,6 +82,8 @@ LINKS: Entries = [
     "{x.s = y.s | upper(x.s) COLLATE blind = y.s | x.v::numeric = y.k}",
     Entry("{ | NOT }EXISTS (SELECT FROM u z WHERE z.k = y.k AND z.{id | v} {comparison} x.v)", 0.7),
     "left(x.s, length(y.s)) = y.s",
+    Entry("{y.k IN (x.id, x.k) | (x.id = y.id OR x.{k | v} = y.id)}", 0.7),
+    Entry("{ARRAY[x.k, x.v::int] {&& | @>} ARRAY[y.k::int] | x.s LIKE concat(y.s, '%')}", 0.5),
     Entry("({link} {AND | AND | OR} {link})", 1.5),
     "({link} AND {{plain} | y.v {comparison} {number} | y.k IS NULL})",
 ]
@@ -88,6 +97,7 @@ OTHERS: Entries = [
     "(SELECT min(id) AS id, k, count(*) AS v, max(s) AS s FROM {u | {target}} GROUP BY k)",
     "(TABLE u UNION { | ALL} SELECT id + 1, k, v, s FROM u)",
     Entry("of_kind({number})", 0.5),
+    Entry("(SELECT y.* FROM u z, of_kind(z.{id | k | v}) y)", 0.3),
 ]
 
 # A join can look rows up in these by id or k.
@@ -111,6 +121,7 @@ SOURCES: Entries = [
     Entry("{target}", 12),
     Entry("{leaf}", needs="partitioned"),
     Entry("({rows})", 8),
+    Entry("from_id({optional})", 0.7),
 ]
 
 # These queries have the columns of a source.
@@ -161,6 +172,7 @@ JOINS: Entries = [
     "{source} x FULL JOIN {other} y ON x.{k | v | id} = y.{k | id}{ |  AND {plain}}",
     f"{{source}} x {{JOIN | LEFT JOIN}} LATERAL (SELECT {_Y} FROM {{other}} y WHERE {{link}}"
     f"{{ |  ORDER BY {_Y} LIMIT 1}}) y ON true",
+    Entry("{source} x {JOIN | LEFT JOIN} of_kind(x.{k | v}) y ON {true | {link}}", 0.5),
     "{source} x {JOIN | LEFT JOIN} ({other} y {JOIN | LEFT JOIN} u z ON z.id = y.k) ON {link}",
     Entry("{picked} x {JOIN | LEFT JOIN} ({view}) y ON {key_link}", 4),
     "({view}) y RIGHT JOIN {picked} x ON {key_link}",
@@ -242,11 +254,12 @@ TABLES: Tables = {
     "target": [Entry("t", unless="front"), Entry("front", needs="front")],
     "of_both": ["x.{k | v} {+ | - | &} y.{k | id}", "least(x.v, y.id)", "coalesce(y.v, x.k)"],
     "number": [f"@{number}@" for number in (1, 0, 2, 3, 4, 5, 7)],
+    "optional": ["nullif({number}, {number})", "nullif({number}, 1)"],
     "id": [f"@{number}@" for number in (1, 2, 3, 4, 5, 6, 7, 8, 9, 11, 12)],
     "text": ["'Ab1'", "'ab1'", "'b c2'", "'3'", "'Ab10'"],
     "comparison": [Entry("=", 3), "<", ">", "<=", ">=", "<>", Entry("IS NOT DISTINCT FROM", 0.5)],
     "direction": ["", "DESC", "NULLS FIRST", "DESC NULLS LAST"],
-    "order": [f"x.{{id | k | v | s}} {{direction}}, {_X}"],
+    "order": [f"{{x.id | x.k | x.v | x.s | lower(x.s)}} {{direction}}, {_X}"],
     "aggregate": [
         Entry("count(*)", 2),
         Entry("{min | max | count}(x.{v | id | k})", 3),

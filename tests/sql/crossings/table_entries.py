@@ -375,6 +375,9 @@ OBJECTS = {
     "AS $$ SELECT v FROM t WHERE id = a $$",
     "of_kind": "CREATE FUNCTION of_kind(a bigint) RETURNS SETOF u STABLE LANGUAGE sql "
     "AS $$ SELECT * FROM u WHERE k = a $$",
+    "from_id": "CREATE FUNCTION from_id(a bigint) RETURNS TABLE (id int, k int, v bigint, s text) "
+    "STABLE LANGUAGE sql AS $$ SELECT id, k, v, s FROM t WHERE a IS NULL OR id >= a $$",
+    "same": _function("same(a int) RETURNS int STABLE", "RETURN a"),
     "take": _function(
         "take(a bigint) RETURNS int", "INSERT INTO log (what) VALUES ('take ' || a); RETURN a"
     ),

@@ -34,6 +34,7 @@ add_isochron_test(
     statement_cache_test.cc
     statistics_test.cc
     templates_test.cc
+    plan_values_test.cc
     validity_test.cc
     stored_defaults_test.cc
     system_catalog_test.cc
