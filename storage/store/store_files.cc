@@ -39,7 +39,7 @@ runtime::Task<absl::Status> Store::WriteFilesOf(ApplyBatch* batch) {
         RETURN_IF_ERROR(database->Judge(PlaceFiles(database.get(), &moved)));
         return std::move(moved);
       },
-      runtime::Blocks::kForClient);
+      runtime::Blocks::kOften);
   if (!placed.ok()) {
     if (epoch == epoch_) Failed(placed.status());
     co_return placed.status();
