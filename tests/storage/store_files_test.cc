@@ -331,6 +331,63 @@ TEST_F(StoreFilesTest, AScanTakesWholeBlocksAroundAFewChanges) {
   }
 }
 
+TEST_F(StoreFilesTest, ARowInPiecesStaysInLevelDbUntilItIsGarbage) {
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  ApplyBatch batch = rig_.NewBatch();
+  batch.PutPiece(KeyOf(250), Timestamp(6), 0, "in ");
+  batch.PutPiece(KeyOf(250), Timestamp(6), 1, "pieces");
+  batch.PutRowInPieces(KeyOf(250), Timestamp(6), 2);
+  ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  ASSERT_EQ(CollectAndFold(20'000), 999u);
+  View view = rig_.NewView();
+  CountedBlocks blocks;
+  const auto count = [&blocks](absl::string_view, Timestamp, absl::string_view) {
+    return ++blocks.rows > 0;
+  };
+  const ScanResult page =
+      VisitBlocks(&view, {.range = {}, .at = kLater}, BlockOrder::kByBlock, &blocks, count).value();
+  EXPECT_EQ(blocks.rows, 250u);
+  EXPECT_THAT(page.rows, testing::ElementsAre(Row{KeyOf(250), Timestamp(6), "in pieces"}));
+  EXPECT_EQ(page.rest.value().start, KeyAfter(KeyOf(250)));
+  Put(0, 1000, 30'000, "");
+  CollectAndFold(30'000);
+  EXPECT_EQ(EntriesInLevelDb(), 0);
+}
+
+TEST_F(StoreFilesTest, TwoFilesOfTheSameKeysAreJoinedOnlyWhenOneIsGarbage) {
+  ASSERT_TRUE(Adopt(0, 1000, 5).ok());
+  ASSERT_TRUE(Adopt(0, 1000, 20).ok());
+  EXPECT_EQ(CollectAndFold(10), 0u);
+  EXPECT_EQ(CollectAndFold(20), 1000u);
+  EXPECT_EQ(FilesOnDisk(), 1);
+}
+
+TEST_F(StoreFilesTest, AFoldThatIsStoppedLeavesCopiesForTheNextOne) {
+  Put(0, 2000, 5);
+  const FoldRequest request{{}, Timestamp(1), kLater, kLater, [] { return true; }};
+  ASSERT_EQ(rig_.Run(rig_.store().Fold(StoreRig::kGroup, request)).value().folded, 2000u);
+  EXPECT_EQ(EntriesInLevelDb(), 2000);
+  EXPECT_EQ(Rows(), 2000u);
+  CollectAndFold(1);
+  EXPECT_LE(EntriesInLevelDb(), 6);
+}
+
+TEST_F(StoreFilesTest, InnerFencesGoAfterACompaction) {
+  Put(0, 2000, 5);
+  ASSERT_EQ(CollectAndFold(10), 2000u);
+  CollectAndFold(10);
+  EXPECT_GT(EntriesInLevelDb(), 2);
+  // Each opening flushes a table, and LevelDB compacts when it has four.
+  for (int i = 0; i < 5; ++i) {
+    Put(5000, 5001, 20 + i, "");
+    rig_.Close();
+    Open();
+  }
+  EXPECT_EQ(CollectAndFold(30), 0u);
+  EXPECT_EQ(EntriesInLevelDb(), 2);
+  EXPECT_EQ(Rows(), 2000u);
+}
+
 TEST_F(StoreFilesTest, ASnapshotSendsFilesAsFiles) {
   ASSERT_TRUE(Adopt(0, 5000, 5).ok());
   const KeySet keys = KeySet::Of({{KeyOf(150), KeyOf(1050)}, {KeyOf(4000), ""}});
