@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/cluster_level.h"
 #include "sql/rows/sql_cutter.h"
 #include "tests/sql/session/sql_cluster.h"
 
