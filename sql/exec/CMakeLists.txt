@@ -16,7 +16,8 @@ add_floor(
           scan/program_coding.cc scan/scan.cc scan/scan_hints.cc scan/scan_passes.cc
           scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
-          spill/sort_rows.cc
+          spill/sort_rows.cc spill/column_sorter.cc spill/column_store.cc spill/kept_columns.cc
+          spill/on_cores.cc spill/sort_columns.cc
           write/constraint_queue.cc write/constraints.cc write/exclusion_check.cc
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
           write/modify_merge.cc

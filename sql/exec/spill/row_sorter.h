@@ -23,6 +23,7 @@ class RowSorter {
   RowSorter(std::vector<SortColumn> columns, MemoryBudget* budget);
   ~RowSorter();
 
+  const std::vector<SortColumn>& columns() const { return columns_; }
   // Keeps only the first `rows` rows of the result, which must be at least 1. Call it before Add().
   void set_limit(size_t rows) { limit_ = rows; }
   // Makes room for the first rows.

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/merge_sort.h"
 #include "sql/types/blanks.h"
 
 namespace sql {
@@ -68,41 +68,6 @@ uint64_t Abbreviate(const SortColumn& column, const Datum& value, size_t shared_
   return column.order.descending ? ~number : number;
 }
 
-// A stable merge sort. Unlike std::stable_sort(), it can be interrupted. `spare` is scratch space.
-absl::Status MergeSort(absl::Span<const SortColumn> columns, absl::Span<SortEntry> entries,
-                       SortEntry* spare) {
-  constexpr size_t kInsertedMax = 7;  // So few entries are sorted by insertion.
-  const auto less = [columns](const SortEntry& a, const SortEntry& b) {
-    if (a.abbreviation != b.abbreviation) return a.abbreviation < b.abbreviation;
-    return CompareRows(columns, *a.row, *b.row) < 0;
-  };
-  if (entries.size() <= kInsertedMax) {
-    for (size_t i = 1; i < entries.size(); ++i) {
-      const SortEntry entry = entries[i];
-      size_t place = i;
-      for (; place > 0 && less(entry, entries[place - 1]); --place)
-        entries[place] = entries[place - 1];
-      entries[place] = entry;
-    }
-    return absl::OkStatus();
-  }
-  const size_t half = entries.size() / 2;
-  RETURN_IF_ERROR(MergeSort(columns, entries.first(half), spare));
-  RETURN_IF_ERROR(MergeSort(columns, entries.subspan(half), spare));
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
-  if (!less(entries[half], entries[half - 1])) return absl::OkStatus();
-  std::copy_n(entries.begin(), half, spare);
-  for (size_t left = 0, right = half, out = 0; left < half; ++out) {
-    if (out % 256 == 255) RETURN_IF_ERROR(runtime::CheckInterrupt());
-    const bool from_right = right < entries.size() && less(entries[right], spare[left]);
-    // The processor cannot foresee the result, so the code does not branch on it.
-    entries[out] = *(from_right ? entries.data() + right : spare + left);
-    right += static_cast<size_t>(from_right);
-    left += static_cast<size_t>(!from_right);
-  }
-  return absl::OkStatus();
-}
-
 }  // namespace
 
 int CompareRows(absl::Span<const SortColumn> columns, const Row& a, const Row& b) {
@@ -122,7 +87,11 @@ absl::Status SortRows(absl::Span<const SortColumn> columns, std::vector<Row>* ro
     entries.push_back({Abbreviate(columns[0], row[columns[0].slot], shared_bytes), &row});
   }
   std::vector<SortEntry> spare(entries.size() / 2);
-  RETURN_IF_ERROR(MergeSort(columns, absl::MakeSpan(entries), spare.data()));
+  const auto less = [columns](const SortEntry& a, const SortEntry& b) {
+    if (a.abbreviation != b.abbreviation) return a.abbreviation < b.abbreviation;
+    return CompareRows(columns, *a.row, *b.row) < 0;
+  };
+  RETURN_IF_ERROR(MergeSort(absl::MakeSpan(entries), spare.data(), less));
   std::vector<Row> sorted;
   sorted.reserve(rows->size());
   for (const SortEntry& entry : entries) sorted.push_back(std::move(*entry.row));
