@@ -7,7 +7,7 @@ add_floor(
           group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
           group/frame_finder.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
-          join/nested_loop.cc join/partitioned_join.cc
+          join/join_probe.cc join/null_key_filter.cc join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
           scan/long_scan.cc scan/partition_reader.cc scan/posting_merge.cc
           scan/batch_pass.cc scan/block_bounds.cc scan/block_columns.cc scan/column_pack.cc
@@ -17,7 +17,7 @@ add_floor(
           scan/scan_program.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
           spill/sort_rows.cc spill/column_sorter.cc spill/column_store.cc spill/kept_columns.cc
-          spill/on_cores.cc spill/sort_columns.cc
+          spill/on_cores.cc spill/sort_columns.cc column_flow.cc long_sort.cc
           write/constraint_queue.cc write/constraints.cc write/exclusion_check.cc
           write/foreign_key_check.cc write/index_rows.cc write/locked_rows.cc write/modify_insert.cc
           write/modify_merge.cc

@@ -1,5 +1,6 @@
 #include "sql/exec/aggregate_calls.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -13,6 +14,7 @@ AggregateCalls::AggregateCalls(const std::vector<AggregateCallPlan>* calls,
   calls_.reserve(calls->size());
   for (const AggregateCallPlan& plan : *calls) {
     Call& call = calls_.emplace_back(Call{.plan = &plan});
+    call.states = GroupStates::Of(plan.aggregate);
     if (plan.arguments.size() == 1) call.only_column = As<ColumnRef>(plan.arguments.front());
     if (plan.distinct) {
       std::vector<Type> types = TypesOf(plan.arguments);
@@ -31,9 +33,8 @@ AggregateCalls::AggregateCalls(const std::vector<AggregateCallPlan>* calls,
 
 absl::Status AggregateCalls::AddGroup() {
   for (Call& call : calls_) {
-    const Function& aggregate = *call.plan->aggregate;
-    call.states.push_back({.accumulator = aggregate.accumulate()});
-    RETURN_IF_ERROR(Count(&call.states.back()));
+    call.states->Grow(call.states->size() + 1);
+    RETURN_IF_ERROR(Count(&call));
   }
   return absl::OkStatus();
 }
@@ -41,7 +42,6 @@ absl::Status AggregateCalls::AddGroup() {
 absl::Status AggregateCalls::Add(const Row& row, size_t group) {
   for (Call& call : calls_) {
     const AggregateCallPlan& plan = *call.plan;
-    State* const state = &call.states[group];
     if (plan.filter != nullptr) {
       ASSIGN_OR_RETURN(const bool holds, Holds(*plan.filter, On(&context_, &row)));
       if (!holds) continue;
@@ -49,25 +49,38 @@ absl::Status AggregateCalls::Add(const Row& row, size_t group) {
     if (plan.distinct || call.sorter) {
       RETURN_IF_ERROR(AddEntry(row, group, &call));
     } else if (call.only_column != nullptr) {
-      RETURN_IF_ERROR(Accumulate({&row[call.only_column->slot], 1}, state));
+      RETURN_IF_ERROR(Accumulate({&row[call.only_column->slot], 1}, group, &call));
     } else {
       RETURN_IF_ERROR(EvaluateAll(plan.arguments, &context_, &row, &arguments_));
-      RETURN_IF_ERROR(Accumulate(arguments_, state));
+      RETURN_IF_ERROR(Accumulate(arguments_, group, &call));
     }
   }
   return absl::OkStatus();
 }
 
-absl::Status AggregateCalls::Accumulate(absl::Span<const Datum> arguments, State* state) {
-  RETURN_IF_ERROR(state->accumulator->Add(arguments));
-  return Count(state);
+absl::Status AggregateCalls::AddColumns(const GroupRules& rules, ColumnBatch batch,
+                                        absl::Span<const uint32_t> groups) {
+  absl::Status error;
+  for (size_t i = 0; i < calls_.size(); ++i) {
+    absl::Status earlier =
+        rules.calls[i].Add(On(&context_, nullptr), groups, calls_[i].states.get(), &batch);
+    if (!earlier.ok()) error = std::move(earlier);
+    RETURN_IF_ERROR(Count(&calls_[i]));
+  }
+  return error;
 }
 
-absl::Status AggregateCalls::Count(State* state) {
-  const size_t bytes = sizeof(State) + state->accumulator->bytes();
-  if (bytes <= state->bytes) return absl::OkStatus();
-  RETURN_IF_ERROR(memory_.Take(bytes - state->bytes));
-  state->bytes = bytes;
+absl::Status AggregateCalls::Accumulate(absl::Span<const Datum> arguments, size_t group,
+                                        Call* call) {
+  RETURN_IF_ERROR(call->states->Add(group, arguments));
+  return Count(call);
+}
+
+absl::Status AggregateCalls::Count(Call* call) {
+  const size_t bytes = call->states->bytes();
+  if (bytes <= call->bytes) return absl::OkStatus();
+  RETURN_IF_ERROR(memory_.Take(bytes - call->bytes));
+  call->bytes = bytes;
   return absl::OkStatus();
 }
 
@@ -87,9 +100,9 @@ absl::Status AggregateCalls::AddEntry(const Row& row, size_t group, Call* call) 
 
 absl::Status AggregateCalls::SortOrAccumulate(Row entry, Call* call) {
   const auto arguments = absl::MakeConstSpan(entry).subspan(1, call->plan->arguments.size());
-  State* const state = &call->states[entry[0].integer()];
-  if (call->sorter == nullptr) return Accumulate(arguments, state);
-  state->accumulator->Preview(arguments);
+  const auto group = static_cast<size_t>(entry[0].integer());
+  if (call->sorter == nullptr) return Accumulate(arguments, group, call);
+  call->states->Preview(group, arguments);
   return call->sorter->Add(std::move(entry));
 }
 
@@ -113,10 +126,9 @@ absl::Status AggregateCalls::EndInput() {
 
 absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, size_t group) {
   for (Call& call : calls_) {
-    State& state = call.states[group];
-    const size_t count = state.accumulator->saved_values();
-    RETURN_IF_ERROR(state.accumulator->Merge(values.first(count)));
-    RETURN_IF_ERROR(Count(&state));
+    const size_t count = call.states->saved_values(group);
+    RETURN_IF_ERROR(call.states->Merge(group, values.first(count)));
+    RETURN_IF_ERROR(Count(&call));
     values.remove_prefix(count);
   }
   return absl::OkStatus();
@@ -124,10 +136,11 @@ absl::Status AggregateCalls::Merge(absl::Span<const Datum> values, size_t group)
 
 absl::Status AggregateCalls::Finish(size_t group, Row* results) {
   for (Call& call : calls_) {
-    const State state = std::move(call.states[group]);
-    ASSIGN_OR_RETURN(Datum result, state.accumulator->Finish());
+    ASSIGN_OR_RETURN(Datum result, call.states->Finish(group));
     results->push_back(std::move(result));
-    memory_.Give(state.bytes);
+    const size_t freed = call.bytes - std::min(call.bytes, call.states->bytes());
+    memory_.Give(freed);
+    call.bytes -= freed;
   }
   return absl::OkStatus();
 }

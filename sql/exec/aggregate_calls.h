@@ -14,6 +14,7 @@
 #include "sql/exec/execute.h"
 #include "sql/exec/group/distinct_rows.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/scan/column_groups.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/expression/function.h"
 #include "sql/plan/plan.h"
@@ -27,6 +28,10 @@ class AggregateCalls {
 
   absl::Status AddGroup();
   absl::Status Add(const Row& row, size_t group);
+  // Adds rows from GroupRules::Gather(), each to its group in `groups`, or to group 0 if that is
+  // empty. No call may have DISTINCT or ORDER BY.
+  absl::Status AddColumns(const GroupRules& rules, ColumnBatch batch,
+                          absl::Span<const uint32_t> groups);
   // Adds the partial states of all calls to a group. No call may have DISTINCT or ORDER BY.
   absl::Status Merge(absl::Span<const Datum> values, size_t group);
 
@@ -40,22 +45,19 @@ class AggregateCalls {
   size_t bytes() const { return memory_.held(); }
 
  private:
-  struct State {
-    std::unique_ptr<Accumulator> accumulator;
-    size_t bytes = 0;
-  };
   // An entry of `distinct` or `sorter` holds the group's number, the arguments and the sort keys.
   struct Call {
     const AggregateCallPlan* plan = nullptr;
     const ColumnRef* only_column = nullptr;  // The only argument, if it is a column.
     std::unique_ptr<DistinctRows> distinct = {};
     std::unique_ptr<RowSorter> sorter = {};
-    std::vector<State> states = {};  // One per group.
+    std::unique_ptr<GroupStates> states = {};
+    size_t bytes = 0;  // What the budget counts for the states.
   };
 
-  absl::Status Accumulate(absl::Span<const Datum> arguments, State* state);
-  // Charges the state's growth to the memory budget.
-  absl::Status Count(State* state);
+  absl::Status Accumulate(absl::Span<const Datum> arguments, size_t group, Call* call);
+  // Charges the growth of the call's states to the memory budget.
+  absl::Status Count(Call* call);
   absl::Status AddEntry(const Row& row, size_t group, Call* call);
   absl::Status SortOrAccumulate(Row entry, Call* call);
 

@@ -30,6 +30,7 @@ class ColumnKeys {
   size_t size() const { return hashes_.size(); }
   // Row i has a part of key number i.
   const ColumnValues& column(size_t part) const { return keys_[part].values(); }
+  absl::Span<const ValueOrder> orders() const { return orders_; }
   size_t bytes() const;
 
  private:

@@ -14,6 +14,7 @@
 #include "sql/exec/step.h"
 #include "sql/exec/subquery.h"
 #include "sql/exec/write/constraint_queue.h"
+#include "sql/expression/batches/column_batch.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 
@@ -36,6 +37,14 @@ class MeasuredCursor final : public Cursor {
     if (batch.ok()) CountFigure(context_, &StepFigures::rows, batch->size());
     co_return batch;
   }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    const MeasuredWork work(&context_, number_);
+    if (!std::exchange(begun_, true)) CountFigure(context_, &StepFigures::loops);
+    absl::StatusOr<ColumnBatch> batch = co_await step_->NextColumns();
+    if (batch.ok()) CountFigure(context_, &StepFigures::rows, batch->selected.size());
+    co_return batch;
+  }
+  bool by_column() const override { return step_->by_column(); }
   bool ended() const override { return begun_ && step_->ended(); }
   void Expect(size_t rows) override { step_->Expect(rows); }
   void ExpectMatches(const JoinFilter& filter) override { step_->ExpectMatches(filter); }

@@ -34,6 +34,7 @@
 
 namespace sql {
 
+struct ColumnBatch;  // Defined in column_batch.h.
 class ConstraintQueue;
 class KeptRows;
 class OpenPartitions;
@@ -75,6 +76,12 @@ class Cursor : public runtime::Recycled {
   // Describes the cursor's rows as work for the shards, or returns false if it cannot. Joins build
   // their tables for that. Call it before the first Next(), which may follow with either result.
   virtual runtime::Task<absl::StatusOr<bool>> Delegate(ShardWork* /*work*/) { co_return false; }
+  // Like Next(), but returns the rows by column, and selects none at the end. No column is absent.
+  // The caller may mix both calls. This version converts the result of Next().
+  virtual runtime::Task<absl::StatusOr<ColumnBatch>> NextColumns();
+  // Whether the next rows are held by column, so that it is Next() which converts. A step that
+  // takes both forms asks before each batch. The answer is false in a short statement.
+  virtual bool by_column() const { return false; }
 };
 
 // One step's statistics for EXPLAIN ANALYZE.

@@ -1,13 +1,16 @@
 // Groups: the hash table of a GROUP BY, from grouping keys to aggregate states.
 //
-// It takes rows, or the partial aggregates that the shards have computed (scan/column_groups.h).
+// It takes rows, batches, or the partial aggregates that the shards have computed
+// (scan/column_groups.h).
 #ifndef SQL_EXEC_GROUPS_H_
 #define SQL_EXEC_GROUPS_H_
 
 #include <cstddef>
+#include <memory>
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/exec/aggregate_calls.h"
@@ -23,13 +26,23 @@ class Groups {
   // object.
   Groups(const std::vector<ExpressionPtr>* keys, const std::vector<AggregateCallPlan>* calls,
          const ExecutionContext* context)
-      : by_(*keys), context_(*context), calls_(calls, context), keys_(TypesOf(*keys), context) {}
+      : by_(*keys),
+        plans_(*calls),
+        context_(*context),
+        calls_(calls, context),
+        keys_(TypesOf(*keys), context) {}
 
   // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's
   // group.
   absl::StatusOr<bool> Add(const Row& row);
   // `saved` has the keys, and then the partial states.
   absl::StatusOr<bool> Merge(const Row& saved);
+  // Whether the expressions and calls allow AddColumns().
+  bool TakesColumns() const;
+  // Adds the selected rows. It closes the table when that is full at level 0, and passes each row
+  // that it then refuses to `refuse`, with the hash of its key.
+  using Refuse = absl::FunctionRef<absl::Status(size_t hash, Row row)>;
+  absl::Status AddColumns(const ColumnBatch& batch, Refuse refuse);
 
   // Whether the rows of further groups should be partitioned at `level`.
   bool IsFull(int level) const { return keys_.IsFull(level, calls_.bytes()); }
@@ -46,10 +59,24 @@ class Groups {
   size_t size() const { return count_ - taken_; }
 
  private:
+  // What AddColumns() needs. Batches find the groups of recent keys here, without making rows.
+  struct ByColumn {
+    explicit ByColumn(const Groups& owner)
+        : rules(owner.by_, owner.plans_), memory(&owner.context_) {}
+
+    const GroupRules rules;
+    ColumnKeys recent{rules.key_types};
+    std::vector<uint32_t> groups;  // For each recent key. It is kAbsent if the key was refused.
+    MemoryHold memory;
+  };
+
+  // Returns each row's group, or ColumnKeys::kAbsent.
+  absl::StatusOr<std::vector<uint32_t>> FindAll(ColumnSpan keys, size_t rows);
   // Returns the number of the group for `key_`. Creates the group unless the table is closed.
   absl::StatusOr<std::optional<size_t>> Find();
 
   const std::vector<ExpressionPtr>& by_;
+  const std::vector<AggregateCallPlan>& plans_;
   const ExecutionContext& context_;
   AggregateCalls calls_;
   KeyTable keys_;
@@ -57,6 +84,7 @@ class Groups {
   size_t taken_ = 0;
   bool closed_ = false;
   Row key_;
+  std::unique_ptr<ByColumn> by_column_;
 };
 
 }  // namespace sql

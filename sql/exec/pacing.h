@@ -35,6 +35,8 @@ class JoinMeter {
   }
   bool alternates() const { return has_effects_ || single_; }
   bool IsFull(const Batch& batch) { return single_ ? !batch.empty() : meter_.IsFull(batch); }
+  // The most rows that fit into a batch that is not full.
+  size_t RoomIn(const Batch& batch) const { return single_ ? 1 : kBatchRows - batch.size(); }
 
  private:
   bool has_effects_ = false;

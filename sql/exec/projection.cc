@@ -1,10 +1,12 @@
 // Projections: they compute an output row from each input row.
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <variant>
 
 #include "absl/container/inlined_vector.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/scan/shard_work.h"
@@ -37,19 +39,26 @@ bool CallsStableRoutine(const ExpressionPtr& expression) {
   });
 }
 
-class ProjectCursor final : public Cursor {
+class ProjectCursor final : public TwoFormCursor {
  public:
   ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends, CursorPtr input,
                 ExecutionContext* context);
 
-  Task<absl::StatusOr<Batch>> Next() override;
-  bool ended() const override { return ended_ || (next_ == rest_.size() && input_->ended()); }
+  bool ended() const override {
+    return !has_result() && !has_columns() &&
+           (ended_ || (next_ == rest_.size() && input_->ended()));
+  }
   void Expect(size_t rows) override {
+    is_paced_ = true;
     // Subqueries and calls that wait should not run for rows that the caller does not need.
     if (waits_) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
     input_->Expect(rows);
   }
+  void IgnoreOrder() override {
+    if (RunsByColumn()) input_->IgnoreOrder();
+  }
   bool Alternate() override {
+    is_paced_ = true;
     if (!has_effects_) return input_->Alternate();
     rows_max_ = 1;
     return true;
@@ -66,7 +75,9 @@ class ProjectCursor final : public Cursor {
     rows_max_ = kBatchRows;
     ClearBuffer(&rest_);
     next_ = 0;
-    ended_ = false;
+    ended_ = is_paced_ = false;
+    by_column_.reset();
+    DropResult();
     ahead_.Rewind();
     return true;
   }
@@ -79,6 +90,19 @@ class ProjectCursor final : public Cursor {
     bool last = true;
   };
 
+  struct ByColumn {
+    BatchProjection values;
+    PendingColumns input = {};
+  };
+
+  Task<absl::StatusOr<Batch>> NextByRow() override;
+  bool RunsByColumn() const { return !waits_ && !has_effects_ && !is_volatile_ && !appends_; }
+  bool has_columns() const { return by_column_ != nullptr && !by_column_->input.empty(); }
+  bool ComputesByColumn() const override {
+    return has_columns() || (RunsByColumn() && !is_paced_ && !ended_ && next_ == rest_.size() &&
+                             input_->by_column());
+  }
+  Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override;
   // Adds the plain columns of `*row` to `made`, which then replaces the row.
   absl::Status Replace(Row made, ValueBudget budget, Row* row) const;
   // Finishes an evaluation on the row at `done` in `*batch`, which must outlive the task.
@@ -96,6 +120,9 @@ class ProjectCursor final : public Cursor {
   bool keeps_all_ = true;  // The output is a prefix of the input row, or all of it.
   bool waits_ = false;
   bool has_effects_ = false;
+  bool is_volatile_ = false;
+  bool is_paced_ = false;  // The caller may stop early, or has effects for each row.
+  std::unique_ptr<ByColumn> by_column_;
   bool gathers_ = false;  // The input returns single rows, which this step joins into batches.
   size_t rows_max_ = kBatchRows;
   Batch rest_;  // Input rows for which the last batch had no room.
@@ -118,6 +145,8 @@ ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool
     if (column == nullptr) {
       computed_.push_back(i);
       waits_ = waits_ || Waits(*expressions_[i]);
+      is_volatile_ =
+          is_volatile_ || (context->has_volatile_calls && !RunsByBatch(*expressions_[i]));
       has_effects_ = has_effects_ || (waits_ && HasEffects(expressions_[i]));
       continue;
     }
@@ -134,7 +163,26 @@ ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool
   gathers_ = has_effects_ && input_->Alternate();
 }
 
-Task<absl::StatusOr<Batch>> ProjectCursor::Next() {
+Task<absl::StatusOr<ColumnBatch>> ProjectCursor::ComputeColumns() {
+  if (by_column_ == nullptr)
+    by_column_ = std::make_unique<ByColumn>(ByColumn{BatchProjection(expressions_)});
+  PendingColumns& input = by_column_->input;
+  if (input.empty()) {
+    absl::StatusOr<ColumnBatch> batch = co_await input_->NextColumns();
+    if (!batch.ok() || batch->selected.empty()) {
+      Stop(batch.status());
+      co_return ColumnBatch();
+    }
+    input.Set(*std::move(batch));
+  }
+  ComputedColumns computed =
+      by_column_->values.Compute(On(&context_, nullptr), input.batch(), input.rows());
+  input.Skip(computed.rows);
+  if (!computed.error.ok()) Stop(computed.error);
+  co_return ColumnBatch::Of(std::move(computed.columns), computed.rows);
+}
+
+Task<absl::StatusOr<Batch>> ProjectCursor::NextByRow() {
   Batch batch;
   size_t done = 0;
   for (BatchMeter meter; !ended_ && done < rows_max_ && !meter.IsFull(batch, done); ++done) {

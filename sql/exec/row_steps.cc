@@ -2,9 +2,11 @@
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <memory>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/shard_work.h"
@@ -89,7 +91,7 @@ class ValuesCursor final : public Cursor {
 
 // A filter with effects, such as WHERE pg_try_advisory_lock(id), returns one row at a time, so it
 // tests no more rows than its reader takes.
-class FilterCursor final : public Cursor {
+class FilterCursor final : public TwoFormCursor {
  public:
   FilterCursor(const FilterPlan* plan, CursorPtr input, ExecutionContext* context)
       : condition_(plan->condition),
@@ -99,7 +101,40 @@ class FilterCursor final : public Cursor {
     SetPace();
   }
 
-  Task<absl::StatusOr<Batch>> Next() override {
+  bool ended() const override { return !has_result() && next_ == rows_.size() && input_->ended(); }
+  void Expect(size_t rows) override {
+    is_paced_ = true;
+    if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
+    ahead_.Expect(rows);
+    input_->Expect(rows);
+  }
+  void IgnoreOrder() override {
+    if (RunsByBatch(*condition_)) input_->IgnoreOrder();
+  }
+  bool Alternate() override {
+    is_paced_ = true;
+    return has_effects_ || input_->Alternate();
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    if (Waits(*condition_)) co_return false;
+    CO_ASSIGN_OR_RETURN(const bool described, co_await input_->Delegate(work));
+    work->steps.push_back({.kind = PassStep::Kind::kFilter, .condition = condition_});
+    co_return described;
+  }
+  bool Rewind() override {
+    if (!input_->Rewind()) return false;
+    SetPace();
+    ClearBuffer(&rows_);
+    next_ = 0;
+    is_paced_ = false;
+    filter_.reset();
+    DropResult();
+    ahead_.Rewind();
+    return true;
+  }
+
+ private:
+  Task<absl::StatusOr<Batch>> NextByRow() override {
     Batch kept;
     while (kept.empty()) {
       if (next_ == rows_.size()) {
@@ -119,29 +154,21 @@ class FilterCursor final : public Cursor {
     }
     co_return kept;
   }
-  bool ended() const override { return next_ == rows_.size() && input_->ended(); }
-  void Expect(size_t rows) override {
-    if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
-    ahead_.Expect(rows);
-    input_->Expect(rows);
+  bool ComputesByColumn() const override {
+    return !is_paced_ && next_ == rows_.size() && input_->by_column() &&
+           (filter_ != nullptr || RunsByBatch(*condition_));
   }
-  bool Alternate() override { return has_effects_ || input_->Alternate(); }
-  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
-    if (Waits(*condition_)) co_return false;
-    CO_ASSIGN_OR_RETURN(const bool described, co_await input_->Delegate(work));
-    work->steps.push_back({.kind = PassStep::Kind::kFilter, .condition = condition_});
-    co_return described;
+  Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override {
+    if (filter_ == nullptr) filter_ = std::make_unique<BatchFilter>(condition_);
+    absl::StatusOr<ColumnBatch> batch = co_await input_->NextColumns();
+    if (!batch.ok() || batch->selected.empty()) {
+      Stop(batch.status());
+      co_return ColumnBatch();
+    }
+    if (absl::Status error = filter_->Narrow(On(&context_, nullptr), &*batch); !error.ok())
+      Stop(std::move(error));
+    co_return batch;
   }
-  bool Rewind() override {
-    if (!input_->Rewind()) return false;
-    SetPace();
-    ClearBuffer(&rows_);
-    next_ = 0;
-    ahead_.Rewind();
-    return true;
-  }
-
- private:
   void SetPace() {
     rows_max_ = has_effects_ ? 1 : kBatchRows;
     if (has_effects_) input_->Alternate();
@@ -159,6 +186,8 @@ class FilterCursor final : public Cursor {
   size_t rows_max_ = kBatchRows;
   Batch rows_;
   size_t next_ = 0;
+  bool is_paced_ = false;  // The caller may stop early, or has effects for each row.
+  std::unique_ptr<BatchFilter> filter_;
   ReadAhead ahead_;
 };
 
@@ -193,6 +222,13 @@ class LimitCursor final : public Cursor {
     left_ = 0;
     last_keys_.clear();
     co_return Batch();
+  }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    return by_column() ? input_->NextColumns() : Cursor::NextColumns();
+  }
+  // It has passed the offset, and has no limit.
+  bool by_column() const override {
+    return begun_ && skip_ == 0 && counts_[1].is_null() && left_ > 0 && input_->by_column();
   }
   bool ended() const override {
     return begun_ && ((left_ == 0 && last_keys_.empty()) || input_->ended());
@@ -267,6 +303,15 @@ class AppendCursor final : public Cursor {
     }
     co_return Batch();
   }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    for (; next_ < inputs_.size(); ++next_) {
+      CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await inputs_[next_]->NextColumns());
+      if (!batch.selected.empty()) co_return batch;
+      RewindOrClose(&inputs_[next_]);
+    }
+    co_return ColumnBatch();
+  }
+  bool by_column() const override { return next_ < inputs_.size() && inputs_[next_]->by_column(); }
   void Expect(size_t rows) override {
     for (const CursorPtr& input : inputs_) input->Expect(rows);
   }

@@ -9,6 +9,7 @@
 
 #include "absl/types/span.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/long_sort.h"
 #include "sql/exec/row_order.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/kept_buffer.h"
@@ -33,11 +34,19 @@ class SortCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (!is_last_part_ && sorter_.remaining() == 0) CO_RETURN_IF_ERROR(co_await SortPart());
+    if (long_sort_ != nullptr) co_return co_await long_sort_->Next();
     co_return Guarded([&] { return sorter_.TakeBatch(plan_.input->output.size()); });
   }
-  bool ended() const override { return is_last_part_ && sorter_.remaining() == 0; }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    return long_sort_ != nullptr ? long_sort_->NextColumns() : Cursor::NextColumns();
+  }
+  bool by_column() const override { return long_sort_ != nullptr; }
+  bool ended() const override {
+    return long_sort_ != nullptr ? long_sort_->ended() : is_last_part_ && sorter_.remaining() == 0;
+  }
   void Expect(size_t rows) override { part_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
   bool Rewind() override {
+    long_sort_.reset();
     sorter_.Rewind();
     begun_ = is_last_part_ = false;
     part_rows_ = kBatchRows;
@@ -65,6 +74,7 @@ class SortCursor final : public Cursor {
   uint64_t added_ = 0;
   Row edge_;  // The last row that was needed, once it has been read.
   Batch later_;
+  CursorPtr long_sort_;
 };
 
 absl::Status SortCursor::Begin() {
@@ -94,9 +104,16 @@ Task<absl::Status> SortCursor::SortPart() {
   if (limit_) sorter_.set_limit(*limit_);
   added_ = 0;
   if (!later_.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::exchange(later_, {})); }));
-  while (later_.empty() && !input_->ended()) {
+  for (size_t read = 0; later_.empty() && !input_->ended();) {
+    // Under a limit, most rows are dropped at once, so they are not worth converting.
+    if (plan_.presorted == 0 && (input_->by_column() || (!limit_ && read >= kBatchRows))) {
+      long_sort_ =
+          OpenLongSort(plan_, limit_.value_or(SIZE_MAX), &sorter_, input_.get(), &context_);
+      co_return absl::OkStatus();
+    }
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
     if (batch.empty()) break;
+    read += batch.size();
     CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::move(batch)); }));
   }
   // The first part has all rows within a limit.

@@ -124,6 +124,15 @@ class HashAggregateCursor final : public Cursor {
     }
     groups_ = NewGroups(plan_, context_);
     for (bool ended = false; !ended;) {
+      if (sums_ == nullptr && input_->by_column() && groups_->TakesColumns()) {
+        CO_ASSIGN_OR_RETURN(const ColumnBatch batch, co_await input_->NextColumns());
+        ended = batch.selected.empty();
+        const auto refuse = [this](size_t hash, Row row) {
+          return Refuse(hash, std::move(row), 0);
+        };
+        if (!ended) CO_RETURN_IF_ERROR(Guarded([&] { return groups_->AddColumns(batch, refuse); }));
+        continue;
+      }
       auto next = sums_ != nullptr ? sums_->Next() : input_->Next();
       CO_ASSIGN_OR_RETURN(Batch batch, co_await std::move(next));
       for (Row& row : batch) CO_RETURN_IF_ERROR(Guarded([&] { return Add(&row, 0); }));
@@ -146,12 +155,14 @@ class HashAggregateCursor final : public Cursor {
   absl::Status Add(Row* row, int level) {
     ASSIGN_OR_RETURN(const bool added,
                      sums_ != nullptr ? groups_->Merge(*row) : groups_->Add(*row));
-    if (!added) return overflow_->Add(groups_->refused_hash(), std::move(*row));
-    if (overflow_ == nullptr && groups_->IsFull(level)) {
-      groups_->Close();
-      overflow_ = std::make_unique<Partitions>(context_.memory, level);
-    }
+    if (!added) return Refuse(groups_->refused_hash(), std::move(*row), level);
+    if (overflow_ == nullptr && groups_->IsFull(level)) groups_->Close();
     return absl::OkStatus();
+  }
+
+  absl::Status Refuse(size_t hash, Row row, int level) {
+    if (overflow_ == nullptr) overflow_ = std::make_unique<Partitions>(context_.memory, level);
+    return overflow_->Add(hash, std::move(row));
   }
 
   absl::Status EndPass(int level) {

@@ -1,16 +1,23 @@
 #include "sql/exec/join/hash_join.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <deque>
 #include <memory>
+#include <numeric>
 #include <utility>
 #include <variant>
 
-#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
+#include "sql/exec/join/join_probe.h"
+#include "sql/exec/join/null_key_filter.h"
 #include "sql/exec/join/partitioned_join.h"
 #include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/scan/shard_work.h"
+#include "sql/exec/spill/column_sorter.h"
+#include "sql/exec/spill/on_cores.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -21,76 +28,18 @@ using runtime::Task;
 
 namespace {
 
-// NOT IN rejects a left row if a null makes its comparison with some right row unknown. A hash
-// table cannot find such pairs, so this filter drops those left rows before the anti join.
-class NullKeyFilter {
- public:
-  NullKeyFilter(const HashJoinPlan* plan, const ExecutionContext* context)
-      : plan_(*plan),
-        context_(*context),
-        with_null_(context->memory),
-        without_null_(context->memory) {}
-
-  absl::Status AddRight(const Row& row) {
-    RETURN_IF_ERROR(EvaluateAll(plan_.right_keys, &context_, &row, &right_key_));
-    return (HasNull(right_key_) ? with_null_ : without_null_).Add(row);
-  }
-
-  absl::Status Filter(Batch* left_rows) {
-    if (with_null_.empty() && without_null_.empty()) return absl::OkStatus();
-    for (Row& left : std::exchange(*left_rows, {})) {
-      RETURN_IF_ERROR(EvaluateAll(plan_.left_keys, &context_, &left, &left_key_));
-      ASSIGN_OR_RETURN(bool unknown, MayMatch(left, with_null_));
-      if (!unknown && HasNull(left_key_)) {
-        ASSIGN_OR_RETURN(unknown, MayMatch(left, without_null_));
-      }
-      if (!unknown) left_rows->push_back(std::move(left));
-    }
-    return absl::OkStatus();
-  }
-
- private:
-  absl::StatusOr<bool> MayMatch(const Row& left, const RowStore& rights) {
-    RowStore::Reader reader(&rights);
-    for (size_t i = 0; i < rights.size(); ++i) {
-      RETURN_IF_ERROR(runtime::CheckInterrupt());
-      ASSIGN_OR_RETURN(const Row* const right, reader.Get(i));
-      RETURN_IF_ERROR(EvaluateAll(plan_.right_keys, &context_, right, &right_key_));
-      if (!KeysMayBeEqual()) continue;
-      if (plan_.condition == nullptr) return true;
-      Row both = left;
-      both.insert(both.end(), right->begin(), right->end());
-      ASSIGN_OR_RETURN(const bool holds, Holds(*plan_.condition, On(&context_, &both)));
-      if (holds) return true;
-    }
-    return false;
-  }
-
-  bool KeysMayBeEqual() const {
-    for (size_t i = 0; i < left_key_.size(); ++i) {
-      if (left_key_[i].is_null() || right_key_[i].is_null()) continue;
-      if (Compare(plan_.left_keys[i]->type, left_key_[i], right_key_[i]) != 0) return false;
-    }
-    return true;
-  }
-
-  const HashJoinPlan& plan_;
-  const ExecutionContext& context_;
-  // The right rows, divided by whether their keys contain a null.
-  RowStore with_null_;
-  RowStore without_null_;
-  Row left_key_;
-  Row right_key_;
-};
-
 // Tells one input of a join which values of its key columns the other input has.
-void SendFilters(const KeyTable& keys, const std::vector<ExpressionPtr>& own_keys, Cursor* input) {
+void SendFilters(const ProbeTable* other, const std::vector<Type>& types,
+                 const std::vector<ExpressionPtr>& own_keys, Cursor* input) {
   for (size_t i = 0; i < own_keys.size(); ++i) {
     const auto* const column = As<ColumnRef>(own_keys[i]);
     if (column == nullptr) continue;
-    std::optional<JoinFilter> filter = JoinFilter::Make(column->slot, keys.types()[i], keys.size());
+    std::optional<JoinFilter> filter =
+        JoinFilter::Make(column->slot, types[i], other != nullptr ? other->key_count() : 0);
     if (!filter) continue;
-    for (size_t key = 0; key < keys.size(); ++key) filter->Add(keys.key(key)[i]);
+    if (other != nullptr) {
+      for (const uint32_t row : other->FirstRows()) filter->Add(other->keys()[i]->At(row));
+    }
     input->ExpectMatches(*filter);
   }
 }
@@ -110,35 +59,31 @@ bool IsScanWithValues(const Plan& plan) {
 class HashJoinCursor final : public Cursor {
  public:
   HashJoinCursor(HashJoinRules rules, ExecutionContext* context, CursorPtr left)
-      : rules_(std::move(rules)),
-        left_(left != nullptr ? std::move(left) : OpenPlan(*rules_.plan.left, context)),
-        right_(OpenPlan(*rules_.plan.right, context)),
+      : shape_(std::move(rules)),
+        left_(left != nullptr ? std::move(left) : OpenPlan(*plan_.left, context)),
+        right_(OpenPlan(*plan_.right, context)),
         context_(*context),
-        table_(std::make_unique<JoinTable>(&rules_, context)),
-        width_(table_->width()),
-        meter_(rules_.plan.condition, left_.get()) {
-    if (rules_.plan.kind == JoinKind::kNullAnti)
-      null_keys_ = std::make_unique<NullKeyFilter>(&rules_.plan, context);
+        meter_(plan_.condition, left_.get()) {
+    if (plan_.kind == JoinKind::kNullAnti)
+      null_keys_ = std::make_unique<NullKeyFilter>(&shape_, context);
   }
 
-  Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true)) CO_RETURN_IF_ERROR(co_await Build());
-    if (output_ != nullptr) co_return Guarded([&] { return output_->TakeBatch(width_); });
-    for (;;) {
-      if (table_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { return NextPartition(); }));
-      if (table_ == nullptr) co_return Batch();
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await NextOfTable());
-      if (!batch.empty() || partitioned_ == nullptr) co_return batch;
-      table_.reset();
-    }
+  Task<absl::StatusOr<Batch>> Next() override;
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override;
+  // The steps above a small join need not prepare their expressions for batches.
+  bool by_column() const override {
+    return !meter_.alternates() && !is_paced_ && rows_seen_ >= kBatchRows;
   }
   void Expect(size_t /*rows*/) override { may_end_early_ = true; }
-  bool Alternate() override { return meter_.Alternate(left_ != nullptr && left_->Alternate()); }
+  bool Alternate() override {
+    is_paced_ = true;
+    return meter_.Alternate(left_ != nullptr && left_->Alternate());
+  }
   // Dropping a row must not leave a row of the other side unmatched, or free it for another match.
   void ExpectMatches(const JoinFilter& filter) override {
-    const JoinKind kind = rules_.plan.kind;
-    const size_t left_width = rules_.plan.left->output.size();
-    if (kind == JoinKind::kRight || kind == JoinKind::kFull || rules_.matches_once) return;
+    const JoinKind kind = plan_.kind;
+    const size_t left_width = shape_.left_width;
+    if (kind == JoinKind::kRight || kind == JoinKind::kFull || shape_.rules.matches_once) return;
     if (filter.slot < left_width) {
       left_->ExpectMatches(filter);
     } else if (kind == JoinKind::kInner) {
@@ -153,195 +98,366 @@ class HashJoinCursor final : public Cursor {
     right_->IgnoreOrder();
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
-    if (rules_.nulls_match || rules_.matches_once || std::exchange(begun_, true)) co_return false;
+    if (shape_.rules.nulls_match || shape_.rules.matches_once || begun_) co_return false;
     CO_RETURN_IF_ERROR(co_await Build());
-    if (partitioned_ != nullptr || stored_left_ != nullptr || left_ended_ || !left_rows_.empty())
-      co_return false;
+    if (partitioned_ != nullptr || has_read_left_ || left_ended_) co_return false;
     CO_ASSIGN_OR_RETURN(const bool described, co_await left_->Delegate(work));
     if (!described) co_return false;
-    co_return Guarded([&] { return work->AddJoin(rules_.plan, table_->rows(), context_); });
+    co_return Guarded([&] { return work->AddJoin(plan_, table_->index(), context_); });
   }
 
  private:
-  Task<absl::StatusOr<Batch>> NextOfTable() {
-    Batch batch;
-    while (!meter_.IsFull(batch) && !left_ended_) {
-      if (table_->in_row() || next_left_ < left_rows_.size()) {
-        CO_RETURN_IF_ERROR(Guarded([&] { return Probe(&batch); }));
-        if (table_->waits()) co_await table_->Wait();
-      } else {
-        CO_RETURN_IF_ERROR(co_await FetchLeft());
-      }
-    }
-    if (left_ended_) CO_RETURN_IF_ERROR(table_->AddUnmatched(&meter_, &batch));
-    co_return batch;
+  // The steps of the build.
+  Task<absl::Status> Build();
+  bool ShouldTestLeftFirst() const;
+  bool ShouldFilterRight() const;
+  Task<absl::Status> FilterRight();
+  absl::Status AddRight(ColumnBatch batch);
+  Task<absl::Status> FailUnlessLeftIsEmpty(absl::Status error);
+  Task<absl::Status> JoinOnDisk();
+
+  // Appends a batch of the left input to `early_left_`, unless that input has ended.
+  Task<absl::Status> ReadLeft();
+  // These two return no rows at the end. The second returns rows for `table_`.
+  Task<absl::StatusOr<ColumnBatch>> NextOfLeftInput();
+  Task<absl::StatusOr<LeftRows>> NextLeft();
+  // Fills `probes_`, or sets `left_ended_` or `left_error_`.
+  Task<absl::Status> BeginProbes();
+  size_t ProbesAtOnce() const;
+  // Returns about `room` rows, or none at the end.
+  Task<absl::StatusOr<ColumnBatch>> NextJoined(size_t room);
+  Task<absl::StatusOr<ColumnBatch>> NextOutput(size_t room) {
+    return sorter_ != nullptr ? sorter_->Take(shape_.output_width()) : NextJoined(room);
   }
 
-  Task<absl::Status> Build() {
-    const JoinKind kind = rules_.plan.kind;
-    if (ShouldFilterRight()) {
-      CO_RETURN_IF_ERROR(co_await FilterRight());
-    } else if (ShouldTestLeftFirst()) {
-      CO_ASSIGN_OR_RETURN(Batch first, co_await left_->Next());
-      left_ended_ = first.empty();
-      if (left_ended_) co_return absl::OkStatus();
-      stored_left_ = std::make_unique<RowStore>(context_.memory);
-      for (Row& row : first) CO_RETURN_IF_ERROR(stored_left_->Add(std::move(row)));
-    }
-    for (;;) {
-      absl::StatusOr<Batch> batch = co_await right_->Next();
-      if (!batch.ok() && !IsScanWithValues(*rules_.plan.right)) co_return batch.status();
-      if (!batch.ok()) co_return co_await FailUnlessLeftIsEmpty(batch.status());
-      if (batch->empty()) break;
-      for (Row& row : *batch) {
-        absl::Status added = Guarded([&] { return AddRight(std::move(row)); });
-        if (!added.ok()) co_return co_await FailUnlessLeftIsEmpty(std::move(added));
-      }
-    }
-    if (partitioned_ != nullptr) co_return co_await JoinOnDisk();
-    if (kind == JoinKind::kRight) left_ended_ = table_->rows().empty();
-    if (kind != JoinKind::kInner && kind != JoinKind::kSemi) co_return absl::OkStatus();
-    left_ended_ = table_->rows().empty();
-    if (stored_left_ != nullptr) co_return absl::OkStatus();
-    co_return Guarded([&] { SendFilters(table_->keys(), rules_.plan.left_keys, left_.get()); });
-  }
-
-  // A value of the right side that cannot be computed matters only if a left row could need it.
-  Task<absl::Status> FailUnlessLeftIsEmpty(absl::Status error) {
-    const JoinKind kind = rules_.plan.kind;
-    if (kind == JoinKind::kRight || kind == JoinKind::kFull || partitioned_ != nullptr ||
-        !ReportOf(error).sqlstate.starts_with("22")) {
-      co_return error;
-    }
-    CO_RETURN_IF_ERROR(co_await FetchLeft());
-    co_return left_ended_ ? absl::OkStatus() : error;
-  }
-
-  // Whether to look for a left row before the right keys are computed. They may fail, and an empty
-  // left side needs none of them. That side must be a scan that cannot fail in turn. A large one is
-  // not read early, because it would miss the filters that the right keys give it.
-  bool ShouldTestLeftFirst() const {
-    const HashJoinPlan& plan = rules_.plan;
-    if (plan.kind == JoinKind::kRight || plan.kind == JoinKind::kFull) return false;
-    const auto* const project = std::get_if<ProjectPlan>(&plan.right->node);
-    if (std::ranges::all_of(plan.right_keys, IsHarmless) &&
-        (project == nullptr || std::ranges::all_of(project->expressions, IsHarmless))) {
-      return false;
-    }
-    const auto* const scan = std::get_if<ScanPlan>(&plan.left->node);
-    return scan != nullptr && scan->keys.empty() && plan.left->rows < 8 * kBatchRows &&
-           (scan->filter == nullptr || IsHarmless(scan->filter));
-  }
-
-  // The join's kind or order can force the larger input to be the right side.
-  bool ShouldFilterRight() const {
-    const HashJoinPlan& plan = rules_.plan;
-    if (may_end_early_ || meter_.alternates() || plan.right->rows < 8 * kBatchRows ||
-        !std::holds_alternative<ScanPlan>(plan.right->node)) {
-      return false;
-    }
-    if (plan.kind == JoinKind::kLeft || plan.kind == JoinKind::kAnti) return true;
-    return (plan.kind == JoinKind::kInner || plan.kind == JoinKind::kSemi) &&
-           plan.left->rows < plan.right->rows;
-  }
-
-  // Reads the left side ahead. If it turns out to be small, its keys filter the right side.
-  Task<absl::Status> FilterRight() {
-    stored_left_ = std::make_unique<RowStore>(context_.memory);
-    KeyTable keys(TypesOf(rules_.plan.left_keys), &context_);
-    while (stored_left_->size() < JoinFilter::kValuesMax && !stored_left_->spilled()) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await left_->Next());
-      if (batch.empty()) {
-        left_.reset();
-        co_return Guarded([&] { SendFilters(keys, rules_.plan.right_keys, right_.get()); });
-      }
-      for (Row& row : batch) {
-        Row key;
-        CO_RETURN_IF_ERROR(EvaluateAll(rules_.plan.left_keys, &context_, &row, &key));
-        CO_RETURN_IF_ERROR(Guarded([&] { return keys.Add(&key).status(); }));
-        CO_RETURN_IF_ERROR(stored_left_->Add(std::move(row)));
-      }
-    }
-    co_return absl::OkStatus();
-  }
-
-  // Leaves `table_` null after the last partition.
-  absl::Status NextPartition() {
-    ASSIGN_OR_RETURN(PartitionedJoin::Pair pair, partitioned_->NextPair());
-    table_ = std::move(pair.right);
-    stored_left_ = std::move(pair.left);
-    next_stored_ = 0;
-    left_ended_ = false;
-    return absl::OkStatus();
-  }
-
-  absl::Status AddRight(Row row) {
-    if (null_keys_ != nullptr) RETURN_IF_ERROR(null_keys_->AddRight(row));
-    if (partitioned_ == nullptr) {
-      if (!table_->IsFull(0)) return table_->Add(std::move(row));
-      partitioned_ = std::make_unique<PartitionedJoin>(&rules_, &context_, 0);
-      RETURN_IF_ERROR(partitioned_->AddRight(&table_->rows(), 0));
-      table_.reset();
-    }
-    return partitioned_->AddRight(std::move(row));
-  }
-
-  Task<absl::Status> FetchLeft() {
-    left_rows_.clear();
-    if (stored_left_ != nullptr && next_stored_ < stored_left_->size()) {
-      CO_ASSIGN_OR_RETURN(left_rows_, stored_left_->TakeBatch(&next_stored_));
-    } else if (left_ != nullptr) {
-      CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
-      if (left_rows_.empty()) left_.reset();
-    }
-    next_left_ = 0;
-    left_ended_ = left_rows_.empty();
-    if (null_keys_ == nullptr) co_return absl::OkStatus();
-    co_return Guarded([&] { return null_keys_->Filter(&left_rows_); });
-  }
-
-  absl::Status Probe(Batch* batch) {
-    if (!table_->in_row()) RETURN_IF_ERROR(table_->Begin(std::move(left_rows_[next_left_++])));
-    return table_->Continue(&meter_, batch);
-  }
-
-  Task<absl::Status> JoinOnDisk() {
-    for (int64_t number = 0; !left_ended_;) {
-      CO_RETURN_IF_ERROR(co_await FetchLeft());
-      for (Row& row : left_rows_) {
-        if (keeps_order_) row.emplace_back(number++);
-        CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->AddLeft(std::move(row)); }));
-      }
-    }
-    null_keys_.reset();
-    if (!keeps_order_) co_return absl::OkStatus();
-    output_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}},
-                                          context_.memory);
-    CO_RETURN_IF_ERROR(co_await partitioned_->Run(output_.get()));
-    co_return Guarded([&] { return output_->Finish(); });
-  }
-
-  const HashJoinRules rules_;
+  const JoinShape shape_;
+  const HashJoinPlan& plan_ = shape_.rules.plan;
   CursorPtr left_;  // Null after its end.
   const CursorPtr right_;
   const ExecutionContext& context_;
-  std::unique_ptr<JoinTable> table_;
-  const size_t width_;
-  std::unique_ptr<NullKeyFilter> null_keys_;
-  // This replaces `table_` when that is full. To keep the order, all output then goes through
-  // `output_`. Otherwise, each pair of partitions in turn is in `table_` and `stored_left_`.
-  std::unique_ptr<PartitionedJoin> partitioned_;
-  bool keeps_order_ = true;
-  std::unique_ptr<RowSorter> output_;
-  bool may_end_early_ = false;
-  RowStorePtr stored_left_;  // Rows that precede the rest of `left_`.
-  size_t next_stored_ = 0;
-  bool begun_ = false;
   JoinMeter meter_;
-  Batch left_rows_;
-  size_t next_left_ = 0;
-  bool left_ended_ = false;
+  bool may_end_early_ = false;
+  bool is_paced_ = false;  // The caller has called Alternate().
+  bool keeps_order_ = true;
+  bool begun_ = false;
+  size_t rows_seen_ = 0;  // Left rows and joined rows.
+
+  // `partitioned_` replaces `first_table_` when that is full. Plans rely on the order of the left
+  // rows. To keep it, they are then numbered, and all output goes through `sorter_`.
+  std::unique_ptr<JoinTable> first_table_ = std::make_unique<JoinTable>(&shape_, context_.memory);
+  std::unique_ptr<PartitionedJoin> partitioned_;
+  std::unique_ptr<ColumnSorter> sorter_;
+  JoinTable* table_ = first_table_.get();  // The one that is being probed. Null after the last.
+  std::unique_ptr<NullKeyFilter> null_keys_;
+
+  bool has_read_left_ = false;
+  std::vector<ColumnBatch> early_left_;  // Batches that precede the rest of `left_`.
+  size_t next_early_ = 0;
+  MemoryShare early_memory_{context_.memory};
+  PendingColumns unkeyed_;   // Left rows that precede those.
+  absl::Status left_error_;  // It follows the output of `probes_`.
+  bool left_ended_ = false;  // For `table_`.
+  std::deque<JoinProbe> probes_;
+  MemoryShare probes_memory_{context_.memory};
+
+  PendingColumns output_;
+  bool has_ended_ = false;
 };
+
+// --- The build ---
+
+Task<absl::Status> HashJoinCursor::Build() {
+  begun_ = true;
+  if (ShouldFilterRight()) {
+    CO_RETURN_IF_ERROR(co_await FilterRight());
+  } else if (ShouldTestLeftFirst()) {
+    CO_RETURN_IF_ERROR(co_await ReadLeft());
+    left_ended_ = early_left_.empty();
+    if (left_ended_) co_return absl::OkStatus();
+  }
+  for (;;) {
+    absl::StatusOr<ColumnBatch> batch = co_await right_->NextColumns();
+    if (!batch.ok() && !IsScanWithValues(*plan_.right)) co_return batch.status();
+    if (!batch.ok()) co_return co_await FailUnlessLeftIsEmpty(batch.status());
+    if (batch->selected.empty()) break;
+    absl::Status added = Guarded([&] { return AddRight(*std::move(batch)); });
+    if (!added.ok()) co_return co_await FailUnlessLeftIsEmpty(std::move(added));
+  }
+  if (partitioned_ != nullptr) co_return co_await JoinOnDisk();
+  CO_RETURN_IF_ERROR(Guarded([&] { return table_->Index(); }));
+  left_ended_ = table_->empty() && !shape_.keeps_unmatched_left();
+  if (has_read_left_ || (plan_.kind != JoinKind::kInner && plan_.kind != JoinKind::kSemi))
+    co_return absl::OkStatus();
+  co_return Guarded(
+      [&] { SendFilters(table_->index().get(), shape_.key_types, plan_.left_keys, left_.get()); });
+}
+
+// Whether to look for a left row before the right keys are computed. They may fail, and an empty
+// left side needs none of them. That side must be a scan that cannot fail in turn. A large one is
+// not read early, because it would miss the filters that the right keys give it.
+bool HashJoinCursor::ShouldTestLeftFirst() const {
+  if (plan_.kind == JoinKind::kRight || plan_.kind == JoinKind::kFull) return false;
+  const auto* const project = std::get_if<ProjectPlan>(&plan_.right->node);
+  if (std::ranges::all_of(plan_.right_keys, IsHarmless) &&
+      (project == nullptr || std::ranges::all_of(project->expressions, IsHarmless))) {
+    return false;
+  }
+  const auto* const scan = std::get_if<ScanPlan>(&plan_.left->node);
+  return scan != nullptr && scan->keys.empty() && plan_.left->rows < 8 * kBatchRows &&
+         (scan->filter == nullptr || IsHarmless(scan->filter));
+}
+
+// The join's kind or order can force the larger input to be the right side.
+bool HashJoinCursor::ShouldFilterRight() const {
+  if (may_end_early_ || meter_.alternates() || plan_.right->rows < 8 * kBatchRows ||
+      !std::holds_alternative<ScanPlan>(plan_.right->node)) {
+    return false;
+  }
+  if (plan_.kind == JoinKind::kLeft || plan_.kind == JoinKind::kAnti) return true;
+  return (plan_.kind == JoinKind::kInner || plan_.kind == JoinKind::kSemi) &&
+         plan_.left->rows < plan_.right->rows;
+}
+
+// Reads the left side ahead. If it turns out to be small, its keys filter the right side.
+Task<absl::Status> HashJoinCursor::FilterRight() {
+  KeptColumns keys(context_.memory, ProbeTable::kRowBytes, 2);
+  while (keys.size() < JoinFilter::kValuesMax && !keys.full() && !early_memory_.ShouldSpill()) {
+    CO_RETURN_IF_ERROR(co_await ReadLeft());
+    if (left_ == nullptr) {
+      co_return Guarded([&]() -> absl::Status {
+        std::shared_ptr<const ProbeTable> table;
+        if (keys.size() > 0) {
+          ASSIGN_OR_RETURN(table, ProbeTable::Make(shape_.key_types, keys.Finish()));
+        }
+        SendFilters(table.get(), shape_.key_types, plan_.right_keys, right_.get());
+        return absl::OkStatus();
+      });
+    }
+    if (!early_memory_.Take(early_left_.back().bytes()).ok()) break;
+    PendingColumns rows;
+    for (rows.Set(early_left_.back()); !rows.empty();) {
+      CO_RETURN_IF_ERROR(Guarded([&] {
+        absl::Status error;
+        const ColumnBatch keyed = shape_.left_keys.Take(On(&context_, nullptr), &rows, &error);
+        return error.ok() ? keys.AddAll(shape_.left_keys.Of(keyed), keyed.selected) : error;
+      }));
+    }
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status HashJoinCursor::AddRight(ColumnBatch batch) {
+  PendingColumns rows;
+  for (rows.Set(std::move(batch)); !rows.empty();) {
+    absl::Status error;
+    ColumnBatch keyed = shape_.right_keys.Take(On(&context_, nullptr), &rows, &error);
+    RETURN_IF_ERROR(error);
+    if (null_keys_ != nullptr) RETURN_IF_ERROR(null_keys_->AddRight(keyed));
+    ColumnBatch kept = shape_.ToKeep(std::move(keyed));
+    if (partitioned_ == nullptr) {
+      ASSIGN_OR_RETURN(const size_t added, table_->Add(kept.columns, kept.selected));
+      if (added == kept.selected.size()) continue;
+      kept.selected.erase(kept.selected.begin(),
+                          kept.selected.begin() + static_cast<ptrdiff_t>(added));
+      partitioned_ = std::make_unique<PartitionedJoin>(&shape_, context_.memory);
+      const ColumnBatch earlier = table_->TakeRows();
+      for (size_t first = 0; first < earlier.size; first += kColumnBatchRows) {
+        const RowNumbers some = RowNumbers(earlier.selected).subspan(first, kColumnBatchRows);
+        RETURN_IF_ERROR(partitioned_->AddRight(
+            ColumnBatch::Of(GatherColumns(earlier.columns, some), some.size())));
+      }
+      table_ = nullptr;
+      first_table_.reset();
+    }
+    RETURN_IF_ERROR(partitioned_->AddRight(kept));
+  }
+  return absl::OkStatus();
+}
+
+// A value of the right side that cannot be computed matters only if a left row could need it.
+Task<absl::Status> HashJoinCursor::FailUnlessLeftIsEmpty(absl::Status error) {
+  if (shape_.keeps_unmatched_right() || partitioned_ != nullptr ||
+      !ReportOf(error).sqlstate.starts_with("22")) {
+    co_return error;
+  }
+  if (early_left_.empty()) CO_RETURN_IF_ERROR(co_await ReadLeft());
+  left_ended_ = early_left_.empty();
+  co_return left_ended_ ? absl::OkStatus() : error;
+}
+
+Task<absl::Status> HashJoinCursor::JoinOnDisk() {
+  for (int64_t number = 0;;) {
+    CO_ASSIGN_OR_RETURN(ColumnBatch rows, co_await NextOfLeftInput());
+    if (rows.size == 0) break;
+    if (keeps_order_) {
+      std::vector<int64_t> numbers(rows.size);
+      std::iota(numbers.begin(), numbers.end(), number);
+      number += std::ssize(numbers);
+      rows.columns.push_back(ShareColumn(ColumnValues::OfIntegers(std::move(numbers))));
+    }
+    CO_RETURN_IF_ERROR(Guarded([&] { return partitioned_->AddLeft(rows); }));
+  }
+  null_keys_.reset();
+  CO_ASSIGN_OR_RETURN(table_, co_await partitioned_->NextTable());
+  if (!keeps_order_) co_return absl::OkStatus();
+  const size_t width = shape_.output_width();
+  auto sorter = std::make_unique<ColumnSorter>(std::vector<SortColumn>{{width, kBigintType}},
+                                               context_.memory);
+  for (;;) {
+    CO_ASSIGN_OR_RETURN(ColumnBatch rows, co_await NextJoined(kColumnBatchRows));
+    if (rows.selected.empty()) break;
+    // Unmatched right rows have no number. Nulls sort last.
+    if (rows.columns.size() == width)
+      rows.columns.push_back(ShareColumn(ColumnValues::OfConstant(Datum(), rows.size)));
+    CO_RETURN_IF_ERROR(co_await sorter->Add(std::move(rows)));
+  }
+  sorter_ = std::move(sorter);
+  co_return co_await sorter_->Finish();
+}
+
+// --- The left rows ---
+
+Task<absl::Status> HashJoinCursor::ReadLeft() {
+  has_read_left_ = true;
+  if (left_ == nullptr) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await left_->NextColumns());
+  if (batch.selected.empty()) {
+    left_.reset();
+  } else {
+    rows_seen_ += batch.selected.size();
+    early_left_.push_back(std::move(batch));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<ColumnBatch>> HashJoinCursor::NextOfLeftInput() {
+  for (;;) {
+    CO_RETURN_IF_ERROR(left_error_);
+    if (unkeyed_.empty()) {
+      if (next_early_ == early_left_.size()) {
+        early_left_.clear();
+        next_early_ = 0;
+        early_memory_.GiveAll();
+        CO_RETURN_IF_ERROR(co_await ReadLeft());
+        if (early_left_.empty()) co_return ColumnBatch();
+      }
+      unkeyed_.Set(std::move(early_left_[next_early_++]));
+    }
+    // The key may fail, so it is computed only if some row could match.
+    if (partitioned_ == nullptr && table_->empty() &&
+        (null_keys_ == nullptr || null_keys_->empty())) {
+      co_return unkeyed_.TakeAll().Compacted();
+    }
+    ColumnBatch rows;
+    CO_RETURN_IF_ERROR(Guarded([&] {
+      rows = shape_.left_keys.Take(On(&context_, nullptr), &unkeyed_, &left_error_);
+      return null_keys_ != nullptr && rows.size > 0 ? null_keys_->Narrow(&rows) : absl::OkStatus();
+    }));
+    if (rows.selected.size() < rows.size) rows = rows.Compacted();
+    if (rows.size > 0) co_return rows;
+  }
+}
+
+Task<absl::StatusOr<LeftRows>> HashJoinCursor::NextLeft() {
+  LeftRows rows;
+  if (partitioned_ == nullptr) {
+    CO_ASSIGN_OR_RETURN(rows.batch, co_await NextOfLeftInput());
+  } else {
+    CO_ASSIGN_OR_RETURN(rows, Guarded([&] { return partitioned_->NextLeft(); }));
+    rows.is_numbered = keeps_order_;
+  }
+  co_return rows;
+}
+
+// --- The probes ---
+
+// Several cores pay for a long join that reads all its rows, unless its probes cost almost nothing.
+size_t HashJoinCursor::ProbesAtOnce() const {
+  constexpr size_t kLongJoinRows = 32 << 10;
+  constexpr size_t kCachedTableBytes = 512 << 10;
+  if (may_end_early_ || is_paced_ || !shape_.probes_on_any_thread || rows_seen_ < kLongJoinRows ||
+      (plan_.condition == nullptr && table_->bytes() < kCachedTableBytes)) {
+    return 1;
+  }
+  return CoresOf(*context_.memory);
+}
+
+Task<absl::Status> HashJoinCursor::BeginProbes() {
+  constexpr size_t kShareRows = 16 << 10;
+  constexpr size_t kJoinedValueBytes = 16;
+  const size_t cores = ProbesAtOnce();
+  probes_memory_.GiveAll();
+  size_t rows = 0;
+  while (rows < cores * kShareRows) {
+    absl::StatusOr<LeftRows> left = co_await NextLeft();
+    if (!left.ok()) left_error_ = left.status();
+    left_ended_ = left.ok() && left->batch.size == 0;
+    if (!left.ok() || left_ended_) break;
+    rows += left->batch.size;
+    const bool has_room = cores > 1 && !probes_memory_.ShouldSpill() &&
+                          probes_memory_
+                              .Take(left->batch.bytes() +
+                                    (left->batch.size * shape_.output_width() * kJoinedValueBytes))
+                              .ok();
+    probes_.emplace_back(table_, *std::move(left), On(&context_, nullptr));
+    if (!has_room) break;
+  }
+  const size_t shares = std::min(cores, rows / (kShareRows / 2));
+  if (shares < 2) co_return absl::OkStatus();
+  co_return co_await RunOnCores(shares, [this, shares](size_t share) -> absl::Status {
+    for (size_t i = share; i < probes_.size(); i += shares)
+      RETURN_IF_ERROR(probes_[i].RunAhead(std::max(kColumnBatchRows, probes_[i].size())));
+    return absl::OkStatus();
+  });
+}
+
+Task<absl::StatusOr<ColumnBatch>> HashJoinCursor::NextJoined(size_t room) {
+  while (table_ != nullptr) {
+    if (!probes_.empty()) {
+      JoinProbe& probe = probes_.front();
+      // A batch that is a little larger than the room stays whole.
+      const size_t own_room = room < kColumnBatchRows ? room : std::max(room, probe.size());
+      CO_ASSIGN_OR_RETURN(ColumnBatch rows, Guarded([&] { return probe.Next(own_room); }));
+      CountFigure(context_, &StepFigures::removed, probe.TakeRemoved());
+      if (probe.waits()) co_await probe.Wait();
+      if (probe.done()) probes_.pop_front();
+      rows_seen_ += rows.selected.size();
+      if (!rows.selected.empty()) co_return rows;
+    } else if (!left_ended_) {
+      CO_RETURN_IF_ERROR(left_error_);
+      CO_RETURN_IF_ERROR(co_await BeginProbes());
+    } else {
+      probes_memory_.GiveAll();
+      if (ColumnBatch rows = table_->TakeUnmatched(room); rows.size > 0) co_return rows;
+      if (partitioned_ == nullptr) break;
+      left_ended_ = false;
+      CO_ASSIGN_OR_RETURN(table_, co_await partitioned_->NextTable());
+    }
+  }
+  co_return ColumnBatch();
+}
+
+// --- The output ---
+
+Task<absl::StatusOr<Batch>> HashJoinCursor::Next() {
+  if (!begun_) CO_RETURN_IF_ERROR(co_await Build());
+  Batch batch;
+  for (;;) {
+    output_.TakeRows(&meter_, &batch);
+    if (has_ended_ || meter_.IsFull(batch)) break;
+    CO_ASSIGN_OR_RETURN(ColumnBatch rows, co_await NextOutput(meter_.RoomIn(batch)));
+    has_ended_ = rows.selected.empty();
+    output_.Set(std::move(rows));
+  }
+  co_return batch;
+}
+
+Task<absl::StatusOr<ColumnBatch>> HashJoinCursor::NextColumns() {
+  if (meter_.alternates() || is_paced_ || has_ended_) co_return co_await Cursor::NextColumns();
+  if (!output_.empty()) co_return output_.TakeAll();
+  if (!begun_) CO_RETURN_IF_ERROR(co_await Build());
+  co_return co_await NextOutput(kColumnBatchRows);
+}
 
 }  // namespace
 

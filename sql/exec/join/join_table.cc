@@ -1,79 +1,81 @@
 #include "sql/exec/join/join_table.h"
 
-#include <optional>
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/key_table.h"
 
 namespace sql {
 
-JoinTable::JoinTable(const HashJoinRules* rules, const ExecutionContext* context)
-    : rules_(*rules),
-      context_(*context),
-      joined_(rules->plan.kind == JoinKind::kNullAnti ? JoinKind::kAnti : rules->plan.kind,
-              rules->plan.condition.get(), rules->plan.left->output.size(),
-              rules->plan.right->output.size(), context),
-      keys_(TypesOf(rules->plan.left_keys), context),
-      rows_(context->memory),
-      memory_(context) {}
-
-absl::Status JoinTable::Add(Row right) {
-  RETURN_IF_ERROR(EvaluateAll(rules_.plan.right_keys, &context_, &right, &key_));
-  const size_t number = rows_.size();
-  if (rules_.nulls_match || !HasNull(key_)) {
-    ASSIGN_OR_RETURN(const KeyTable::Added added, keys_.Add(&key_));
-    if (added.is_new) {
-      chains_.push_back({number, number});
-    } else if (joined_.needs_right() || rules_.matches_once) {
-      next_[std::exchange(chains_[added.number].last, number)] = number;
-    } else {
-      return absl::OkStatus();  // Only the existence of the key matters.
-    }
-  } else if (!joined_.keeps_unmatched_right()) {
-    return absl::OkStatus();
-  }
-  RETURN_IF_ERROR(memory_.Take(sizeof(size_t)));
-  next_.push_back(kNone);
-  matched_.push_back(false);
-  return rows_.Add(std::move(right));
+JoinShape::JoinShape(HashJoinRules from)
+    : rules(std::move(from)),
+      kind(rules.plan.kind == JoinKind::kNullAnti ? JoinKind::kAnti : rules.plan.kind),
+      left_width(rules.plan.left->output.size()),
+      right_width(rules.plan.right->output.size()),
+      key_types(TypesOf(rules.plan.left_keys)),
+      left_keys(rules.plan.left_keys, left_width),
+      right_keys(rules.plan.right_keys, right_width) {
+  const ExpressionPtr& condition = rules.plan.condition;
+  if (condition != nullptr && RunsByBatch(*condition)) filter.emplace(condition);
+  probes_on_any_thread =
+      !rules.matches_once &&
+      (condition == nullptr || (filter && VolatilityOf(*condition) == Volatility::kImmutable));
 }
 
-absl::Status JoinTable::Begin(Row left) {
-  // The key may fail, so it is computed only if some row could match.
-  if (!chains_.empty())
-    RETURN_IF_ERROR(EvaluateAll(rules_.plan.left_keys, &context_, &left, &key_));
-  joined_.Begin(std::move(left));
-  in_row_ = true;
-  candidate_ = kNone;
-  if (chains_.empty()) return absl::OkStatus();
-  if (const std::optional<size_t> key = keys_.Find(key_)) {
-    candidate_ = chains_[*key].first;
-    if (rules_.matches_once && candidate_ != kNone) chains_[*key].first = next_[candidate_];
+ColumnBatch JoinShape::ToKeep(ColumnBatch keyed) const {
+  std::vector<ColumnValuesPtr> keys = right_keys.Of(keyed);
+  if (!rules.nulls_match && !keeps_unmatched_right()) {
+    if (const RowFlags nulls = NullsInAny(keys); !nulls.empty())
+      std::erase_if(keyed.selected, [&nulls](uint32_t row) { return nulls[row] != 0; });
   }
+  if (!needs_right()) keyed.columns = std::move(keys);
+  return keyed;
+}
+
+absl::StatusOr<size_t> JoinTable::Add(ColumnSpan columns, RowNumbers rows) {
+  ASSIGN_OR_RETURN(size_t added, kept_.Add(columns, rows));
+  while (added < rows.size() && drops_repeats_) {
+    RETURN_IF_ERROR(DropRepeatedKeys());
+    ASSIGN_OR_RETURN(const size_t more, kept_.Add(columns, rows.subspan(added)));
+    added += more;
+  }
+  return added;
+}
+
+// Only the existence of a key matters. This is worth repeating while it frees half of the table.
+absl::Status JoinTable::DropRepeatedKeys() {
+  ASSIGN_OR_RETURN(const auto all, ProbeTable::Make(shape_.key_types, kept_.Finish()));
+  kept_.Clear();
+  RETURN_IF_ERROR(kept_.AddAll(all->rows().columns, all->FirstRows()));
+  drops_repeats_ = 2 * kept_.size() <= all->rows().size && !kept_.full();
   return absl::OkStatus();
 }
 
-absl::Status JoinTable::Continue(JoinMeter* meter, Batch* batch) {
-  for (; candidate_ != kNone && !joined_.decided(); candidate_ = next_[candidate_]) {
-    if (meter->IsFull(*batch)) return absl::OkStatus();
-    ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
-    ASSIGN_OR_RETURN(const bool matches, joined_.Show(*right, batch));
-    if (joined_.waits()) return absl::OkStatus();
-    if (matches) matched_[candidate_] = true;
+absl::Status JoinTable::Index() {
+  if (empty()) return absl::OkStatus();
+  ColumnBatch rows = kept_.Finish();
+  if (shape_.needs_right()) {
+    const std::vector<ColumnValuesPtr> keys = shape_.KeysOfKept(rows);
+    rows.columns.resize(shape_.right_width);
+    rows.columns.insert(rows.columns.end(), keys.begin(), keys.end());
   }
-  in_row_ = false;
-  joined_.End(batch);
+  if (shape_.keeps_unmatched_right()) matched_ = std::vector<std::atomic<bool>>(rows.size);
+  if (shape_.rules.matches_once) used_.resize(rows.size);
+  ASSIGN_OR_RETURN(index_, ProbeTable::Make(shape_.key_types, std::move(rows)));
   return absl::OkStatus();
 }
 
-absl::Status JoinTable::AddUnmatched(JoinMeter* meter, Batch* batch) {
-  if (!joined_.keeps_unmatched_right()) return absl::OkStatus();
-  for (; next_unmatched_ < rows_.size() && !meter->IsFull(*batch); ++next_unmatched_) {
-    if (matched_[next_unmatched_]) continue;
-    ASSIGN_OR_RETURN(const Row* const right, reader_.Get(next_unmatched_));
-    batch->push_back(joined_.WithoutLeft(*right));
+ColumnBatch JoinTable::TakeUnmatched(size_t count) {
+  Selection rows;
+  for (; next_unmatched_ < matched_.size() && rows.size() < count; ++next_unmatched_) {
+    if (!matched_[next_unmatched_].load(std::memory_order_relaxed)) rows.push_back(next_unmatched_);
   }
-  return absl::OkStatus();
+  if (rows.empty()) return {};
+  std::vector<ColumnValuesPtr> columns(shape_.left_width,
+                                       ShareColumn(ColumnValues::OfConstant(Datum(), rows.size())));
+  for (size_t slot = 0; slot < shape_.right_width; ++slot)
+    columns.push_back(ShareColumn(index_->rows().columns[slot]->Gather(rows)));
+  return ColumnBatch::Of(std::move(columns), rows.size());
 }
 
 }  // namespace sql

@@ -1,122 +1,162 @@
 #include "sql/exec/join/partitioned_join.h"
 
+#include <algorithm>
+#include <bit>
 #include <cstdint>
-#include <limits>
-#include <memory>
 #include <utility>
 
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/spill/block_file.h"
+#include "sql/exec/spill/on_cores.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
 
 namespace {
 
-absl::Status MoveToRun(Batch* batch, int64_t number, RowSorter* output) {
-  for (Row& row : *batch) {
-    row.emplace_back(number);
-    RETURN_IF_ERROR(output->AddToRun(std::move(row)));
-  }
-  batch->clear();
-  return absl::OkStatus();
-}
+constexpr size_t kPartReadBytes = 128 << 10;
 
-runtime::Task<absl::Status> ProbeAll(RowStore* left, JoinTable* table, RowSorter* output) {
-  Batch batch;
-  JoinMeter meter;
-  int64_t number = 0;
-  for (size_t next = 0; table->in_row() || next < left->size();) {
-    const absl::Status probed = Guarded([&]() -> absl::Status {
-      if (!table->in_row()) {
-        ASSIGN_OR_RETURN(Row row, left->Take(next++));
-        number = row.back().integer();
-        row.pop_back();
-        RETURN_IF_ERROR(table->Begin(std::move(row)));
-      }
-      RETURN_IF_ERROR(table->Continue(&meter, &batch));
-      return MoveToRun(&batch, number, output);
-    });
-    CO_RETURN_IF_ERROR(probed);
-    if (table->waits()) co_await table->Wait();
-  }
-  co_return Guarded([&]() -> absl::Status {
-    for (;;) {
-      RETURN_IF_ERROR(table->AddUnmatched(&meter, &batch));
-      if (batch.empty()) return output->EndRun();
-      RETURN_IF_ERROR(MoveToRun(&batch, std::numeric_limits<int64_t>::max(), output));
-    }
-  });
+// Each part has a block in memory while it is filled, so a small work_mem allows fewer parts.
+int BitsOfParts(const MemoryBudget& budget) {
+  const size_t blocks = budget.limits().work_mem / BlockFile::kBlockBytes;
+  return std::clamp(static_cast<int>(std::bit_width(blocks)) - 2, 3, 6);
 }
 
 }  // namespace
 
-PartitionedJoin::PartitionedJoin(const HashJoinRules* rules, const ExecutionContext* context,
-                                 int level)
-    : rules_(*rules),
-      context_(*context),
-      level_(level),
-      key_types_(TypesOf(rules->plan.left_keys)),
-      left_(context->memory, level),
-      right_(context->memory, level) {}
+PartitionedJoin::PartitionedJoin(const JoinShape* shape, MemoryBudget* budget)
+    : shape_(*shape),
+      budget_(*budget),
+      orders_(shape->key_types.begin(), shape->key_types.end()),
+      bits_(BitsOfParts(*budget)),
+      filling_(size_t{1} << bits_),
+      dealt_(filling_.size()) {}
 
-absl::Status PartitionedJoin::AddRight(Row row) {
-  RETURN_IF_ERROR(EvaluateAll(rules_.plan.right_keys, &context_, &row, &key_));
-  return right_.Add(HashOfKey(key_types_, key_), std::move(row));
+absl::Status PartitionedJoin::AddRight(const ColumnBatch& rows) {
+  return Deal(rows, shape_.KeysOfKept(rows), /*are_right=*/true);
 }
 
-absl::Status PartitionedJoin::AddRight(RowStore* rows, size_t first) {
-  for (size_t i = first; i < rows->size(); ++i) {
-    ASSIGN_OR_RETURN(Row row, rows->Take(i));
-    RETURN_IF_ERROR(AddRight(std::move(row)));
+absl::Status PartitionedJoin::AddLeft(const ColumnBatch& rows) {
+  return Deal(rows, shape_.left_keys.Of(rows), /*are_right=*/false);
+}
+
+absl::Status PartitionedJoin::Deal(const ColumnBatch& rows, ColumnSpan keys, bool are_right) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const std::vector<size_t> hashes = HashKeyColumns(orders_, keys, rows.size);
+  const int shift = bits_ * level_;
+  const size_t mask = dealt_.size() - 1;
+  for (const uint32_t row : rows.selected) dealt_[(hashes[row] >> shift) & mask].push_back(row);
+  for (size_t i = 0; i < dealt_.size(); ++i) {
+    Selection& own = dealt_[i];
+    std::shared_ptr<Part>& part = filling_[i];
+    // All right rows come first. Without any, only some kinds of join need the left ones.
+    if (part == nullptr && !are_right && !shape_.keeps_unmatched_left()) own.clear();
+    if (own.empty()) continue;
+    if (part == nullptr) {
+      part = std::make_shared<Part>(&budget_, level_);
+      part->right_hash = hashes[own.front()];
+    }
+    for (size_t j = 0; j < own.size() && are_right && !part->has_other_hashes; ++j)
+      part->has_other_hashes = hashes[own[j]] != part->right_hash;
+    if (!are_right && part->left.size() == 0) RETURN_IF_ERROR(part->right.Flush());
+    RETURN_IF_ERROR((are_right ? part->right : part->left).Add(rows.columns, own));
+    own.clear();
   }
-  rows->Clear();
   return absl::OkStatus();
 }
 
-absl::Status PartitionedJoin::AddLeft(Row row) {
-  RETURN_IF_ERROR(EvaluateAll(rules_.plan.left_keys, &context_, &row, &key_));
-  return left_.Add(HashOfKey(key_types_, key_), std::move(row));
+absl::Status PartitionedJoin::EndDealing() {
+  for (std::shared_ptr<Part>& filled : filling_) {
+    std::shared_ptr<Part> part = std::move(filled);
+    if (part == nullptr || (part->left.size() == 0 && !shape_.keeps_unmatched_right())) continue;
+    RETURN_IF_ERROR(part->right.Flush());
+    RETURN_IF_ERROR(part->left.Flush());
+    waiting_.push_back(std::move(part));
+  }
+  return absl::OkStatus();
 }
 
-runtime::Task<absl::Status> PartitionedJoin::Run(RowSorter* output) {
-  for (;;) {
-    CO_ASSIGN_OR_RETURN(const Pair pair, Guarded([&] { return NextPair(); }));
-    if (pair.right == nullptr) co_return absl::OkStatus();
-    CO_RETURN_IF_ERROR(co_await ProbeAll(pair.left.get(), pair.right.get(), output));
+runtime::Task<absl::StatusOr<JoinTable*>> PartitionedJoin::NextTable() {
+  CO_RETURN_IF_ERROR(EndDealing());
+  if (!passes_.empty()) passes_.pop_front();
+  if (passes_.empty()) {
+    CO_RETURN_IF_ERROR(Guarded([&] { return LoadPasses(); }));
+    if (passes_.empty()) co_return nullptr;
+    const auto index = [this](size_t pass) { return passes_[pass].table->Index(); };
+    CO_RETURN_IF_ERROR(co_await RunOnCores(passes_.size(), index));
   }
+  co_return passes_.front().table.get();
 }
 
-absl::StatusOr<PartitionedJoin::Pair> PartitionedJoin::NextPair() {
-  if (finer_ != nullptr) {
-    ASSIGN_OR_RETURN(Pair pair, finer_->NextPair());
-    if (pair.right != nullptr) return pair;
-    finer_.reset();
+absl::Status PartitionedJoin::LoadPasses() {
+  // A smaller table is not worth a task of its own.
+  constexpr size_t kSharedRowsMin = 8 << 10;
+  for (size_t bytes = 0; !waiting_.empty() && passes_.size() < CoresOf(budget_);) {
+    const std::shared_ptr<Part> part = waiting_.back();
+    const size_t likely = (3 * part->right.bytes()) + (ProbeTable::kRowBytes * part->right.size());
+    if (!passes_.empty() &&
+        (part->right.size() < kSharedRowsMin || budget_.ShouldSpill((bytes + likely) / 2))) {
+      break;
+    }
+    auto table = std::make_unique<JoinTable>(&shape_, &budget_);
+    ASSIGN_OR_RETURN(const bool is_last, Load(part.get(), table.get()));
+    if (!is_last && part->has_other_hashes && bits_ * (part->level + 1) < 64) {
+      table.reset();
+      waiting_.pop_back();
+      RETURN_IF_ERROR(Divide(*part));
+      continue;
+    }
+    bytes += table->bytes();
+    passes_.push_back({.part = part, .table = std::move(table), .is_last = is_last});
+    if (is_last) {
+      waiting_.pop_back();
+      continue;
+    }
+    RETURN_IF_ERROR(part->memory.Take(part->left.size() - part->matched.size()));
+    part->matched.resize(part->left.size());
+    break;
   }
-  if (next_part_ == Partitions::kCount) return Pair();
-  if (next_part_ == 0) {
-    RETURN_IF_ERROR(left_.Flush());
-    RETURN_IF_ERROR(right_.Flush());
-  }
-  RowStorePtr left = left_.Take(next_part_);
-  const RowStorePtr right = right_.Take(next_part_++);
-  auto table = std::make_unique<JoinTable>(&rules_, &context_);
-  size_t loaded = 0;
-  for (; loaded < right->size() && !table->IsFull(level_ + 1); ++loaded) {
-    ASSIGN_OR_RETURN(Row row, right->Take(loaded));
-    RETURN_IF_ERROR(table->Add(std::move(row)));
-  }
-  if (loaded == right->size()) return Pair{std::move(left), std::move(table)};
+  return absl::OkStatus();
+}
 
-  finer_ = std::make_unique<PartitionedJoin>(&rules_, &context_, level_ + 1);
-  RETURN_IF_ERROR(finer_->AddRight(&table->rows(), 0));
-  table.reset();
-  RETURN_IF_ERROR(finer_->AddRight(right.get(), loaded));
-  for (size_t i = 0; i < left->size(); ++i) {
-    ASSIGN_OR_RETURN(Row row, left->Take(i));
-    RETURN_IF_ERROR(finer_->AddLeft(std::move(row)));
+absl::StatusOr<bool> PartitionedJoin::Load(Part* part, JoinTable* table) {
+  PendingColumns& rows = part->unloaded;
+  while (!rows.empty() || !part->right_reader.done()) {
+    if (rows.empty()) {
+      ASSIGN_OR_RETURN(ColumnBatch batch, part->right_reader.Next(kPartReadBytes));
+      rows.Set(std::move(batch));
+    }
+    ASSIGN_OR_RETURN(const size_t added, table->Add(rows.batch().columns, rows.rows()));
+    rows.Skip(added);
+    if (!rows.empty()) return false;
   }
-  left->Clear();
-  return finer_->NextPair();
+  rows.Set({});
+  return true;
+}
+
+absl::Status PartitionedJoin::Divide(const Part& part) {
+  level_ = part.level + 1;
+  for (ColumnStore::Reader reader(&part.right); !reader.done();) {
+    ASSIGN_OR_RETURN(const ColumnBatch rows, reader.Next(kPartReadBytes));
+    RETURN_IF_ERROR(AddRight(rows));
+  }
+  for (ColumnStore::Reader reader(&part.left); !reader.done();) {
+    ASSIGN_OR_RETURN(const ColumnBatch rows, reader.Next(kPartReadBytes));
+    RETURN_IF_ERROR(AddLeft(rows));
+  }
+  return EndDealing();
+}
+
+absl::StatusOr<LeftRows> PartitionedJoin::NextLeft() {
+  Pass& pass = passes_.front();
+  if (pass.left_reader.done()) return LeftRows();
+  const size_t first = pass.left_reader.position();
+  LeftRows rows{.batch = {}, .is_last_table = pass.is_last};
+  ASSIGN_OR_RETURN(rows.batch, pass.left_reader.Next(kPartReadBytes));
+  if (!pass.part->matched.empty())
+    rows.matched = absl::MakeSpan(pass.part->matched).subspan(first, rows.batch.size);
+  return rows;
 }
 
 }  // namespace sql

@@ -1,55 +1,82 @@
-// PartitionedJoin: a hash join whose right rows do not fit in memory (a Grace hash join).
+// PartitionedJoin: the rows of a hash join whose right side does not fit in memory (a Grace hash
+// join).
 //
-// Both inputs are partitioned by key, and each pair of partitions is joined on its own. Plans rely
-// on a join keeping the order of its left rows. Each output row therefore carries the number of its
-// left row, and the outputs of all pairs are merged by that number.
+// Both inputs are partitioned by key, and each partition is joined on its own. One that is still
+// too large is divided again. If all its right rows have one hash, that cannot help. They then fill
+// several tables, and the partition's left rows meet each of those in turn.
 #ifndef SQL_EXEC_JOIN_PARTITIONED_JOIN_H_
 #define SQL_EXEC_JOIN_PARTITIONED_JOIN_H_
 
 #include <cstddef>
+#include <deque>
 #include <memory>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/exec/join/join_probe.h"
 #include "sql/exec/join/join_table.h"
-#include "sql/exec/spill/partitions.h"
-#include "sql/exec/spill/row_sorter.h"
+#include "sql/exec/spill/column_store.h"
 
 namespace sql {
 
 class PartitionedJoin {
  public:
-  // `rules` and `context` must outlive this object.
-  PartitionedJoin(const HashJoinRules* rules, const ExecutionContext* context, int level);
+  // Both arguments must outlive this object.
+  PartitionedJoin(const JoinShape* shape, MemoryBudget* budget);
 
-  absl::Status AddRight(Row row);
-  // Moves the rows from position `first` on.
-  absl::Status AddRight(RowStore* rows, size_t first);
-  // The row's last column is its number. Numbers must increase.
-  absl::Status AddLeft(Row row);
+  // Call these within Guarded(). Right rows have the kept form, and left rows have their keys.
+  absl::Status AddRight(const ColumnBatch& rows);
+  absl::Status AddLeft(const ColumnBatch& rows);
 
-  // Adds the joined rows to `output` as runs, each with its number as the last column.
-  runtime::Task<absl::Status> Run(RowSorter* output);
-
-  // A caller that needs no order does not number the left rows, and probes each pair itself instead
-  // of calling Run(). After the last pair, both members are null.
-  struct Pair {
-    RowStorePtr left;
-    std::unique_ptr<JoinTable> right;
-  };
-  absl::StatusOr<Pair> NextPair();
+  // Ends the input, and drops the last table. Returns the next one, or null at the end.
+  runtime::Task<absl::StatusOr<JoinTable*>> NextTable();
+  // Returns the next left rows for that table, or none at their end.
+  absl::StatusOr<LeftRows> NextLeft();
 
  private:
-  const HashJoinRules& rules_;
-  const ExecutionContext& context_;
-  const int level_;
-  const std::vector<Type> key_types_;
-  Partitions left_;
-  Partitions right_;
-  Row key_;
-  size_t next_part_ = 0;
-  std::unique_ptr<PartitionedJoin> finer_;  // Divides a partition that was too large.
+  struct Part {
+    Part(MemoryBudget* budget, int part_level)
+        : level(part_level), left(budget), right(budget), memory(budget) {}
+
+    const int level;
+    ColumnStore left;
+    ColumnStore right;
+    size_t right_hash = 0;
+    bool has_other_hashes = false;
+    // The right rows that no table has had yet.
+    PendingColumns unloaded;
+    ColumnStore::Reader right_reader{&right};
+    RowFlags matched;  // For each left row, if they meet several tables.
+    MemoryShare memory;
+  };
+  // A table, and the reading of its left rows.
+  struct Pass {
+    std::shared_ptr<Part> part;
+    std::unique_ptr<JoinTable> table;
+    bool is_last = true;
+    ColumnStore::Reader left_reader{&part->left};
+  };
+
+  absl::Status Deal(const ColumnBatch& rows, ColumnSpan keys, bool are_right);
+  // Moves the parts of `filling_` that can give rows to `waiting_`.
+  absl::Status EndDealing();
+  // Fills a table for each core, as far as they fit in memory together.
+  absl::Status LoadPasses();
+  // Adds the part's next right rows to the table. It returns whether none are left.
+  static absl::StatusOr<bool> Load(Part* part, JoinTable* table);
+  absl::Status Divide(const Part& part);
+
+  const JoinShape& shape_;
+  MemoryBudget& budget_;
+  const std::vector<ValueOrder> orders_;
+  const int bits_;  // Each level of parts uses this many further bits of the hash.
+  int level_ = 0;   // The parts in `filling_` have this level. Each is null until it has a row.
+  std::vector<std::shared_ptr<Part>> filling_;
+  std::vector<Selection> dealt_;
+  std::vector<std::shared_ptr<Part>> waiting_;
+  std::deque<Pass> passes_;  // The first is the current one.
 };
 
 }  // namespace sql

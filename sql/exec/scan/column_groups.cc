@@ -24,6 +24,48 @@ GroupRules::GroupRules(const std::vector<ExpressionPtr>& by,
   slots = SlotsReadBy(all);
 }
 
+ColumnBatch GroupRules::Gather(const ColumnBatch& from, RowNumbers rows) const {
+  ColumnBatch batch =
+      ColumnBatch::Of(std::vector<ColumnValuesPtr>(from.columns.size()), rows.size());
+  for (const size_t slot : slots) {
+    const ColumnValuesPtr& column = from.columns[slot];
+    batch.columns[slot] = rows.size() == from.size ? column : ShareColumn(column->Gather(rows));
+  }
+  return batch;
+}
+
+absl::Status GroupRules::Call::Add(const Evaluation& in, absl::Span<const uint32_t> all_groups,
+                                   GroupStates* states, ColumnBatch* batch) const {
+  RowNumbers rows = batch->selected;
+  absl::Span<const uint32_t> groups = all_groups;
+  absl::Status error;
+  ColumnBatch passing;
+  std::vector<uint32_t> passing_groups;
+  if (filter) {
+    passing = *batch;
+    if (const Selection failed = filter->NarrowDespiteErrors(in, &passing); !failed.empty()) {
+      passing.selected = batch->selected;
+      error = filter->Narrow(in, &passing);
+      batch->selected.resize(failed.front());
+    }
+    rows = passing.selected;
+    for (size_t i = 0; i < rows.size() && !all_groups.empty(); ++i)
+      passing_groups.push_back(all_groups[rows[i]]);
+    groups = passing_groups;
+  }
+  for (size_t done = 0; done < rows.size();) {
+    const ComputedColumns values = arguments.Compute(in, *batch, rows.subspan(done));
+    const AddedRows added =
+        groups.empty() ? states->AddColumnsTo(0, values.columns, values.rows)
+                       : states->AddColumns(values.columns, groups.subspan(done, values.rows));
+    done += added.rows;
+    if (added.error.ok() && values.error.ok()) continue;
+    batch->selected.resize(rows[done]);
+    return added.error.ok() ? values.error : added.error;
+  }
+  return error;
+}
+
 ColumnGroups::ColumnGroups(const GroupRules* rules, MemoryBudget* memory)
     : rules_(*rules), keys_(rules->key_types), memory_(memory) {
   states_.reserve(rules->calls.size());
@@ -33,18 +75,12 @@ ColumnGroups::ColumnGroups(const GroupRules* rules, MemoryBudget* memory)
 
 absl::Status ColumnGroups::Add(const ColumnBatch& rows) {
   if (rows.selected.empty()) return absl::OkStatus();
-  // The selected rows are gathered once, and not by each expression.
-  ColumnBatch batch =
-      ColumnBatch::Of(std::vector<ColumnValuesPtr>(rows.columns.size()), rows.selected.size());
-  for (const size_t slot : rules_.slots) {
-    const ColumnValuesPtr& column = rows.columns[slot];
-    batch.columns[slot] =
-        batch.size == rows.size ? column : ShareColumn(column->Gather(rows.selected));
-  }
+  ColumnBatch batch = rules_.Gather(rows, rows.selected);
   absl::Status error = FindGroups(&batch);
   for (size_t call = 0; call < states_.size(); ++call) {
     states_[call]->Grow(size_);
-    if (absl::Status earlier = AddToCall(call, &batch); !earlier.ok()) error = std::move(earlier);
+    absl::Status earlier = rules_.calls[call].Add({}, groups_, states_[call].get(), &batch);
+    if (!earlier.ok()) error = std::move(earlier);
   }
   RETURN_IF_ERROR(error);
   return ChargeMemory();
@@ -66,39 +102,6 @@ absl::Status ColumnGroups::FindGroups(ColumnBatch* batch) {
   }
   size_ = keys_.size();
   batch->selected.resize(groups_.size());
-  return error;
-}
-
-absl::Status ColumnGroups::AddToCall(size_t call, ColumnBatch* batch) {
-  const GroupRules::Call& rules = rules_.calls[call];
-  RowNumbers rows = batch->selected;
-  absl::Span<const uint32_t> groups = groups_;
-  absl::Status error;
-  ColumnBatch passing;
-  std::vector<uint32_t> passing_groups;
-  if (rules.filter) {
-    passing = *batch;
-    if (const Selection failed = rules.filter->NarrowDespiteErrors({}, &passing); !failed.empty()) {
-      passing.selected = batch->selected;
-      error = rules.filter->Narrow({}, &passing);
-      batch->selected.resize(failed.front());
-    }
-    rows = passing.selected;
-    for (size_t i = 0; i < rows.size() && !groups_.empty(); ++i)
-      passing_groups.push_back(groups_[rows[i]]);
-    groups = passing_groups;
-  }
-  for (size_t done = 0; done < rows.size();) {
-    const ComputedColumns arguments = rules.arguments.Compute({}, *batch, rows.subspan(done));
-    const AddedRows added =
-        groups.empty()
-            ? states_[call]->AddColumnsTo(0, arguments.columns, arguments.rows)
-            : states_[call]->AddColumns(arguments.columns, groups.subspan(done, arguments.rows));
-    done += added.rows;
-    if (added.error.ok() && arguments.error.ok()) continue;
-    batch->selected.resize(rows[done]);
-    return added.error.ok() ? arguments.error : added.error;
-  }
   return error;
 }
 

@@ -26,12 +26,21 @@ namespace sql {
 // The expressions of an aggregation, prepared for batches. It is immutable.
 struct GroupRules {
   struct Call {
+    // Adds each row to its group in `all_groups`, or to group 0 if that is empty. The selection is
+    // a prefix of the rows. If a row fails, it drops the rows from that one on, and returns the
+    // error.
+    absl::Status Add(const Evaluation& in, absl::Span<const uint32_t> all_groups,
+                     GroupStates* states, ColumnBatch* batch) const;
+
     const Function* aggregate = nullptr;
     BatchProjection arguments;
     std::optional<BatchFilter> filter = {};
   };
 
   GroupRules(const std::vector<ExpressionPtr>& by, const std::vector<AggregateCallPlan>& plans);
+
+  // Gathers `rows` from the columns in `slots` once, so that not each expression does.
+  ColumnBatch Gather(const ColumnBatch& from, RowNumbers rows) const;
 
   std::vector<Type> key_types;
   BatchProjection keys;
@@ -52,10 +61,9 @@ class ColumnGroups {
   Row Save(size_t group);
 
  private:
-  // These two return the error of the first row that fails, and drop the rows from that one on.
+  // Returns the error of the first row that fails, and drops the rows from that one on.
   // All rows of the batch up to that one are selected.
   absl::Status FindGroups(ColumnBatch* batch);
-  absl::Status AddToCall(size_t call, ColumnBatch* batch);
   absl::Status ChargeMemory();
 
   const GroupRules& rules_;

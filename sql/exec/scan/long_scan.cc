@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
 #include "sql/exec/scan/column_pack.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/scan_passes.h"
@@ -45,10 +46,40 @@ class LongScanCursor final : public Cursor {
     }
     co_return batch;
   }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    if (!has_entry()) {
+      CO_ASSIGN_OR_RETURN(page_, co_await pages_.NextFilled());
+      next_ = 0;
+      if (page_.empty()) co_return ColumnBatch();
+    }
+    CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+    CO_RETURN_IF_ERROR(LoadColumns());
+    if (columns_.empty() || !by_column()) co_return co_await Cursor::NextColumns();
+    co_return columns_.TakeAll();
+  }
+  bool by_column() const override {
+    return has_had_columns_ && (plan_.filter == nullptr || shards_filter_);
+  }
 
  private:
-  bool has_entry() const {
-    return next_of_columns_ < columns_.size || !pack_.at_end() || next_ < page_.size();
+  bool has_entry() const { return !columns_.empty() || !pack_.at_end() || next_ < page_.size(); }
+
+  // Opens the next pack if it must, and moves its next item to `columns_` if it is of that kind.
+  absl::Status LoadColumns() {
+    if (!columns_.empty()) return absl::OkStatus();
+    if (pack_.at_end() && page_[next_].key.empty()) {
+      pack_ = storage::Decoder(page_[next_++].value);
+      if (pack_.at_end()) return absl::DataLossError("a page of a scan has an empty pack");
+    }
+    if (pack_.at_end() || static_cast<PackedItem>(pack_.rest().front()) != PackedItem::kColumns)
+      return absl::OkStatus();
+    pack_.TakeByte();
+    ASSIGN_OR_RETURN(ColumnBatch batch, TakeColumns(&pack_));
+    if (batch.size == 0 || batch.columns.size() != plan_.columns.size())
+      return absl::DataLossError("a page of a scan has other columns than were asked for");
+    columns_.Set(std::move(batch));
+    has_had_columns_ = true;
+    return absl::OkStatus();
   }
 
   absl::Status DecodeEntries(Batch* batch) {
@@ -71,30 +102,20 @@ class LongScanCursor final : public Cursor {
   // Returns false if the entry belongs to another index. Clears `*passed` if no shard has tested
   // it.
   absl::StatusOr<bool> TakeRow(Row* row, bool* passed) {
-    if (next_of_columns_ == columns_.size) {
-      if (pack_.at_end()) {
-        const txn::ScannedRow& entry = page_[next_++];
-        *passed = entry.key.empty();
-        if (!entry.key.empty()) return decoder_.Decode(entry.key, entry.value, row);
-        pack_ = storage::Decoder(entry.value);
-      }
-      if (const auto item = static_cast<PackedItem>(pack_.TakeByte());
-          item != PackedItem::kColumns) {
-        *passed = item == PackedItem::kPassedEntry;
-        const EntryView entry{.key = pack_.TakeBytes(), .value = pack_.TakeBytes()};
-        if (pack_.failed()) return pack_.Finish("a page of a scan");
-        return decoder_.Decode(entry.key, entry.value, row);
-      }
-      next_of_columns_ = 0;
-      ASSIGN_OR_RETURN(columns_, TakeColumns(&pack_));
-      if (columns_.size == 0 || columns_.columns.size() != plan_.columns.size())
-        return absl::DataLossError("a page of a scan has other columns than were asked for");
+    RETURN_IF_ERROR(LoadColumns());
+    if (!columns_.empty()) {
+      *row = columns_.TakeRow();
+      return true;
     }
-    row->reserve(columns_.columns.size());
-    for (const ColumnValuesPtr& column : columns_.columns)
-      row->push_back(column->At(next_of_columns_));
-    ++next_of_columns_;
-    return true;
+    if (pack_.at_end()) {
+      const txn::ScannedRow& entry = page_[next_++];
+      *passed = false;
+      return decoder_.Decode(entry.key, entry.value, row);
+    }
+    *passed = static_cast<PackedItem>(pack_.TakeByte()) == PackedItem::kPassedEntry;
+    const EntryView entry{.key = pack_.TakeBytes(), .value = pack_.TakeBytes()};
+    if (pack_.failed()) return pack_.Finish("a page of a scan");
+    return decoder_.Decode(entry.key, entry.value, row);
   }
 
   const ScanPlan& plan_;
@@ -106,8 +127,8 @@ class LongScanCursor final : public Cursor {
   std::vector<txn::ScannedRow> page_;
   size_t next_ = 0;
   storage::Decoder pack_{""};  // The unread items of the row before `next_`.
-  ColumnBatch columns_;        // The last item of this kind.
-  size_t next_of_columns_ = 0;
+  PendingColumns columns_;     // The last item of this kind.
+  bool has_had_columns_ = false;
 };
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, const ScanPlan* plan,

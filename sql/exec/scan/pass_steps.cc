@@ -89,7 +89,7 @@ absl::Status PassSteps::Join(size_t stage, ColumnBatch batch, const Output& outp
   const auto probe = [&](const ComputedColumns& keys, RowNumbers rows) -> absl::Status {
     const std::vector<uint32_t> numbers = step.table->Find(keys.columns, rows.size());
     for (size_t i = 0; i < rows.size(); ++i) {
-      if (numbers[i] == ColumnKeys::kAbsent) continue;
+      if (numbers[i] == ProbeTable::kAbsent) continue;
       for (const uint32_t right : step.table->RowsOf(numbers[i])) {
         pairs.left.push_back(rows[i]);
         pairs.right.push_back(right);

@@ -15,6 +15,7 @@
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/expression/batches/column_batch.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -48,6 +49,15 @@ class ScanCursor final : public Cursor {
       if (!batch.empty()) co_return batch;
     }
     co_return Batch();
+  }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    if (!by_column()) co_return co_await Cursor::NextColumns();
+    CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await long_scan_->NextColumns());
+    if (batch.selected.empty()) ranges_ = {};
+    co_return batch;
+  }
+  bool by_column() const override {
+    return long_scan_ != nullptr && !may_stop_early_ && !ended() && long_scan_->by_column();
   }
   bool ended() const override {
     const bool has_more = reader_.has_more() || next_point_ < points_.size() || !ranges_.done();

@@ -181,7 +181,7 @@ absl::StatusOr<PassStep> TakePassStep(storage::Decoder* in) {
   if (!step.is_join()) return step;
   ASSIGN_OR_RETURN(ColumnBatch rows, TakeColumns(in));
   if (rows.columns.size() < step.values.size()) return InvalidProgram();
-  step.table = std::make_shared<const ProbeTable>(TypesOf(step.values), std::move(rows));
+  ASSIGN_OR_RETURN(step.table, ProbeTable::Make(TypesOf(step.values), std::move(rows)));
   return step;
 }
 

@@ -29,7 +29,7 @@ class ShardSums {
   runtime::Task<absl::StatusOr<std::vector<Row>>> Next();
 
  private:
-  explicit ShardSums(ExecutionContext* context) : context_(*context), work_(context->memory) {}
+  explicit ShardSums(ExecutionContext* context) : context_(*context) {}
 
   absl::Status Begin();
   // Moves `counts_` to the figures of the steps.

@@ -9,8 +9,7 @@
 #include "sql/exec/scan/column_pack.h"
 #include "sql/exec/scan/pass_steps.h"
 #include "sql/exec/scan/probe_table.h"
-#include "sql/expression/batches/batch_expressions.h"
-#include "sql/expression/batches/column_builder.h"
+#include "sql/exec/spill/kept_columns.h"
 #include "sql/plan/optimize/term_order.h"
 
 namespace sql {
@@ -33,49 +32,34 @@ std::optional<PassStep::Kind> PassKindOf(const HashJoinPlan& join) {
   return std::nullopt;
 }
 
-// Returns the rows for a ProbeTable, or nullopt if they take more than `bytes_max`.
-absl::StatusOr<std::optional<ColumnBatch>> RowsToProbe(const HashJoinPlan& join,
-                                                       const RowStore& right, size_t bytes_max,
-                                                       const ExecutionContext& context) {
-  const size_t width = join.right->output.size();
-  std::vector<ColumnBuilder> builders(width + join.right_keys.size());
-  RowStore::Reader reader(&right);
-  Row key;
-  for (size_t i = 0; i < right.size(); ++i) {
-    ASSIGN_OR_RETURN(const Row* const row, reader.Get(i));
-    RETURN_IF_ERROR(EvaluateAll(join.right_keys, &context, row, &key));
-    size_t bytes = 0;
-    for (size_t slot = 0; slot < builders.size(); ++slot) {
-      builders[slot].Add(slot < width ? (*row)[slot] : key[slot - width]);
-      bytes += builders[slot].bytes();
-    }
-    if (bytes > bytes_max || BytesOf(*row) > kProbedRowBytesMax) return std::nullopt;
-  }
-  std::vector<ColumnValuesPtr> columns;
-  columns.reserve(builders.size());
-  for (ColumnBuilder& builder : builders) columns.push_back(ShareColumn(builder.Finish()));
-  return ColumnBatch::Of(std::move(columns), right.size());
+bool HasWideRow(const ProbeTable& table) {
+  const ColumnSpan columns = ColumnSpan(table.rows().columns).first(table.width());
+  // A second copy of a row fits unless the first has used up the room.
+  return std::ranges::any_of(table.rows().selected, [columns](uint32_t row) {
+    return RowsThatFit(columns, {row, row}, kProbedRowBytesMax, nullptr) == 1;
+  });
 }
 
 }  // namespace
 
-absl::StatusOr<bool> ShardWork::AddJoin(const HashJoinPlan& join, const RowStore& right,
+absl::StatusOr<bool> ShardWork::AddJoin(const HashJoinPlan& join,
+                                        std::shared_ptr<const ProbeTable> table,
                                         const ExecutionContext& context) {
   const std::optional<PassStep::Kind> kind = PassKindOf(join);
-  const auto repeats = [](const ExpressionPtr& key) { return RunsByBatch(*key); };
   // Without right rows, a join does not compute its left keys.
-  if (!kind || right.empty() || right.spilled() || right.size() > kPackedRowsMax ||
-      !std::ranges::all_of(join.right_keys, repeats)) {
+  if (!kind || table == nullptr || table->rows().size > kPackedRowsMax) return false;
+  const bool needs_only_keys = join.condition == nullptr && *kind >= PassStep::Kind::kSemi;
+  if (needs_only_keys && table->matches_max() > 1) {
+    ColumnBatch keys = table->rows();
+    keys.selected = table->FirstRows();
+    ASSIGN_OR_RETURN(table, ProbeTable::Make(TypesOf(join.left_keys), keys.Compacted()));
+  }
+  const size_t bytes = table->bytes();
+  if (table_bytes + bytes > (context.reads_ahead ? kSentTableBytesMax : kSharedTableBytesMax) ||
+      FanOutOf(steps) * table->matches_max() > kFanOutMax || HasWideRow(*table)) {
     return false;
   }
-  const size_t bytes_max = context.reads_ahead ? kSentTableBytesMax : kSharedTableBytesMax;
-  ASSIGN_OR_RETURN(
-      std::optional<ColumnBatch> rows,
-      RowsToProbe(join, right, bytes_max - std::min(bytes_max, memory.held()), context));
-  if (!rows) return false;
-  auto table = std::make_shared<const ProbeTable>(TypesOf(join.left_keys), *std::move(rows));
-  if (FanOutOf(steps) * table->matches_max() > kFanOutMax || !memory.Take(table->bytes()).ok())
-    return false;
+  table_bytes += bytes;
   steps.push_back({*kind, join.left_keys, join.condition, std::move(table)});
   return true;
 }

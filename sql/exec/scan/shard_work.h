@@ -11,7 +11,6 @@
 #include "absl/status/statusor.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/scan_hints.h"
-#include "sql/exec/spill/row_store.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -32,11 +31,9 @@ struct PassStep {
 };
 
 struct ShardWork {
-  explicit ShardWork(MemoryBudget* budget) : memory(budget) {}
-
   // Adds a join above the other steps, if its table is small enough to travel with each page's
-  // request. Returns whether it has. Call it within Guarded().
-  absl::StatusOr<bool> AddJoin(const HashJoinPlan& join, const RowStore& right,
+  // request. Returns whether it has. `table` is null if it has no rows. Call it within Guarded().
+  absl::StatusOr<bool> AddJoin(const HashJoinPlan& join, std::shared_ptr<const ProbeTable> table,
                                const ExecutionContext& context);
 
   const ScanPlan* scan = nullptr;
@@ -44,7 +41,7 @@ struct ShardWork {
   std::vector<PassStep> steps;  // From the scan upwards.
   // If the statement is measured, the Plan::step of the scan and of each of `steps`.
   std::vector<size_t> measured;
-  MemoryShare memory;  // The tables are charged to it.
+  size_t table_bytes = 0;  // The joins count their tables against the budget.
 };
 
 }  // namespace sql
