@@ -105,6 +105,8 @@ PagedReader<Query, Page, Item>::PagedReader(ReadPage read, Query query) : read_(
 template <typename Query, typename Page, typename Item>
 PagedReader<Query, Page, Item>::PagedReader(std::vector<Query> queries, Parallel parallel)
     : parallel_(std::move(parallel)), width_(parallel_.in_order ? 1 : parallel_.pages_max) {
+  // The size of the later pages' output is not known yet.
+  if (parallel_.later_rows > 0) width_ = std::min(width_, Parallel().pages_max);
   for (Query& query : queries) {
     if (!AsksForNothing(query)) pieces_.push_back({.query = std::move(query)});
   }
