@@ -3,7 +3,7 @@ add_floor(
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
           column_masks.cc column_shares.cc statistics.cc
           estimates.cc explain.cc explain_format.cc key_tests.cc
-          term_tests.cc
+          term_tests.cc family_join.cc
           logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
           partition_pruning.cc

@@ -145,7 +145,7 @@ class Explainer {
     if (!calls.empty()) List("Aggregates", std::move(calls));
     if (plan.at_shards) {
       const bool joins = !std::holds_alternative<ScanPlan>(plan.input->node);
-      Detail("At Shards", joins ? "small joins, partial sums" : "partial sums");
+      Detail("At Shards", joins ? "joins, partial sums" : "partial sums");
     }
     Add(plan.input);
   }

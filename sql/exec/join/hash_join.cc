@@ -99,6 +99,11 @@ class HashJoinCursor final : public Cursor {
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     if (shape_.rules.nulls_match || shape_.rules.matches_once || begun_) co_return false;
+    if (const std::optional<FamilyJoin> family = AsFamilyJoin(plan_)) {
+      CO_ASSIGN_OR_RETURN(const bool started,
+                          co_await work->StartWith(*family, left_.get(), right_.get()));
+      if (started) co_return true;
+    }
     CO_RETURN_IF_ERROR(co_await Build());
     if (partitioned_ != nullptr || has_read_left_ || left_ended_) co_return false;
     CO_ASSIGN_OR_RETURN(const bool described, co_await left_->Delegate(work));

@@ -7,6 +7,7 @@
 #include "sql/exec/key_table.h"
 #include "sql/exec/pacing.h"
 #include "sql/exec/scan/scan_hints.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -95,6 +96,12 @@ class MergeJoinCursor final : public Cursor {
       right_.cursor().ExpectMatches(
           {right->slot, filter.type, filter.words, filter.min, filter.max});
     }
+  }
+
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    const std::optional<FamilyJoin> family = AsFamilyJoin(plan_);
+    if (!family) co_return false;
+    co_return co_await work->StartWith(*family, &left_.cursor(), &right_.cursor());
   }
 
   Task<absl::StatusOr<Batch>> Next() override {

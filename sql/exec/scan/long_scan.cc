@@ -145,7 +145,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, c
 
 txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
                                 txn::RowProgramPtr program, bool in_order,
-                                const ExecutionContext& context) {
+                                const ExecutionContext& context, txn::ColumnMask also_locked) {
   constexpr size_t kLaterPageRows = 16 << 10;
   const Workspace* const workspace = context.memory->limits().workspace;
   const size_t cores = workspace != nullptr ? workspace->cores() : 1;
@@ -154,14 +154,18 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
   std::vector<txn::ScanQuery> queries;
   for (txn::KeyRange& range : context.rows->CutAtShards(std::move(ranges))) {
     queries.push_back({std::move(range), backward, (in_order ? 4 : 1) * kBatchRows});
-    queries.back().columns = ColumnsLockedBy(plan, *plan.index, context);
+    queries.back().columns = ColumnsLockedBy(plan, *plan.index, context) | also_locked;
   }
   if (backward) std::ranges::reverse(queries);
+  // If the order is free, the three replicas of each shard can work at once.
+  const size_t pages_max = in_order
+                               ? std::clamp<size_t>(cores, 8, 32)
+                               : std::clamp<size_t>(3 * std::max(cores, queries.size()), 12, 64);
   return {std::move(queries),
           {.read = std::bind_front(ScanAndTally, context.rows, &plan, std::move(program),
                                    context.running),
            .in_order = in_order,
-           .pages_max = std::clamp<size_t>(cores, 8, 32),
+           .pages_max = pages_max,
            .later_rows = kLaterPageRows}};
 }
 

@@ -19,10 +19,11 @@ CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, 
                        bool reads_all, ExecutionContext* context);
 
 // Runs a program over the ranges, several pages at a time, from a small first page on. `ranges` are
-// disjoint. They are in the plan's order if `in_order`, and else ascend.
+// disjoint. They are in the plan's order if `in_order`, and else ascend. `also_locked` are the
+// columns that the program reads of other tables in the ranges.
 txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
                                 txn::RowProgramPtr program, bool in_order,
-                                const ExecutionContext& context);
+                                const ExecutionContext& context, txn::ColumnMask also_locked = 0);
 
 }  // namespace sql
 

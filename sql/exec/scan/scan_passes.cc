@@ -231,46 +231,6 @@ std::string WriteError(const absl::Status& error) {
   return value;
 }
 
-class SummingPass final : public BatchPass {
- public:
-  SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups)
-      : BatchPass(rules), steps_(*steps), counts_(steps->size() + 1), groups_(groups, &memory_) {}
-
- private:
-  // The memory limit for aggregating one page.
-  static constexpr size_t kMemoryMax = 64 << 20;
-
-  void Consume(ColumnBatch batch) override {
-    if (!error_.ok()) return;
-    error_ = Guarded([&]() -> absl::Status {
-      // The error of an earlier row comes first.
-      const absl::Status filtered = Narrow(&batch);
-      if (batch.selected.empty()) return filtered;
-      RETURN_IF_ERROR(Load(steps_.slots(), &batch));
-      RETURN_IF_ERROR(steps_.Run(std::move(batch), absl::MakeSpan(counts_),
-                                 [this](const ColumnBatch& rows) { return groups_.Add(rows); }));
-      return filtered;
-    });
-  }
-  // A group takes several times as much memory as its output.
-  size_t output_bytes() const override { return memory_.taken() / 4; }
-  std::vector<txn::ScannedRow> TakeOutput() override {
-    std::vector<txn::ScannedRow> rows;
-    rows.reserve(groups_.size() + 2);
-    for (size_t i = 0; i < groups_.size() && error_.ok(); ++i)
-      error_ = Guarded([&] { rows.push_back({.key = {}, .value = WriteSums(groups_.Save(i))}); });
-    if (!error_.ok()) return {{.key = {}, .value = WriteError(error_)}};
-    if (steps_.size() > 0) rows.push_back({.key = {}, .value = WriteCounts(counts_)});
-    return rows;
-  }
-
-  const PassSteps& steps_;
-  std::vector<StepCounts> counts_;
-  MemoryBudget memory_{kMemoryMax};
-  ColumnGroups groups_;
-  absl::Status error_;
-};
-
 // --- Samples ---
 
 // All nodes must compute the same hash, which rules out Abseil's.
@@ -348,6 +308,39 @@ absl::Status TakeErrorOfSums(storage::Decoder* in) {
 
 }  // namespace
 
+SummingPass::SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups)
+    : BatchPass(rules), steps_(*steps), counts_(steps->size() + 1), groups_(groups, &memory_) {}
+
+void SummingPass::Consume(ColumnBatch batch) {
+  if (!error_.ok()) return;
+  error_ = Guarded([&]() -> absl::Status {
+    // The error of an earlier row comes first.
+    const absl::Status filtered = Narrow(&batch);
+    if (!batch.selected.empty()) RETURN_IF_ERROR(Sum(std::move(batch)));
+    return filtered;
+  });
+}
+
+absl::Status SummingPass::Sum(ColumnBatch batch) {
+  RETURN_IF_ERROR(Load(steps_.slots(), &batch));
+  return RunSteps(std::move(batch));
+}
+
+absl::Status SummingPass::RunSteps(ColumnBatch batch) {
+  return steps_.Run(std::move(batch), absl::MakeSpan(counts_),
+                    [this](const ColumnBatch& rows) { return groups_.Add(rows); });
+}
+
+std::vector<txn::ScannedRow> SummingPass::TakeOutput() {
+  std::vector<txn::ScannedRow> rows;
+  rows.reserve(groups_.size() + 2);
+  for (size_t i = 0; i < groups_.size() && error_.ok(); ++i)
+    error_ = Guarded([&] { rows.push_back({.key = {}, .value = WriteSums(groups_.Save(i))}); });
+  if (!error_.ok()) return {{.key = {}, .value = WriteError(error_)}};
+  if (steps_.size() > 0) rows.push_back({.key = {}, .value = WriteCounts(counts_)});
+  return rows;
+}
+
 ScanPassPtr BeginSampling(const PassRules* rules, uint64_t hash_max) {
   return std::make_unique<SamplingPass>(&rules->layout, hash_max);
 }
@@ -359,10 +352,6 @@ ScanPassPtr BeginFiltering(const PassRules* rules) {
 ScanPassPtr BeginPacking(const PassRules* rules, bool by_column) {
   if (rules->hints.top && !rules->hints.top->order.empty()) return std::make_unique<TopPass>(rules);
   return std::make_unique<PackingPass>(rules, by_column);
-}
-
-ScanPassPtr BeginSumming(const PassRules* rules, const PassSteps* steps, const GroupRules* groups) {
-  return std::make_unique<SummingPass>(rules, steps, groups);
 }
 
 absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value,

@@ -37,10 +37,35 @@ enum class PackedItem : uint8_t {
   kColumns = 2,      // It holds for all their rows.
 };
 
-// Outputs one row for each group, or one for the first error. With steps, one more has their
-// counts.
-ScanPassPtr BeginSumming(const PassRules* rules, const PassSteps* steps, const GroupRules* groups);
-// Decodes the value of such a row into the input of Groups::Merge(). If the row has counts, it adds
+// Outputs one row for each group, or one for the first error. With steps, one more has their counts.
+class SummingPass : public BatchPass {
+ public:
+  SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups);
+
+  // A group takes several times as much memory as its output.
+  size_t output_bytes() const override { return memory_.taken() / 4; }
+
+ protected:
+  // Takes the rows that have passed the scan's filter, and calls RunSteps().
+  virtual absl::Status Sum(ColumnBatch batch);
+  absl::Status RunSteps(ColumnBatch batch);
+  std::vector<txn::ScannedRow> TakeOutput() override;
+  std::vector<StepCounts>& counts() { return counts_; }
+
+ private:
+  // The memory limit for aggregating one page.
+  static constexpr size_t kMemoryMax = 64 << 20;
+
+  void Consume(ColumnBatch batch) final;
+
+  const PassSteps& steps_;
+  std::vector<StepCounts> counts_;
+  MemoryBudget memory_{kMemoryMax};
+  ColumnGroups groups_;
+  absl::Status error_;
+};
+
+// Decodes the value of a row of that output into the input of Groups::Merge(). If the row has counts, it adds
 // them to those of the scan and of each step, and returns nullopt.
 absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value, absl::Span<StepCounts> counts);
 

@@ -9,6 +9,7 @@
 #include "sql/catalog/catalog_records.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/scan/column_pack.h"
+#include "sql/exec/scan/family_pass.h"
 #include "sql/exec/scan/probe_table.h"
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_passes.h"
@@ -32,6 +33,7 @@ constexpr char kExtended = 3;
 constexpr uint8_t kFlagTallies = 1;
 constexpr uint8_t kFlagLargePages = 2;
 constexpr uint8_t kFlagByColumn = 4;
+constexpr uint8_t kFlagParent = 8;
 
 // Joins that make more rows of one row make a program costly.
 constexpr size_t kCheapFanOutMax = 8;
@@ -198,6 +200,25 @@ bool ReadOwnColumns(const std::vector<PassStep>& steps, const std::vector<Expres
          });
 }
 
+// Returns the slots of the first `count` columns of the primary key. It stops at a missing one.
+std::vector<size_t> SlotsOfPrimaryKey(const Table& table, const std::vector<size_t>& columns,
+                                      size_t count) {
+  std::vector<size_t> slots;
+  for (const IndexColumn& column : table.primary().columns) {
+    const auto place = std::ranges::find(columns, column.column);
+    if (slots.size() == count || place == columns.end()) break;
+    slots.push_back(static_cast<size_t>(place - columns.begin()));
+  }
+  return slots;
+}
+
+void SetFilter(const ExpressionPtr& filter, PassRules* rules) {
+  if (AlwaysHolds(filter)) return;
+  rules->filter.emplace(filter);
+  rules->bounds = TermsForBounds(filter);
+  rules->filter_is_harmless = IsHarmless(filter);
+}
+
 bool WantsTallies(const ExecutionContext& context) {
   const UsageTally* const usage = context.rows != nullptr ? context.rows->usage() : nullptr;
   return context.figures != nullptr || (usage != nullptr && usage->asks_shards);
@@ -212,14 +233,28 @@ struct ScanProgram::Prepared {
               .tallies = parts.tallies,
               .is_costly = IsCostly(parts)} {
     if (rules.layout.rows_max < kColumnBatchRows) rules.is_costly = true;
-    if (!AlwaysHolds(parts.filter)) {
-      rules.filter.emplace(parts.filter);
-      rules.bounds = TermsForBounds(parts.filter);
-      rules.filter_is_harmless = IsHarmless(parts.filter);
-    }
+    SetFilter(parts.filter, &rules);
     if (!parts.sums) return;
     groups.emplace(parts.by, parts.calls);
-    steps.emplace(parts.steps, parts.columns.size(), groups->slots);
+    const size_t parent_width = parts.parent ? parts.parent->columns.size() : 0;
+    steps.emplace(parts.steps, parts.columns.size() + parent_width, groups->slots);
+    if (parts.parent) PrepareFamily(parts, *parts.parent);
+  }
+
+  void PrepareFamily(const Parts& parts, const Parent& parent) {
+    const Table& table = *parts.catalog->FindTable(*parts.table->interleave_in);
+    const size_t count = table.primary().columns.size();
+    parent_keys.emplace(*parts.catalog, table, *parts.table);
+    family.emplace(FamilyRules{
+        .keys = *parent_keys,
+        .parent = {.layout = EntryLayout(table, &parent_keys->parent_codec(), parent.columns),
+                   .hints = no_hints,
+                   .is_costly = HasCallByRows(parent.filter)},
+        .parent_key_slots = SlotsOfPrimaryKey(table, parent.columns, count),
+        .child_key_slots = SlotsOfPrimaryKey(*parts.table, parts.columns, count),
+        .parent_is_left = parent.is_left,
+        .takes_strays = parent.takes_strays});
+    SetFilter(parent.filter, &family->parent);
   }
 
   static bool IsCostly(const Parts& parts) {
@@ -236,6 +271,10 @@ struct ScanProgram::Prepared {
   // These two are set for sums.
   std::optional<GroupRules> groups;
   std::optional<PassSteps> steps;
+  // These are for a join with the parent.
+  const ScanHints no_hints;
+  std::optional<ParentKeys> parent_keys;
+  std::optional<FamilyRules> family;
 };
 
 ScanProgram::ScanProgram(Parts parts)
@@ -309,8 +348,23 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ShardWork&
     fix.Fix(&call.arguments);
     call.filter = fix(call.filter);
   }
+  if (work.family) {
+    parts.parent = Parent{.columns = work.family->parent->columns,
+                          .filter = fix(work.family->parent->filter),
+                          .is_left = work.family->parent_is_left};
+  }
   if (!fix.portable()) return nullptr;
   parts.catalog = CatalogOf(*context.catalog, scan.table);
+  const std::shared_ptr<const ScanProgram> program(new ScanProgram(std::move(parts)));
+  // A pass keeps many parents, so they must not be much larger than their entries.
+  const std::optional<FamilyRules>& family = program->prepared_->family;
+  return family && family->parent.layout.rows_max < kColumnBatchRows ? nullptr : program;
+}
+
+txn::RowProgramPtr ScanProgram::ForStrays(const txn::RowProgram& program) {
+  Parts parts = static_cast<const ScanProgram&>(program).parts_;
+  parts.parent->takes_strays = true;
+  parts.tallies = false;  // The shards have counted these rows.
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
 }
 
@@ -328,7 +382,10 @@ txn::RowProgramPtr ScanProgram::MakeSampling(const Catalog& catalog, const Table
 ScanPassPtr ScanProgram::Begin() const {
   const PassRules* const rules = &prepared_->rules;
   if (parts_.sample_hash_max) return BeginSampling(rules, *parts_.sample_hash_max);
-  if (parts_.sums) return BeginSumming(rules, &*prepared_->steps, &*prepared_->groups);
+  if (prepared_->family)
+    return BeginFamilySumming(&*prepared_->family, rules, &*prepared_->steps, &*prepared_->groups);
+  if (parts_.sums)
+    return std::make_unique<SummingPass>(rules, &*prepared_->steps, &*prepared_->groups);
   return parts_.packs ? BeginPacking(rules, parts_.by_column) : BeginFiltering(rules);
 }
 
@@ -360,13 +417,18 @@ std::string ScanProgram::ToBytes() const {
   // The programs of level 1 end here.
   if (parts_.is_extended) {
     out.push_back(kExtended);
-    out.push_back(static_cast<char>((parts_.tallies ? kFlagTallies : 0) |
-                                    (parts_.large_pages ? kFlagLargePages : 0) |
-                                    (parts_.by_column ? kFlagByColumn : 0)));
+    out.push_back(static_cast<char>(
+        (parts_.tallies ? kFlagTallies : 0) | (parts_.large_pages ? kFlagLargePages : 0) |
+        (parts_.by_column ? kFlagByColumn : 0) | (parts_.parent ? kFlagParent : 0)));
     if (!parts_.sums) return out;
     storage::AppendBytes(hints, &out);
     storage::AppendVarint(parts_.steps.size(), &out);
     for (const PassStep& step : parts_.steps) AppendPassStep(step, &out);
+    if (!parts_.parent) return out;
+    out.push_back(parts_.parent->is_left ? 1 : 0);
+    storage::AppendVarint(parts_.parent->columns.size(), &out);
+    for (const size_t column : parts_.parent->columns) storage::AppendVarint(column, &out);
+    Append(ListOf(parts_.parent->filter), &out);
     return out;
   }
   if (parts_.tallies || parts_.sample_hash_max) out.push_back(parts_.tallies ? kTallies : kSamples);
@@ -414,8 +476,9 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
   if (!in.at_end()) RETURN_IF_ERROR(ReadExtras(&in, &parts));
   RETURN_IF_ERROR(in.Finish("a program of a scan"));
   const size_t width = parts.columns.size();
+  const size_t parent_width = parts.parent ? parts.parent->columns.size() : 0;
   if (!AreWithin(ListOf(parts.filter), width) ||
-      !ReadOwnColumns(parts.steps, parts.by, parts.calls, width)) {
+      !ReadOwnColumns(parts.steps, parts.by, parts.calls, width + parent_width)) {
     return InvalidProgram();
   }
   return parts;
@@ -431,7 +494,7 @@ absl::Status ScanProgram::ReadExtras(storage::Decoder* in, Parts* parts) {
                                                                  : InvalidProgram();
   }
   const uint8_t flags = in->TakeByte();
-  if (extra != kExtended || flags >= 2 * kFlagByColumn) return InvalidProgram();
+  if (extra != kExtended || flags >= 2 * kFlagParent) return InvalidProgram();
   parts->is_extended = true;
   parts->tallies = (flags & kFlagTallies) != 0;
   parts->large_pages = (flags & kFlagLargePages) != 0;
@@ -441,6 +504,27 @@ absl::Status ScanProgram::ReadExtras(storage::Decoder* in, Parts* parts) {
   for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {
     ASSIGN_OR_RETURN(parts->steps.emplace_back(), TakePassStep(in));
   }
+  return (flags & kFlagParent) != 0 ? ReadParent(in, parts) : absl::OkStatus();
+}
+
+absl::Status ScanProgram::ReadParent(storage::Decoder* in, Parts* parts) {
+  const Table* const table =
+      parts->catalog->FindTable(parts->table->interleave_in.value_or(TableId()));
+  if (table == nullptr || parts->index != &parts->table->primary() || parts->steps.empty())
+    return InvalidProgram();
+  Parent parent{.is_left = in->TakeByte() != 0};
+  for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {
+    parent.columns.push_back(in->TakeVarint());
+    if (parent.columns.back() >= table->columns.size()) return InvalidProgram();
+  }
+  RETURN_IF_ERROR(Take(in, &parent.filter));
+  const size_t count = table->primary().columns.size();
+  if (!AreWithin(ListOf(parent.filter), parent.columns.size()) ||
+      SlotsOfPrimaryKey(*table, parent.columns, count).size() != count ||
+      SlotsOfPrimaryKey(*parts->table, parts->columns, count).size() != count) {
+    return InvalidProgram();
+  }
+  parts->parent = std::move(parent);
   return absl::OkStatus();
 }
 

@@ -32,6 +32,9 @@ class ScanProgram final : public txn::RowProgram {
   static txn::RowProgramPtr Make(const ScanPlan& scan, const ExecutionContext& context);
   static txn::RowProgramPtr Make(const AggregatePlan& sums, const ShardWork& work,
                                  const ExecutionContext& context);
+  // Returns the program that the gateway runs on the strays of `program`, which joins interleaved
+  // tables (family_pass.h). It is never sent.
+  static txn::RowProgramPtr ForStrays(const txn::RowProgram& program);
   // Builds a program whose output is packed (scan_passes.h). Nodes of releases without packs ignore
   // the hints and return plain rows. With `reads_all`, its pages over row files are large.
   struct Packing {
@@ -54,6 +57,13 @@ class ScanProgram final : public txn::RowProgram {
   bool wants_large_pages() const override { return parts_.sums || parts_.large_pages; }
 
  private:
+  // The table in which the scanned one is interleaved, if the program joins the two.
+  struct Parent {
+    std::vector<size_t> columns = {};
+    ExpressionPtr filter = {};
+    bool is_left = false;
+    bool takes_strays = false;
+  };
   struct Parts {
     std::shared_ptr<const Catalog> catalog;  // The table and the tables it is interleaved in.
     const Table* table = nullptr;
@@ -72,6 +82,7 @@ class ScanProgram final : public txn::RowProgram {
     bool large_pages = false;
     bool by_column = false;  // The pack may have `columns` in place of entries.
     std::vector<PassStep> steps = {};
+    std::optional<Parent> parent = {};
   };
   struct Prepared;  // What all passes share.
   explicit ScanProgram(Parts parts);
@@ -79,6 +90,7 @@ class ScanProgram final : public txn::RowProgram {
   static absl::StatusOr<Parts> ReadParts(absl::string_view bytes);
   // Reads what only programs of levels 2 and 3 have.
   static absl::Status ReadExtras(storage::Decoder* in, Parts* parts);
+  static absl::Status ReadParent(storage::Decoder* in, Parts* parts);
   // Completes `parts`, whose filter and hints refer to the columns of `scan`.
   static txn::RowProgramPtr MakeFilter(const ScanPlan& scan, const Catalog& catalog, Parts parts);
 

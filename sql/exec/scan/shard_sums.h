@@ -11,6 +11,7 @@
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/pass_steps.h"
 #include "sql/exec/scan/shard_work.h"
+#include "sql/exec/scan/stray_children.h"
 #include "sql/plan/plan.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/range_reader.h"
@@ -32,6 +33,9 @@ class ShardSums {
   explicit ShardSums(ExecutionContext* context) : context_(*context) {}
 
   absl::Status Begin();
+  absl::StatusOr<std::vector<txn::KeyRange>> RangesOf(const ScanPlan& scan);
+  // Counts the parents that the shards have read since the last call.
+  void CountParents();
   // Moves `counts_` to the figures of the steps.
   void CountSteps(runtime::Duration time);
 
@@ -39,6 +43,7 @@ class ShardSums {
   ShardWork work_;
   txn::RowProgramPtr program_;
   std::optional<txn::RangeReader> pages_;
+  std::optional<StrayChildren> strays_;  // Set for a join of interleaved tables.
   std::vector<txn::ScannedRow> output_;
   size_t next_ = 0;                 // In `output_`.
   std::vector<StepCounts> counts_;  // Empty if the work has no steps.

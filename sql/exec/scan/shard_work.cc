@@ -42,6 +42,25 @@ bool HasWideRow(const ProbeTable& table) {
 
 }  // namespace
 
+runtime::Task<absl::StatusOr<bool>> ShardWork::StartWith(FamilyJoin join, Cursor* left,
+                                                         Cursor* right) {
+  ShardWork parent;
+  ShardWork child;
+  CO_ASSIGN_OR_RETURN(const bool has_left,
+                      co_await left->Delegate(join.parent_is_left ? &parent : &child));
+  CO_ASSIGN_OR_RETURN(const bool has_right,
+                      co_await right->Delegate(join.parent_is_left ? &child : &parent));
+  if (!has_left || !has_right) co_return false;
+  *this = std::move(child);
+  if (!parent.measured.empty()) measured_parent = parent.measured.front();
+  steps.push_back({.kind = PassStep::Kind::kFilter,
+                   .condition = join.condition != nullptr
+                                    ? join.condition
+                                    : MakeConstant(kBooleanType, Datum(true))});
+  family = std::move(join);
+  co_return true;
+}
+
 absl::StatusOr<bool> ShardWork::AddJoin(const HashJoinPlan& join,
                                         std::shared_ptr<const ProbeTable> table,
                                         const ExecutionContext& context) {

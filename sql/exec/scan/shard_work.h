@@ -6,11 +6,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/exec/execute.h"
 #include "sql/exec/scan/scan_hints.h"
+#include "sql/plan/family_join.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
@@ -36,6 +39,13 @@ struct ShardWork {
   absl::StatusOr<bool> AddJoin(const HashJoinPlan& join, std::shared_ptr<const ProbeTable> table,
                                const ExecutionContext& context);
 
+  // Makes a join of interleaved tables the start of the work, if the cursors of its two scans can
+  // delegate theirs. Returns whether it has, and else changes nothing.
+  runtime::Task<absl::StatusOr<bool>> StartWith(FamilyJoin join, Cursor* left, Cursor* right);
+
+  // If set, `scan` is that of the child, and the first step tests the joined rows.
+  std::optional<FamilyJoin> family;
+  std::optional<size_t> measured_parent;  // See `measured`.
   const ScanPlan* scan = nullptr;
   ScanHints hints;
   std::vector<PassStep> steps;  // From the scan upwards.

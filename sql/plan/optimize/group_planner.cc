@@ -9,6 +9,7 @@
 #include "runtime/release.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/family_join.h"
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/efforts.h"
 #include "sql/plan/optimize/index_probes.h"
@@ -113,13 +114,30 @@ bool RunsAnywhere(const ExpressionPtr& expression) {
   return std::all_of(parts.begin(), parts.end(), RunsAnywhere);
 }
 
-// Returns the scan below hash joins, filters and projections that the shards could run on its rows.
-// Returns null unless the scan is long, and there is a join and all right sides look small.
+// Returns a join of interleaved tables, of which at least one gives many rows.
+std::optional<FamilyJoin> FamilyJoinAt(const Plan& plan) {
+  const auto if_long = [](const auto& join) {
+    const bool is_long = std::max(join.left->rows, join.right->rows) >= kManyEntries;
+    return is_long ? AsFamilyJoin(join) : std::nullopt;
+  };
+  if (const auto* const join = std::get_if<HashJoinPlan>(&plan.node)) return if_long(*join);
+  if (const auto* const join = std::get_if<MergeJoinPlan>(&plan.node)) return if_long(*join);
+  return std::nullopt;
+}
+
+// Returns the scan below joins, filters and projections that the shards could run on its rows.
+// Returns null unless the scan is long, and there is a join. All right sides must look small, except
+// in a first join of interleaved tables.
 const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool joins = false) {
   constexpr double kRightRowsMax = 64 << 10;
   const auto all = [](const std::vector<ExpressionPtr>& expressions) {
     return !AnyWaits(expressions) && std::ranges::all_of(expressions, RunsAnywhere);
   };
+  if (const std::optional<FamilyJoin> family = FamilyJoinAt(plan);
+      family && RunsAnywhere(family->parent->filter) &&
+      (family->condition == nullptr || all({family->condition}))) {
+    return family->child;
+  }
   if (const auto* const join = std::get_if<HashJoinPlan>(&plan.node)) {
     const bool keeps_left = join->kind != JoinKind::kRight && join->kind != JoinKind::kFull;
     if (!keeps_left || join->kind == JoinKind::kNullAnti || join->right->rows > kRightRowsMax ||
@@ -231,8 +249,12 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
     aggregate.at_shards = true;
     scan->filter_at_shards = scan->filter != nullptr;
   } else if (const ScanPlan* const joined = ScanBelowSmallJoins(*input.plan)) {
-    aggregate.at_shards =
-        Allows(PlanRewrite::kAtShards) && !aggregate.sorted && CanSumAtShards(aggregate, *joined);
+    // A merge join sorts by the parent. Unless that order is wanted, partial sums are worth more.
+    const bool may_stop_early = wanted.order.empty() && wanted.rows < input.plan->rows;
+    const bool needs_no_order = FamilyJoinAt(*input.plan) && below.order.empty() && !may_stop_early;
+    aggregate.at_shards = Allows(PlanRewrite::kAtShards) && (!aggregate.sorted || needs_no_order) &&
+                          CanSumAtShards(aggregate, *joined);
+    if (aggregate.at_shards) aggregate.sorted = false;
   }
   const double rows = binding_.estimator().GroupsOf(node, input.plan->rows);
   aggregate.input = std::move(input.plan);

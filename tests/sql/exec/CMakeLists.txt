@@ -14,6 +14,6 @@ add_isochron_test(
     wide_rows_test.cc
     spill_test.cc
     long_scan_test.cc
-    batch_scan_test.cc column_sort_test.cc column_steps_test.cc
+    batch_scan_test.cc family_join_test.cc column_sort_test.cc column_steps_test.cc
     work_meter.cc
   LINK sql_exec sql_plan sql_syntax runtime_simulated)

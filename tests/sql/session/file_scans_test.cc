@@ -81,7 +81,7 @@ TEST_F(FileScans, GiveTheResultsOfRowsInLevelDb) {
   const std::string explain = absl::StrCat("EXPLAIN ANALYZE ", kFileQueries[1]);
   const std::vector<std::string> expected = ResultsWithoutSums();
   EXPECT_THAT(Run(explain), Not(HasSubstr("Blocks Skipped")));
-  EXPECT_THAT(Run(absl::StrCat("EXPLAIN ", kFileQueries[6])), HasSubstr("small joins"));
+  EXPECT_THAT(Run(absl::StrCat("EXPLAIN ", kFileQueries[6])), HasSubstr("joins, partial sums"));
   cluster_.cluster().RunFor(60s);
   EXPECT_THAT(Run(explain, 4), HasSubstr("Blocks Skipped"));
   EXPECT_EQ(Results(), expected);
