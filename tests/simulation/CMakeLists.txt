@@ -16,6 +16,7 @@ add_isochron_test(
     local_reads_test.cc
     placements_test.cc
     replica_contents_test.cc
+    reports_test.cc
     round_trips_test.cc
     sent_messages_test.cc
     serial_test.cc
