@@ -114,9 +114,14 @@ void LoadReportRows(ZonedCluster* cluster) {
   RunForReports(cluster, "INSERT INTO kinds SELECT generate_series(0, 9), 2");
   RunForReports(cluster, absl::StrCat("INSERT INTO buyers SELECT k, k % 4 FROM generate_series(0, ",
                                       kReportBuyers - 1, ") k"));
-  RunForReports(cluster,
-                absl::StrCat("INSERT INTO sales SELECT k / 10, k, k % 10, k * 7 % 1000, ",
-                             "repeat('n', 100) FROM generate_series(0, ", kReportSales - 1, ") k"));
+  // One large transaction would write row files, in which so few rows make only two pages.
+  constexpr uint64_t kAtOnce = kReportSales / 12;
+  for (uint64_t first = 0; first < kReportSales; first += kAtOnce) {
+    RunForReports(cluster,
+                  absl::StrCat("INSERT INTO sales SELECT k / 10, k, k % 10, k * 7 % 1000, ",
+                               "repeat('n', 100) FROM generate_series(", first, ", ",
+                               first + kAtOnce - 1, ") k"));
+  }
   RunForReports(cluster, "ANALYZE");
 }
 
