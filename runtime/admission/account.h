@@ -123,17 +123,18 @@ Task<T> OnAccount(Account* account, Task<T> task) {
 
 // Runs `task` on an account of its own.
 template <typename T>
-Task<T> WithPriority(Priority priority, Task<T> task) {
-  Account account(priority, Account::Kind::kOwn, CurrentAccount());
+Task<T> WithPriority(Priority priority, Task<T> task, Account::Kind kind = Account::Kind::kOwn) {
+  Account account(priority, kind, CurrentAccount());
   co_return co_await OnAccount(&account, std::move(task));
 }
 
 // Gives the running task's class to a task that will run on another loop or in another TaskScope.
+// That task cannot tell whether its caller holds locks, so it is charged but never rests by itself.
 template <typename T>
 Task<T> KeepingPriority(Task<T> task) {
   const Account* const account = CurrentAccount();
   if (account == nullptr) return task;
-  return WithPriority(account->priority(), std::move(task));
+  return WithPriority(account->priority(), std::move(task), Account::Kind::kCall);
 }
 
 // Serves a call of this class, and returns its result and its bill.

@@ -202,6 +202,22 @@ TEST(SessionLoopTest, WorkRestsBesideItsLoopUntilItIsCancelled) {
       world->RunUntilDone(runtime::RunOn(&world->loop(1), RestUntilCancelled()))));
 }
 
+Task<bool> IsJobThatNeverRests() {
+  const runtime::Account& account = *runtime::CurrentAccount();
+  co_return account.priority() == runtime::Priority::kJob && !account.MayRest();
+}
+
+Task<bool> HandOver(Executor* loop) {
+  co_return co_await runtime::RunOn(loop, runtime::KeepingPriority(IsJobThatNeverRests()));
+}
+
+// Its caller may hold locks that others wait for.
+TEST(SessionLoopTest, WorkThatIsHandedOverKeepsItsClassButDoesNotRest) {
+  const auto world = WorldWithSessionLoops();
+  EXPECT_TRUE(world->RunUntilDone(
+      runtime::WithPriority(runtime::Priority::kJob, HandOver(&world->loop(1)))));
+}
+
 // The world has one thread for clients. Its first work lasts until all others are queued.
 Task<std::string> OrderAtHelper(RealWorld* world) {
   using runtime::Priority;
