@@ -13,6 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/admission/account.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "sql/backup/catalog_history.h"
@@ -191,8 +192,10 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   if (!resumes_rebuild_) CO_RETURN_IF_ERROR(co_await ReadBack());
   CO_RETURN_IF_ERROR(co_await Rebuild());
   base_.world->experiments().Probe("backup.wait.publish");
-  CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&gateway_, &base_.schema->catalogs(),
-                                                   std::bind_front(&RestoreJob::Publish, this)));
+  // Clients may wait for the locks of this transaction, so it must not rest as the job does.
+  CO_RETURN_IF_ERROR(co_await runtime::OnAccount(
+      nullptr, RunChangeExactlyOnce(&gateway_, &base_.schema->catalogs(),
+                                    std::bind_front(&RestoreJob::Publish, this))));
   co_return result_;
 }
 

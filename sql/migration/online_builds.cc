@@ -154,7 +154,8 @@ Task<absl::Status> OnlineBuilds::Finish() {
   if (unfinished_.empty() || !failure_.ok()) co_return failure_;
   finishing_ = true;
   const absl::Cleanup finished = [this] { finishing_ = false; };
-  failure_ = co_await Complete();
+  // If the rounds rested, they would fall behind the writers, and the last one would hold those up.
+  failure_ = co_await runtime::OnAccount(nullptr, Complete());
   if (failure_.ok()) {
     unfinished_.clear();
   } else {

@@ -234,6 +234,17 @@ TEST_F(Admission, AnIndexBuildIsAJob) {
   EXPECT_GT(SpentAtShards(Priority::kJob), 0s);
 }
 
+TEST_F(Admission, ABuildCatchesUpWithoutResting) {
+  Ask("ada", "SET isochron.online_build_rows = 10; SET isochron.priority = job");
+  Ask("admin", "INSERT INTO t SELECT g, 1 FROM generate_series(301, 1500) g");
+  EXPECT_EQ(Ask("ada", "BEGIN; ALTER TABLE t ADD CHECK (v > 0)"), "");
+  EXPECT_EQ(Ask("admin", "UPDATE t SET v = 2"), "");
+  ScriptShards(/*cost=*/20ms, /*rest=*/2s);
+  EXPECT_FALSE(Waits("ada", "COMMIT", 1900ms));
+  EXPECT_EQ(Outcome("ada"), "");
+  EXPECT_EQ(SpentAtShards(Priority::kJob), 0s);
+}
+
 TEST_F(Admission, EveryReplicaCountsCommitsAsShortWork) {
   sql_.cluster().RunFor(1s);
   for (int node = 1; node <= 3; ++node) ShardsOf(node).TakeShortWork();
