@@ -3,6 +3,7 @@
 #include <leveldb/iterator.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "runtime/blocking.h"
@@ -131,6 +132,7 @@ class FoldPlanner {
     bool in_extent = false;
     bool may_be_copy = false;
     bool ends_file = false;
+    bool may_be_replaced = false;  // By a row of a file, above the horizon.
     for (const Extents& layer : view_.extents().layers()) {
       const auto extent = ExtentSet::FirstAfter(layer, newest.key);
       if (extent == layer.end() || newest.key < (*extent)->keys.start) continue;
@@ -138,6 +140,7 @@ class FoldPlanner {
       in_extent = true;
       if (kind != VersionKind::kRow || newest.timestamp > file.newest) continue;
       may_be_copy = true;
+      may_be_replaced = may_be_replaced || file.newest > rules_.horizon;
       ends_file =
           ends_file || newest.key == file.keys.start || KeyAfter(newest.key) == file.keys.end;
     }
@@ -145,17 +148,18 @@ class FoldPlanner {
     if (ends_file) return;
     if (may_be_copy && newest.timestamp <= rules_.settled) Note(newest, &copies_);
     const bool movable = kind == VersionKind::kRow && size <= kFileRowBytesMax;
-    if (kind == VersionKind::kDeletion && newest.timestamp <= rules_.horizon) {
+    const bool is_young = newest.timestamp > rules_.horizon;
+    if (kind == VersionKind::kDeletion && !is_young) {
       deletions_ += in_extent ? 1 : 0;
     } else if (newest.timestamp > rules_.cold) {
       ++plan_.hot;
-    } else if (movable && (newest.timestamp <= rules_.horizon || (versions == 1 && !in_extent))) {
+    } else if (!movable || (is_young && versions > 1)) {
+      ++plan_.loose;
+    } else if (is_young ? in_extent : may_be_replaced) {
+      SampleDoubtful(std::move(newest));
+    } else {
       ++movable_;
       movable_bytes_ += size;
-    } else if (movable && versions == 1) {
-      SampleYoung(std::move(newest));
-    } else {
-      ++plan_.loose;
     }
   }
 
@@ -164,42 +168,50 @@ class FoldPlanner {
   }
 
   // Keeps an even sample.
-  void SampleYoung(Entry entry) {
-    if (young_++ % young_stride_ != 0) return;
-    young_samples_.push_back(std::move(entry));
-    if (young_samples_.size() < kFoldSamplesMax) return;
+  void SampleDoubtful(Entry entry) {
+    if (doubtful_++ % doubtful_stride_ != 0) return;
+    doubtful_samples_.push_back(std::move(entry));
+    if (doubtful_samples_.size() < kFoldSamplesMax) return;
     for (size_t i = 1; i < kFoldSamplesMax / 2; ++i) {
-      young_samples_[i] = std::move(young_samples_[2 * i]);
+      doubtful_samples_[i] = std::move(doubtful_samples_[2 * i]);
     }
-    young_samples_.resize(kFoldSamplesMax / 2);
-    young_stride_ *= 2;
+    doubtful_samples_.resize(kFoldSamplesMax / 2);
+    doubtful_stride_ *= 2;
   }
 
   // What the files have of a key.
   struct InFiles {
     bool same = false;
-    bool other = false;
+    // The timestamps of the oldest other version, and of the newest.
+    runtime::Timestamp oldest = runtime::Timestamp::Max();
+    std::optional<runtime::Timestamp> newest;
   };
   absl::StatusOr<InFiles> LookUp(const Entry& entry) {
     InFiles found;
     const auto note = [&](const FileRow& row) {
-      (row.timestamp == entry.timestamp ? found.same : found.other) = true;
+      if (row.timestamp == entry.timestamp) {
+        found.same = true;
+      } else {
+        found.oldest = std::min(found.oldest, row.timestamp);
+        found.newest = std::max(found.newest.value_or(row.timestamp), row.timestamp);
+      }
     };
     RETURN_IF_ERROR(VisitFileVersions(&view_, entry.key, runtime::Timestamp::Min(),
                                       runtime::Timestamp::Max(), BlockCaching::kLeave, note));
     return found;
   }
 
-  // A row above the horizon cannot move while a file has its previous version.
-  absl::Status CountYoung() {
-    uint64_t inserted = 0;
-    for (const Entry& entry : young_samples_) {
+  // A row cannot move while a file has another version of it, and reads need both.
+  absl::Status CountDoubtful() {
+    uint64_t free = 0;
+    for (const Entry& entry : doubtful_samples_) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(entry));
-      inserted += found.other ? 0 : 1;
+      const bool stays = found.newest && std::max(*found.newest, entry.timestamp) > rules_.horizon;
+      free += stays ? 0 : 1;
     }
-    if (inserted > 0) inserted = young_ * inserted / young_samples_.size();
-    movable_ += inserted;
-    plan_.loose += young_ - inserted;
+    if (free > 0) free = doubtful_ * free / doubtful_samples_.size();
+    movable_ += free;
+    plan_.loose += doubtful_ - free;
     return absl::OkStatus();
   }
 
@@ -229,7 +241,7 @@ class FoldPlanner {
   }
 
   absl::Status Decide() {
-    RETURN_IF_ERROR(CountYoung());
+    RETURN_IF_ERROR(CountDoubtful());
     RETURN_IF_ERROR(CountFileRows());
     const uint64_t gain = movable_ + deletions_;
     const bool is_calm = !rules_.short_of_space && gain > 0 && plan_.hot * kFoldGainShare <= gain;
@@ -243,7 +255,8 @@ class FoldPlanner {
                      (is_calm && gain * kFoldGainShare >= file_rows_);
     for (size_t i = 0; i < overdue_.size() && !plan_.rewrites; ++i) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(overdue_[i]));
-      plan_.rewrites = found.other;
+      // The older of two versions has been garbage since the newer one was written.
+      plan_.rewrites = found.oldest <= rules_.overdue;
     }
     for (size_t i = 0; i < copies_.size() && !plan_.rewrites && !passed_tombstones_; ++i) {
       ASSIGN_OR_RETURN(const InFiles found, LookUp(copies_[i]));
@@ -268,10 +281,10 @@ class FoldPlanner {
   bool passed_tombstones_ = false;
   std::vector<Entry> overdue_;
   std::vector<Entry> copies_;  // Those that a file may have too.
-  // The cold rows in extents that are above the horizon.
-  uint64_t young_ = 0;
-  uint64_t young_stride_ = 1;
-  std::vector<Entry> young_samples_;
+  // The cold rows of which a file may have another version that reads need.
+  uint64_t doubtful_ = 0;
+  uint64_t doubtful_stride_ = 1;
+  std::vector<Entry> doubtful_samples_;
 };
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_format.h"
@@ -225,6 +226,59 @@ TEST_F(StoreFilesTest, AnUpdateIsFoldedOnlyWhenTheOldRowIsGarbage) {
   EXPECT_EQ(rig_.NewView().Versions(KeyOf(500), kLater, 9).value().size(), 1u);
 }
 
+TEST_F(StoreFilesTest, AFileIsNotRewrittenWhileReadsNeedTheRowsThatItReplaces) {
+  Put(0, 1000, 5);
+  ASSERT_TRUE(Adopt(0, 2000, 500'000).ok());
+  EXPECT_EQ(CollectAndFold(10), 0u) << "the old rows cannot move";
+  EXPECT_EQ(CollectAndFold(100'000), 0u) << "the old rows are no garbage";
+  rig_.store().SetShortOfSpace(true);
+  EXPECT_EQ(CollectAndFold(100'000), 0u) << "a rewrite frees nothing";
+  EXPECT_EQ(Rows(Timestamp(100'000)), 1000u);
+  EXPECT_EQ(CollectAndFold(500'000), 2000u);
+  EXPECT_LE(EntriesInLevelDb(), 4);
+}
+
+TEST_F(StoreFilesTest, RowsInPiecesLieAmongTheRowsOfAFile) {
+  ASSERT_TRUE(Adopt(0, 200, 5).ok());
+  ApplyBatch batch = rig_.NewBatch();
+  for (const int row : {50, 150}) {
+    batch.PutPiece(KeyOf(row), Timestamp(6), 0, "in ");
+    batch.PutPiece(KeyOf(row), Timestamp(6), 1, "pieces");
+    batch.PutRowInPieces(KeyOf(row), Timestamp(6), 2);
+  }
+  ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  const auto value_of = [this](int row, ScanOrder order) {
+    View view = rig_.NewView();
+    const std::vector<Row> rows =
+        ScanAll(&view, {.range = {}, .at = kLater, .order = order}).value();
+    EXPECT_EQ(rows.size(), 200u);
+    return std::ranges::find(rows, KeyOf(row), &Row::key)->value;
+  };
+  EXPECT_EQ(value_of(50, ScanOrder::kForward), "in pieces");
+  EXPECT_EQ(value_of(150, ScanOrder::kReverse), "in pieces");
+  ASSERT_TRUE(Adopt(150, 151, 7).ok());
+  EXPECT_EQ(CollectAndFold(20'000), 199u);
+  EXPECT_EQ(value_of(50, ScanOrder::kReverse), "in pieces");
+  EXPECT_EQ(value_of(150, ScanOrder::kForward), "from a file");
+  EXPECT_EQ(EntriesInLevelDb(), 5) << "two fences, and one row with its pieces";
+}
+
+TEST_F(StoreFilesTest, AFoldThatStopsEarlyBringsNoDeletedRowBack) {
+  ASSERT_TRUE(Adopt(0, 2000, 5).ok());
+  Put(0, 1000, 6);
+  Put(500, 1500, 7, "");
+  ASSERT_TRUE(
+      rig_.Run(rig_.store().CollectGarbage(StoreRig::kGroup, {KeyOf(5000), ""}, Timestamp(10), ""))
+          .ok());
+  const FoldRequest request{{KeyOf(0), ""}, Timestamp(10), kLater, kLater, [] { return true; }};
+  EXPECT_EQ(rig_.Run(rig_.store().Fold(StoreRig::kGroup, request)).value().folded, 1000u);
+  EXPECT_GE(EntriesInLevelDb(), 2000);
+  EXPECT_EQ(Rows(), 1000u);
+  CollectAndFold(10);
+  EXPECT_LE(EntriesInLevelDb(), 10);
+  EXPECT_EQ(Rows(), 1000u);
+}
+
 TEST_F(StoreFilesTest, AFileOfDeletedRowsGoesWhenNoViewHoldsIt) {
   ASSERT_TRUE(Adopt(0, 2000, 5).ok());
   {
@@ -364,7 +418,7 @@ TEST_F(StoreFilesTest, TwoFilesOfTheSameKeysAreJoinedOnlyWhenOneIsGarbage) {
 
 TEST_F(StoreFilesTest, AFoldThatIsStoppedLeavesCopiesForTheNextOne) {
   Put(0, 2000, 5);
-  const FoldRequest request{{}, Timestamp(1), kLater, kLater, [] { return true; }};
+  const FoldRequest request{{KeyOf(0), ""}, Timestamp(1), kLater, kLater, [] { return true; }};
   ASSERT_EQ(rig_.Run(rig_.store().Fold(StoreRig::kGroup, request)).value().folded, 2000u);
   EXPECT_EQ(EntriesInLevelDb(), 2000);
   EXPECT_EQ(Rows(), 2000u);
