@@ -26,6 +26,9 @@ constexpr size_t kDeletionsBetweenFences = 512;
 constexpr uint64_t kSpilledShare = 8;
 constexpr uint64_t kSpilledAlwaysAllowed = 256;
 constexpr uint64_t kFoldKeysAtAStretch = 1024;
+// A fold deletes entries among live rows, so their reads pass them until a compaction, which a
+// store without writes never starts. Each therefore counts as this number of other tombstones.
+constexpr size_t kWeightOfFoldedEntry = 1024;
 
 class Rewrite {
  public:
@@ -198,12 +201,12 @@ class Rewrite {
       if (deletion.stored_key.empty()) continue;
       if (count >= kEntriesPerStep && deletion.begins_key) {
         batches->back().MarkDead({std::exchange(start, deletion.stored_key), deletion.stored_key},
-                                 std::exchange(count, 0));
+                                 kWeightOfFoldedEntry * std::exchange(count, 0));
       }
       if (count++ == 0) batches->emplace_back(epoch);
       batches->back().changes().Delete(deletion.stored_key);
     }
-    if (count > 0) batches->back().MarkDead({start, stored.end}, count);
+    if (count > 0) batches->back().MarkDead({start, stored.end}, kWeightOfFoldedEntry * count);
   }
 
   View& view_;
@@ -248,6 +251,9 @@ absl::StatusOr<FoldWork> PrepareFold(View* view, StoreEpoch epoch, const KeyRang
   ApplyBatch& batch = work.batches.emplace_back(epoch);
   batch.file_edit().cuts = std::move(plan.empty_extents);
   for (const std::string& stored_key : plan.spare_fences) batch.changes().Delete(stored_key);
+  if (!plan.spare_fences.empty()) {
+    batch.MarkDead(StoredData(plan.keys), kWeightOfFoldedEntry * plan.spare_fences.size());
+  }
   return work;
 }
 

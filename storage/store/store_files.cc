@@ -1,10 +1,12 @@
 // How a Store writes, folds and removes row files.
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
 
 #include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -20,9 +22,40 @@ namespace {
 
 // The interval at which the store looks whether views have let go of unused files.
 constexpr runtime::Duration kFileRemovalPause = std::chrono::milliseconds(500);
+// The least time between the flushes for that. The files of a long fold go in groups.
+constexpr runtime::Duration kFileFlushPause = std::chrono::seconds(3);
+// A damaged store never ends a flush.
+constexpr runtime::Duration kFoldFlushWaitMax = std::chrono::seconds(1);
+// Fewer tombstones than this are not worth a flush.
+constexpr uint64_t kFoldFlushEntriesMin = 64;
 
 runtime::Timestamp EarlierBy(runtime::Timestamp timestamp, runtime::Duration length) {
   return std::max(timestamp, runtime::Timestamp::Min() + length) - length;
+}
+
+// Returns when LevelDB's tables have all earlier writes, unless the next write reports an error.
+runtime::Task<absl::Status> AwaitWritesInTables(Store* store) {
+  const auto memtables = [store] { return (*store->database())->memtables(); };
+  const StoreEpoch epoch = store->epoch();
+  // A busy LevelDB needs no request. It has flushed a memtable when it begins the next but one.
+  for (const uint64_t flushed_at = memtables() + 2; memtables() < flushed_at;) {
+    const absl::Status flushed = co_await store->Flush();
+    if (!absl::IsUnavailable(flushed)) co_return flushed;
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kFileRemovalPause));
+    if (!store->status().ok() || store->epoch() != epoch) co_return flushed;
+  }
+  co_return absl::OkStatus();
+}
+
+// A compaction drops a tombstone only where it merges two tables. So the rows of a fold must not
+// get into their first table together with their tombstones.
+bool NeedsFlushFirst(const Store& store, const KeyRange& range, const FoldWork& work) {
+  const absl::StatusOr<std::shared_ptr<Database>> database = store.database();
+  if (!database.ok() || work.step.folded == 0 || work.step.examined < kFoldFlushEntriesMin) {
+    return false;
+  }
+  const KeyRange keys{range.start, work.step.rest ? work.step.rest->start : range.end};
+  return (*database)->TableBytes(StoredData(keys)) == 0;
 }
 
 }  // namespace
@@ -83,6 +116,10 @@ runtime::Task<absl::StatusOr<FoldStep>> Store::Fold(GroupId group, FoldRequest r
       runtime::Blocks::kLong);
   CO_RETURN_IF_ERROR(work.status());
   if (work->step.folded > 0) world_.experiments().Probe("storage.folded");
+  if (options_.compact_period > runtime::Duration(0) &&
+      NeedsFlushFirst(*this, request.range, *work)) {
+    (co_await runtime::WithTimeout(kFoldFlushWaitMax, Flush())).IgnoreError();
+  }
   absl::Status written;
   for (ApplyBatch& batch : work->batches) {
     written = co_await WriteBigAs(std::move(batch), Durability::kWritten);
@@ -110,7 +147,13 @@ runtime::Task<void> Store::RemoveUnusedFiles() {
     if (!awaited) break;
     if (std::exchange(epoch, epoch_) != epoch_) durable = 0;
     const uint64_t written = database_->row_files().current().number;
-    if (*awaited > durable && (co_await SyncApplied()).ok()) durable = written;
+    // PX-LAST-COPY: after damage to LevelDB's log, the records in its tables count again. Their
+    // files stay until then, unless the space is needed.
+    const bool flushes = *awaited > durable && options_.compact_period > runtime::Duration(0) &&
+                         !short_of_space_ && !database_->in_memory();
+    bool may_go = *awaited > durable;
+    if (flushes) may_go = (co_await AwaitWritesInTables(this)).ok();
+    if (may_go && (co_await SyncApplied()).ok()) durable = written;
     if (state_ == StoreState::kOpen && epoch == epoch_) {
       co_await runtime::RunBlocking(
           &world_.blocking(),
@@ -120,7 +163,7 @@ runtime::Task<void> Store::RemoveUnusedFiles() {
           },
           runtime::Blocks::kLong);
     }
-    if (!(co_await runtime::SleepFor(kFileRemovalPause)).ok()) break;
+    if (!(co_await runtime::SleepFor(flushes ? kFileFlushPause : kFileRemovalPause)).ok()) break;
   }
   removing_files_ = false;
 }

@@ -1,19 +1,27 @@
 // The store on real files and threads: views are read on helper threads while the loop writes,
-// collects garbage and copies a snapshot.
+// collects garbage and copies a snapshot. Only here can a store ask LevelDB for a compaction.
 #include <gtest/gtest.h>
 #include <leveldb/env.h>
 
+#include <chrono>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "runtime/blocking.h"
+#include "runtime/cluster_level.h"
 #include "runtime/real/real_world.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "storage/files/row_file_builder.h"
+#include "storage/store/generation.h"
+#include "storage/store/key_order.h"
 #include "storage/store/range_snapshot.h"
 #include "storage/store/store.h"
 
@@ -137,17 +145,111 @@ Task<absl::Status> UseStores(RealWorld* world, std::string directory) {
   co_return status;
 }
 
-TEST(StoreRealTest, ViewsAreConsistentOnOtherThreads) {
+// --- Folding ---
+
+Key KeyOfRealRow(int row) { return absl::StrFormat("%06d", row); }
+
+StoreOptions FoldingOptions(std::string directory) {
+  return {.directory = std::move(directory),
+          .compact_period = std::chrono::milliseconds(5),
+          .files = {.folds = true, .fold_bytes_min = 1000}};
+}
+
+Task<absl::Status> FoldAllRows(Store* store) {
+  FoldRequest fold{
+      .range = {}, .horizon = Timestamp(10), .settled = Timestamp(10), .now = Timestamp::Max()};
+  CO_ASSIGN_OR_RETURN(const FoldStep step, co_await store->Fold(kRealGroup, std::move(fold)));
+  co_return step.folded > 0 ? absl::OkStatus() : absl::InternalError("no row was folded");
+}
+
+Task<absl::Status> AwaitBackgroundWork(std::function<bool()> is_done) {
+  for (int looks = 0; !is_done(); ++looks) {
+    if (looks == 2000) co_return absl::DeadlineExceededError("the background work does not come");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(std::chrono::milliseconds(10)));
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> ReadFoldedRows(RealWorld* world, std::string directory) {
+  CO_RETURN_IF_ERROR(co_await Store::Wipe(world, directory));
+  CO_ASSIGN_OR_RETURN(auto store, co_await Store::Open(world, FoldingOptions(directory)));
+  ApplyBatch rows(store->epoch());
+  for (int row = 0; row < 2000; ++row) rows.Put(KeyOfRealRow(row), Timestamp(5), "a row");
+  absl::Status status = co_await store->Write(std::move(rows));
+  if (status.ok()) status = co_await FoldAllRows(store.get());
+  const auto read_is_cheap = [&store] {
+    const uint64_t before = KeyComparisons();
+    EXPECT_TRUE(store->NewView(kRealGroup)->Get(KeyOfRealRow(1), Timestamp(10))->has_value());
+    return KeyComparisons() - before < 100;
+  };
+  if (status.ok()) status = co_await AwaitBackgroundWork(read_is_cheap);
+  co_await store->Close();
+  CO_RETURN_IF_ERROR(status);
+  co_return co_await Store::Wipe(world, directory);
+}
+
+// Joins two files that LevelDB's tables record, and waits until the store has removed one.
+Task<absl::Status> JoinTwoFiles(Store* store, std::string first_file) {
+  for (const int from : {0, 100}) {
+    RowFileBuilder file({});
+    for (int row = from; row < from + 100; ++row) {
+      CO_RETURN_IF_ERROR(file.Add(KeyOfRealRow(row), "a row"));
+    }
+    ApplyBatch batch(store->epoch());
+    CO_RETURN_IF_ERROR(batch.AdoptFile(file.Finish(), Timestamp(5)));
+    CO_RETURN_IF_ERROR(co_await store->Write(std::move(batch)));
+  }
+  CO_RETURN_IF_ERROR(co_await store->Flush());
+  const auto is_gone = [&] { return !store->world().files().FileExists(first_file); };
+  EXPECT_FALSE(is_gone());
+  CO_RETURN_IF_ERROR(co_await FoldAllRows(store));
+  co_return co_await AwaitBackgroundWork(is_gone);
+}
+
+Task<absl::Status> LoseLevelDbsLog(RealWorld* world, std::string directory) {
+  leveldb::Env* const files = &world->files();
+  CO_RETURN_IF_ERROR(co_await Store::Wipe(world, directory));
+  CO_ASSIGN_OR_RETURN(auto store, co_await Store::Open(world, FoldingOptions(directory)));
+  const std::string generation = NewestGeneration(files, directory).value();
+  const absl::Status joined = co_await JoinTwoFiles(store.get(), generation + "/000001.rows");
+  co_await store->Close();
+  CO_RETURN_IF_ERROR(joined);
+  std::vector<std::string> names;
+  EXPECT_TRUE(files->GetChildren(generation, &names).ok());
+  for (const std::string& name : names) {
+    if (!name.ends_with(".log")) continue;
+    EXPECT_TRUE(leveldb::WriteStringToFile(files, "", absl::StrCat(generation, "/", name)).ok());
+  }
+  CO_ASSIGN_OR_RETURN(store, co_await Store::Open(world, FoldingOptions(directory)));
+  EXPECT_EQ(store->NewView(kRealGroup)->Scan({.range = {}, .at = Timestamp(10)})->rows.size(),
+            200u);
+  co_await store->Close();
+  co_return co_await Store::Wipe(world, directory);
+}
+
+absl::Status RunOnRealFiles(Task<absl::Status> (*story)(RealWorld*, std::string),
+                            const std::string& name) {
   real::RealWorldOptions options;
   options.loops = 1;
   options.log = real::LogDestination::kNowhere;
-  absl::StatusOr<std::unique_ptr<RealWorld>> world = RealWorld::Create(options);
-  ASSERT_TRUE(world.ok()) << world.status();
+  ASSIGN_OR_RETURN(const std::unique_ptr<RealWorld> world, RealWorld::Create(options));
+  world->level().Set(runtime::Level::k3);
   std::string directory;
-  ASSERT_TRUE((*world)->files().GetTestDirectory(&directory).ok());
-  const absl::Status status =
-      (*world)->RunUntilDone(UseStores(world->get(), directory + "/store_real_test"));
-  EXPECT_TRUE(status.ok()) << status;
+  EXPECT_TRUE(world->files().GetTestDirectory(&directory).ok());
+  return world->RunUntilDone(story(world.get(), absl::StrCat(directory, "/", name)));
+}
+
+TEST(StoreRealTest, ViewsAreConsistentOnOtherThreads) {
+  EXPECT_EQ(RunOnRealFiles(UseStores, "store_real_test"), absl::OkStatus());
+}
+
+TEST(StoreRealTest, TheTombstonesOfASmallFoldAreCompactedWithoutFurtherWrites) {
+  EXPECT_EQ(RunOnRealFiles(ReadFoldedRows, "store_real_fold"), absl::OkStatus());
+}
+
+// PX-LAST-COPY: a lone replica replays its own log over the older state.
+TEST(StoreRealTest, DamageToLevelDbsLogLosesNoRowOfAReplacedFile) {
+  EXPECT_EQ(RunOnRealFiles(LoseLevelDbsLog, "store_real_log"), absl::OkStatus());
 }
 
 }  // namespace
