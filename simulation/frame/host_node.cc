@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
@@ -33,6 +34,8 @@ HostNode::HostNode(simulated::Universe* universe, simulated::NodeWorld* world,
 HostNode::~HostNode() { world_.network().SetClockStamper(nullptr); }
 
 void HostNode::Begin() {
+  // A store folds no row until its node has set a level.
+  world_.level().Set(world_.level().get());
   if (options_.compares_clocks) world_.network().SetClockStamper(&truetime_);
   truetime_.SetClusterNodes(options_.nodes.size());
   truetime_.Start();

@@ -1,5 +1,5 @@
 // Scenario last-copy: damages store files on a node that has the only replica of two groups, and
-// one of three replicas of another.
+// one of three replicas of another. With every third seed, most rows lie in row files.
 //
 // Invariants (PX-LAST-COPY): an acknowledged row is read correctly or refused. While a row is
 // refused, the node reports damage and keeps the damaged files. The replicated group is restored in
@@ -97,6 +97,14 @@ class LastCopyStory {
     options_.host.store.write_buffer_bytes = 64 << 10;
     options_.host.log_retained_bytes = size_t{1} << universe_.random().Uniform(12, 18);
     options_.host.cut_period = 200ms;
+    if (universe_.seed() % 3 == 0) {
+      options_.host.collect_period = 200ms;
+      options_.host.store.files = {.block_rows = 4,
+                                   .folds = true,
+                                   .cold_after = 200ms,
+                                   .fold_bytes_min = 1,
+                                   .fold_bytes = 32 << 10};
+    }
     for (const GroupId group : {GroupId(1), kReplicatedGroup, GroupId(3)}) {
       foundings_.groups[group] = paxos::Configuration::Initial(
           group == kReplicatedGroup ? options_.nodes : std::vector{kDamagedNode});
@@ -213,7 +221,7 @@ class LastCopyStory {
     }
     if (universe_.tracing()) universe_.Trace(absl::StrCat("damaged ", path));
     // Restarts after the first one interrupt the salvage of the damaged store.
-    const bool may_stay_up = flips && absl::EndsWith(path, ".ldb");
+    const bool may_stay_up = flips && (path.ends_with(".ldb") || path.ends_with(".rows"));
     for (auto restarts = random.Uniform(may_stay_up ? 0 : 1, 3); restarts > 0; --restarts) {
       Victim().Restart();
       universe_.RunFor(random.Uniform(1ms, 15ms));
