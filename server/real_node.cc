@@ -63,11 +63,12 @@ MachineUse ReadMachineUse(const std::string& data) {
 }
 
 storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
+  const int open_files = sizes.open_files / sizes.shard_loops;
   return {.write_buffer_bytes = static_cast<size_t>(sizes.write_buffer_mb) << 20,
           .block_cache = storage::NewBlockCache(sizes.block_cache_bytes()),
-          .open_files_max = sizes.open_files / sizes.shard_loops,
+          .open_files_max = open_files,
           .compact_period = std::chrono::seconds(2),
-          .files = {.folds = true}};
+          .files = {.open_max = static_cast<size_t>(open_files), .folds = true}};
 }
 
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
