@@ -312,6 +312,24 @@ TEST_F(FileLoads, KeepStampsLargeRowsAndShortStretchesAsRecords) {
   ExpectToCommit();
 }
 
+TEST_F(FileLoads, AreFoundThroughTheJournal) {
+  const Timestamp before = load_->id().begun;
+  for (int i = 0; i < 1000; ++i) Put(NumberedKey("b1", i));
+  ExpectToCommit();
+  ASSERT_FALSE(Adopted().empty());
+  paxos::Host* const host = cluster_.program(cluster_.AwaitLeader(1))->host();
+  JournalReader journal = MachineOf(host->FindGroup(GroupId(1))).journal().ReaderAfter(before);
+  storage::View view = *host->store()->NewView(GroupId(1));
+  size_t versions = 0;
+  std::optional rest = storage::VersionQuery{.ranges = {{"b", "c"}}, .after = before};
+  while (rest) {
+    const storage::VersionPage page = *journal.Scan(&view, *rest, Timestamp::Max());
+    versions += page.versions.size();
+    rest = page.rest;
+  }
+  EXPECT_EQ(versions, 1000u);
+}
+
 TEST_F(FileLoads, EndTheirFilesAtShards) {
   for (char letter = 'b'; letter <= 'z'; ++letter) {
     for (int i = 0; i < 40; ++i) Put(NumberedKey(std::string(1, letter), i));
