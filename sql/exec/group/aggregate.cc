@@ -41,6 +41,11 @@ class SortedAggregateCursor final : public Cursor {
     if (groups_ == nullptr || groups_->size() == 0) CO_RETURN_IF_ERROR(co_await ReadGroups());
     co_return Guarded([&] { return groups_->TakeBatch(); });
   }
+  // The size of a group is a guess. If it is too low, the input's later batches grow.
+  void Expect(size_t rows) override {
+    constexpr size_t kGroupRows = 4;
+    if (!plan_.groups.empty() && rows < kBatchRows) input_->Expect(kGroupRows * (rows + 1));
+  }
   bool Alternate() override { return input_->Alternate(); }
   bool Rewind() override {
     groups_.reset();

@@ -15,11 +15,13 @@
 namespace sql {
 namespace {
 
-// Returns the step that makes the attribute, or null if an outer join or a grouping lies between.
+// Returns the step that makes the attribute, or null if an outer join lies between. A grouping
+// counts as the maker of its keys.
 const logical::Relation* ProducerOf(const logical::RelationPtr& rows, Attribute attribute) {
-  if (!rows->attributes.Has(attribute) || logical::As<logical::Aggregation>(rows) != nullptr)
-    return nullptr;
-  if (logical::As<logical::SetOperation>(rows) != nullptr) return rows.get();
+  if (!rows->attributes.Has(attribute)) return nullptr;
+  if (logical::As<logical::SetOperation>(rows) != nullptr ||
+      logical::As<logical::Aggregation>(rows) != nullptr)
+    return rows.get();
   if (const auto* const join = logical::As<logical::PairJoin>(rows)) {
     const JoinKind nullable =
         join->left->attributes.Has(attribute) ? JoinKind::kRight : JoinKind::kLeft;
@@ -73,6 +75,8 @@ std::vector<OrderColumn> LeadingColumnsOf(const std::vector<SortKey>& keys,
 
 bool MayComeFromIndex(const logical::RelationPtr& rows, Attribute attribute) {
   if (ProducerAs<logical::SetOperation>(rows, attribute) != nullptr) return true;
+  if (const auto* const groups = ProducerAs<logical::Aggregation>(rows, attribute))
+    return MayComeFromIndex(groups->input, attribute);
   const auto* const scan = ProducerAs<logical::Scan>(rows, attribute);
   return scan != nullptr && IsInOrderedIndex(scan->table, attribute - scan->table.first);
 }
