@@ -113,6 +113,9 @@ class Binding {
   // Records that a FROM clause reads a stored table.
   void ScansTable() { scans_tables_ = true; }
   bool scans_tables() const { return scans_tables_; }
+  // Records that a query has ROLLUP, CUBE or GROUPING SETS.
+  void UsesGroupingSets() { has_grouping_sets_ = true; }
+  bool has_grouping_sets() const { return has_grouping_sets_; }
 
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
@@ -221,6 +224,7 @@ class Binding {
   bool scans_tables_ = false;
   bool locks_rows_ = false;
   bool needs_read_point_ = false;
+  bool has_grouping_sets_ = false;
   std::vector<TableId> targets_;
   std::vector<std::pair<TableId, ColumnId>> stamped_columns_;
   std::deque<Materialized> materialized_;

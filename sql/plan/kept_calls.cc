@@ -16,22 +16,26 @@ namespace sql {
 KeptCalls KeptCallsOf(const PlannedStatement& statement, Binding* binding) {
   KeptCalls kept;
   if (!binding->estimator().Allows(PlanRewrite::kCallOnce)) return kept;
-  const auto may_set = [](const Function* called) {
-    return ChangesSetting(*called) ||
-           (called->routine != nullptr && called->volatility == Volatility::kVolatile);
-  };
-  const bool is_steady = !statement.row_by_row && std::ranges::none_of(statement.called, may_set);
+  KeptCalls stable;
+  bool is_steady = !statement.row_by_row;
   for (const Function* const called : statement.called) {
-    if (called->routine == nullptr || called->returns_set) continue;
-    if (called->volatility == Volatility::kImmutable) {
-      kept.anywhere.push_back(called);
-    } else if (called->volatility == Volatility::kStable && is_steady) {
-      const bool may_vary =
-          binding->cursor().query != nullptr || ReachOf(*called->routine, binding).varies;
-      (may_vary ? kept.in_conditions : kept.anywhere).push_back(called);
+    if (called->routine == nullptr) {
+      is_steady = is_steady && !ChangesSetting(*called);
+    } else if (called->volatility == Volatility::kImmutable) {
+      if (!called->returns_set) kept.anywhere.push_back(called);
+    } else if (called->volatility == Volatility::kVolatile) {
+      is_steady = false;
+    } else if (is_steady) {
+      const RoutineReach reach = ReachOf(*called->routine, binding);
+      is_steady = !reach.settings;
+      const bool may_vary = reach.varies || binding->cursor().query != nullptr;
+      if (!called->returns_set)
+        (may_vary ? stable.in_conditions : stable.anywhere).push_back(called);
     }
   }
-  return kept;
+  if (!is_steady) return kept;
+  stable.anywhere.insert(stable.anywhere.end(), kept.anywhere.begin(), kept.anywhere.end());
+  return stable;
 }
 
 }  // namespace sql

@@ -56,6 +56,7 @@ absl::Status Grouping::AddKeys(const syntax::Select& select,
     const size_t place = AddGroup(key);
     attributes.push_back(grouped_.keys[place].attribute);
   }
+  if (!select.grouping.empty()) binding_.UsesGroupingSets();
   ASSIGN_OR_RETURN(grouped_.omitted, KeysOmittedBySets(select, attributes));
   for (const AttributeSet& omitted : grouped_.omitted) optional_.AddAll(omitted);
   return absl::OkStatus();

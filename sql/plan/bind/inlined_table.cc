@@ -52,6 +52,7 @@ absl::StatusOr<InlinedTable> BindTableBody(Binding* binding, const Function& fun
 
 // Binds the body on its own. One that fails, locks rows or writes is left to the call, which
 // reports that only if it runs. A function cannot see the transition tables of its caller.
+// With its arguments in place, a value could look like the key of a grouping set, and become null.
 bool IsPlainQuery(const Catalog& catalog, const Function& function, const syntax::Select& body) {
   Binding trial(catalog, function.arguments);
   RewriteSet disabled;
@@ -59,6 +60,7 @@ bool IsPlainQuery(const Catalog& catalog, const Function& function, const syntax
   trial.estimator().set_disabled(disabled);
   trial.access().of_statement = !function.routine->statements.has_value();
   return BindTableBody(&trial, function, body).ok() && !trial.locks_rows() &&
+         (function.arguments.empty() || !trial.has_grouping_sets()) &&
          trial.transition_tables().empty() && trial.parameters().types == function.arguments;
 }
 

@@ -36,6 +36,7 @@ class ReachFinder {
       const Routine& routine = *open_.back();
       open_.pop_back();
       if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
+      reach_.varies |= routine.volatility == Routine::Volatility::kVolatile;
       Read(routine.source);
     }
     return reach_;
