@@ -110,7 +110,8 @@ std::string PrefixOfRegex(const std::string& pattern) {
   std::string prefix(pattern.begin() + 1, end);
   // A comment in parentheses may stand between a character and its quantifier.
   if (end != pattern.end() && absl::StrContains("*?{(", *end) && !prefix.empty()) prefix.pop_back();
-  return prefix;
+  // The operator reports a bad pattern when it tests a row, so the index must not spare it all.
+  return regex::ParsePattern(pattern, "").ok() ? prefix : std::string();
 }
 
 std::string WholeText(const std::string& text) { return text; }
