@@ -1,24 +1,33 @@
-"""The tables and queries of rows_read_test.py: each relation in each use, and some single ones."""
+"""The tables and queries of rows_read_test.py: each view in each use, and some single queries."""
 
-SCHEMA = """
-CREATE TABLE c (id int PRIMARY KEY, email text, region int);
-CREATE TABLE o (id int PRIMARY KEY, c int, other int, at int, total int, status text);
-CREATE TABLE old (LIKE o, PRIMARY KEY (id));
+# Each customer has five orders and two old ones. `part` has some of the rows of `o`.
+TABLES = """
+CREATE TABLE c (id int PRIMARY KEY, name text UNIQUE, boss int, email text, region int);
+CREATE TABLE o (id int PRIMARY KEY, c int, other int, at int, total int, note text, status text);
+CREATE TABLE old (LIKE o INCLUDING ALL);
+CREATE TABLE part (LIKE o INCLUDING ALL) PARTITION BY HASH (id);
+CREATE TABLE part0 PARTITION OF part FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+CREATE TABLE part1 PARTITION OF part FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+CREATE TABLE pick (id int PRIMARY KEY, c int);
 CREATE TABLE pages (id int PRIMARY KEY, words tsvector, tags int[], doc jsonb);
-INSERT INTO c SELECT i, 'User' || i || '@example.org', i % 50 FROM generate_series(1, 2000) i;
-INSERT INTO o SELECT i, i % 2000 + 1, i * 7 % 2000 + 1, i / 2, i * 31 % 1000,
-  CASE WHEN i % 1000 = 0 THEN 'new' ELSE 'done' END FROM generate_series(1, 8000) i;
-INSERT INTO old SELECT -id, c, other, -at, total, status FROM o WHERE id <= 4000;
-INSERT INTO pages SELECT i, to_tsvector('simple', 'page w' || i % 1000), ARRAY[i % 1000, -1],
-  jsonb_build_object('c', i % 1000) FROM generate_series(1, 4000) i;
-CREATE INDEX ON c (email text_pattern_ops); CREATE INDEX ON c (lower(email));
-CREATE INDEX ON o (c); CREATE INDEX ON o (other); CREATE INDEX ON o (at);
+INSERT INTO c SELECT n, 'c' || n, n / 3 + 1, 'User' || n || '@example.org', n % 50
+  FROM generate_series(1, 1000) n;
+INSERT INTO o SELECT n, n % 1000 + 1, n * 7 % 1000 + 1, 2 * n, n % 97,
+  CASE WHEN n % 2 = 0 THEN 'N' || n END, CASE WHEN n % 1000 = 0 THEN 'new' ELSE 'done' END
+  FROM generate_series(1, 5000) n;
+INSERT INTO old SELECT -id, c, other, at - 1, total, note, status FROM o WHERE id <= 2000;
+INSERT INTO part SELECT * FROM o WHERE id <= 3000;
+INSERT INTO pick VALUES (1, 17), (2, 500), (3, NULL), (4, 2000);
+INSERT INTO pages SELECT n, to_tsvector('simple', 'page w' || n % 1000), ARRAY[n % 1000, -1],
+  jsonb_build_object('c', n % 1000) FROM generate_series(1, 4000) n;
+CREATE INDEX ON c (boss); CREATE INDEX ON c (email text_pattern_ops);
+CREATE INDEX ON c (lower(email));
+CREATE INDEX ON o (c, at); CREATE INDEX ON o (other); CREATE INDEX ON o (at);
 CREATE INDEX ON o (status);
 CREATE INDEX ON old (c); CREATE INDEX ON old (other); CREATE INDEX ON old (at);
+CREATE INDEX ON part (c); CREATE INDEX ON part (other); CREATE INDEX ON part (at);
 CREATE INDEX ON pages USING gin (words); CREATE INDEX ON pages USING gin (tags);
 CREATE INDEX ON pages USING gin (doc);
-CREATE VIEW doubled AS SELECT id, c, at, total * 2 AS total FROM o;
-CREATE VIEW all_orders AS SELECT * FROM o UNION ALL SELECT * FROM old;
 CREATE FUNCTION since(int) RETURNS SETOF o STABLE LANGUAGE sql AS 'SELECT * FROM o WHERE at >= $1';
 CREATE FUNCTION five() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 5; END';
 CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * $1; END';
@@ -26,67 +35,130 @@ CREATE FUNCTION orders_of(int) RETURNS bigint LANGUAGE plpgsql AS
   'BEGIN RETURN (SELECT count(*) FROM o WHERE $1 IS NULL OR c = $1); END';
 PREPARE optional (int) AS SELECT id FROM o WHERE $1 IS NULL OR c = $1;
 PREPARE prefixed (text) AS SELECT id FROM c WHERE email LIKE $1;
-PREPARE chosen (bool, int) AS SELECT id FROM o WHERE CASE WHEN $1 THEN c = $2 ELSE other = $2 END;
-PREPARE newest (int) AS SELECT at FROM all_orders ORDER BY at DESC LIMIT $1
+PREPARE chosen (bool, int) AS SELECT id FROM o WHERE CASE WHEN $1 THEN c = $2 ELSE other = $2 END
 """
 
-# Each has the columns id, c, at and total.
-RELATIONS = [
-    "doubled",
-    "all_orders",
-    "since(0)",
-    "(SELECT id, c, at, coalesce(total, 0) + 1 AS total FROM doubled)",
-    "(SELECT id, c, at, total + 1 AS total FROM all_orders)",
-    "(SELECT * FROM doubled UNION ALL SELECT id, c, at, 0 FROM old)",
-    "(SELECT id, c, at, total FROM o UNION SELECT id, c, at, total FROM old)",
-    "(SELECT o.id, o.c, at, total + region AS total FROM o JOIN c ON c.id = other)",
-    "(SELECT o.id, o.c, at, region AS total FROM o LEFT JOIN c ON c.id = other)",
-    "(SELECT o.* FROM o LEFT JOIN (SELECT c, count(*) FROM old GROUP BY c) n ON n.c = o.other)",
-    "(SELECT * FROM o WHERE EXISTS (SELECT FROM c WHERE c.id = other AND region < 40))",
-    "(SELECT min(id) AS id, c, max(at) AS at, sum(total) AS total FROM o GROUP BY c)",
-    "(SELECT DISTINCT ON (c) id, c, at, total FROM o ORDER BY c, id DESC)",
-    "(SELECT id, c, at, row_number() OVER (PARTITION BY c ORDER BY id) AS total FROM o)",
-    "(WITH w AS (SELECT id, c, at, -total AS total FROM all_orders) SELECT * FROM w)",
-]
+_ALL = "id, c, at, total"
+_SUMS = "(SELECT c, sum(total) AS total FROM o GROUP BY c)"
+_BOTH = f"SELECT {_ALL} FROM o UNION ALL SELECT {_ALL} FROM old"
 
-# A relation takes the place of the braces.
-USES = [
-    "SELECT id, total FROM {} r WHERE c = 5",
-    "SELECT id, total FROM {} r WHERE id IN (5, 6)",
-    "SELECT id, total FROM {} r WHERE c = five()",
-    "SELECT id, total FROM {} r WHERE c = (SELECT region FROM c WHERE id = 5)",
-    "SELECT r.id, total FROM c JOIN {} r ON r.c = c.id WHERE email = 'User5@example.org'",
-    "SELECT r.id, total FROM c LEFT JOIN {} r ON r.c = c.id WHERE c.id BETWEEN 5 AND 7",
-    "SELECT r.id, total FROM c LEFT JOIN {} r ON r.c = c.id + 1 AND total > 9 WHERE c.id = 5",
-    "SELECT id FROM c WHERE id < 4 AND EXISTS (SELECT FROM {} r WHERE r.c = c.id AND total > 0)",
-    "SELECT id FROM c WHERE id < 4 AND NOT EXISTS (SELECT FROM {} r WHERE r.c = c.id)",
-    "SELECT id FROM c WHERE id < 4 AND id IN (SELECT c FROM {} r)",
-    "SELECT id, (SELECT sum(total) FROM {} r WHERE r.c = c.id) FROM c WHERE id < 4",
-    "SELECT c.id, l.at FROM c, LATERAL (SELECT at FROM {} r WHERE r.c = c.id"
-    " ORDER BY at DESC LIMIT 1) l WHERE c.id < 4",
-    "SELECT id, total FROM {} r WHERE c IN (SELECT id FROM c WHERE email = 'User5@example.org')",
-    "SELECT at FROM {} r ORDER BY at DESC LIMIT 10",
-    "SELECT max(at), min(at) FROM {} r",
-    "UPDATE c SET region = region FROM {} r WHERE r.c = c.id AND email = 'User5@example.org'",
-]
+# Each view has the columns id, c, at and total. These can give their rows in the order of `at`.
+ORDERED = {
+    "doubled": "SELECT id, c, at, total * 2 AS total FROM o",
+    "labelled": "SELECT id, c::bigint, at::bigint, coalesce(length(note), 0) AS total FROM o",
+    "nested": "SELECT id, c, at, coalesce(total + 1, 0) AS total FROM labelled WHERE total < 9",
+    "joined": "SELECT o.id, o.c, at, total / d.boss AS total FROM o JOIN c d ON d.id = o.other",
+    "left_joined": "SELECT o.id, o.c, at, d.boss AS total FROM o LEFT JOIN c d ON d.id = o.other",
+    "unused": f"SELECT o.id, o.c, at, o.total FROM o LEFT JOIN {_SUMS} s ON s.c = o.other "
+    "LEFT JOIN c d ON d.id = s.c",
+    "counted": "SELECT id, c, at, (SELECT count(*) FROM c WHERE boss = other) AS total FROM o",
+    "guarded WITH (security_barrier)": f"SELECT {_ALL} FROM o WHERE total <> 3",
+    "partitioned": "SELECT id, c, at, coalesce(total, 0) AS total FROM part",
+    "appended": _BOTH,
+    "appended_views": "TABLE joined UNION ALL TABLE partitioned UNION ALL SELECT 0, 17, 0, 0",
+    "appended_join": "SELECT a.id, a.c, at, d.boss AS total FROM appended a "
+    "JOIN c d ON d.id = a.c",
+    "called": "SELECT * FROM since(0)",
+    "appended_plus": "SELECT id, c, at, total + 1 AS total FROM appended",
+    "appended_zero": "TABLE doubled UNION ALL SELECT id, c, at, 0 FROM old",
+    "nested_plus": "SELECT id, c, at, coalesce(total, 0) + 1 AS total FROM doubled",
+    "in_region": "SELECT * FROM o WHERE EXISTS (SELECT FROM c WHERE c.id = other AND region < 40)",
+    "named": "WITH w AS (SELECT id, c, at, -total AS total FROM appended) SELECT * FROM w",
+}
+UNORDERED = {
+    "united": _BOTH.replace("UNION ALL", "UNION"),
+    "subtracted": _BOTH.replace("UNION ALL", "EXCEPT"),
+    "grouped": "SELECT min(id) AS id, c, max(at) AS at, sum(total) AS total FROM o GROUP BY c",
+    "grouped_union": "SELECT min(id) AS id, c, max(at) AS at, count(*) AS total FROM appended "
+    "GROUP BY c HAVING count(*) > 1",
+    "with_sums": f"SELECT d.id, d.id AS c, boss AS at, total FROM c d LEFT JOIN {_SUMS} s "
+    "ON s.c = d.id",
+    "different": "SELECT DISTINCT c AS id, c, at % 2 AS at, total FROM o",
+    "latest": f"SELECT DISTINCT ON (c) {_ALL} FROM o ORDER BY c, at DESC",
+    "numbered": "SELECT id, c, at, row_number() OVER (PARTITION BY c ORDER BY at) AS total FROM o",
+    "first_two": "SELECT * FROM numbered WHERE total <= 2",
+    "running": "SELECT id, c, at, sum(total) OVER (PARTITION BY c ORDER BY at) AS total "
+    "FROM appended",
+    "sorted": f"SELECT {_ALL} FROM o ORDER BY total",
+    "not_old": f"SELECT {_ALL} FROM o WHERE NOT EXISTS (SELECT FROM old WHERE old.id = -o.id)",
+}
 
-SINGLE = [
+# A view takes the place of the braces. These uses need only a few rows of any view.
+LOOKUPS = [
+    "SELECT * FROM {} v WHERE c = 17",
+    "SELECT v.* FROM c JOIN {} v ON v.c = c.id WHERE c.name = 'c17'",
+    "SELECT p.id, v FROM pick p LEFT JOIN {} v ON v.c = p.c",
+    "SELECT p.id, v.total FROM {} v RIGHT JOIN pick p ON v.c = p.c + 1 AND v.at > p.id",
+    "SELECT id FROM pick p WHERE EXISTS (SELECT FROM {} v WHERE v.c = p.c)",
+    "SELECT id FROM pick p WHERE NOT EXISTS "
+    "(SELECT FROM {} v WHERE v.c = p.c AND total / 2 > p.id)",
+    "SELECT id FROM pick WHERE c IN (SELECT c FROM {})",
+    "SELECT * FROM {} v WHERE c IN (SELECT c FROM pick)",
+    "SELECT v.id, d.name FROM {} v LEFT JOIN c d ON d.id = v.at WHERE v.c IN (SELECT c FROM pick)",
+    "SELECT p.id, l.* FROM pick p LEFT JOIN LATERAL (SELECT * FROM {} v WHERE v.at > p.id) l "
+    "ON l.c = p.c",
+    "SELECT p.id, v.id, d.name FROM pick p LEFT JOIN ({} v JOIN c d ON d.id = v.c) ON v.c = p.c",
+    "WITH w AS (SELECT * FROM {}) SELECT w.total, d.name FROM pick JOIN w USING (c) JOIN c d ON d.id = w.c",
+    "UPDATE c SET boss = 0 FROM {} v, pick p WHERE v.c = c.id AND c.id = p.c RETURNING c.id",
+    "DELETE FROM pick p WHERE NOT EXISTS (SELECT FROM {} v WHERE v.c = p.c) RETURNING id",
+    "SELECT id, total FROM {} WHERE c = five()",
+    "SELECT id, total FROM {} WHERE c = (SELECT region FROM c WHERE id = 5)",
+    "SELECT v.id, total FROM c LEFT JOIN {} v ON v.c = c.id WHERE c.id BETWEEN 5 AND 7",
+    "SELECT v.id, total FROM c LEFT JOIN {} v ON v.c = c.id + 1 AND total > 9 WHERE c.id = 5",
+    "SELECT id FROM c WHERE id < 4 AND EXISTS (SELECT FROM {} v WHERE v.c = c.id AND total > 0)",
+    "SELECT id FROM c WHERE id < 4 AND NOT EXISTS (SELECT FROM {} v WHERE v.c = c.id)",
+    "SELECT id FROM c WHERE id < 4 AND id IN (SELECT c FROM {})",
+    "SELECT id, (SELECT sum(total) FROM {} v WHERE v.c = c.id) FROM c WHERE id < 4",
+    "SELECT c.id, l.at FROM c, LATERAL (SELECT at FROM {} v WHERE v.c = c.id "
+    "ORDER BY at DESC LIMIT 1) l WHERE c.id < 4",
+    "SELECT id, total FROM {} WHERE c IN (SELECT id FROM c WHERE email = 'User5@example.org')",
+    "UPDATE c SET region = region FROM {} v WHERE v.c = c.id AND email = 'User5@example.org'",
+]
+# These do so only in the ordered views.
+ENDS = [
+    "SELECT id, total FROM {} WHERE id IN (5, 6)",
+    "SELECT at FROM {} ORDER BY at DESC LIMIT 5",
+    "SELECT v.at, d.name FROM {} v JOIN c d ON d.id = v.c WHERE at > 9 ORDER BY at LIMIT 5",
+    "SELECT v.at, d.name FROM {} v LEFT JOIN c d ON d.id = v.c WHERE at > 9 ORDER BY at LIMIT 5",
+    "SELECT max(at) FROM {}",
+    "SELECT min(at), max(at) FROM {}",
+]
+_KINDS = "(SELECT 'new' AS kind, * FROM o UNION ALL SELECT 'old', * FROM old WHERE c = 3) k"
+OTHERS = [
+    "SELECT o.id, c.name FROM o LEFT JOIN c ON c.id = o.c WHERE o.other IN (SELECT c FROM pick)",
+    "SELECT o.id FROM o LEFT JOIN c ON c.id = o.c + 1000 WHERE c.id IS NULL "
+    "AND o.other IN (SELECT c FROM pick)",
+    "DELETE FROM o WHERE other IN (SELECT c FROM pick) "
+    "AND NOT EXISTS (SELECT FROM old WHERE old.id = -o.id) RETURNING id",
+    "SELECT p.id, o.id FROM pick p JOIN (c LEFT JOIN o ON o.c = c.id) ON o.other = p.c",
+    f"SELECT id FROM {_KINDS} WHERE kind = 'old'",
+    f"SELECT id FROM {_KINDS} WHERE kind = CASE WHEN now() > '2000-01-01' THEN 'old' END",
+    "SELECT id FROM (SELECT id, row_number() OVER (ORDER BY at DESC) n FROM o) q WHERE n <= 3",
+    "SELECT id FROM (SELECT id, rank() OVER (ORDER BY other) n FROM o) q WHERE n < 3",
+    "SELECT id, sum(total) OVER (ORDER BY at) FROM o ORDER BY at LIMIT 3",
+    "SELECT DISTINCT other FROM o ORDER BY other LIMIT 3",
+    "SELECT at FROM o UNION SELECT at FROM old ORDER BY 1 LIMIT 3",
+    f"SELECT p.id FROM pick p LEFT JOIN {_SUMS} s ON s.c > 0 AND s.c = p.c / (p.id - 9)",
+    "SELECT p.id FROM pick p LEFT JOIN (SELECT DISTINCT total FROM o) d ON d.total = p.c",
+    "SELECT p.id FROM pick p LEFT JOIN (SELECT total, count(*) FROM o GROUP BY 1) g ON total = c",
+    "SELECT id FROM guarded WHERE 100 / (total - 3) < 9 ORDER BY at LIMIT 3",
+    "SELECT c, count(*) FROM o GROUP BY c ORDER BY c LIMIT 3",
+    "SELECT c, count(*) FROM o GROUP BY c ORDER BY c, count(*) LIMIT 3",
+    "SELECT DISTINCT ON (c) c, at FROM o ORDER BY c, at LIMIT 3",
     "SELECT o.id, d.email FROM c LEFT JOIN (o JOIN c d ON d.id = o.other) ON o.c = c.id"
     " WHERE c.email = 'User5@example.org'",
     "SELECT o.id, email FROM o LEFT JOIN c ON c.id = o.c"
     " WHERE o.other IN (SELECT id FROM c WHERE email = 'User5@example.org')",
-    "SELECT at, total FROM o ORDER BY at DESC, total LIMIT 10",
+    "SELECT other, total FROM o ORDER BY other DESC, total LIMIT 10",
     "SELECT id FROM c ORDER BY lower(email) LIMIT 5",
     "SELECT c.id, o.id FROM c JOIN o ON o.c = c.id OR o.other = c.id WHERE c.id < 6",
     "SELECT c.id, o.id FROM c LEFT JOIN o ON o.c = c.id OR o.other = c.id WHERE c.id < 6",
     "SELECT id FROM c WHERE id < 6 AND EXISTS (SELECT FROM o WHERE o.c = c.id OR o.other = c.id)",
     "SELECT id FROM o WHERE c = five() OR id = twice(5)",
-    "SELECT count(*) FROM o WHERE status = 'new' OR (c, other) IN (SELECT c, other FROM old)",
-    "SELECT count(*) FROM o WHERE (c, other) NOT IN (SELECT id, region FROM c)",
-    "SELECT c.id, s.id FROM c, since(c.region + 3990) s WHERE c.id < 3",
+    "SELECT c.id, s.id FROM c, since(c.region + 9940) s WHERE c.id < 3",
     "SELECT orders_of(5)",
     "EXECUTE optional (5)",
-    "EXECUTE prefixed ('User199%')",
+    "EXECUTE prefixed ('User99%')",
     "EXECUTE chosen (false, 5)",
     "EXECUTE newest (3)",
     "SELECT id FROM pages, websearch_to_tsquery('simple', 'w5') query WHERE words @@ query",
@@ -94,5 +166,43 @@ SINGLE = [
     "SELECT p.id FROM c JOIN pages p ON tags @> ARRAY[c.id] WHERE c.id < 3",
     "SELECT p.id FROM c LEFT JOIN pages p ON doc @> jsonb_build_object('c', c.id) WHERE c.id < 3",
 ]
+# Each level of this query looks a row up in the one below.
+_LEVEL = ", s{1} AS (SELECT o.id, s.c FROM o LEFT JOIN s{0} s ON s.id = o.other)"
+OTHERS.append(
+    "WITH s0 AS (TABLE o)" + "".join(_LEVEL.format(n, n + 1) for n in range(12))
+    + " SELECT s.c FROM pick p LEFT JOIN s12 s ON s.id = p.c"
+)
 
-QUERIES = [use.format(relation) for relation in RELATIONS for use in USES] + SINGLE
+_VIEWS = ORDERED | UNORDERED
+SCHEMA = [
+    *TABLES.split(";\n"),
+    *(f"CREATE VIEW {name} AS {query}" for name, query in _VIEWS.items()),
+    "PREPARE newest (int) AS SELECT at FROM appended ORDER BY at DESC LIMIT $1",
+]
+
+
+def _crossed(views, uses):
+    return [use.format(view.split()[0]) for view in views for use in uses]
+
+
+# These must read few rows, even where PostgreSQL reads a whole table.
+SMALL = (
+    _crossed(_VIEWS, LOOKUPS) + _crossed(ORDERED, ENDS) + OTHERS
+    + [use.format("since(0)") for use in LOOKUPS + ENDS]
+)
+# These may read as many as PostgreSQL does, even if they are among the above.
+LARGE = _crossed(UNORDERED, (ENDS[0], ENDS[1], ENDS[-1])) + [
+    # A call may fail, so it does not pass below EXCEPT.
+    "SELECT id, total FROM subtracted WHERE c = five()",
+    "SELECT count(*) FROM o WHERE status = 'new' OR (c, other) IN (SELECT c, other FROM old)",
+    "SELECT count(*) FROM o WHERE (c, other) NOT IN (SELECT id, region FROM c)",
+]
+
+# The planner expects few rows of this series, so a hash join must take over from the lookups.
+_MANY = "(SELECT n FROM generate_series(1, 1500) n WHERE n % 1 = 0 AND n * 0 = 0) m"
+MISJUDGED = [
+    f"SELECT n, total FROM {_MANY} JOIN grouped ON c = n",
+    f"SELECT n, id FROM {_MANY} LEFT JOIN appended ON c = n AND total / 2 > n % 50",
+    f"SELECT n FROM {_MANY} WHERE EXISTS (SELECT FROM first_two WHERE c = n)",
+    f"SELECT n FROM {_MANY} WHERE NOT EXISTS (SELECT FROM appended WHERE c = n)",
+]
