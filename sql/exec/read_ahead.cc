@@ -13,6 +13,7 @@
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/scan/fetch_size.h"
 #include "sql/types/stack_depth.h"
+#include "txn/calls/program_page.h"
 
 namespace sql {
 
@@ -193,7 +194,8 @@ Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Read(ExecutionContext* conte
   std::vector<size_t> positions;
   for (size_t i = 0; i < queries.size(); ++i) {
     if (const txn::ScanPage* const page = Find(*context, kind, queries[i])) {
-      pages[i] = {program != nullptr ? program->Run(page->rows) : page->rows, page->rest};
+      pages[i] = *page;
+      if (program != nullptr) CO_RETURN_IF_ERROR(txn::RunOnFetchedPage(*program, &pages[i]));
     } else {
       missing.push_back(std::move(queries[i]));
       positions.push_back(i);
@@ -245,7 +247,7 @@ Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Send(std::vector<txn::ScanQu
   Keep(&pages);
   // A program holds the outer values of one item, so it cannot run at the shards for all.
   if (program != nullptr) {
-    for (txn::ScanPage& page : pages) page.rows = program->Run(page.rows);
+    for (txn::ScanPage& page : pages) CO_RETURN_IF_ERROR(txn::RunOnFetchedPage(*program, &page));
   }
   co_return pages;
 }

@@ -8,6 +8,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/types/error.h"
+#include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
 
 namespace sql {
@@ -129,7 +130,7 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> RowAccess::ScanEach(
   std::vector<txn::ScanPage> pages;
   for (txn::ScanQuery& query : queries) {
     CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
-    if (program != nullptr) page.rows = program->Run(page.rows);
+    if (program != nullptr) CO_RETURN_IF_ERROR(txn::RunOnFetchedPage(*program, &page));
     pages.push_back(std::move(page));
   }
   co_return pages;

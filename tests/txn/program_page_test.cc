@@ -121,5 +121,22 @@ TEST_F(ProgramPages, HaveEachRowOfAFileThatIsPartlyOverwritten) {
   }
 }
 
+TEST_F(ProgramPages, EndAtTheGatewayWhenTheirOutputIsLarge) {
+  program_.row_bytes = 1 << 20;
+  const auto expect_rest = [this](ScanPage page, const std::optional<KeyRange>& rest) {
+    const std::vector<ScannedRow> first(page.rows.begin(), page.rows.begin() + 2);
+    ASSERT_TRUE(RunOnFetchedPage(program_, &page).ok());
+    EXPECT_EQ(page.rows, first);
+    EXPECT_EQ(page.rest, rest);
+  };
+  const std::vector<ScannedRow> up = {{"b", ""}, {"c", ""}, {"d", ""}};
+  const std::vector<ScannedRow> down(up.rbegin(), up.rend());
+  expect_rest({up, KeyRange{"e", "z"}}, KeyRange{storage::KeyAfter("c"), "z"});
+  expect_rest({up, std::nullopt}, KeyRange{storage::KeyAfter("c"), storage::KeyAfter("d")});
+  expect_rest({down, KeyRange{"a", "b"}}, KeyRange{"a", "c"});
+  expect_rest({down, std::nullopt}, KeyRange{"b", "c"});
+  expect_rest({{up[0], up[1]}, std::nullopt}, std::nullopt);
+}
+
 }  // namespace
 }  // namespace txn

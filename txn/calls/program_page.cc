@@ -19,6 +19,8 @@ constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
 constexpr size_t kRowsPerLook = 64;
 // In a large page, the rows in files may have this many times the bytes that the request allows.
 constexpr size_t kFileBytesPerByte = 64;
+// The rest of a page that ends at the gateway is fetched again, so this is above a page's own size.
+constexpr size_t kFetchedOutputBytesMax = 2 << 20;
 
 size_t SaturatedProduct(size_t a, size_t b) { return std::min(a, SIZE_MAX / b) * b; }
 
@@ -110,6 +112,27 @@ absl::StatusOr<storage::ScanResult> ProgramPage::Finish(std::optional<KeyRange> 
   for (ScannedRow& row : output)
     result.rows.push_back({std::move(row.key), {}, std::move(row.value)});
   return result;
+}
+
+absl::Status RunOnFetchedPage(const RowProgram& program, ScanPage* page) {
+  const std::unique_ptr<RowProgram::Pass> pass = program.Begin();
+  const std::vector<ScannedRow>& rows = page->rows;
+  size_t done = 0;
+  while (done < rows.size() && pass->output_bytes() < kFetchedOutputBytesMax) {
+    pass->Add(rows[done].key, rows[done].value);
+    if (++done % kRowsPerLook == 0 && pass->is_costly()) pass->Flush();
+  }
+  if (done < rows.size()) {
+    const Key& cut = rows[done - 1].key;
+    const Key& last = rows.back().key;
+    if (cut < last) {
+      page->rest = {storage::KeyAfter(cut), page->rest ? page->rest->end : storage::KeyAfter(last)};
+    } else {
+      page->rest = {page->rest ? page->rest->start : last, cut};
+    }
+  }
+  page->rows = pass->Finish();
+  return pass->status();
 }
 
 }  // namespace txn

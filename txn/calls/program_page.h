@@ -60,6 +60,10 @@ class ProgramPage : private storage::BlockVisitor {
   std::optional<absl::StatusOr<Key>> last_key_;
 };
 
+// Runs a program at the gateway, and replaces the rows of a fetched page with its output. The page
+// ends early if that output grows large, as a join can make many rows of each.
+absl::Status RunOnFetchedPage(const RowProgram& program, ScanPage* page);
+
 }  // namespace txn
 
 #endif  // TXN_CALLS_PROGRAM_PAGE_H_

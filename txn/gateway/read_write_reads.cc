@@ -13,6 +13,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/read_write.h"
@@ -157,7 +158,7 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ScanInTurn(ReadQuery query) {
       page = std::move(locked.pages.front());
     }
     CO_RETURN_IF_ERROR(page.status());
-    if (query.program != nullptr) page->rows = query.program->Run(page->rows);
+    if (query.program != nullptr) CO_RETURN_IF_ERROR(RunOnFetchedPage(*query.program, &*page));
     result.pages.push_back(*std::move(page));
   }
   co_return result;

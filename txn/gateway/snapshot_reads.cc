@@ -6,6 +6,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/session_errors.h"
@@ -262,7 +263,7 @@ Task<absl::StatusOr<ScanPage>> SnapshotReads::ScanWith(ScanQuery query, RowProgr
     if (own.valid()) {
       // The shards do not know these writes, so the program runs here.
       CO_ASSIGN_OR_RETURN(ScanPage page, co_await Scan(std::move(query)));
-      if (program != nullptr) page.rows = program->Run(page.rows);
+      if (program != nullptr) CO_RETURN_IF_ERROR(RunOnFetchedPage(*program, &page));
       co_return page;
     }
   }

@@ -53,8 +53,10 @@ Task<absl::StatusOr<std::vector<txn::ScannedRow>>> StrayChildren::Next() {
     parent_bytes = std::max(parent_bytes, family.parent->size());
   }
   // The wider the parent is, the fewer of its children go into one pass.
-  const size_t count = std::clamp<size_t>(
-      kColumnBatchRows * FamilyRules::kParentBytesMax / parent_bytes, 1, family.children.size());
+  constexpr size_t kCostlyRows = 64;
+  const size_t rows_max = pass->is_costly() ? kCostlyRows : kColumnBatchRows;
+  const size_t count = std::clamp<size_t>(rows_max * FamilyRules::kParentBytesMax / parent_bytes, 1,
+                                          family.children.size());
   for (size_t i = 0; i < count; ++i) pass->Add(family.children[i].key, family.children[i].value);
   std::vector<txn::ScannedRow> output = pass->Finish();
   family.children.erase(family.children.begin(),

@@ -100,5 +100,19 @@ TEST_F(FileScans, GiveTheResultsOfRowsInLevelDb) {
   EXPECT_THAT(Run(explain, 4), HasSubstr("Blocks Skipped"));
 }
 
+// Beside the transaction's own writes, the gateway runs the program. It ends these pages early.
+TEST_F(FileScans, JoinManyMatchesBesideOwnWrites) {
+  Run(R"(CREATE TABLE labels (id int PRIMARY KEY, day int, label text);
+         INSERT INTO labels SELECT k, 0, k || repeat('l', 100) FROM generate_series(1, 60) k)");
+  Run("ANALYZE");
+  const std::string query =
+      "SELECT count(*) FROM (SELECT s.id, label, count(*) FROM sales s "
+      "JOIN labels l ON s.day / 100 = l.day GROUP BY 1, 2) g";
+  EXPECT_THAT(Run("EXPLAIN " + query), HasSubstr("joins, partial sums"));
+  Run("BEGIN");
+  Run("DELETE FROM sales WHERE id = 2400");
+  EXPECT_EQ(Run(query), absl::StrCat(2399 * 60));
+}
+
 }  // namespace
 }  // namespace sql
