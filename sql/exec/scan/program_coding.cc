@@ -57,7 +57,8 @@ void AppendFunction(const Function& function, std::string* out) {
   for (const Type& argument : function.arguments) AppendType(argument, out);
 }
 
-absl::StatusOr<const Function*> TakeFunction(Decoder* in) {
+// `given` is the number of arguments that the call has.
+absl::StatusOr<const Function*> TakeFunction(Decoder* in, size_t given) {
   const auto source = static_cast<Source>(in->TakeByte());
   const std::string name(in->TakeBytes());
   const bool is_operator = in->TakeByte() != 0;
@@ -74,6 +75,7 @@ absl::StatusOr<const Function*> TakeFunction(Decoder* in) {
   }
   if (!arguments.empty() && source == Source::kOutput) function = OutputFunction(arguments[0]);
   if (function == nullptr || function->arguments.size() != count) return Garbage();
+  if (function->variadic ? given + 1 < count : given != count) return Garbage();
   return function;
 }
 
@@ -106,7 +108,7 @@ absl::StatusOr<Expression::Node> TakeNode(uint8_t kind, size_t parts, Decoder* i
   }
   if (is(ColumnRef{})) return ColumnRef{.slot = in->TakeVarint()};
   if (is(Call{})) {
-    ASSIGN_OR_RETURN(const Function* const function, TakeFunction(in));
+    ASSIGN_OR_RETURN(const Function* const function, TakeFunction(in, parts));
     return Call{function, places};
   }
   if (is(AndExpression{})) return AndExpression{places};
@@ -116,12 +118,12 @@ absl::StatusOr<Expression::Node> TakeNode(uint8_t kind, size_t parts, Decoder* i
   if (is(NotExpression{}) && parts == 1) return NotExpression{};
   if (is(IsNullExpression{}) && parts == 1) return IsNullExpression{};
   if (is(InExpression{}) && parts >= 1) {
-    ASSIGN_OR_RETURN(const Function* const equal, TakeFunction(in));
+    ASSIGN_OR_RETURN(const Function* const equal, TakeFunction(in, 2));
     return InExpression{
         .equal = equal, .operand = {}, .values = std::vector<ExpressionPtr>(parts - 1)};
   }
   if (is(ArrayComparisonExpression{}) && parts == 2) {
-    ASSIGN_OR_RETURN(const Function* const function, TakeFunction(in));
+    ASSIGN_OR_RETURN(const Function* const function, TakeFunction(in, 2));
     return ArrayComparisonExpression{
         .function = function, .all = in->TakeByte() != 0, .operand = {}, .array = {}};
   }

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog_records.h"
 #include "sql/exec/key_table.h"
+#include "sql/exec/scan/block_columns.h"
 #include "sql/exec/scan/column_pack.h"
 #include "sql/exec/scan/family_pass.h"
 #include "sql/exec/scan/probe_table.h"
@@ -53,6 +54,17 @@ std::shared_ptr<const Catalog> CatalogOf(const Catalog& catalog, const Table* ta
     table = table->interleave_in ? catalog.FindTable(*table->interleave_in) : nullptr;
   }
   return std::make_shared<const Catalog>(catalog.version(), ObjectSet().With(tables));
+}
+
+// Whether the catalog has all tables that IndexCodec looks for.
+bool HasAncestors(const Catalog& catalog, const Table& table, const Index& index) {
+  size_t depth = 0;
+  for (const Table* child = &table; child->interleave_in; ++depth) {
+    child = catalog.FindTable(*child->interleave_in);
+    if (child == nullptr || child->indexes.empty() || depth == catalog.tables().size())
+      return false;
+  }
+  return index.interleave_depth <= depth;
 }
 
 // Replaces variables and parameters with their values, so that expressions can run elsewhere.
@@ -109,7 +121,12 @@ ExpressionPtr OverColumns(const ExpressionPtr& expression, const std::vector<siz
 
 // Whether the values are about as short in a column of a pack as in their entries.
 bool PacksByColumn(const Column& column) {
-  return RepresentationOf(column.type) < Datum::Kind::kArray && column.type.id != TypeId::kEnum;
+  // An entry lacks the default, and the blanks of a char(n). A pack omits only the blanks of a text
+  // that is short even if each character takes four bytes.
+  constexpr size_t kDefaultBytesMax = 256;
+  return RepresentationOf(column.type) < Datum::Kind::kArray && column.type.id != TypeId::kEnum &&
+         4 * PaddedLengthOf(column.type) <= ColumnValues::kTextBytesMax &&
+         column.missing.bytes() <= kDefaultBytesMax;
 }
 
 // Whether the expression, which may be null, calls a function that has no loop.
@@ -148,6 +165,19 @@ absl::Status Take(storage::Decoder* in, ExpressionPtr* expression) {
   RETURN_IF_ERROR(Take(in, &some));
   if (!some.empty()) *expression = some.front();
   return absl::OkStatus();
+}
+
+// No column may come twice.
+absl::StatusOr<std::vector<size_t>> TakeColumnPositions(const Table& table, storage::Decoder* in) {
+  std::vector<size_t> columns;
+  std::vector<bool> taken(table.columns.size());
+  for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {
+    const uint64_t column = in->TakeVarint();
+    if (column >= taken.size() || taken[column]) return InvalidProgram();
+    taken[column] = true;
+    columns.push_back(column);
+  }
+  return columns;
 }
 
 absl::StatusOr<const Function*> FindAggregate(absl::string_view name,
@@ -447,11 +477,9 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
   parts.table = parts.catalog->FindTable(TableId(in.TakeVarint()));
   if (parts.table == nullptr) return InvalidProgram();
   parts.index = parts.table->FindIndex(IndexId(static_cast<uint32_t>(in.TakeVarint())));
-  if (parts.index == nullptr) return InvalidProgram();
-  for (uint64_t left = in.TakeVarint(); left > 0 && !in.failed(); --left) {
-    parts.columns.push_back(in.TakeVarint());
-    if (parts.columns.back() >= parts.table->columns.size()) return InvalidProgram();
-  }
+  if (parts.index == nullptr || !HasAncestors(*parts.catalog, *parts.table, *parts.index))
+    return InvalidProgram();
+  ASSIGN_OR_RETURN(parts.columns, TakeColumnPositions(*parts.table, &in));
   RETURN_IF_ERROR(Take(&in, &parts.filter));
   parts.sums = in.TakeByte() != 0;
   RETURN_IF_ERROR(Take(&in, &parts.by));
@@ -472,6 +500,7 @@ absl::StatusOr<ScanProgram::Parts> ScanProgram::ReadParts(absl::string_view byte
     ASSIGN_OR_RETURN(call.aggregate, FindAggregate(name, arguments));
     RETURN_IF_ERROR(Take(&in, &call.arguments));
     RETURN_IF_ERROR(Take(&in, &call.filter));
+    if (call.arguments.size() != arguments.size()) return InvalidProgram();
   }
   if (!in.at_end()) RETURN_IF_ERROR(ReadExtras(&in, &parts));
   RETURN_IF_ERROR(in.Finish("a program of a scan"));
@@ -513,10 +542,7 @@ absl::Status ScanProgram::ReadParent(storage::Decoder* in, Parts* parts) {
   if (table == nullptr || parts->index != &parts->table->primary() || parts->steps.empty())
     return InvalidProgram();
   Parent parent{.is_left = in->TakeByte() != 0};
-  for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {
-    parent.columns.push_back(in->TakeVarint());
-    if (parent.columns.back() >= table->columns.size()) return InvalidProgram();
-  }
+  ASSIGN_OR_RETURN(parent.columns, TakeColumnPositions(*table, in));
   RETURN_IF_ERROR(Take(in, &parent.filter));
   const size_t count = table->primary().columns.size();
   if (!AreWithin(ListOf(parent.filter), parent.columns.size()) ||

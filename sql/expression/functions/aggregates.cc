@@ -109,6 +109,7 @@ class IntegerSum : public OfValues {
     return true;
   }
   bool AddColumn(const ColumnValues& values) {
+    if (values.form() != ColumnValues::Form::kIntegers) return false;
     count_ += static_cast<int64_t>(values.size());
     sum_ += simd::Sum({values.integers().data(), values.size()});
     return true;
@@ -174,7 +175,7 @@ class DecimalSum : public OfValues {
   }
   bool AddColumn(const ColumnValues& values) {
     // A long sum might overflow at one row, and not at the end.
-    if (sum_.heap_bytes() > 0) return false;
+    if (values.form() != ColumnValues::Form::kDecimals || sum_.heap_bytes() > 0) return false;
     const uint8_t* const own = values.own_scales().data();
     const int scale = *std::max_element(own, own + (values.has_own_scales() ? values.size() : 1));
     const __int128 total =

@@ -5,15 +5,22 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <numeric>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "sql/exec/scan/column_pack.h"
+#include "sql/exec/scan/probe_table.h"
+#include "sql/exec/scan/scan_program.h"
 #include "sql/expression/batches/batch_expressions.h"
+#include "sql/rows/sql_cutter.h"
 #include "sql/types/value_coding.h"
+#include "storage/files/row_file.h"
+#include "storage/files/row_file_builder.h"
 #include "tests/sql/exec/statement_runner.h"
+#include "tests/sql/no_internal_errors.h"
 
 namespace sql {
 namespace {
@@ -246,6 +253,81 @@ TEST_P(BatchScans, LeaveCommonExpressionsToLoops) {
 INSTANTIATE_TEST_SUITE_P(Rows, BatchScans,
                          testing::Values(Storing::kSingly, Storing::kSinglyAtLevel2,
                                          Storing::kInBlocks, Storing::kPartlyOverwritten));
+
+// Returns a program that joins the parts with their facts and with a small table, and then sums.
+std::string ProgramOfTwoJoins(const StatementRunner& runner) {
+  const PlannedStatement planned = runner.PlanOf(
+      "select code, count(*), sum(a + amount), sum(n) filter (where t like 'w%' and f < 9), "
+      "max(t) filter (where tier in (0, 1)) from facts join parts using (id) group by code");
+  const Plan* step = planned.plan.get();
+  while (const auto* const project = std::get_if<ProjectPlan>(&step->node))
+    step = project->input.get();
+  const auto& sums = std::get<AggregatePlan>(step->node);
+  const auto* const merged = std::get_if<MergeJoinPlan>(&sums.input->node);
+  ShardWork work;
+  work.family = merged != nullptr ? AsFamilyJoin(*merged)
+                                  : AsFamilyJoin(std::get<HashJoinPlan>(sums.input->node));
+  work.scan = work.family.value().child;
+  work.hints.joins.push_back(JoinFilter::Make(0, kIntegerType, 1).value());
+  for (int64_t id = 1; id < 9; ++id) work.hints.joins[0].Add(Datum(id));
+  const std::vector<Row> small = {{Datum("one"), Datum(int64_t{1})}, {Datum(), Datum(int64_t{2})}};
+  work.steps = {{.condition = MakeConstant(kBooleanType, Datum(true))},
+                {.kind = PassStep::Kind::kLeft,
+                 .values = {MakeColumnRef(kIntegerType, 0, "id")},
+                 .table = ProbeTable::Make({kIntegerType}, ColumnBatch::OfRows(small, 2)).value()}};
+  return ScanProgram::Make(sums, work, {.catalog = runner.tables().get()})->ToBytes();
+}
+
+TEST(DamagedPrograms, AreRefusedOrRunWithoutACrash) {
+  const std::unique_ptr<StatementRunner> runner = LoadFacts(Storing::kSingly);
+  std::vector<txn::ScannedRow> rows;
+  storage::RowFileBuilder builder({.cutter = &SqlCutter()});
+  for (auto row = runner->store().all().begin(); rows.size() < 12; ++row) {
+    rows.push_back({row->first, row->second});
+    ASSERT_TRUE(builder.Add(row->first, row->second).ok());
+  }
+  const auto file =
+      storage::RowFile::InMemory(builder.Finish(), {.adopted = runtime::Timestamp(1)}).value();
+  const auto block = file->ReadBlock(0, storage::BlockCaching::kLeave).value();
+  std::vector<uint16_t> all(rows.size());
+  std::iota(all.begin(), all.end(), 0);
+  const std::string whole = ProgramOfTwoJoins(*runner);
+  ASSERT_GT(ScanProgram::Read(whole).value()->Run(rows).size(), 2U);
+  size_t refused = 0;
+  for (size_t at = 0; at < whole.size(); ++at) {
+    for (const int change : {1, -1, 2}) {
+      std::string bytes = whole;
+      bytes[at] = static_cast<char>(bytes[at] + change);
+      const absl::StatusOr<txn::RowProgramPtr> program = ScanProgram::Read(bytes);
+      refused += program.ok() ? 0 : 1;
+      if (!program.ok()) continue;
+      (*program)->Run(rows);
+      const std::unique_ptr<txn::RowProgram::Pass> pass = (*program)->Begin();
+      if (pass->Wants(block->outline())) pass->AddBlock(block, all);
+      pass->Finish();
+    }
+  }
+  EXPECT_GT(refused, whole.size() / 2);
+  TakeInternalErrors();
+}
+
+TEST(PackedColumns, HaveNeitherLongPaddingNorLongDefaults) {
+  const Column padded = MakeColumn(
+      "padded", StatementRunner({}).PlanOf("select ''::char(5000)").plan->output[0].type);
+  const std::vector<Column> columns = {MakeColumn("id", kIntegerType), padded};
+  StatementRunner early({MakeTable(1, "wide", columns, {0})});
+  early.Run("insert into wide select k, 'a' from generate_series(1, 3000) k");
+  Table table = MakeTable(1, "wide", {columns[0], padded, MakeColumn("late", kTextType)}, {0});
+  table.columns.back().missing = Datum(std::string(5000, 'x'));
+  StatementRunner runner({table});
+  for (const auto& [key, value] : early.store().all()) CHECK(runner.store().Put(key, value).ok());
+  for (const char* const column : {"padded", "late"}) {
+    EXPECT_EQ(runner.Run(absl::StrCat("select sum(octet_length(", column,
+                                      ") + (random() * 0)::int) from wide")),
+              "15000000");
+    EXPECT_LT(runner.store().TakeProgramBytes(), 100'000U) << column;
+  }
+}
 
 TEST(PackedColumns, ComeBackExactlyOrAreRefused) {
   const auto numeric = [](const char* text) { return Datum(*Decimal::FromText(text)); };
