@@ -91,7 +91,8 @@ void ColumnBuilder::Add(const Datum& value) {
     case Datum::Kind::kDecimal:
       return AddDecimal(value.decimal());
     case Datum::Kind::kText:
-      if (value.text().size() > ColumnValues::kTextBytesMax) return AddDatum(value);
+      // Many rows may share a long string, and a budget may count it only once.
+      if (value.shared() != nullptr) return AddDatum(value);
       return AddText(value.text());
     default:
       return AddDatum(value);

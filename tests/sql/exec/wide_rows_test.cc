@@ -81,6 +81,18 @@ TEST_F(WideRows, SpillInLookupJoinsAndInWritesOfWithQueries) {
   EXPECT_EQ(runner_.Run("select sum(k), sum(length(t)) from blobs"), "1980 9900000");
 }
 
+TEST_F(WideRows, SpillNoCopiesOfAStringThatTheyShare) {
+  for (const size_t bytes : {3'000, 10'000}) {
+    simulated::MemoryScratch scratch(1 << 20);
+    Workspace workspace(2 << 20, &scratch);
+    runner_.set_limits({.workspace = &workspace, .work_mem = 100'000});
+    EXPECT_EQ(runner_.Run("select sum(length(t)) from (select t from (select $1::text t offset 0) "
+                          "a, generate_series(1, 5000) n order by -n offset 1) s",
+                          {Datum(std::string(bytes, 'x'))}),
+              std::to_string(4999 * bytes));
+  }
+}
+
 TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
   runner_.set_memory_max(1 << 20);
   for (const char* const statement : {
