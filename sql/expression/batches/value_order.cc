@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "sql/types/collation.h"
+#include "sql/types/json/jsonb.h"
 #include "sql/types/plain_values.h"
 
 namespace sql {
@@ -39,9 +40,16 @@ int ValueOrder::Compare(const ColumnValues& a, size_t a_row, const ColumnValues&
     case ColumnForm::kDecimals:
       return ComparePlain(__int128{a.integers()[a_row]} * kPowersOfTen[b.scale()],
                           __int128{b.integers()[b_row]} * kPowersOfTen[a.scale()]);
-    case ColumnForm::kTexts:
-      if (!orders_bytes_) break;
-      return ComparedPart(a.texts()[a_row]).compare(ComparedPart(b.texts()[b_row]));
+    case ColumnForm::kTexts: {
+      const absl::string_view left = ComparedPart(a.texts()[a_row]);
+      const absl::string_view right = ComparedPart(b.texts()[b_row]);
+      if (orders_bytes_) return left.compare(right);
+      const Collation* const locale =
+          type_.collation.compares_bytes() ? nullptr : type_.collation.get();
+      if (type_.id == TypeId::kJsonb) return CompareJsonb(Jsonb(left), Jsonb(right), locale);
+      if (locale != nullptr && IsText(type_.id)) return locale->Compare(left, right);
+      break;
+    }
     default:
       break;
   }
