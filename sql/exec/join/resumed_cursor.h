@@ -8,6 +8,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/execute.h"
+#include "sql/expression/batches/column_batch.h"
 
 namespace sql {
 
@@ -19,6 +20,9 @@ class ResumedCursor final : public Cursor {
   runtime::Task<absl::StatusOr<Batch>> Next() override {
     if (!taken_.empty()) co_return std::exchange(taken_, {});
     co_return co_await rest_.Next();
+  }
+  runtime::Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    return taken_.empty() ? rest_.NextColumns() : Cursor::NextColumns();
   }
   bool Alternate() override { return rest_.Alternate(); }
 
