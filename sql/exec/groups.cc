@@ -5,6 +5,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/column_flow.h"
+#include "sql/exec/spill/kept_columns.h"
 #include "sql/exec/step.h"
 
 namespace sql {
@@ -51,12 +52,19 @@ bool Groups::TakesColumns() const {
 absl::Status Groups::AddColumns(const ColumnBatch& batch, Refuse refuse) {
   if (by_column_ == nullptr) by_column_ = std::make_unique<ByColumn>(*this);
   const GroupRules& rules = by_column_->rules;
-  if (by_.empty()) {
-    RETURN_IF_ERROR(Find().status());
-    return calls_.AddColumns(rules, rules.Gather(batch, batch.selected), {});
-  }
+  std::vector<ColumnValuesPtr> read;
+  read.reserve(rules.slots.size());
+  for (const size_t slot : rules.slots) read.push_back(batch.columns[slot]);
   for (RowNumbers left = batch.selected; !left.empty();) {
-    const ComputedColumns keys = rules.keys.Compute(On(&context_, nullptr), batch, left);
+    // The rows may share long values, which the states copy before their memory is counted.
+    const RowNumbers some = left.first(RowsThatFit(read, left, kBatchBytes, nullptr));
+    if (by_.empty()) {
+      RETURN_IF_ERROR(Find().status());
+      RETURN_IF_ERROR(calls_.AddColumns(rules, rules.Gather(batch, some), {}));
+      left.remove_prefix(some.size());
+      continue;
+    }
+    const ComputedColumns keys = rules.keys.Compute(On(&context_, nullptr), batch, some);
     Selection rows(left.begin(), left.begin() + keys.rows);
     left.remove_prefix(keys.rows);
     ASSIGN_OR_RETURN(std::vector<uint32_t> groups, FindAll(keys.columns, keys.rows));

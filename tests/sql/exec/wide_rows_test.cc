@@ -93,6 +93,18 @@ TEST_F(WideRows, SpillNoCopiesOfAStringThatTheyShare) {
   }
 }
 
+// The join returns batches by column before it comes to the wide rows.
+TEST_F(WideRows, FillOnlyAsManyGroupsAsFitInMemory) {
+  simulated::MemoryScratch scratch;
+  Workspace workspace(7 << 20, &scratch);
+  runner_.set_limits({.workspace = &workspace, .work_mem = 1 << 20});
+  EXPECT_EQ(runner_.Run("select sum(length(a)) from (select string_agg(t, '') a from "
+                        "generate_series(1, 4096) n left join (values (0, ''), (1, $1::text)) v "
+                        "(k, t) on k = n / 2049 group by greatest(n, 2048)) s",
+                        {wide_}),
+            "20480000");
+}
+
 TEST_F(WideRows, CountAgainstTheStatementsMemoryWhenBuffered) {
   runner_.set_memory_max(1 << 20);
   for (const char* const statement : {
