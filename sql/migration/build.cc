@@ -196,8 +196,9 @@ Task<absl::Status> Build::Load(Supply supply) {
 }
 
 // A step that exceeds the write buffer is staged (TX-STAGE), which spares the shards a lock for
-// each key. The last such step also takes the rest. A small build goes in small steps, which hold up
-// other commits only briefly. So does an interleaved index, because a staged step locks whole ranges.
+// each key. The last such step also takes the rest. A small build goes in small steps, which hold
+// up other commits only briefly. So does an interleaved index, because a staged step locks whole
+// ranges.
 Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
                                    std::vector<RowJob::Entries>* steps) {
   const txn::GatewayOptions& options = gateway_.options();

@@ -1,5 +1,6 @@
 // FamilyJoin: an inner join of a table with one that is interleaved in it, on the parent's whole
-// primary key. Each child row lies behind its only partner, so one pass over the keys can join them.
+// primary key. Each child row lies behind its only partner, so one pass over the keys can join
+// them.
 #ifndef SQL_PLAN_FAMILY_JOIN_H_
 #define SQL_PLAN_FAMILY_JOIN_H_
 

@@ -58,8 +58,8 @@ class ParallelLoads(unittest.TestCase):
         self.copy(io.StringIO("id,a,t\n" + lines(separator=",")), "(FORMAT csv, HEADER MATCH)")
         self.assertEqual([(ROWS, True)], self.run_sql(check))
         binary = io.BytesIO()
-        self.cursor.copy_expert(
-            f"COPY (SELECT id, a, t FROM {self.table} ORDER BY id) TO STDOUT (FORMAT binary)", binary)
+        query = f"SELECT id, a, t FROM {self.table} ORDER BY id"
+        self.cursor.copy_expert(f"COPY ({query}) TO STDOUT (FORMAT binary)", binary)
         self.run_sql("TRUNCATE @")
         binary.seek(0)
         self.copy(binary, "(FORMAT binary)")

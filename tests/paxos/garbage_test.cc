@@ -81,7 +81,7 @@ TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {
         .GetCounter("isochron_paxos_rows_folded_total", "", {})
         .value();
   };
-  const auto write = [&cluster](const std::string& value) {
+  const auto write_rows = [&cluster](const std::string& value) {
     for (int row = 0; row < kRows; ++row) cluster.Put(absl::StrCat("k", row), value);
     cluster.RunFor(6s);
     cluster.Put("clock", "later");
@@ -90,12 +90,12 @@ TEST(FoldTest, ColdRowsMoveIntoFilesAndTheirGarbageLeavesThem) {
   cluster.world(1).level().Set(runtime::Level::k3);
   cluster.world(2).level().Set(runtime::Level::k3);
   cluster.world(3).level().Set(runtime::Level::k2);
-  write("old");
+  write_rows("old");
   const double once = folded(1);
   EXPECT_GE(once, kRows);
   cluster.RunFor(60s);
   EXPECT_EQ(folded(1), once) << "an idle group rewrites nothing";
-  write("new");
+  write_rows("new");
   EXPECT_GE(folded(1), once + kRows);
   EXPECT_GE(folded(2), 2 * kRows);
   EXPECT_EQ(folded(3), 0);

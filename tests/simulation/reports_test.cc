@@ -44,7 +44,8 @@ constexpr ReportCase kReportCases[] = {
      "36000"},
 };
 
-// Watches the traffic while node 1 runs a report. Each page's reply tells how many rows it has read.
+// Watches the traffic while node 1 runs a report. Each page's reply tells how many rows it has
+// read.
 class ReportMeter final : public simulated::TraceSink {
  public:
   explicit ReportMeter(ZonedCluster* cluster) : universe_(cluster->universe()) {

@@ -41,7 +41,7 @@ class PageSpreader {
     RowProgramPtr program;  // It identifies the scan.
     storage::GroupId group;
     runtime::Timestamp at;
-    std::vector<Replica> near;  // Of two equal replicas, the earlier one is chosen.
+    std::vector<Replica> near;  // The earlier of two equal replicas is chosen.
   };
   struct Choice {
     std::optional<runtime::NodeId> node = {};  // Unset if no near replica is fit to be asked.

@@ -210,7 +210,8 @@ class ChildPass final : public SummingPass {
   uint64_t unmatched_ = 0;
 };
 
-// Shows each row to the passes of both tables, and lets the parents go once their children are done.
+// Shows each row to the passes of both tables, and lets the parents go once their children are
+// done.
 class FamilyPass final : public txn::RowProgram::Pass {
  public:
   FamilyPass(const FamilyRules* family, const PassRules* rules, const PassSteps* steps,

@@ -37,7 +37,8 @@ enum class PackedItem : uint8_t {
   kColumns = 2,      // It holds for all their rows.
 };
 
-// Outputs one row for each group, or one for the first error. With steps, one more has their counts.
+// Outputs one row for each group, or one for the first error. With steps, one more has their
+// counts.
 class SummingPass : public BatchPass {
  public:
   SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups);
@@ -65,8 +66,8 @@ class SummingPass : public BatchPass {
   absl::Status error_;
 };
 
-// Decodes the value of a row of that output into the input of Groups::Merge(). If the row has counts, it adds
-// them to those of the scan and of each step, and returns nullopt.
+// Decodes the value of a row of that output into the input of Groups::Merge(). If the row has
+// counts, it adds them to those of the scan and of each step, and returns nullopt.
 absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value, absl::Span<StepCounts> counts);
 
 // A sample consists of the rows whose keys have the lowest hashes, so samples can be merged.

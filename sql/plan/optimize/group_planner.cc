@@ -126,8 +126,8 @@ std::optional<FamilyJoin> FamilyJoinAt(const Plan& plan) {
 }
 
 // Returns the scan below joins, filters and projections that the shards could run on its rows.
-// Returns null unless the scan is long, and there is a join. All right sides must look small, except
-// in a first join of interleaved tables.
+// Returns null unless the scan is long, and there is a join. All right sides must look small,
+// except in a first join of interleaved tables.
 const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool joins = false) {
   constexpr double kRightRowsMax = 64 << 10;
   const auto all = [](const std::vector<ExpressionPtr>& expressions) {

@@ -57,7 +57,8 @@ class JoinSearch {
                                            .cost;
     return join;
   }
-  // Begins with `share` of an input's rows, which come in `order`. Fails if no index has that order.
+  // Begins with `share` of an input's rows, which come in `order`. Fails if no index has that
+  // order.
   std::optional<PartialJoin> BeginInOrder(size_t first, const std::vector<OrderColumn>& order,
                                           double share) const {
     const JoinSide& side = inputs_[first].right;

@@ -2,8 +2,8 @@
 //
 // With statistics, join_order.h searches for the cheapest order. Otherwise, and for very many
 // inputs, the planner starts with the smallest input and repeatedly adds the cheapest to join.
-// The algorithms are lookup join through an index or into a subquery (joined_subquery.h), merge join
-// if both sides are sorted by their keys, in-memory hash join, and nested loop if there is no
+// The algorithms are lookup join through an index or into a subquery (joined_subquery.h), merge
+// join if both sides are sorted by their keys, in-memory hash join, and nested loop if there is no
 // equality condition.
 #ifndef SQL_PLAN_OPTIMIZE_JOIN_PLANNER_H_
 #define SQL_PLAN_OPTIMIZE_JOIN_PLANNER_H_

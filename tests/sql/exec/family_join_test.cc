@@ -1,4 +1,5 @@
-// Joins of interleaved tables at the shards give the results of the same tables without interleaving.
+// Joins of interleaved tables at the shards give the results of the same tables without
+// interleaving.
 #include "sql/plan/family_join.h"
 
 #include <gmock/gmock.h>

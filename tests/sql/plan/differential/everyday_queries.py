@@ -98,7 +98,8 @@ LOOKUPS = [
     "SELECT p.id, l.* FROM pick p LEFT JOIN LATERAL (SELECT * FROM {} v WHERE v.at > p.id) l "
     "ON l.c = p.c",
     "SELECT p.id, v.id, d.name FROM pick p LEFT JOIN ({} v JOIN c d ON d.id = v.c) ON v.c = p.c",
-    "WITH w AS (SELECT * FROM {}) SELECT w.total, d.name FROM pick JOIN w USING (c) JOIN c d ON d.id = w.c",
+    "WITH w AS (SELECT * FROM {}) SELECT w.total, d.name FROM pick JOIN w USING (c) "
+    "JOIN c d ON d.id = w.c",
     "UPDATE c SET boss = 0 FROM {} v, pick p WHERE v.c = c.id AND c.id = p.c RETURNING c.id",
     "DELETE FROM pick p WHERE NOT EXISTS (SELECT FROM {} v WHERE v.c = p.c) RETURNING id",
     "SELECT id, total FROM {} WHERE c = five()",
