@@ -1,7 +1,6 @@
 #include "sql/migration/sorted_entries.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -46,16 +45,16 @@ Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source
                                                   std::vector<txn::ScannedRow>* rows,
                                                   size_t* next) {
   constexpr size_t kEntryBytesMax = 4 << 20;
-  constexpr size_t kRowBytesAtOnce = 4 << 10;
+  constexpr size_t kRowsAtOnce = 4;
   // A job without entries may need one read for each call.
-  const size_t step = job->outputs().empty() ? SIZE_MAX : kRowBytesAtOnce;
+  const size_t step = job->outputs().empty() ? rows->size() : kRowsAtOnce;
   RowJob::Entries entries;
   entries.reserve(job->outputs().empty() ? 0 : rows->size() - *next);
   for (size_t bytes = 0; bytes < kEntryBytesMax && *next < rows->size();) {
     std::vector<txn::ScannedRow> some;
-    for (size_t taken = 0; taken < step && *next < rows->size();) {
-      const txn::ScannedRow& row = some.emplace_back(std::move((*rows)[(*next)++]));
-      taken += row.key.size() + row.value.size();
+    some.reserve(step);
+    while (some.size() < step && *next < rows->size()) {
+      some.push_back(std::move((*rows)[(*next)++]));
     }
     CO_ASSIGN_OR_RETURN(RowJob::Entries more, co_await job->Add(source, std::move(some)));
     for (RowJob::Entry& entry : more) bytes += BufferBytes(entries.emplace_back(std::move(entry)));
