@@ -142,12 +142,12 @@ Task<void> Host::Core::FoldRows(std::vector<std::weak_ptr<Group>> due) {
   // The pause after a group's turn, as a multiple of the time that it took.
   constexpr int kFoldRest = 3;
   while (!due.empty()) {
-    for (size_t i = 0; i < due.size(); ++i) {
+    for (std::weak_ptr<Group>& turn : due) {  // Only this task has the list.
       const MonotonicTime begin = executor_.Now();
-      std::shared_ptr<Group> group = due[i].lock();
+      std::shared_ptr<Group> group = turn.lock();
       // A snapshot that is being sent would keep the old files beside the new ones.
       const bool folds = group != nullptr && !shelf_.OldestGiven(group->id());
-      if (!folds || !(co_await group->FoldRows()).ok() || !group->MayFoldRows()) due[i].reset();
+      if (!folds || !(co_await group->FoldRows()).ok() || !group->MayFoldRows()) turn.reset();
       group.reset();
       const Duration rest =
           std::max<Duration>(kFoldRest * (executor_.Now() - begin), std::chrono::milliseconds(1));

@@ -263,7 +263,7 @@ absl::StatusOr<Extracted> ExtractFromFinite(TimeField field, const Type& type, c
     case TypeId::kTimestamptz: {
       if (field == Field::kEpoch) return ExtractFromTimestamp(field, value.integer());
       const int offset = zone.OffsetAt(value.integer());
-      const Extracted of_offset = ExtractFromOffset(field, offset);
+      Extracted of_offset = ExtractFromOffset(field, offset);
       if (of_offset) return of_offset;
       return ExtractFromTimestamp(field, value.integer() + offset * kPerSecond);
     }

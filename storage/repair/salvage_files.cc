@@ -26,7 +26,7 @@ constexpr size_t kCopiedFileBytes = 2 << 20;
 // Returns whether `attempt` succeeds. It returns an error only if that says nothing about the file.
 absl::StatusOr<bool> ReadsIntact(const std::function<absl::Status()>& attempt) {
   for (int i = 0; i < kRowFileReads; ++i) {
-    const absl::Status status = attempt();
+    absl::Status status = attempt();
     if (status.ok()) return true;
     if (!absl::IsDataLoss(status) && !UnreadableFile(status)) return status;
   }

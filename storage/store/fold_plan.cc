@@ -118,7 +118,8 @@ class FoldPlanner {
       const auto kind = static_cast<VersionKind>(it->value().empty() ? 0 : it->value()[0]);
       size_t versions = 0;
       for (; it->Valid() && it->key().starts_with(prefix); it->Next()) ++versions;
-      if ((plan_.examined += versions) % kEntriesBetweenPauses == 0) runtime::GiveWay();
+      plan_.examined += versions;
+      if (plan_.examined % kEntriesBetweenPauses == 0) runtime::GiveWay();
       bytes += size;
       CountKey({std::move(key), parts.timestamp}, kind, size, versions);
     }

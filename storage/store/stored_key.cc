@@ -220,7 +220,10 @@ Key KeyNear(absl::string_view stored_key) {
   Key key;
   for (size_t i = 1; i < stored_key.size(); ++i) {
     const char byte = stored_key[i];
-    if (byte == '\0' && (++i == stored_key.size() || stored_key[i] != '\xff')) break;
+    if (byte == '\0') {
+      ++i;
+      if (i == stored_key.size() || stored_key[i] != '\xff') break;
+    }
     key.push_back(byte);
   }
   return key;

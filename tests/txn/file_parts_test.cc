@@ -1,5 +1,8 @@
 // Tests parts that are row files: how they are cut, checked, installed and overwritten (TX-FILE).
 
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <map>
@@ -9,8 +12,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "gmock/gmock.h"
-#include "gtest/gtest.h"
 #include "paxos/group.h"
 #include "runtime/cluster_level.h"
 #include "runtime/simulated/memory_scratch.h"

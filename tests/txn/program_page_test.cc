@@ -66,6 +66,7 @@ class ProgramPages : public testing::Test {
     request.rows_max = 2000;
     std::vector<ScannedRow> expected;
     storage::ScanResult all = view.Scan(request).value();
+    expected.reserve(all.rows.size());
     for (storage::Row& row : all.rows)
       expected.push_back({std::move(row.key), std::move(row.value)});
     request.rows_max = rows_max;

@@ -199,9 +199,8 @@ absl::Status PartSender::BeginWave() {
 }
 
 void PartSender::TakeBackWave() {
-  for (auto part = unanswered_.rbegin(); part != unanswered_.rend(); ++part) {
-    queue_.push_front(part->second);
-  }
+  auto at = queue_.begin();
+  for (const auto& [number, part] : unanswered_) at = std::next(queue_.insert(at, part));
   unanswered_.clear();
 }
 

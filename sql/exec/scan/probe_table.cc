@@ -23,7 +23,7 @@ ProbeTable::ProbeTable(const std::vector<Type>& key_types, ColumnBatch rows)
 
 absl::StatusOr<std::shared_ptr<const ProbeTable>> ProbeTable::Make(
     const std::vector<Type>& key_types, ColumnBatch rows) {
-  const std::shared_ptr<ProbeTable> table(new ProbeTable(key_types, std::move(rows)));
+  std::shared_ptr<ProbeTable> table(new ProbeTable(key_types, std::move(rows)));
   std::vector<uint32_t> firsts(table->rows_.size);
   if (!table->FillArray(&firsts)) RETURN_IF_ERROR(table->FillSlots(&firsts));
   RETURN_IF_ERROR(runtime::CheckInterrupt());

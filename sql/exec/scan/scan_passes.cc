@@ -315,7 +315,7 @@ void SummingPass::Consume(ColumnBatch batch) {
   if (!error_.ok()) return;
   error_ = Guarded([&]() -> absl::Status {
     // The error of an earlier row comes first.
-    const absl::Status filtered = Narrow(&batch);
+    absl::Status filtered = Narrow(&batch);
     if (!batch.selected.empty()) RETURN_IF_ERROR(Sum(std::move(batch)));
     return filtered;
   });

@@ -106,7 +106,8 @@ class ColumnOrder::Sorting {
     for (size_t unchecked = 0; !open.empty();) {
       const Range range = open.back();
       open.pop_back();
-      if ((unchecked += range.entries.size()) > kUncheckedMax) {
+      unchecked += range.entries.size();
+      if (unchecked > kUncheckedMax) {
         unchecked = 0;
         RETURN_IF_ERROR(runtime::CheckInterrupt());
       }

@@ -22,10 +22,11 @@ namespace {
 bool MayCopyArgument(const ExpressionPtr& argument) {
   constexpr int kNodesMax = 100;
   int nodes = 0;
-  return !IsVolatile(argument) && !HasSubquery(argument) &&
-         !AnyPart(*argument, [&nodes](const Expression& part) {
-           return ++nodes > kNodesMax || static_cast<bool>(part.written_collation);
-         });
+  const auto forbids = [&nodes](const Expression& part) {
+    ++nodes;
+    return nodes > kNodesMax || static_cast<bool>(part.written_collation);
+  };
+  return !IsVolatile(argument) && !HasSubquery(argument) && !AnyPart(*argument, forbids);
 }
 
 // Returns null unless the body is one SELECT.

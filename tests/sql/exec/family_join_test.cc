@@ -151,8 +151,8 @@ TEST_P(FamilyJoins, OtherJoinsKeepTheirMeaning) {
            "select count(*) from buyers join sales on id = amount",
            "select count(*) from sales join lines using (buyer)",
            "select count(*), sum(rank) from buyers join lines on id = buyer",
-           "select s, count(*) from @ join generate_series(1, 4) s on s = amount + rank "
-           "group by 1 order by 1",
+           ("select s, count(*) from @ join generate_series(1, 4) s on s = amount + rank "
+            "group by 1 order by 1"),
        }) {
     Check(query);
   }

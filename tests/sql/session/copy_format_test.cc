@@ -36,8 +36,8 @@ absl::StatusOr<std::vector<std::string>> Read(const CopyOptions& options, const 
     std::vector<Row> rows;
     for (size_t at = 0; at < data.size() + length; at += length) {
       CopyRecords records;
-      const absl::Status split = at < data.size() ? splitter.Add(data.substr(at, length), &records)
-                                                  : splitter.Finish(&records);
+      absl::Status split = at < data.size() ? splitter.Add(data.substr(at, length), &records)
+                                            : splitter.Finish(&records);
       const absl::StatusOr<std::vector<Row>> parsed = parser.Parse(records);
       if (!parsed.ok()) return parsed.status();
       if (!split.ok()) return split;
