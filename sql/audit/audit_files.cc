@@ -15,18 +15,25 @@
 namespace sql {
 namespace {
 
-std::string AuditFileName(runtime::Timestamp time) {
-  return absl::FormatTime("%Y-%m-%d.jsonl", absl::FromUnixNanos(time.nanoseconds()),
-                          absl::UTCTimeZone());
+std::string AuditDay(runtime::Timestamp time) {
+  return absl::FormatTime("%Y-%m-%d", absl::FromUnixNanos(time.nanoseconds()), absl::UTCTimeZone());
+}
+
+// The files of a day are numbered from 0.
+std::string AuditPath(const std::string& folder, const std::string& day, int number) {
+  return absl::StrCat(folder, "/", day, number == 0 ? "" : absl::StrCat("_", number), ".jsonl");
+}
+
+bool IsAuditFile(const std::string& name, size_t day_bytes) {
+  return name.size() > day_bytes && name.ends_with(".jsonl") &&
+         (name.substr(day_bytes) == ".jsonl" || name[day_bytes] == '_');
 }
 
 absl::Status OfAuditFile(const leveldb::Status& status) {
   return status.ok() ? absl::OkStatus() : absl::UnavailableError(status.ToString());
 }
 
-absl::StatusOr<bool> EndsWithinLine(leveldb::Env* files, const std::string& path) {
-  uint64_t size = 0;
-  RETURN_IF_ERROR(OfAuditFile(files->GetFileSize(path, &size)));
+absl::StatusOr<bool> EndsWithinLine(leveldb::Env* files, const std::string& path, uint64_t size) {
   if (size == 0) return false;
   leveldb::RandomAccessFile* opened = nullptr;
   RETURN_IF_ERROR(OfAuditFile(files->NewRandomAccessFile(path, &opened)));
@@ -37,35 +44,58 @@ absl::StatusOr<bool> EndsWithinLine(leveldb::Env* files, const std::string& path
   return last != leveldb::Slice("\n");
 }
 
-}  // namespace
-
-absl::Status AuditFiles::Append(const std::vector<AuditRecord>& records,
-                                runtime::Timestamp now) const {
-  const std::string path = absl::StrCat(folder, "/", AuditFileName(now));
-  const bool is_new = !storage::FileExists(files, path);
-  std::string lines;
-  if (is_new) {
-    RETURN_IF_ERROR(make_folder ? make_folder(folder) : storage::MakeDirectory(files, folder));
-  } else {
-    ASSIGN_OR_RETURN(const bool torn, EndsWithinLine(files, path));
-    if (torn) lines = "\n";
-  }
+absl::Status AppendLines(const AuditFiles& to, const std::string& path, uint64_t size,
+                         const std::vector<AuditRecord>& records) {
+  ASSIGN_OR_RETURN(const bool torn, EndsWithinLine(to.files, path, size));
+  std::string lines = torn ? "\n" : "";
   for (const AuditRecord& record : records) absl::StrAppend(&lines, AuditLine(record), "\n");
   leveldb::WritableFile* opened = nullptr;
-  RETURN_IF_ERROR(OfAuditFile(files->NewAppendableFile(path, &opened)));
+  RETURN_IF_ERROR(OfAuditFile(to.files->NewAppendableFile(path, &opened)));
   const std::unique_ptr<leveldb::WritableFile> file(opened);
-  if (is_new) RETURN_IF_ERROR(storage::SyncDirectory(files, folder));
+  if (size == 0) RETURN_IF_ERROR(storage::SyncDirectory(to.files, to.folder));
   RETURN_IF_ERROR(OfAuditFile(file->Append(lines)));
   RETURN_IF_ERROR(OfAuditFile(file->Sync()));
   return OfAuditFile(file->Close());
 }
 
+// Tries to put a new, empty file at `path`.
+void StartAnew(leveldb::Env* files, const std::string& path) {
+  if (storage::FileExists(files, path) && !files->RemoveFile(path).ok()) return;
+  leveldb::WritableFile* opened = nullptr;
+  if (!files->NewAppendableFile(path, &opened).ok()) return;
+  const std::unique_ptr<leveldb::WritableFile> file(opened);
+}
+
+}  // namespace
+
+absl::Status AuditFiles::Append(const std::vector<AuditRecord>& records, runtime::Timestamp now,
+                                bool after_error) const {
+  const std::string day = AuditDay(now);
+  int number = 0;
+  while (storage::FileExists(files, AuditPath(folder, day, number + 1))) ++number;
+  uint64_t size = 0;
+  if (const std::string last = AuditPath(folder, day, number); storage::FileExists(files, last)) {
+    RETURN_IF_ERROR(OfAuditFile(files->GetFileSize(last, &size)));
+  } else {
+    RETURN_IF_ERROR(make_folder ? make_folder(folder) : storage::MakeDirectory(files, folder));
+  }
+  if (after_error && size > 0) {
+    ++number;
+    size = 0;
+  }
+  absl::Status appended = AppendLines(*this, AuditPath(folder, day, number), size, records);
+  // The empty file also keeps a restarted node from the failed one. A failed file without earlier
+  // lines is replaced, so a disk that keeps failing does not fill the folder.
+  if (!appended.ok()) StartAnew(files, AuditPath(folder, day, size > 0 ? number + 1 : number));
+  return appended;
+}
+
 absl::Status AuditFiles::RemoveBefore(runtime::Timestamp time) const {
   if (!storage::FileExists(files, folder)) return absl::OkStatus();
-  const std::string first = AuditFileName(time);
+  const std::string first = AuditDay(time);
   ASSIGN_OR_RETURN(const std::vector<std::string> names, storage::ListNames(files, folder));
   for (const std::string& name : names) {
-    if (name.size() == first.size() && name.ends_with(".jsonl") && name < first)
+    if (IsAuditFile(name, first.size()) && name < first)
       RETURN_IF_ERROR(storage::RemoveDurably(files, folder, name));
   }
   return absl::OkStatus();

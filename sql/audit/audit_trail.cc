@@ -169,7 +169,9 @@ Task<absl::Status> AuditTrail::CatchUp() {
 Task<absl::Status> AuditTrail::AppendToFile(std::vector<AuditRecord> records) {
   const absl::Status written = co_await runtime::RunBlocking(
       &world_.blocking(),
-      [files = files_, all = std::move(records), now = Now()] { return files.Append(all, now); });
+      [files = files_, all = std::move(records), now = Now(), after_error = file_fails_] {
+        return files.Append(all, now, after_error);
+      });
   if (!std::exchange(file_fails_, !written.ok()) && file_fails_) {
     world_.log().Write(runtime::Severity::kWarning, "audit.file_not_written",
                        {{"why", written.message()}});

@@ -99,6 +99,28 @@ TEST_F(AuditTrailTest, FailedLoginsBeyondTheLimitAreCounted) {
   EXPECT_THAT(details, testing::Contains("70 more logins failed"));
 }
 
+TEST_F(AuditTrailTest, NoLineFollowsAFailedSyncInItsFile) {
+  simulated::SimulatedDisk& disk = cluster_.world(kNode).disk();
+  const AuditFiles files{&cluster_.world(kNode).files(), "other", nullptr};
+  const Timestamp day(0);
+  const auto append = [&](const char* detail, bool fails) {
+    disk.faults().fail_next_sync = fails;
+    EXPECT_NE(files.Append({{.event = "schema", .detail = detail}}, day).ok(), fails) << detail;
+  };
+  append("first", false);
+  for (int i = 0; i < 3; ++i) append("lost", true);
+  append("later", false);
+  const auto names = [&files] { return storage::ListNames(files.files, files.folder).value(); };
+  EXPECT_THAT(names(), testing::UnorderedElementsAre("1970-01-01.jsonl", "1970-01-01_1.jsonl"));
+  EXPECT_THAT(
+      storage::ReadWholeFile(files.files, "other/1970-01-01_1.jsonl").value().value_or(""),
+      testing::AllOf(testing::HasSubstr("later"), testing::Not(testing::HasSubstr("lost"))));
+  ASSERT_TRUE(files.RemoveBefore(day).ok());
+  EXPECT_THAT(names(), testing::SizeIs(2));
+  ASSERT_TRUE(files.RemoveBefore(day + std::chrono::days(1)).ok());
+  EXPECT_THAT(names(), testing::IsEmpty());
+}
+
 TEST_F(AuditTrailTest, ASweepDeletesOldRecordsAndFilesThoseOfALostNode) {
   using std::chrono::days;
   ASSERT_EQ(cluster_.Await(kNode, Store("expired", days(92), /*filed=*/true)), true);
