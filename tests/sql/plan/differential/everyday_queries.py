@@ -1,5 +1,7 @@
 """The tables and queries of rows_read_test.py: each view in each use, and some single queries."""
 
+from typing import Iterable, Sequence
+
 # Each customer has five orders and two old ones. `part` has some of the rows of `o`.
 TABLES = """
 CREATE TABLE c (id int PRIMARY KEY, name text UNIQUE, boss int, email text, region int);
@@ -182,7 +184,7 @@ SCHEMA = [
 ]
 
 
-def _crossed(views, uses):
+def _crossed(views: Iterable[str], uses: Sequence[str]) -> list[str]:
     return [use.format(view.split()[0]) for view in views for use in uses]
 
 
