@@ -110,7 +110,11 @@ TEST_F(AuditTrailTest, NoLineFollowsAFailedSyncInItsFile) {
   append("first", false);
   for (int i = 0; i < 3; ++i) append("lost", true);
   append("later", false);
-  const auto names = [&files] { return storage::ListNames(files.files, files.folder).value(); };
+  const auto names = [&files] {
+    std::vector<std::string> all = storage::ListNames(files.files, files.folder).value();
+    std::erase(all, "MANIFEST-sync");  // SyncDirectory() makes this file.
+    return all;
+  };
   EXPECT_THAT(names(), testing::UnorderedElementsAre("1970-01-01.jsonl", "1970-01-01_1.jsonl"));
   EXPECT_THAT(
       storage::ReadWholeFile(files.files, "other/1970-01-01_1.jsonl").value().value_or(""),
