@@ -3,7 +3,7 @@
 // Keys are equal as in a KeyTable, so nulls equal each other.
 //
 // Rules:       call it within Guarded(). Its owner charges bytes() to a budget.
-// Concurrency: threads may share a table that no longer changes.
+// Concurrency: several threads may look keys up while none adds a key.
 #ifndef SQL_EXEC_COLUMN_KEYS_H_
 #define SQL_EXEC_COLUMN_KEYS_H_
 

@@ -1,7 +1,8 @@
 // ExtentSet: which keys of which row files belong to a store, at one moment.
 //
 // An extent is a range of keys in one file. The file's rows in that range are versions like those
-// in LevelDB, and its other rows no longer exist. A version may lie in several places at once.
+// in LevelDB. Reads ignore a file's rows outside its extents. One version may be stored in several
+// files, and in LevelDB too.
 //
 // Cost:        a lookup takes one binary search for each layer. There are as many layers as extents
 //              overlap at the worst key. An edit copies a pointer for each extent.

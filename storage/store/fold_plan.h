@@ -28,7 +28,7 @@ struct FoldRules {
 struct FoldPlan {
   KeyRange keys;
   bool rewrites = false;
-  // What can go without a rewrite: extents without a row, and fences that are no longer needed.
+  // A fold deletes these without rewriting a file: extents without a row, and unneeded fences.
   std::vector<FileCut> empty_extents = {};
   std::vector<std::string> spare_fences = {};  // Stored keys.
   uint64_t examined = 0;

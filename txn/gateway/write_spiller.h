@@ -3,8 +3,8 @@
 // Merges:      eight runs of one level become one run of the next, so the number of runs is
 //              logarithmic. Each spill advances the merges by twice its own size, so no call takes
 //              long.
-// Loads:       if the writes have ascended and no longer do, layer 0 ends before their run. So only
-//              runs that ascend are staged ahead (TX-STAGE-AHEAD).
+// Loads:       only runs with ascending keys are staged ahead (TX-STAGE-AHEAD). When the keys stop
+//              ascending, the spiller ends layer 0 before the run that has them.
 // Concurrency: one loop. No method suspends.
 
 #ifndef TXN_GATEWAY_WRITE_SPILLER_H_

@@ -8,7 +8,7 @@
 // a loop may compute on all rows and ignore the results of the null ones.
 //
 // Ownership:   it keeps the memory of its strings alive. ColumnBuilder makes one row by row.
-// Concurrency: threads may share one that no longer changes.
+// Concurrency: several threads may read a ColumnValues while none changes it.
 #ifndef SQL_EXPRESSION_BATCHES_COLUMN_VALUES_H_
 #define SQL_EXPRESSION_BATCHES_COLUMN_VALUES_H_
 

@@ -23,8 +23,8 @@ logical::RelationPtr Simplify(logical::RelationPtr relation, Estimator* estimato
 Query Simplify(Query query, Estimator* estimator);
 logical::Subquery Simplify(logical::Subquery subquery, Estimator* estimator);
 
-// Returns those rows of a simplified relation that satisfy further conditions, which have moved
-// down to its tables. The relation stays as it is. The conditions must be harmless on its rows.
+// Returns a copy of a simplified relation with `conditions` pushed down to its tables. The
+// conditions must neither fail nor have effects on any of its rows.
 logical::RelationPtr NarrowedCopy(const logical::RelationPtr& relation, Conditions conditions,
                                   Estimator* estimator);
 
