@@ -83,10 +83,13 @@ struct PagesAhead {
     size_t last_item = 0;                    // The last item that is known to need it.
     size_t bytes = 0;                        // Its part of `memory`.
   };
-  using Name = std::tuple<txn::Key, txn::Key, bool, size_t>;
-  static Name NameOf(const txn::ScanQuery& query) {
-    return {query.range.start, query.range.end, query.backward, query.rows_max};
-  }
+  struct QueryOrder {
+    bool operator()(const txn::ScanQuery& a, const txn::ScanQuery& b) const {
+      if (const int order = a.range.start.compare(b.range.start); order != 0) return order < 0;
+      return std::tie(a.range.end, a.backward, a.rows_max) <
+             std::tie(b.range.end, b.backward, b.rows_max);
+    }
+  };
 
   PagesAhead(const ReadKind& of, const ExecutionContext* context)
       : kind(of), size(*of.source.table, *of.source.index), memory(context) {}
@@ -103,7 +106,7 @@ struct PagesAhead {
   const ReadKind kind;
   FetchSize size;
   MemoryHold memory;
-  std::map<Name, Entry> entries;
+  std::map<txn::ScanQuery, Entry, QueryOrder> entries;
 };
 
 }  // namespace
@@ -173,7 +176,7 @@ const txn::ScanPage* ReadAhead::Request::Find(const ExecutionContext& reader, co
   for (ReadAhead* step = first; step != nullptr; step = step->outer_) {
     PagesAhead* const pages = step->kept_ != nullptr ? step->kept_->Find(kind) : nullptr;
     if (pages == nullptr) continue;
-    const auto found = pages->entries.find(PagesAhead::NameOf(query));
+    const auto found = pages->entries.find(query);
     if (found == pages->entries.end()) continue;
     PagesAhead::Entry& entry = found->second;
     const size_t item = request != nullptr && step == first ? request->item_ : step->item_;
@@ -192,6 +195,8 @@ Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Read(ExecutionContext* conte
   ScanPages pages(queries.size());
   std::vector<txn::ScanQuery> missing;
   std::vector<size_t> positions;
+  missing.reserve(queries.size());
+  positions.reserve(queries.size());
   for (size_t i = 0; i < queries.size(); ++i) {
     if (const txn::ScanPage* const page = Find(*context, kind, queries[i])) {
       pages[i] = *page;
@@ -284,8 +289,8 @@ Task<absl::Status> ReadAhead::Request::Join(ExecutionContext* reader, ReadKind k
   if (kind != kind_) co_return absl::OkStatus();
   PagesAhead* const pages = step_->kept_->Find(kind_);
   for (size_t i = 0; i < queries.size() && joined_.size() < joined_max_; ++i) {
-    const auto [named, is_new] = pages->entries.try_emplace(PagesAhead::NameOf(queries[i]),
-                                                            PagesAhead::Entry{.last_item = item_});
+    const auto [named, is_new] =
+        pages->entries.try_emplace(queries[i], PagesAhead::Entry{.last_item = item_});
     if (is_new) joined_.push_back({std::move(queries[i]), pages, &named->second});
   }
   // The steps within the rehearsal have later items too.

@@ -1,6 +1,8 @@
 #include "txn/gateway/snapshot_reads.h"
 
 #include <algorithm>
+#include <map>
+#include <numeric>
 #include <utility>
 
 #include "runtime/cluster_level.h"
@@ -153,50 +155,64 @@ Task<absl::StatusOr<Values>> SnapshotReads::GetOne(Key key) {
 }
 
 Task<absl::StatusOr<Values>> SnapshotReads::GetAll(std::vector<Key> keys) {
-  Rows rows;
-  const absl::Status fetched =
-      co_await Fetch(std::set<Key>(keys.begin(), keys.end()), core_.Deadline(), &rows);
+  // Each key is read once, and in key order.
+  std::vector<size_t> order(keys.size());
+  std::iota(order.begin(), order.end(), 0);
+  std::ranges::sort(order, {}, [&keys](size_t i) -> const Key& { return keys[i]; });
+  KeyReads reads{.keys = keys};
+  std::vector<std::pair<size_t, size_t>> repeats;
+  for (const size_t i : order) {
+    if (!reads.missing.empty() && keys[reads.missing.back()] == keys[i]) {
+      repeats.emplace_back(i, reads.missing.back());
+    } else {
+      reads.missing.push_back(i);
+    }
+  }
+  const absl::Status fetched = co_await Fetch(&reads, core_.Deadline());
   if (!fetched.ok()) co_return ReadError(fetched);
-  Values values;
-  values.reserve(keys.size());
-  for (const Key& key : keys) values.push_back(rows.at(key));
-  co_return values;
+  for (const auto& [repeat, first] : repeats) reads.values[repeat] = reads.values[first];
+  co_return std::move(reads.values);
 }
 
-Task<absl::Status> SnapshotReads::Fetch(std::set<Key> keys, MonotonicTime deadline, Rows* rows) {
-  while (!keys.empty()) {
-    std::map<GroupId, std::vector<Key>> split;
-    for (const Key& key : keys) {
-      const std::optional<ShardLocation> location = core_.map().Find(key);
+Task<absl::Status> SnapshotReads::Fetch(KeyReads* reads, MonotonicTime deadline) {
+  while (!reads->missing.empty()) {
+    std::map<GroupId, std::vector<size_t>> split;
+    std::optional<ShardLocation> location;
+    for (const size_t i : reads->missing) {
+      const Key& key = reads->keys[i];
+      if (!location || !location->range.Contains(key)) location = core_.map().Find(key);
       if (!location) co_return NoShard(PointRange(key));
-      split[location->group].push_back(key);
+      split[location->group].push_back(i);
     }
     std::vector<Task<absl::Status>> tasks;
-    for (auto& [group, its_keys] : split) {
-      CO_ASSIGN_OR_RETURN(ReplicaRead read, ReadOf(group, its_keys.front(), split.size() == 1));
-      read.wanted.get = std::move(its_keys);
-      tasks.push_back(FetchFrom(std::move(read), deadline, rows, &keys));
+    for (auto& [group, positions] : split) {
+      CO_ASSIGN_OR_RETURN(ReplicaRead read,
+                          ReadOf(group, reads->keys[positions.front()], split.size() == 1));
+      tasks.push_back(FetchFrom(std::move(read), std::move(positions), deadline, reads));
       // The other groups must wait for the timestamp that this first read chooses.
       if (!timestamp_) break;
     }
     CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
+    std::erase_if(reads->missing, [reads](size_t i) { return reads->answered[i]; });
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> SnapshotReads::FetchFrom(ReplicaRead read, MonotonicTime deadline, Rows* rows,
-                                            std::set<Key>* missing) {
-  absl::StatusOr<ReplicaRows> found = co_await Read(read, deadline);
-  // The keys stay in `missing`, and are retried with the refreshed map.
+Task<absl::Status> SnapshotReads::FetchFrom(ReplicaRead read, std::vector<size_t> positions,
+                                            MonotonicTime deadline, KeyReads* reads) {
+  const GroupId group = read.group;
+  read.wanted.get.reserve(positions.size());
+  for (const size_t i : positions) read.wanted.get.push_back(reads->keys[i]);
+  absl::StatusOr<ReplicaRows> found = co_await Read(std::move(read), deadline);
+  // The keys stay missing, and are retried with the refreshed map.
   if (IsWrongRange(found.status())) {
-    co_return co_await core_.Refresh(read.group, found.status(), deadline);
+    co_return co_await core_.Refresh(group, found.status(), deadline);
   }
   CO_RETURN_IF_ERROR(found.status());
-  for (size_t i = 0; i < read.wanted.get.size(); ++i) {
-    std::optional<storage::Cell>& cell = found->found.cells[i];
-    missing->erase(read.wanted.get[i]);
-    std::optional<std::string>& value = (*rows)[std::move(read.wanted.get[i])];
-    if (cell) value = std::move(cell->value);
+  for (size_t i = 0; i < positions.size(); ++i) {
+    reads->answered[positions[i]] = true;
+    if (std::optional<storage::Cell>& cell = found->found.cells[i])
+      reads->values[positions[i]] = std::move(cell->value);
   }
   co_return absl::OkStatus();
 }

@@ -6,9 +6,7 @@
 #ifndef TXN_GATEWAY_SNAPSHOT_READS_H_
 #define TXN_GATEWAY_SNAPSHOT_READS_H_
 
-#include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -43,7 +41,13 @@ class SnapshotReads final : public ReadOnly {
       std::vector<storage::VersionQuery> queries) override;
 
  private:
-  using Rows = std::map<Key, std::optional<std::string>>;
+  // The state of one GetAll().
+  struct KeyReads {
+    const std::vector<Key>& keys;
+    Values values = Values(keys.size());
+    std::vector<bool> answered = std::vector<bool>(keys.size());
+    std::vector<size_t> missing = {};  // The positions of the keys to ask for, in key order.
+  };
 
   const WriteBuffer& writes() const;
   runtime::Task<absl::StatusOr<Values>> GetStored(std::vector<Key> keys);
@@ -67,9 +71,9 @@ class SnapshotReads final : public ReadOnly {
   runtime::Task<absl::Status> FillStretch(PageMaker::Stretch* stretch, bool alone);
 
   // The methods below return errors as refusals.
-  runtime::Task<absl::Status> Fetch(std::set<Key> keys, MonotonicTime deadline, Rows* rows);
-  runtime::Task<absl::Status> FetchFrom(ReplicaRead read, MonotonicTime deadline, Rows* rows,
-                                        std::set<Key>* missing);
+  runtime::Task<absl::Status> Fetch(KeyReads* reads, MonotonicTime deadline);
+  runtime::Task<absl::Status> FetchFrom(ReplicaRead read, std::vector<size_t> positions,
+                                        MonotonicTime deadline, KeyReads* reads);
   // Reads at a replica, and adopts the reply's timestamp if none is chosen yet.
   runtime::Task<absl::StatusOr<ReplicaRows>> Read(ReplicaRead read, MonotonicTime deadline);
   // Counts the snapshot once for each group, unless followers can serve it without their leader.
