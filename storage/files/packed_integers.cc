@@ -1,7 +1,9 @@
 #include "storage/files/packed_integers.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
+#include <utility>
 
 #include "storage/coding.h"
 #include "storage/files/field.h"
@@ -20,6 +22,26 @@ uint32_t PackedBitsFor(uint64_t span) {
 }
 
 size_t PackedBytesFor(size_t count, uint32_t bits) { return ((count * bits) + 7) / 8; }
+
+// Eight integers take whole bytes, so the shifts within each such group are constants. `count` is a
+// multiple of eight.
+template <size_t kBits>
+void ReadGroupsOfEight(const char* from, size_t count, uint64_t base, int64_t* __restrict out) {
+  for (size_t first = 0; first < count; first += 8, from += kBits) {
+#pragma clang loop unroll(full)
+    for (size_t i = 0; i < 8; ++i) {
+      uint64_t word = 0;
+      std::memcpy(&word, from + (i * kBits / 8), sizeof(word));
+      out[first + i] =
+          static_cast<int64_t>(base + (word >> (i * kBits % 8) & ((uint64_t{1} << kBits) - 1)));
+    }
+  }
+}
+
+// The reader for each number of bits up to 32.
+constexpr auto kGroupReaders = []<size_t... kBits>(std::index_sequence<kBits...>) {
+  return std::array{&ReadGroupsOfEight<kBits>...};
+}(std::make_index_sequence<33>());
 
 }  // namespace
 
@@ -87,7 +109,14 @@ PackedIntegers::PackedIntegers(size_t count, HeadReader* head) : PackedIntegers(
 }
 
 void PackedIntegers::ReadAll(const BlockBody& body, int64_t* __restrict out) const {
-  for (size_t i = 0; i < count_; ++i) out[i] = At(body, i);
+  size_t done = 0;
+  if (bits_ < kGroupReaders.size()) {
+    done = count_ / 8 * 8;
+    kGroupReaders[bits_](body.data() + offset_, done, base_, out);
+    for (size_t i = 0; slope_ != 0 && i < done; ++i)
+      out[i] = static_cast<int64_t>(static_cast<uint64_t>(out[i]) + Rise(slope_, i));
+  }
+  for (size_t i = done; i < count_; ++i) out[i] = At(body, i);
 }
 
 absl::Status PackedIntegers::ReadBelow(size_t end, const BlockBody& body,

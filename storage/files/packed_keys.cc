@@ -1,9 +1,11 @@
 #include "storage/files/packed_keys.h"
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 
 #include "storage/coding.h"
+#include "storage/files/file_limits.h"
 
 namespace storage {
 namespace {
@@ -166,8 +168,17 @@ void PackedKeys::ReadWindows(const BlockBody& body, size_t offset, uint64_t flip
   std::fill_n(out, count_, static_cast<int64_t>(constant ^ flip));
   for (const Word& word : words_) {
     if (!word.Overlaps(offset, offset + kKeyWordBytesMax)) continue;
+    std::array<int64_t, kBlockRowsMax> integers;
+    word.integers.ReadAll(body, integers.data());
+    if (word.offset + word.bytes == offset + kKeyWordBytesMax) {
+      // Most words are the last bytes of an integer, and so need no shift.
+      const auto word_flip = static_cast<int64_t>(FlipOfKeyWord(word.bytes));
+      const auto mask = static_cast<int64_t>(UINT64_MAX >> (8 * (kKeyWordBytesMax - word.bytes)));
+      for (size_t i = 0; i < count_; ++i) out[i] ^= (integers[i] ^ word_flip) & mask;
+      continue;
+    }
     for (size_t i = 0; i < count_; ++i)
-      out[i] ^= static_cast<int64_t>(word.InWindow(word.integers.At(body, i), offset));
+      out[i] ^= static_cast<int64_t>(word.InWindow(integers[i], offset));
   }
 }
 
