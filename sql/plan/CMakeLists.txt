@@ -23,7 +23,7 @@ add_floor(
           optimize/carried_constants.cc optimize/index_probes.cc optimize/join_keys.cc
           optimize/join_order.cc optimize/join_planner.cc optimize/join_way.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
-          optimize/partition_scan.cc
+          optimize/column_costs.cc optimize/partition_scan.cc
           optimize/rewrite.cc optimize/scan_planner.cc
           write/change_planner.cc write/insert_planner.cc write/merge_planner.cc
           write/reference_planner.cc

@@ -8,6 +8,7 @@
 #ifndef SQL_PLAN_ESTIMATES_H_
 #define SQL_PLAN_ESTIMATES_H_
 
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <optional>
@@ -120,6 +121,9 @@ AttributeSet FixedColumnsOf(const Conditions& conditions, const AttributeSet& va
 
 // The number of index entries from which pushing work down to the shards pays off.
 inline constexpr double kManyEntries = 1000;
+// A hash join with at most this number of keys sends a filter of them to the other side's scan. The
+// filter travels with each request for a page, which limits its size.
+inline constexpr size_t kJoinFilterValuesMax = 64 << 10;
 // No full scan counts as shorter, because the table may grow and a transaction locks all of it.
 inline constexpr double kTableRowsMin = 100;
 

@@ -46,6 +46,7 @@ struct TableStatistics {
   double rows = 0;
   std::vector<ColumnStatistics> columns = {};  // Empty for an empty table.
   std::vector<Prefix> prefixes = {};
+  double share_in_files = 0;  // The rows that a scan has found in the blocks of row files.
 
   bool Describe(const Table& table) const { return primary == table.primary().id; }
   // Returns null if the column is newer than the statistics, or has had another type.

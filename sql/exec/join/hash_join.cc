@@ -18,6 +18,7 @@
 #include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/column_sorter.h"
 #include "sql/exec/spill/on_cores.h"
+#include "sql/plan/estimates.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -226,7 +227,7 @@ bool HashJoinCursor::ShouldFilterRight() const {
 // Reads the left side ahead. If it turns out to be small, its keys filter the right side.
 Task<absl::Status> HashJoinCursor::FilterRight() {
   KeptColumns keys(context_.memory, ProbeTable::kRowBytes, 2);
-  while (keys.size() < JoinFilter::kValuesMax && !keys.full() && !early_memory_.ShouldSpill()) {
+  while (keys.size() < kJoinFilterValuesMax && !keys.full() && !early_memory_.ShouldSpill()) {
     CO_RETURN_IF_ERROR(co_await ReadLeft());
     if (left_ == nullptr) {
       co_return Guarded([&]() -> absl::Status {

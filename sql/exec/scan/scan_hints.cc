@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "runtime/status_macros.h"
+#include "sql/plan/estimates.h"
 #include "sql/rows/key_datum.h"
 #include "sql/types/value_coding.h"
 #include "storage/coding.h"
@@ -40,7 +41,7 @@ FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
 }  // namespace
 
 std::optional<JoinFilter> JoinFilter::Make(size_t slot, const Type& type, size_t values) {
-  if (values > kValuesMax || !IsKeyType(type)) return std::nullopt;
+  if (values > kJoinFilterValuesMax || !IsKeyType(type)) return std::nullopt;
   return JoinFilter{.slot = slot,
                     .type = type,
                     .words = std::vector<uint64_t>(values / 4 + 1),

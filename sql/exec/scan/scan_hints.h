@@ -19,9 +19,6 @@ namespace sql {
 // A Bloom filter of the values that a hash join has for one of its keys. It takes two bytes per
 // value, and lets about one other value in a hundred pass.
 struct JoinFilter {
-  // The filter travels with each request for a page, which limits its size.
-  static constexpr size_t kValuesMax = 64 << 10;
-
   // Returns an empty filter with room for `values`, or nullopt if the type or size is unsuitable.
   static std::optional<JoinFilter> Make(size_t slot, const Type& type, size_t values);
   void Add(const Datum& value);

@@ -255,6 +255,7 @@ class SamplingPass final : public txn::RowProgram::Pass {
   }
   void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
                 absl::Span<const uint16_t> rows) override {
+    const uint64_t before = count_;
     for (const uint16_t row : rows) {
       const absl::StatusOr<absl::string_view> key = block->ReadKey(row, &key_);
       if (!key.ok()) return Fail(key.status());
@@ -263,9 +264,11 @@ class SamplingPass final : public txn::RowProgram::Pass {
       if (!value.ok()) return Fail(value.status());
       Sample(*key, *value);
     }
+    in_blocks_ += count_ - before;
   }
   std::vector<txn::ScannedRow> Finish() override {
     storage::AppendVarint(count_, &output_.front().value);
+    if (in_blocks_ > 0) storage::AppendVarint(in_blocks_, &output_.front().value);
     return std::move(output_);
   }
 
@@ -293,6 +296,7 @@ class SamplingPass final : public txn::RowProgram::Pass {
   std::string key_;
   std::string value_;
   uint64_t count_ = 0;
+  uint64_t in_blocks_ = 0;
   std::vector<txn::ScannedRow> output_ = std::vector<txn::ScannedRow>(1);
 };
 

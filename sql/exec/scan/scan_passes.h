@@ -71,8 +71,9 @@ class SummingPass : public BatchPass {
 absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value, absl::Span<StepCounts> counts);
 
 // A sample consists of the rows whose keys have the lowest hashes, so samples can be merged.
-// The first row of the output has the number of rows, as a varint. Each further one has a hash of
-// at most `hash_max` as its key, and the results of Sampled() for all columns as its value.
+// The first row of the output has varints: the number of rows, and that of the rows in blocks
+// unless it is 0. Each further one has a hash of at most `hash_max` as its key, and the results of
+// Sampled() for all columns as its value.
 ScanPassPtr BeginSampling(const PassRules* rules, uint64_t hash_max);
 
 }  // namespace sql

@@ -111,6 +111,8 @@ std::string EncodeStatistics(const TableStatistics& statistics) {
     for (const ColumnId column : prefix.columns) storage::AppendVarint(column.value(), &out);
     AppendFigure(prefix.distinct, &out);
   }
+  // Row files exist only at level 3, so no earlier release reads this.
+  if (statistics.share_in_files > 0) AppendFigure(statistics.share_in_files, &out);
   return out;
 }
 
@@ -129,6 +131,7 @@ absl::StatusOr<StatisticsPtr> DecodeStatistics(absl::string_view bytes, const Ta
       prefix.columns.emplace_back(static_cast<uint32_t>(in.TakeVarint()));
     prefix.distinct = TakeFigure(&in);
   }
+  if (!in.at_end()) statistics.share_in_files = TakeFigure(&in);
   RETURN_IF_ERROR(in.Finish("the statistics of a table"));
   return std::make_shared<const TableStatistics>(std::move(statistics));
 }

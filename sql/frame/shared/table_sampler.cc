@@ -37,7 +37,9 @@ class MergedSample {
   void Add(std::vector<txn::ScannedRow> output) {
     for (txn::ScannedRow& row : output) {
       if (row.key.empty()) {
-        count_ += storage::Decoder(row.value).TakeVarint();
+        storage::Decoder counts(row.value);
+        count_ += counts.TakeVarint();
+        if (!counts.at_end()) in_blocks_ += counts.TakeVarint();
       } else {
         rows_.emplace_back(storage::Decoder(row.key).TakeFixed64(), std::move(row.value));
       }
@@ -60,7 +62,11 @@ class MergedSample {
       }
     }
     rows_.clear();
-    return Summarize(table, static_cast<double>(count_), std::move(sample), expressions);
+    ASSIGN_OR_RETURN(TableStatistics statistics,
+                     Summarize(table, static_cast<double>(count_), std::move(sample), expressions));
+    if (in_blocks_ > 0)
+      statistics.share_in_files = static_cast<double>(in_blocks_) / statistics.rows;
+    return statistics;
   }
 
  private:
@@ -77,6 +83,7 @@ class MergedSample {
   const size_t size_;
   uint64_t hash_max_ = UINT64_MAX;
   uint64_t count_ = 0;
+  uint64_t in_blocks_ = 0;
   std::vector<std::pair<uint64_t, std::string>> rows_;
 };
 

@@ -8,6 +8,7 @@
 
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/column_costs.h"
 #include "sql/plan/optimize/join_keys.h"
 
 namespace sql {
@@ -47,14 +48,15 @@ class JoinSearch {
                      .rows = inputs_[first].rows};
     if (side.subquery != nullptr) {
       join.cost = side.subquery->whole().cost;
-      return join;
+    } else if (side.scan == nullptr) {
+      join.cost = binding_.estimator().RowsOf(*side.relation);
+    } else {
+      const AccessPath all = ChooseAccess({.table = side.scan->table,
+                                           .conditions = side.conditions,
+                                           .wanted = read_,
+                                           .may_unite = true});
+      join.cost = CostForJoin(*side.scan, all);
     }
-    join.cost = side.scan == nullptr ? binding_.estimator().RowsOf(*side.relation)
-                                     : ChooseAccess({.table = side.scan->table,
-                                                     .conditions = side.conditions,
-                                                     .wanted = read_,
-                                                     .may_unite = true})
-                                           .cost;
     return join;
   }
   // Begins with `share` of an input's rows, which come in `order`. Fails if no index has that
@@ -206,18 +208,40 @@ void CompleteEqualities(const std::vector<JoinInput>& inputs,
     if (condition.group == 0 && !EquatedColumns(condition).empty())
       CompleteGroup(inputs, i, conditions);
   }
+  for (JoinCondition& condition : *conditions) {
+    if (!IsEquality(condition.expression)) continue;
+    for (size_t i = 0; i < inputs.size(); ++i) {
+      if (inputs[i].right.relation->attributes.HasAnyOf(condition.attributes))
+        condition.equated_inputs |= uint32_t{1} << i;
+    }
+  }
 }
 
 Conditions ConditionsBetween(const std::vector<JoinCondition>& conditions,
                              const AttributeSet& before, const AttributeSet& after) {
+  std::vector<const JoinCondition*> due;
+  for (const JoinCondition& condition : conditions) {
+    if (after.HasAll(condition.attributes) && !before.HasAll(condition.attributes))
+      due.push_back(&condition);
+  }
+  // The columns of a composite key are estimated together only if they come from the same two
+  // inputs. So each group prefers an equality between inputs that another equality joins too.
+  const auto has_companion = [&due](const JoinCondition* one) {
+    return std::ranges::any_of(due, [one](const JoinCondition* other) {
+      return other->group != one->group && other->equated_inputs == one->equated_inputs;
+    });
+  };
   Conditions found;
   std::vector<size_t> groups;
-  for (const JoinCondition& condition : conditions) {
-    if (!after.HasAll(condition.attributes) || before.HasAll(condition.attributes) ||
-        std::ranges::count(groups, condition.group) > 0)
-      continue;
-    if (condition.group != 0) groups.push_back(condition.group);
-    found.push_back(condition.expression);
+  for (const JoinCondition* condition : due) {
+    if (const size_t group = condition->group; group != 0) {
+      if (std::ranges::count(groups, group) > 0) continue;
+      groups.push_back(group);
+      const auto preferred = std::ranges::find_if(
+          due, [&](const JoinCondition* one) { return one->group == group && has_companion(one); });
+      if (preferred != due.end()) condition = *preferred;
+    }
+    found.push_back(condition->expression);
   }
   return found;
 }

@@ -7,6 +7,7 @@
 #define SQL_PLAN_OPTIMIZE_JOIN_ORDER_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <vector>
 
@@ -32,6 +33,7 @@ struct JoinCondition {
   // If not 0, it is one of the equalities between all columns of a group. The columns that are
   // already joined are equal, so each join needs only one of these.
   size_t group = 0;
+  uint32_t equated_inputs = 0;  // CompleteEqualities() sets a bit for each input of an equality.
 };
 
 // Finds the groups of three or more equal columns, and adds a = c to a = b and b = c.

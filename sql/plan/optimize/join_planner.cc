@@ -8,6 +8,7 @@
 #include "runtime/interrupt.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/column_costs.h"
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/search_joins.h"
@@ -465,6 +466,9 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
   // A hash join has the shards drop the right rows that few left rows cannot match.
   const bool informed = planner_.binding().estimator().informed();
   if (informed && 4 * rows < path.rows && path.rows > kTooManyRows) return std::nullopt;
+  // A hash join also works by column, but must sort to keep an order once it has spilled.
+  if (order_.empty() && rows > kTooManyRows && 2 * ShareByColumn(*right.scan, path) > 1)
+    return std::nullopt;
 
   Step other = planner_.Scan(*right.scan, right.conditions, sorted);
   // The order of an index is not that of a partitioned table.

@@ -1,9 +1,11 @@
 #include "sql/plan/optimize/join_way.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/column_costs.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/search_joins.h"
 #include "sql/plan/rewrites.h"
@@ -47,6 +49,7 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
   Estimator& estimator = binding.estimator();
   JoinWay way;
   double right_rows = 0;
+  double by_column = 0;
   if (right.subquery != nullptr) {
     right_rows = right.subquery->whole().rows;
     way.cost = right.subquery->whole().cost;
@@ -57,12 +60,14 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
     const AccessPath all = ChooseAccess(
         {.table = right.scan->table, .conditions = right.conditions, .wanted = wanted});
     right_rows = all.rows;
-    way.cost = all.cost;
+    way.cost = CostForJoin(*right.scan, all);
+    by_column = ShareByColumn(*right.scan, all);
   }
   // An inner join keeps its smaller side.
   const bool keeps_left =
       estimator.informed() && kind == JoinKind::kInner && left_rows < right_rows;
-  way.cost += keeps_left ? left_rows * kKeepCost + right_rows : right_rows * kKeepCost + left_rows;
+  const double by_row =
+      keeps_left ? left_rows * kKeepCost + right_rows : right_rows * kKeepCost + left_rows;
   way.rows = left_rows * std::max(1.0, right_rows);
   const double keyed = KeyedTableRows(binding, conditions);
   const bool has_key = std::ranges::any_of(conditions, IsEquality);
@@ -79,6 +84,9 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
   } else {
     way.rows = std::max(left_rows, right_rows);
   }
+  way.cost +=
+      std::lerp(by_row, CostByColumn({left_rows, right_rows, way.rows, keeps_left}), by_column);
+  way.unfiltered = by_column * CostByColumn({.right = right_rows, .pairs = right_rows});
   return way;
 }
 
@@ -153,8 +161,8 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
   if (!RefersTo(path, others)) return way;
   if (!estimator.informed()) way.rows = std::min(way.rows, left_rows * path.rows);
   if (cost >= way.cost) return way;
-  way.lookups_max = static_cast<size_t>(
-      std::clamp(std::max(2 * left_rows, 2 * way.cost / each), kManyEntries, 1e18));
+  way.lookups_max = static_cast<size_t>(std::clamp(
+      std::max(2 * left_rows, 2 * (way.cost + way.unfiltered) / each), kManyEntries, 1e18));
   way.cost = cost;
   way.first_match = first_match;
   way.many_to_many = false;

@@ -36,6 +36,7 @@ struct JoinWay {
   bool searches = false;     // Without `lookup`, it searches the table (search_joins.h).
   double rows = 0;
   double cost = 0;
+  double unfiltered = 0;  // The further cost of a scan if no filter drops rows without a partner.
   bool many_to_many = false;                    // It uses neither a unique key nor an index.
   const SubqueryLookup* in_subquery = nullptr;  // If set, it runs for each left row.
 };

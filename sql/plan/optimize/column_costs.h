@@ -1,0 +1,30 @@
+// What the scans and hash tables of a join cost if its tables lie in row files.
+//
+// The shards read such rows by column, many times faster than those in LevelDB, whereas a lookup
+// costs the same in both. The unit is that of estimates.h.
+#ifndef SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
+#define SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
+
+#include "sql/plan/logical.h"
+#include "sql/plan/optimize/access_path.h"
+
+namespace sql {
+
+// The share of the path's entries that the shards would read by column.
+double ShareByColumn(const logical::Scan& scan, const AccessPath& path);
+
+// The cost of reading all rows of the path for a join.
+double CostForJoin(const logical::Scan& scan, const AccessPath& path);
+
+struct HashJoinSize {
+  double left = 0;
+  double right = 0;
+  double pairs = 0;
+  bool keeps_left = false;  // The hash table has the left rows.
+};
+// The cost of a hash join by column, without that of its scans.
+double CostByColumn(const HashJoinSize& rows);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
