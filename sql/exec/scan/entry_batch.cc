@@ -168,7 +168,12 @@ absl::Status EntryBatch::Load(absl::Span<const size_t> slots, ColumnBatch* batch
   for (const size_t slot : slots) {
     ColumnValuesPtr& column = batch->columns[slot];
     if (column == nullptr && is_section) {
-      ASSIGN_OR_RETURN(column, SectionColumn(slot, batch->selected.size()));
+      // Unpacking all numbers costs less than spreading a few over the batch.
+      const bool has_strings =
+          layout_.blocks.ShapeOf(*section_, layout_.slots[slot].position).kind ==
+          ColumnShape::Kind::kStrings;
+      const size_t rows = has_strings || batch->selected.empty() ? batch->selected.size() : size();
+      ASSIGN_OR_RETURN(column, SectionColumn(slot, rows));
     }
     if (column == nullptr) absent.push_back(slot);
   }
