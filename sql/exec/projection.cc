@@ -9,6 +9,7 @@
 #include "sql/exec/column_flow.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/rehearsal.h"
+#include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/kept_buffer.h"
@@ -53,6 +54,14 @@ class ProjectCursor final : public TwoFormCursor {
     // Subqueries and calls that wait should not run for rows that the caller does not need.
     if (waits_) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
     input_->Expect(rows);
+  }
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (appends_ || !RunsByColumn()) return;
+    if (const auto* const column = As<ColumnRef>(expressions_[filter.slot])) {
+      JoinFilter of_input = filter;
+      of_input.slot = column->slot;
+      input_->ExpectMatches(of_input);
+    }
   }
   void IgnoreOrder() override {
     if (RunsByColumn()) input_->IgnoreOrder();

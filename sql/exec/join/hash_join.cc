@@ -57,6 +57,14 @@ bool IsScanWithValues(const Plan& plan) {
          scan->partitions == nullptr && (scan->filter == nullptr || !Waits(*scan->filter));
 }
 
+// Whether the plan is a scan, or only picks columns of one.
+bool HasColumnsOfScan(const Plan& plan) {
+  const auto* const project = std::get_if<ProjectPlan>(&plan.node);
+  if (project == nullptr) return std::holds_alternative<ScanPlan>(plan.node);
+  const auto is_column = [](const ExpressionPtr& value) { return As<ColumnRef>(value) != nullptr; };
+  return std::ranges::all_of(project->expressions, is_column) && HasColumnsOfScan(*project->input);
+}
+
 class HashJoinCursor final : public Cursor {
  public:
   HashJoinCursor(HashJoinRules rules, ExecutionContext* context, CursorPtr left)
@@ -216,7 +224,7 @@ bool HashJoinCursor::ShouldTestLeftFirst() const {
 // The join's kind or order can force the larger input to be the right side.
 bool HashJoinCursor::ShouldFilterRight() const {
   if (may_end_early_ || meter_.alternates() || plan_.right->rows < 8 * kBatchRows ||
-      !std::holds_alternative<ScanPlan>(plan_.right->node)) {
+      !HasColumnsOfScan(*plan_.right)) {
     return false;
   }
   if (plan_.kind == JoinKind::kLeft || plan_.kind == JoinKind::kAnti) return true;

@@ -93,6 +93,20 @@ Conditions OneTimeFiltersOf(const logical::Join& join) {
              : Conditions();
 }
 
+// Drops the columns that only the conditions below a large side of a hash join have needed, such as
+// the text under a LIKE.
+Step WithoutDeadColumns(Step side, const AttributeSet& wanted, PhysicalPlanner* planner) {
+  Layout live = side.layout;
+  const size_t dead = std::erase_if(live, [&](Attribute column) { return !wanted.Has(column); });
+  if (dead == 0 || live.empty()) return side;
+  return planner->WithLayout(std::move(side), std::move(live));
+}
+
+bool ScansInterleavedTable(const Step& step) {
+  const auto* const scan = std::get_if<ScanPlan>(&step.plan->node);
+  return scan != nullptr && scan->table != nullptr && scan->table->interleave_in.has_value();
+}
+
 }  // namespace
 
 // --- Inner joins of any number of inputs ---
@@ -334,6 +348,13 @@ Step JoinPlanner::Join(JoinKind kind, Step left, const Right& right, Conditions 
   const bool ordered = !order_.empty() && left.ordering.Satisfies(order_);
   if (kind == JoinKind::kInner && !ordered && left.plan->rows < other.plan->rows)
     std::swap(left, other);
+  // The shards join interleaved tables only if both sides are bare scans.
+  if (estimator.informed() && other.plan->rows > kTooManyRows &&
+      planner_.Allows(PlanRewrite::kDropUnused) && !ScansInterleavedTable(left) &&
+      !ScansInterleavedTable(other)) {
+    left = WithoutDeadColumns(std::move(left), below.attributes, &planner_);
+    other = WithoutDeadColumns(std::move(other), below.attributes, &planner_);
+  }
   return HashOrLoop(kind, std::move(left), std::move(other), std::move(conditions), way.rows);
 }
 

@@ -197,6 +197,10 @@ Step PhysicalPlanner::StartWith(Step input, const Layout& first_columns) {
     if (std::find(layout.begin(), layout.end(), attribute) == layout.end())
       layout.push_back(attribute);
   }
+  return WithLayout(std::move(input), std::move(layout));
+}
+
+Step PhysicalPlanner::WithLayout(Step input, Layout layout) {
   ProjectPlan project;
   for (const Attribute attribute : layout)
     project.expressions.push_back(Lower(binding_.Ref(attribute), input.layout));

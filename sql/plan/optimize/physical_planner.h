@@ -85,6 +85,8 @@ class PhysicalPlanner {
   Step Abandon(const AttributeSet& attributes);
   // Reorders the columns of `input` so that its rows start with `first_columns`.
   Step StartWith(Step input, const Layout& first_columns);
+  // Gives the rows exactly these of their columns.
+  Step WithLayout(Step input, Layout layout);
   Step Filter(Step input, const std::vector<ExpressionPtr>& conditions);
   Step Project(Step input, const std::vector<Query::Column>& columns);
   std::vector<OutputColumn> OutputOf(const std::vector<Query::Column>& columns) const;
@@ -121,8 +123,9 @@ class PhysicalPlanner {
   // Maps each outer reference of a subquery to a variable.
   struct Frame {
     Frame* around = nullptr;
-    bool repeated = false;   // The subquery may run more than once.
-    bool gives_way = false;  // After many runs, a hash join replaces the whole subquery.
+    bool repeated = false;    // The subquery may run more than once.
+    bool gives_way = false;   // After many runs, a hash join replaces the whole subquery.
+    bool wants_runs = false;  // One of its scans can read for many runs at once.
     std::vector<std::pair<Attribute, size_t>> variables = {};
   };
 
