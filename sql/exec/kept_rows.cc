@@ -13,6 +13,7 @@
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/spill/row_sorter.h"
 #include "sql/types/error.h"
+#include "sql/types/internal_error.h"
 #include "sql/types/stack_depth.h"
 
 namespace sql {
@@ -161,22 +162,65 @@ bool HashedRows::IsDue() const {
   return runs_ >= plan_.after_runs || view_rows_ >= kViewRowsMax;
 }
 
-Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
-  if (context->rehearsal != nullptr) {
-    // The real run is about to load the table, so it will not read what a single scan would.
-    if (!loaded_ && IsDue()) co_return Rehearsal::Stop();
-    co_return loaded_;
+bool HashedRows::Answers(const ExecutionContext& context) const {
+  return loaded_ && std::ranges::all_of(filters_, [&context](const ProbeFilter& probe) {
+           const Datum& value = context.variables[probe.variable];
+           return value.is_null() || probe.filter.KeepsAllRowsWith(value);
+         });
+}
+
+std::vector<HashedRows::ProbeFilter> HashedRows::TakeAnnounced(const ExecutionContext& context) {
+  std::vector<ProbeFilter> filters;
+  for (size_t i = 0; i < plan_.keys.size() && plan_.announced_min != SIZE_MAX; ++i) {
+    const auto* const column = As<ColumnRef>(plan_.keys[i]);
+    const auto* const probe = As<VariableRef>(plan_.probes[i]);
+    if (column == nullptr || probe == nullptr) continue;
+    const AnnouncedRuns& runs = context.kept->RunsWith(probe->index);
+    if (std::exchange(seen_[i], runs.number) == runs.number ||
+        runs.values.size() < plan_.announced_min)
+      continue;
+    std::optional<JoinFilter> filter =
+        JoinFilter::Make(column->slot, plan_.keys[i]->type, runs.values.size());
+    if (!filter) continue;
+    for (const Datum& value : runs.values) filter->Add(value);
+    filters.push_back({probe->index, *std::move(filter)});
   }
-  const bool loads = !tried_ && IsDue();
-  ++runs_;
-  if (!loads) co_return loaded_;
-  tried_ = true;
-  const absl::Status status = co_await Load(context);
-  loaded_ = status.ok();
-  if (loaded_) co_return true;
+  return filters;
+}
+
+void HashedRows::Clear() {
+  loaded_ = false;
   rows_.Clear();
+  reader_.Reset();
   buckets_.clear();
   memory_.GiveAll();
+}
+
+Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
+  bool answers = false;
+  CO_RETURN_IF_ERROR(Guarded([&] { answers = Answers(*context); }));
+  if (answers) co_return true;
+  const bool is_due = IsDue();
+  if (context->rehearsal != nullptr) {
+    // The real run is about to load the table, so it will not read what a single scan would.
+    if (is_due) co_return Rehearsal::Stop();
+    co_return false;
+  }
+  ++runs_;
+  if (failed_) co_return false;
+  std::vector<ProbeFilter> filters;
+  if (!is_due) {
+    CO_RETURN_IF_ERROR(Guarded([&] { filters = TakeAnnounced(*context); }));
+    if (filters.empty()) co_return false;
+    runs_ += plan_.announced_min;
+  }
+  Clear();
+  filters_ = std::move(filters);
+  const absl::Status status = co_await Load(context);
+  loaded_ = status.ok();
+  if (loaded_) co_return Guarded([&]() -> absl::StatusOr<bool> { return Answers(*context); });
+  failed_ = true;
+  Clear();
   // Single scans need little memory, and may never read the row that raised a data exception.
   const std::string state = ReportOf(status).sqlstate;
   if (state == sqlstate::kOutOfMemory || absl::StartsWith(state, "22")) co_return false;
@@ -186,7 +230,9 @@ Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
 Task<absl::Status> HashedRows::Load(ExecutionContext* context) {
   const SortColumn by_hash{.slot = plan_.all->output.size(), .type = kBigintType};
   RowSorter sorter({by_hash}, context->memory);
-  for (const CursorPtr all = OpenPlan(*plan_.all, context);;) {
+  CursorPtr all = OpenPlan(*plan_.all, context);
+  for (const ProbeFilter& probe : filters_) all->ExpectMatches(probe.filter);
+  for (;;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await all->Next());
     if (batch.empty()) break;
     for (Row& row : batch) {
@@ -196,6 +242,7 @@ Task<absl::Status> HashedRows::Load(ExecutionContext* context) {
       CO_RETURN_IF_ERROR(sorter.Add(std::move(row)));
     }
   }
+  all.reset();
   CO_RETURN_IF_ERROR(sorter.Finish());
   while (sorter.remaining() > 0) {
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());

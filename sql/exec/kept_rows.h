@@ -17,6 +17,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/memory_hold.h"
+#include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 
@@ -42,7 +43,16 @@ class MaterializedQuery {
   bool alternates_ = false;
 };
 
+// The values that a variable will have in the next runs of its subquery. It is only a hint.
+struct AnnouncedRuns {
+  uint64_t number = 0;  // It rises with each announcement.
+  Row values = {};
+};
+
 // The hash table of a HashedScan. Its rows are sorted by hash, so they can spill to disk.
+//
+// It has either all rows, or at least those whose keys pass filters that were made from announced
+// runs. Then it answers only the runs whose probes pass the same filters.
 class HashedRows {
  public:
   HashedRows(const HashedScan* plan, ExecutionContext* context)
@@ -63,6 +73,16 @@ class HashedRows {
   absl::StatusOr<const Row*> At(size_t position) { return reader_.Get(position); }
 
  private:
+  struct ProbeFilter {
+    size_t variable = 0;
+    JoinFilter filter;
+  };
+
+  // Whether the table has all rows that the current run needs.
+  bool Answers(const ExecutionContext& context) const;
+  // Returns the filters for enough runs that were announced since the last call, or else none.
+  std::vector<ProbeFilter> TakeAnnounced(const ExecutionContext& context);
+  void Clear();
   // Whether the single runs have done so much work that the table is cheaper.
   bool IsDue() const;
   runtime::Task<absl::Status> Load(ExecutionContext* context);
@@ -73,8 +93,10 @@ class HashedRows {
   const HashedScan& plan_;
   size_t runs_ = 0;
   size_t view_rows_ = 0;
-  bool tried_ = false;
+  bool failed_ = false;
   bool loaded_ = false;
+  std::vector<ProbeFilter> filters_;  // Empty if all rows are loaded.
+  std::map<size_t, uint64_t> seen_;   // The last announcement, by the position of the probe.
   RowStore rows_;
   RowStore::Reader reader_{&rows_};
   absl::flat_hash_map<size_t, Bucket> buckets_;
@@ -90,6 +112,8 @@ class KeptRows {
   HashedRows& Of(const HashedScan& plan, ExecutionContext* context) {
     return scans_.try_emplace(plan.number, &plan, context).first->second;
   }
+
+  AnnouncedRuns& RunsWith(size_t variable) { return announced_[variable]; }
 
   // The rows that the statement's scans of system views have built, before any filter.
   size_t& view_rows() { return view_rows_; }
@@ -131,6 +155,7 @@ class KeptRows {
   size_t view_rows_ = 0;
   uint64_t with_runs_ = 0;
   uint64_t oldest_read_ = UINT64_MAX;
+  std::map<size_t, AnnouncedRuns> announced_;
 };
 
 // Opens a scan that has a HashedScan.

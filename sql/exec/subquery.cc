@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <list>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "sql/exec/join/hash_join.h"
 #include "sql/exec/join/resumed_cursor.h"
 #include "sql/exec/joined_rows.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/pacing.h"
 #include "sql/exec/read_ahead.h"
@@ -110,7 +112,10 @@ class SubqueryCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (rows_.empty()) {
-      CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
+      const bool announces = plan_.announces_runs && !has_effects_ && !may_stop_early_ &&
+                             !context_.has_volatile_calls && context_.rehearsal == nullptr;
+      CO_ASSIGN_OR_RETURN(
+          rows_, co_await (announces || !later_.empty() ? NextAnnounced() : input_->Next()));
     }
     size_t done = 0;
     for (BatchMeter meter; done < rows_.size() && !meter.IsFull(rows_, done); ++done) {
@@ -126,8 +131,12 @@ class SubqueryCursor final : public Cursor {
     ahead_.Reset();
     co_return std::exchange(rows_, SplitBatch(&rows_, done));
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
+  void Expect(size_t rows) override {
+    may_stop_early_ = true;
+    input_->Expect(rows);
+  }
   bool Alternate() override {
+    may_stop_early_ = true;
     if (has_effects_ && reads_input_ && !std::exchange(single_, true))
       input_ = OneByOne(std::move(input_));
     return input_->Alternate();
@@ -136,12 +145,17 @@ class SubqueryCursor final : public Cursor {
     if (single_ || !input_->Rewind()) return false;
     if (has_effects_) input_->Alternate();
     value_.reset();
+    later_.clear();
+    may_stop_early_ = false;
     ClearBuffer(&rows_);
     ahead_.Rewind();
     return true;
   }
 
  private:
+  // Like `input_->Next()`, but it reads several batches ahead and announces their runs.
+  Task<absl::StatusOr<Batch>> NextAnnounced();
+  void AnnounceLater();
   Task<absl::StatusOr<Datum>> Result() const {
     return ResultOfSubquery(plan_.kind, plan_.subquery.get(), &context_);
   }
@@ -170,10 +184,47 @@ class SubqueryCursor final : public Cursor {
   const bool reads_input_ = std::ranges::any_of(plan_.arguments, [](const SubqueryArgument& one) {
     return As<VariableRef>(one.value) == nullptr;
   });
-  std::optional<Datum> value_;  // The result of the last run.
-  Batch rows_;                  // The input rows that were not yet returned.
+  std::optional<Datum> value_;              // The result of the last run.
+  Batch rows_;                              // The input rows that were not yet returned.
+  std::list<absl::StatusOr<Batch>> later_;  // What the input has returned after those.
+  bool may_stop_early_ = false;
   ReadAhead ahead_;
 };
+
+Task<absl::StatusOr<Batch>> SubqueryCursor::NextAnnounced() {
+  constexpr size_t kAnnouncedRunsMax = 16 * kBatchRows;
+  if (later_.empty()) {
+    for (size_t rows = 0, bytes = 0; rows < kAnnouncedRunsMax && bytes < kBatchBytes;) {
+      const absl::StatusOr<Batch>& batch = later_.emplace_back(co_await input_->Next());
+      // Only a data exception waits for the rows before it. Others may have ended the transaction.
+      if (!batch.ok() && !ReportOf(batch.status()).sqlstate.starts_with("22"))
+        co_return batch.status();
+      if (!batch.ok() || batch->empty()) break;
+      rows += batch->size();
+      for (const Row& row : *batch) bytes += BytesOf(row);
+    }
+    AnnounceLater();
+  }
+  absl::StatusOr<Batch> first = std::move(later_.front());
+  later_.pop_front();
+  co_return first;
+}
+
+void SubqueryCursor::AnnounceLater() {
+  for (const SubqueryArgument& argument : plan_.arguments) {
+    const auto* const column = As<ColumnRef>(argument.value);
+    if (column == nullptr) continue;
+    AnnouncedRuns& runs = context_.kept->RunsWith(argument.variable);
+    ++runs.number;
+    runs.values.clear();
+    for (const absl::StatusOr<Batch>& batch : later_) {
+      if (!batch.ok()) break;
+      for (const Row& row : *batch) {
+        if (!row[column->slot].is_null()) runs.values.push_back(row[column->slot]);
+      }
+    }
+  }
+}
 
 class LateralJoinCursor final : public Cursor {
  public:

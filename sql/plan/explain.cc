@@ -17,6 +17,13 @@
 namespace sql {
 namespace {
 
+std::string WhenHashed(const HashedScan& hashed) {
+  std::string text = absl::StrCat("after run ", hashed.after_runs);
+  if (hashed.announced_min < hashed.after_runs)
+    absl::StrAppend(&text, ", or for ", hashed.announced_min, " runs at once");
+  return text;
+}
+
 std::string NameOf(const Table& table) {
   return table.schema == "public" ? table.name : absl::StrCat(table.schema, ".", table.name);
 }
@@ -78,7 +85,7 @@ class Explainer {
     Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
     Detail("Filter", Text(plan.hashed->condition, ColumnStyle::kBare));
     if (plan.hashed->lookup != nullptr) {
-      Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
+      Detail("Hashed", WhenHashed(*plan.hashed));
       Add(plan.hashed->lookup);
     }
     Add(plan.hashed->all);
@@ -445,8 +452,7 @@ class Explainer {
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter",
              Text(plan.filter, ColumnStyle::kBare));
     }
-    if (plan.hashed != nullptr)
-      Detail("Hashed", absl::StrCat("after run ", plan.hashed->after_runs));
+    if (plan.hashed != nullptr) Detail("Hashed", WhenHashed(*plan.hashed));
     if (plan.limit != nullptr) Detail("Limit", Text(plan.limit));
     if (IsExclusive(plan.lock) || WantsSameRow(plan.lock)) Detail("Lock", "exclusive");
   }

@@ -122,6 +122,9 @@ struct HashedScan {
   std::vector<ExpressionPtr> probes = {};  // The values of `keys` that a run looks for.
   ExpressionPtr condition = {};            // All correlated conditions, including those on `keys`.
   PlanPtr lookup = {};  // For a system view with a lookup: the rows of one of the first runs.
+  // If at least this number of runs is announced, one scan of `all` with a filter of their probes
+  // answers them, even before `after_runs`.
+  size_t announced_min = SIZE_MAX;
 };
 
 // A scan without an index reads only through `hashed`: a system view, or a materialized WITH query,
@@ -374,6 +377,7 @@ struct SubqueryPlan {
   std::vector<SubqueryArgument> arguments;
   // It has no arguments, so all runs of this step share one run of the subquery.
   bool shared = false;
+  bool announces_runs = false;  // See HashedScan::announced_min.
 };
 // The plan of a SubqueryExpression, whose arguments go into `variables`.
 struct Subplan {

@@ -67,6 +67,11 @@ bool JoinFilter::MayContainInteger(int64_t value) const {
   return (words[bits.word] & bits.mask) == bits.mask;
 }
 
+bool JoinFilter::KeepsAllRowsWith(const Datum& value) const {
+  const bool is_integer = value.kind() == Datum::Kind::kInteger;
+  return (!is_integer || (value.integer() >= min && value.integer() <= max)) && MayContain(value);
+}
+
 std::vector<size_t*> ScanHints::Slots() {
   std::vector<size_t*> slots;
   slots.reserve(joins.size());

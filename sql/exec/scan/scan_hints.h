@@ -25,6 +25,8 @@ struct JoinFilter {
   // Returns false only if no equal value was added.
   bool MayContain(const Datum& value) const;
   bool MayContainInteger(int64_t value) const;
+  // Whether no scan drops a row with this value, not even with the rest of its block.
+  bool KeepsAllRowsWith(const Datum& value) const;
 
   size_t slot = 0;  // The column to test.
   Type type;

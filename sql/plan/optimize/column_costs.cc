@@ -1,6 +1,7 @@
 #include "sql/plan/optimize/column_costs.h"
 
 #include <algorithm>
+#include <cstdint>
 
 #include "sql/expression/function.h"
 #include "sql/plan/conditions.h"
@@ -47,6 +48,25 @@ double CostByColumn(const HashJoinSize& rows) {
     right = std::min(right, rows.pairs + (kFalseMatchShare * right));
   return rows.keeps_left ? (rows.left * kColumnKeepCost) + (right * kColumnProbeCost)
                          : (right * kColumnKeepCost) + (rows.left * kColumnProbeCost);
+}
+
+size_t RunsWorthOneScan(const logical::Scan& scan, const AccessPath& all, const HashedScan& hashed,
+                        double each) {
+  constexpr double kRunsMin = 256;  // A few lookups must not lock a whole table.
+  constexpr double kSharedTripCost = kRoundTripCost / 4;
+  // Each key has a filter of its own, so only the best one is certain to help.
+  double values = 0;
+  for (size_t i = 0; i < hashed.keys.size(); ++i) {
+    if (As<ColumnRef>(hashed.keys[i]) == nullptr || As<ColumnRef>(hashed.probes[i]) == nullptr)
+      continue;
+    values =
+        std::max(values, scan.table.estimator->GroupsOf({hashed.keys[i]}, all.entries).value_or(0));
+  }
+  if (values == 0 || ShareByColumn(scan, all) == 0) return SIZE_MAX;
+  const double saved = kSharedTripCost + each - (kKeepCost * all.rows / values);
+  if (saved < 1) return SIZE_MAX;
+  const double cost = CostForJoin(scan, all) + (kKeepCost * kFalseMatchShare * all.rows);
+  return static_cast<size_t>(std::max(kRunsMin, 2 * cost / saved));
 }
 
 }  // namespace sql

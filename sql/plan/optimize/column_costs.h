@@ -5,8 +5,11 @@
 #ifndef SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 #define SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 
+#include <cstddef>
+
 #include "sql/plan/logical.h"
 #include "sql/plan/optimize/access_path.h"
+#include "sql/plan/plan.h"
 
 namespace sql {
 
@@ -24,6 +27,11 @@ struct HashJoinSize {
 };
 // The cost of a hash join by column, without that of its scans.
 double CostByColumn(const HashJoinSize& rows);
+
+// The number of runs of a subquery's scan, at the cost `each`, from which it is clearly cheaper to
+// read the path `all` once with a filter of their keys. Returns SIZE_MAX if it never is.
+size_t RunsWorthOneScan(const logical::Scan& scan, const AccessPath& all, const HashedScan& hashed,
+                        double each);
 
 }  // namespace sql
 

@@ -8,6 +8,7 @@
 #include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/optimize/column_costs.h"
 #include "sql/plan/optimize/guarded_keys.h"
 #include "sql/plan/optimize/index_probes.h"
 #include "sql/plan/optimize/physical_planner.h"
@@ -260,6 +261,8 @@ void PhysicalPlanner::AddHashedScan(const logical::Scan& scan, Conditions condit
     const auto& each = std::get<ScanPlan>(step->plan->node);
     if (each.spans.empty() && each.partitions == nullptr && only_keys)
       hashed.after_runs = std::min(hashed.after_runs, kWholeScansMax);
+    if (read.order.empty()) hashed.announced_min = RunsWorthOneScan(scan, path, hashed, cost);
+    frame_->wants_runs |= hashed.announced_min < hashed.after_runs;
   }
 
   Frame* const frame = std::exchange(frame_, nullptr);
@@ -356,7 +359,8 @@ Step PhysicalPlanner::Apply(Step input, const logical::Subquery& subquery) {
                     .input = std::move(input.plan),
                     .subquery = std::move(query),
                     .arguments = ArgumentsOf(frame, input.layout),
-                    .shared = frame.variables.empty()};
+                    .shared = frame.variables.empty(),
+                    .announces_runs = frame.wants_runs};
   input.layout.push_back(subquery.result);
   return MakeStep(std::move(plan), std::move(input.layout), rows, std::move(input.ordering));
 }

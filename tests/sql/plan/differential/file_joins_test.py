@@ -1,0 +1,96 @@
+"""Checks when joins and subqueries scan a table that lies in row files, and when they look it up.
+
+usage: file_joins_test.py ISOCHRON
+
+All results must be PostgreSQL's. Exits with 77 if PostgreSQL is not installed.
+"""
+
+import contextlib
+import re
+import sys
+import tempfile
+
+from differential_test import SKIPPED, server
+from node_process import Node, until
+from rows_read_test import OUR_COUNT, THEIR_COUNT, measure, plan_of
+from whole_node_test import connect
+
+ITEMS = 120_000
+SCHEMA = [
+    "CREATE TABLE parts (part int PRIMARY KEY, alike bigint, code text)",
+    "CREATE TABLE offers (part int, seller int, PRIMARY KEY (part, seller))",
+    "CREATE TABLE items (id int PRIMARY KEY, part int, seller int, code text, n int, note text)",
+    "INSERT INTO parts SELECT k, nullif(k * 7 % 21000, 14), 'c' || k"
+    " FROM generate_series(0, 19999) k",
+    "INSERT INTO offers SELECT k / 2, k % 500 FROM generate_series(0, 39999) k",
+    "INSERT INTO items SELECT k, k / 6, k / 3 % 500, 'c' || k % 20000, k % 97, md5(k::text)"
+    f" FROM generate_series(0, {ITEMS - 1}) k",
+    "CREATE INDEX ON items (part, seller)",
+    "CREATE INDEX ON items (code)",
+    "ANALYZE",
+]
+JOIN = "SELECT count(*), sum(n) FROM parts p {} JOIN items ON id = alike * 5 WHERE p.part < {}"
+SUBQUERY = "SELECT part, (SELECT sum(n) FROM items i WHERE {}) FROM parts p WHERE part < {}"
+# Each query has the fewest and the most rows that it may read.
+FEW = (1, ITEMS // 10)
+ONE_SCAN = (ITEMS // 2, ITEMS + 25_000)
+READS = {
+    JOIN.format("", 200): FEW,
+    JOIN.format("", 3000): ONE_SCAN,
+    JOIN.format("LEFT", 3000): ONE_SCAN,
+    "UPDATE items SET n = 0 FROM parts p WHERE id = alike * 5 AND p.part < 3000": FEW,
+    SUBQUERY.format("i.code = p.code", 100): FEW,
+    SUBQUERY.format("i.code = p.code", 600): ONE_SCAN,
+    SUBQUERY.format("i.code = p.code", 9000) + " ORDER BY part LIMIT 5": FEW,
+    SUBQUERY.format("i.part = alike AND n > p.part % 90", 4000): ONE_SCAN,
+    # These runs are announced in two parts. The second has keys beyond the first one's bounds.
+    SUBQUERY.format("i.part = p.part", 20000): ONE_SCAN,
+    SUBQUERY.format("i.part = p.part", 16500): ONE_SCAN,
+}
+DEAD_COLUMN = ("SELECT count(n) FROM parts p LEFT JOIN items i"
+               " ON i.part = p.part AND note NOT LIKE '%abc%'")
+COMPOSITE_KEY = ("SELECT n FROM parts p JOIN items i ON i.part = p.part"
+                 " JOIN offers o ON o.part = i.part AND o.seller = i.seller WHERE alike < 1000")
+
+
+def check(ours, theirs):
+    def run(query):
+        result, rows = measure(ours, query, OUR_COUNT)
+        assert result == measure(theirs, query, THEIR_COUNT)[0], query
+        return rows
+
+    for query, (least, most) in READS.items():
+        assert least <= (rows := run(query)) <= most, f"{query}: {rows}\n{plan_of(query, ours)}"
+    run(DEAD_COLUMN)
+    assert "Hash of Project" in (plan := plan_of(DEAD_COLUMN, ours)), plan
+    run(COMPOSITE_KEY)
+    plan = plan_of(COMPOSITE_KEY, ours)
+    estimated, actual = map(int, re.findall(r"rows=(\d+)", plan)[:2])
+    assert actual / 3 < estimated < actual * 3, plan
+    # The shards cannot filter a range that the transaction has written.
+    run("UPDATE items SET n = -n WHERE id % 50 = 0; " + SUBQUERY.format("i.part = alike", 4000))
+
+
+def main(isochron):
+    with contextlib.ExitStack() as stack:
+        if not (folder := stack.enter_context(server())):
+            print("no PostgreSQL server is installed: nothing to compare with")
+            return SKIPPED
+        theirs = connect(host=folder, user="postgres", options="-c jit=off")
+        stack.callback(theirs.connection.close)
+        node = Node(isochron, stack.enter_context(tempfile.TemporaryDirectory()), 1)
+        stack.callback(node.end)
+        node.start()
+        until("the node answers", node.answers)
+        ours = connect(host=node.host, port=node.sql_port, user="isochron")
+        for cursor in (ours, theirs):
+            for statement in SCHEMA:
+                cursor.execute(statement)
+        check(ours, theirs)
+    return 0
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    sys.exit(main(sys.argv[1]))
