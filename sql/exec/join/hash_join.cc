@@ -57,12 +57,13 @@ bool IsScanWithValues(const Plan& plan) {
          scan->partitions == nullptr && (scan->filter == nullptr || !Waits(*scan->filter));
 }
 
-// Whether the plan is a scan, or only picks columns of one.
-bool HasColumnsOfScan(const Plan& plan) {
-  const auto* const project = std::get_if<ProjectPlan>(&plan.node);
-  if (project == nullptr) return std::holds_alternative<ScanPlan>(plan.node);
+// Skips the projections that only pick columns.
+const Plan* BelowPickedColumns(const Plan* plan) {
+  const auto* const project = std::get_if<ProjectPlan>(&plan->node);
   const auto is_column = [](const ExpressionPtr& value) { return As<ColumnRef>(value) != nullptr; };
-  return std::ranges::all_of(project->expressions, is_column) && HasColumnsOfScan(*project->input);
+  return project != nullptr && std::ranges::all_of(project->expressions, is_column)
+             ? BelowPickedColumns(project->input.get())
+             : plan;
 }
 
 class HashJoinCursor final : public Cursor {
@@ -211,12 +212,13 @@ Task<absl::Status> HashJoinCursor::Build() {
 // not read early, because it would miss the filters that the right keys give it.
 bool HashJoinCursor::ShouldTestLeftFirst() const {
   if (plan_.kind == JoinKind::kRight || plan_.kind == JoinKind::kFull) return false;
-  const auto* const project = std::get_if<ProjectPlan>(&plan_.right->node);
+  const auto* const project =
+      std::get_if<ProjectPlan>(&BelowPickedColumns(plan_.right.get())->node);
   if (std::ranges::all_of(plan_.right_keys, IsHarmless) &&
       (project == nullptr || std::ranges::all_of(project->expressions, IsHarmless))) {
     return false;
   }
-  const auto* const scan = std::get_if<ScanPlan>(&plan_.left->node);
+  const auto* const scan = std::get_if<ScanPlan>(&BelowPickedColumns(plan_.left.get())->node);
   return scan != nullptr && scan->keys.empty() && plan_.left->rows < 8 * kBatchRows &&
          (scan->filter == nullptr || IsHarmless(scan->filter));
 }
@@ -224,7 +226,7 @@ bool HashJoinCursor::ShouldTestLeftFirst() const {
 // The join's kind or order can force the larger input to be the right side.
 bool HashJoinCursor::ShouldFilterRight() const {
   if (may_end_early_ || meter_.alternates() || plan_.right->rows < 8 * kBatchRows ||
-      !HasColumnsOfScan(*plan_.right)) {
+      !std::holds_alternative<ScanPlan>(BelowPickedColumns(plan_.right.get())->node)) {
     return false;
   }
   if (plan_.kind == JoinKind::kLeft || plan_.kind == JoinKind::kAnti) return true;

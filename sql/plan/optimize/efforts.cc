@@ -189,6 +189,7 @@ Effort JoinPlanner::Estimate(const logical::Join& join, const Wanted& wanted, do
     Input& next = inputs_[ChooseNext(effort.rows)];
     const Conditions conditions = ConditionsWith(next);
     MarkJoined(&next);
+    next.right.under_limit = share < 1;
     if (next.outer.empty()) {
       const Way way = FindWay(planner_.binding(), JoinKind::kInner, effort.rows, next.right,
                               conditions, below.attributes, fixed_);

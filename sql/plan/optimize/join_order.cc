@@ -126,8 +126,11 @@ class JoinSearch {
     const JoinInput& input = inputs_[next];
     const Conditions conditions = ConditionsFor(join, input);
     if (input.outer.empty()) {
+      JoinSide right = input.right;
+      right.under_limit =
+          join.order.first_rows && *join.order.first_rows < inputs_[join.order.inputs.front()].rows;
       const JoinWay way =
-          FindWay(binding_, JoinKind::kInner, join.rows, input.right, conditions, read_, fixed_);
+          FindWay(binding_, JoinKind::kInner, join.rows, right, conditions, read_, fixed_);
       join.cost += way.cost;
       join.rows = way.rows;
     } else {

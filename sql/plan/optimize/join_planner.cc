@@ -190,6 +190,7 @@ Step JoinPlanner::JoinAll(const Wanted& wanted) {
   for (size_t i = 1; i < inputs_.size(); ++i) {
     if (runtime::Interrupted()) return Abandon();
     Input& next = inputs_[order ? order->inputs[i] : ChooseNext(step.plan->rows)];
+    next.right.under_limit = below.rows < first.rows;
     step = Add(std::move(step), &next, wanted.attributes);
   }
   return step;
@@ -488,7 +489,8 @@ std::optional<Step> JoinPlanner::Merge(JoinKind kind, Step* left, const Right& r
   const bool informed = planner_.binding().estimator().informed();
   if (informed && 4 * rows < path.rows && path.rows > kTooManyRows) return std::nullopt;
   // A hash join also works by column, but must sort to keep an order once it has spilled.
-  if (order_.empty() && rows > kTooManyRows && 2 * ShareByColumn(*right.scan, path) > 1)
+  if (order_.empty() && !right.under_limit && rows > kTooManyRows &&
+      2 * ShareByColumn(*right.scan, path) > 1)
     return std::nullopt;
 
   Step other = planner_.Scan(*right.scan, right.conditions, sorted);

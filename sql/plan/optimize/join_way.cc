@@ -60,8 +60,8 @@ JoinWay WayByScan(const Binding& binding, JoinKind kind, double left_rows, const
     const AccessPath all = ChooseAccess(
         {.table = right.scan->table, .conditions = right.conditions, .wanted = wanted});
     right_rows = all.rows;
-    way.cost = CostForJoin(*right.scan, all);
-    by_column = ShareByColumn(*right.scan, all);
+    way.cost = right.under_limit ? all.cost : CostForJoin(*right.scan, all);
+    by_column = right.under_limit ? 0 : ShareByColumn(*right.scan, all);
   }
   // An inner join keeps its smaller side.
   const bool keeps_left =

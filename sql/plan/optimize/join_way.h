@@ -21,6 +21,9 @@ struct JoinSide {
   Conditions conditions = {};           // The conditions that refer only to this side.
   // Set if the side is more than a table, and rows can be looked up in it.
   std::shared_ptr<JoinedSubquery> subquery = {};
+  // The reader takes only the first joined rows. The left rows are then not known beforehand, so
+  // they cannot filter a scan of this side.
+  bool under_limit = false;
 
   // Whether an index may give it an order, or spare it the rows that its reader does not take.
   bool can_stop_early() const { return scan != nullptr || subquery != nullptr; }

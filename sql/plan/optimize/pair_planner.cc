@@ -1,6 +1,7 @@
 // The part of JoinPlanner for joins whose sides cannot be exchanged, and for right sides that run
 // once for each left row.
 #include <algorithm>
+#include <cmath>
 #include <cstddef>
 #include <utility>
 #include <variant>
@@ -78,6 +79,7 @@ JoinPlanner::Pair JoinPlanner::SidesOf(const logical::PairJoin& join, const Want
   if (pair.kind != JoinKind::kFull && std::ranges::all_of(wanted.order, is_outer)) {
     pair.below.order = wanted.order;
     pair.below.rows = wanted.rows;
+    pair.right.under_limit = std::isfinite(wanted.rows);
     // Each left row yields at least one row, so the limit also applies to the left input.
     if (pair.kind == JoinKind::kLeft) pair.below.first = wanted.first;
   }

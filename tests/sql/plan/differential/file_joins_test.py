@@ -38,6 +38,14 @@ READS = {
     JOIN.format("", 200): FEW,
     JOIN.format("", 3000): ONE_SCAN,
     JOIN.format("LEFT", 3000): ONE_SCAN,
+    "SELECT * FROM parts p JOIN items ON id = alike * 5 ORDER BY p.part LIMIT 2000": FEW,
+    "SELECT * FROM parts p LEFT JOIN items ON id = alike * 5 ORDER BY p.part LIMIT 2000": FEW,
+    # No left row needs the right side, which would divide by zero.
+    "SELECT p.part, c FROM parts p LEFT JOIN (SELECT part, 1 / (count(*) - 6) c FROM items"
+    " GROUP BY 1 OFFSET 0) g USING (part) WHERE p.part < 5000 AND code = 'none'": FEW,
+    # No run wants the row on which the filter fails.
+    SUBQUERY.format("i.code = p.code AND repeat(note, (id = 900)::int * 2000000000) = ''", 600):
+        FEW,
     "UPDATE items SET n = 0 FROM parts p WHERE id = alike * 5 AND p.part < 3000": FEW,
     SUBQUERY.format("i.code = p.code", 100): FEW,
     SUBQUERY.format("i.code = p.code", 600): ONE_SCAN,
