@@ -4,14 +4,17 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "sql/expression/function.h"
+#include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/setting_calls.h"
 #include "sql/syntax/lexeme.h"
+#include "sql/syntax/resolved.h"
 
 namespace sql {
 namespace {
@@ -26,13 +29,18 @@ constexpr const char* kWordsBeforeStatement[] = {"begin", "else", "loop", "then"
 // The arguments of these functions may be separated by FROM.
 constexpr std::string_view kFunctionsWithFrom[] = {"extract", "overlay", "substring", "trim"};
 
-class ReachFinder {
+class ReachFinder final : private syntax::TreeVisitor {
  public:
   explicit ReachFinder(Binding* binding) : binding_(*binding) {}
 
   RoutineReach Find(const Routine& first) {
     Open(&first);
-    while (!open_.empty()) {
+    while (!open_.empty() || !definitions_.empty()) {
+      if (open_.empty()) {
+        for (const Definition* const definition : std::exchange(definitions_, {}))
+          Read(*definition);
+        continue;
+      }
       const Routine& routine = *open_.back();
       open_.pop_back();
       if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
@@ -45,6 +53,34 @@ class ReachFinder {
  private:
   void Open(const Routine* routine) {
     if (seen_.insert(routine->id).second) open_.push_back(routine);
+  }
+
+  // A query runs the definition of a view, and the policies of a table. `relation` may be null.
+  void Open(const Table* relation) {
+    if (relation == nullptr || !seen_.insert(relation->id).second) return;
+    if (relation->view && !relation->is_materialized_view())
+      definitions_.push_back(&relation->view->query);
+    if (!relation->row_security.enabled) return;
+    for (const Policy& policy : relation->row_security.policies) {
+      if (!policy.visible.empty()) definitions_.push_back(&policy.visible);
+    }
+  }
+
+  void Read(const Definition& definition) {
+    const Catalog& catalog = binding_.catalog();
+    for (const Dependency& use : definition.uses) {
+      if (const Routine* const routine = catalog.FindRoutine(use.object)) Open(routine);
+      Open(catalog.FindTable(use.object));
+    }
+    absl::StatusOr<syntax::Tree> tree = OpenTree(catalog, definition);
+    if (tree.ok()) return syntax::Walk(&*tree, this);
+    reach_.sequences = reach_.varies = true;
+  }
+
+  using TreeVisitor::Visit;
+  void Visit(syntax::ExpressionPtr* expression) override {
+    const auto* const call = std::get_if<syntax::FunctionCall>(&(*expression)->node);
+    if (call != nullptr && call->routine == 0) NoteCall(call->name);
   }
 
   // Whether the text of the body names all that the routine calls, along the caller's search path.
@@ -79,6 +115,9 @@ class ReachFinder {
         if (!goes_on) name.clear();
         name.push_back(NameOf(next));
         if (!goes_on) NoteWord(next, last, within.empty() ? std::string_view() : within.back());
+        // The name of a relation comes after FROM or after the first word of its statement.
+        if (reach_.outside)
+          Open(binding_.catalog().FindTable(goes_on ? name[name.size() - 2] : "", name.back()));
         // A function of a row may be called like its field.
         if (goes_on) NoteCall({name.back()});
       } else if (next.text != ".") {
@@ -126,6 +165,7 @@ class ReachFinder {
   Binding& binding_;
   std::set<ObjectId> seen_;
   std::vector<const Routine*> open_;
+  std::vector<const Definition*> definitions_;  // Like `open_`, these are still to be read.
   RoutineReach reach_;
 };
 

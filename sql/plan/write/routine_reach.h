@@ -1,5 +1,5 @@
 // RoutineReach: what a routine may touch besides its arguments, judged by the words of its body and
-// of the routines that it names. In doubt, the answer is that it may.
+// of the routines, views and policies that it reaches. In doubt, the answer is that it may.
 #ifndef SQL_PLAN_WRITE_ROUTINE_REACH_H_
 #define SQL_PLAN_WRITE_ROUTINE_REACH_H_
 
