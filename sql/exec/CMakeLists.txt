@@ -5,7 +5,7 @@ add_floor(
           rehearsal.cc row_access.cc row_order.cc row_steps.cc sort.cc subquery.cc
           member_set.cc merge_append.cc
           group/aggregate.cc group/distinct.cc group/distinct_rows.cc group/frame_aggregate.cc
-          group/frame_finder.cc group/window.cc
+          group/frame_finder.cc group/spilling_keys.cc group/window.cc
           join/hash_join.cc join/join_table.cc join/lookup_join.cc join/merge_join.cc
           join/join_probe.cc join/null_key_filter.cc join/nested_loop.cc join/partitioned_join.cc
           scan/fetch_size.cc scan/index_reader.cc scan/inverted_scan.cc scan/key_spans.cc
@@ -15,7 +15,7 @@ add_floor(
           scan/family_pass.cc scan/stray_children.cc
           column_keys.cc scan/column_groups.cc scan/probe_table.cc
           scan/program_coding.cc scan/scan.cc scan/scan_hints.cc scan/scan_passes.cc
-          scan/scan_program.cc scan/shard_sums.cc
+          scan/scan_program.cc scan/scan_sums.cc scan/shard_sums.cc
           spill/block_file.cc spill/memory_budget.cc spill/row_sorter.cc spill/row_store.cc
           spill/sort_rows.cc spill/column_sorter.cc spill/column_store.cc spill/kept_columns.cc
           spill/on_cores.cc spill/sort_columns.cc column_flow.cc long_sort.cc

@@ -26,20 +26,22 @@ class AggregateCalls {
   // Both arguments must outlive this object.
   AggregateCalls(const std::vector<AggregateCallPlan>* calls, const ExecutionContext* context);
 
-  absl::Status AddGroup();
+  // Adds empty groups until there are `groups`.
+  absl::Status Grow(size_t groups);
   absl::Status Add(const Row& row, size_t group);
-  // Adds rows from GroupRules::Gather(), each to its group in `groups`, or to group 0 if that is
-  // empty. No call may have DISTINCT or ORDER BY.
+  // Adds all rows of the batch, each to its group in `groups`, or to group 0 if that is empty.
   absl::Status AddColumns(const GroupRules& rules, ColumnBatch batch,
                           absl::Span<const uint32_t> groups);
-  // Adds the partial states of all calls to a group. No call may have DISTINCT or ORDER BY.
-  absl::Status Merge(absl::Span<const Datum> values, size_t group);
+  // Does the same with the partial states of all calls. No call may have DISTINCT or ORDER BY.
+  absl::Status Merge(ColumnSpan saved, size_t rows, absl::Span<const uint32_t> groups);
 
   // Call it once, after the last Add(). It accumulates the values that DISTINCT and ORDER BY held
   // back.
   absl::Status EndInput();
   // Appends a group's final values to `results`, and frees its state.
   absl::Status Finish(size_t group, Row* results);
+  // Does the same for several groups, with a column for each call.
+  absl::Status FinishColumns(RowNumbers groups, std::vector<ColumnValuesPtr>* results);
 
   // The memory of the accumulators.
   size_t bytes() const { return memory_.held(); }
@@ -58,8 +60,14 @@ class AggregateCalls {
   absl::Status Accumulate(absl::Span<const Datum> arguments, size_t group, Call* call);
   // Charges the growth of the call's states to the memory budget.
   absl::Status Count(Call* call);
+  // Gives back the memory that its finished states have freed.
+  void Release(Call* call);
   absl::Status AddEntry(const Row& row, size_t group, Call* call);
   absl::Status SortOrAccumulate(Row entry, Call* call);
+  // These two do the same by column. `values` are the arguments and the sort keys.
+  absl::Status AddEntries(ColumnSpan values, size_t rows, absl::Span<const uint32_t> groups,
+                          Call* call);
+  absl::Status SortOrAccumulateAll(ColumnBatch entries, Call* call);
 
   const ExecutionContext& context_;
   std::vector<Call> calls_;

@@ -1,4 +1,4 @@
-// ColumnKeys: a hash table that takes keys by column, and numbers them in order of first
+// ColumnKeys: a hash table that holds keys by column, and numbers them in order of first
 // appearance.
 // Keys are equal as in a KeyTable, so nulls equal each other.
 //
@@ -26,28 +26,45 @@ class ColumnKeys {
   // These return the number of each row's key. `keys` has a column of `rows` rows for each type.
   std::vector<uint32_t> Add(ColumnSpan keys, size_t rows);
   std::vector<uint32_t> Find(ColumnSpan keys, size_t rows) const;
+  // These do the same for one key.
+  uint32_t Add(const Row& key);
+  uint32_t Find(const Row& key) const;
+  // Forgets all keys, and frees their memory.
+  void Clear();
 
-  size_t size() const { return hashes_.size(); }
+  size_t size() const { return size_; }
   // Row i has a part of key number i.
   const ColumnValues& column(size_t part) const { return keys_[part].values(); }
   absl::Span<const ValueOrder> orders() const { return orders_; }
   size_t bytes() const;
 
  private:
-  // Looks up all rows at once, and compares each with the first key that has its hash. It leaves in
-  // `unsure` the rows that differ from that key.
-  std::vector<uint32_t> FindLikely(ColumnSpan keys, absl::Span<const size_t> hashes,
-                                   Selection* unsure) const;
-  // Returns the slot that has the row's key, or else the free one in which it belongs.
+  struct Slot {
+    uint32_t tag = 0;  // The upper half of the hash. Partitions are chosen by the lower half.
+    uint32_t number = kAbsent;
+  };
+  static constexpr size_t kSlotsMin = 16;
+
+  // Returns the first slot for this hash that is free, or has its tag and passes `is_key`.
+  template <typename IsKey>
+  size_t Probe(size_t hash, const IsKey& is_key) const;
+  // These return the slot that has the key, or else the free one in which it belongs.
   size_t SlotOf(ColumnSpan keys, size_t row, size_t hash) const;
+  size_t SlotOf(const Row& key, size_t hash) const;
+  size_t HashOf(const Row& key) const;
+  // Looks up all rows at once.
+  std::vector<uint32_t> FindEach(ColumnSpan keys, absl::Span<const size_t> hashes) const;
   std::vector<uint32_t> AddEach(ColumnSpan keys, size_t rows);
-  void Grow();
+  // Adds the keys of `rows`, which the table lacks, and sets their numbers.
+  void AddNew(ColumnSpan keys, absl::Span<const size_t> hashes, RowNumbers rows, uint32_t* numbers);
+  // Makes room for this many keys in all.
+  void Reserve(size_t keys);
 
   std::vector<ValueOrder> orders_;
   std::vector<ColumnBuilder> keys_;
-  std::vector<size_t> hashes_;  // By number.
-  // Numbers, with linear probing. The size is a power of two, and at most a quarter is in use.
-  std::vector<uint32_t> slots_ = std::vector<uint32_t>(16, kAbsent);
+  size_t size_ = 0;
+  // With linear probing. The size is a power of two.
+  std::vector<Slot> slots_ = std::vector<Slot>(kSlotsMin);
 };
 
 }  // namespace sql

@@ -1,90 +1,86 @@
-// Groups: the hash table of a GROUP BY, from grouping keys to aggregate states.
+// Groups: the groups of a GROUP BY, with their keys and the states of their aggregates.
 //
-// It takes rows, batches, or the partial aggregates that the shards have computed
-// (scan/column_groups.h).
+// It takes rows, batches by column, and the partial aggregates of the shards
+// (scan/column_groups.h), in any mixture. The groups that do not fit in memory are left to further
+// passes (group/spilling_keys.h). If the input is sorted, it refuses their rows instead.
+//
+// Rules: call it within Guarded().
 #ifndef SQL_EXEC_GROUPS_H_
 #define SQL_EXEC_GROUPS_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/types/span.h"
 #include "sql/exec/aggregate_calls.h"
+#include "sql/exec/column_flow.h"
 #include "sql/exec/execute.h"
-#include "sql/exec/key_table.h"
+#include "sql/exec/group/spilling_keys.h"
 #include "sql/plan/plan.h"
 
 namespace sql {
 
 class Groups {
  public:
-  // Groups by `keys`. Without keys, all rows form one group. All arguments must outlive this
-  // object.
-  Groups(const std::vector<ExpressionPtr>* keys, const std::vector<AggregateCallPlan>* calls,
-         const ExecutionContext* context)
-      : by_(*keys),
-        plans_(*calls),
-        context_(*context),
-        calls_(calls, context),
-        keys_(TypesOf(*keys), context) {}
+  // Both arguments must outlive this object.
+  Groups(const AggregatePlan* plan, const ExecutionContext* context);
 
-  // Add() and Merge() return false, and do nothing, if the table is closed and lacks the row's
-  // group.
+  // Returns false, and does nothing, if it refuses the row.
   absl::StatusOr<bool> Add(const Row& row);
-  // `saved` has the keys, and then the partial states.
-  absl::StatusOr<bool> Merge(const Row& saved);
-  // Whether the expressions and calls allow AddColumns().
+  // Whether the expressions allow AddColumns().
   bool TakesColumns() const;
-  // Adds the selected rows. It closes the table when that is full at level 0, and passes each row
-  // that it then refuses to `refuse`, with the hash of its key.
-  using Refuse = absl::FunctionRef<absl::Status(size_t hash, Row row)>;
-  absl::Status AddColumns(const ColumnBatch& batch, Refuse refuse);
-
-  // Whether the rows of further groups should be partitioned at `level`.
-  bool IsFull(int level) const { return keys_.IsFull(level, calls_.bytes()); }
-  // Stops the table from creating groups.
-  void Close() { closed_ = true; }
-  // The hash of the key of the row that was last refused.
-  size_t refused_hash() const { return keys_.HashOf(key_); }
-
-  // Call it once, after the last row. Without keys, there is one group even if there was no row.
+  // The columns that AddColumns() reads. The others may be absent.
+  const std::vector<size_t>& Slots() { return Rules().slots; }
+  // Takes the rows up to the first that it refuses.
+  absl::Status AddColumns(PendingColumns* input);
+  // Each row of `saved` has the keys, and then the partial states.
+  absl::Status Merge(const ColumnBatch& saved);
+  // Makes the pass create no further group.
+  void Close() {
+    if (keys_ != nullptr) keys_->Close();
+  }
+  // Call it after the last row of a pass. Without keys, there is one group even without a row.
   absl::Status EndInput();
-  // Returns the result rows of the next groups, in order of first appearance.
-  absl::StatusOr<Batch> TakeBatch();
-  // The number of groups that have not been taken.
+
+  // The number of the pass's groups that have not been taken.
   size_t size() const { return count_ - taken_; }
+  // These return the results of the next of those groups, in order of first appearance.
+  absl::StatusOr<Batch> TakeBatch();
+  absl::StatusOr<ColumnBatch> TakeColumns();
+
+  // Drops all groups, so that further sorted input can follow.
+  void BeginPass();
+  bool has_further_pass() const { return keys_ != nullptr && keys_->has_further_pass(); }
+  // Replaces the groups with some of those that did not fit.
+  absl::Status RunFurtherPass();
 
  private:
-  // What AddColumns() needs. Batches find the groups of recent keys here, without making rows.
-  struct ByColumn {
-    explicit ByColumn(const Groups& owner)
-        : rules(owner.by_, owner.plans_), memory(&owner.context_) {}
+  using Kind = SpillingKeys::Kind;
 
-    const GroupRules rules;
-    ColumnKeys recent{rules.key_types};
-    std::vector<uint32_t> groups;  // For each recent key. It is kAbsent if the key was refused.
-    MemoryHold memory;
-  };
+  const GroupRules& Rules();
+  // Gives states to the new keys.
+  absl::Status Grow();
+  // An entry has the keys, and then the columns that the calls read or their partial states.
+  // Returns the number of entries before the first that it refuses.
+  absl::StatusOr<size_t> AddEntries(Kind kind, const ColumnBatch& entries);
+  // Defers or refuses the entries without a group, and removes them from both arguments.
+  absl::Status KeepGrouped(Kind kind, ColumnBatch* entries, std::vector<uint32_t>* groups);
+  // `groups` has the group of each entry, or is empty if there are no keys.
+  absl::Status Accumulate(Kind kind, ColumnBatch entries, absl::Span<const uint32_t> groups);
 
-  // Returns each row's group, or ColumnKeys::kAbsent.
-  absl::StatusOr<std::vector<uint32_t>> FindAll(ColumnSpan keys, size_t rows);
-  // Returns the number of the group for `key_`. Creates the group unless the table is closed.
-  absl::StatusOr<std::optional<size_t>> Find();
-
-  const std::vector<ExpressionPtr>& by_;
-  const std::vector<AggregateCallPlan>& plans_;
+  const AggregatePlan& plan_;
   const ExecutionContext& context_;
-  AggregateCalls calls_;
-  KeyTable keys_;
+  std::unique_ptr<const GroupRules> rules_;  // Null until it is needed.
+  std::unique_ptr<SpillingKeys> keys_;       // Null without keys.
+  std::optional<AggregateCalls> calls_;      // Each pass has its own.
   size_t count_ = 0;
   size_t taken_ = 0;
-  bool closed_ = false;
   Row key_;
-  std::unique_ptr<ByColumn> by_column_;
 };
 
 }  // namespace sql

@@ -3,8 +3,6 @@
 #include <algorithm>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/spill/kept_buffer.h"
-#include "sql/exec/spill/partitions.h"
 #include "sql/exec/step.h"
 #include "sql/expression/value_budget.h"
 #include "sql/types/internal_error.h"
@@ -53,33 +51,6 @@ absl::StatusOr<KeyTable::Added> KeyTable::Add(Row* key) {
   next_.push_back(is_new ? kNone : std::exchange(first->second, number));
   keys_.push_back(std::move(*key));
   return Added{.number = number, .is_new = true};
-}
-
-void KeyTable::Expect(size_t keys) {
-  if (!keys_.empty()) return;
-  keys_.reserve(keys);
-  first_.reserve(keys);
-  next_.reserve(keys);
-}
-
-void KeyTable::Clear() {
-  keys_.clear();
-  first_.clear();
-  next_.clear();
-  memory_.GiveAll();
-}
-
-void KeyTable::Rewind() {
-  ClearBuffer(&keys_);
-  ClearBuffer(&first_);
-  ClearBuffer(&next_);
-  memory_.GiveAll();
-}
-
-bool KeyTable::IsFull(int level, size_t other_bytes) const {
-  // As in PostgreSQL, a hash table may use twice work_mem.
-  return size() >= Partitions::kKeysMin && level < Partitions::kLevelsMax &&
-         memory_.budget()->ShouldSpill((memory_.held() + other_bytes) / 2);
 }
 
 size_t HashOfKey(const std::vector<Type>& types, const Row& key) {

@@ -36,25 +36,15 @@ class KeyTable {
     size_t number = 0;
     bool is_new = false;
   };
-  // Makes room for the first keys, if the table is empty.
-  void Expect(size_t keys);
   // Moves the key into the table if it is new.
   absl::StatusOr<Added> Add(Row* key);
   std::optional<size_t> Find(const Row& key) const { return Find(HashOf(key), key); }
 
   size_t HashOf(const Row& key) const { return HashOfKey(types_, key); }
-  // Whether a step at partitioning level `level` should partition its rows instead of adding keys.
-  // `other_bytes` is the memory of what the step keeps for the keys.
-  bool IsFull(int level, size_t other_bytes) const;
 
   const std::vector<Type>& types() const { return types_; }
   size_t size() const { return keys_.size(); }
   const Row& key(size_t number) const { return keys_[number]; }
-  // Moves a key out. Call it at most once per key, after the last lookup.
-  Row TakeKey(size_t number) { return std::move(keys_[number]); }
-  void Clear();
-  // Like Clear(), but keeps little memory.
-  void Rewind();
 
  private:
   static constexpr uint32_t kNone = ~uint32_t{0};

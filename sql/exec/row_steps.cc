@@ -139,6 +139,8 @@ class FilterCursor final : public TwoFormCursor {
     while (kept.empty()) {
       if (next_ == rows_.size()) {
         ahead_.Reset();
+        // The input may change to columns long before a row passes.
+        if (filter_ == nullptr && ComputesByColumn()) co_return co_await Next();
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
         next_ = 0;
         if (rows_.empty()) break;
@@ -289,9 +291,9 @@ class LimitCursor final : public Cursor {
   Row last_keys_;  // Not empty while further rows may tie.
 };
 
-class AppendCursor final : public Cursor {
+class AppendCursor final : public Cursor, public WorkParts {
  public:
-  AppendCursor(const AppendPlan* plan, ExecutionContext* context) {
+  AppendCursor(const AppendPlan* plan, ExecutionContext* context) : plan_(*plan) {
     for (const PlanPtr& input : plan->inputs) inputs_.push_back(OpenPlan(*input, context));
   }
 
@@ -315,6 +317,20 @@ class AppendCursor final : public Cursor {
   void Expect(size_t rows) override {
     for (const CursorPtr& input : inputs_) input->Expect(rows);
   }
+  void IgnoreOrder() override {
+    for (size_t i = next_; i < inputs_.size(); ++i) inputs_[i]->IgnoreOrder();
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    work->parts = this;
+    co_return true;
+  }
+  Task<absl::StatusOr<Part>> TakePart() override {
+    if (next_ == inputs_.size()) co_return Part();
+    const size_t input = next_++;
+    co_return Part{.cursor = std::move(inputs_[input]),
+                   .plan = plan_.inputs[input].get(),
+                   .conversion = {.condition = MakeConstant(kBooleanType, Datum(true))}};
+  }
   bool Alternate() override {
     bool any = false;
     for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Alternate();
@@ -327,6 +343,7 @@ class AppendCursor final : public Cursor {
   }
 
  private:
+  const AppendPlan& plan_;
   std::vector<CursorPtr> inputs_;
   size_t next_ = 0;
 };

@@ -17,6 +17,16 @@
 namespace sql {
 namespace {
 
+// Whether the input of an aggregate at the shards is a join, apart from filters and projections.
+bool JoinsBelowSums(const Plan& input) {
+  if (const auto* const filter = std::get_if<FilterPlan>(&input.node))
+    return JoinsBelowSums(*filter->input);
+  if (const auto* const project = std::get_if<ProjectPlan>(&input.node))
+    return JoinsBelowSums(*project->input);
+  return !std::holds_alternative<ScanPlan>(input.node) &&
+         !std::holds_alternative<AppendPlan>(input.node);
+}
+
 std::string NameOf(const Table& table) {
   return table.schema == "public" ? table.name : absl::StrCat(table.schema, ".", table.name);
 }
@@ -144,8 +154,7 @@ class Explainer {
     for (const AggregateCallPlan& call : plan.aggregates) calls.push_back(TextOf(call));
     if (!calls.empty()) List("Aggregates", std::move(calls));
     if (plan.at_shards) {
-      const bool joins = !std::holds_alternative<ScanPlan>(plan.input->node);
-      Detail("At Shards", joins ? "joins, partial sums" : "partial sums");
+      Detail("At Shards", JoinsBelowSums(*plan.input) ? "joins, partial sums" : "partial sums");
     }
     Add(plan.input);
   }

@@ -253,7 +253,7 @@ struct AggregatePlan {
   std::vector<AggregateCallPlan> aggregates;
   bool sorted = false;  // The input comes sorted by the groups.
   // The shards compute partial aggregates, which this step merges. The input is a scan, or else
-  // joins above one: the shards then sum only if the joined tables turn out to be small.
+  // unions and joins above scans: the shards sum only if the joined tables turn out to be small.
   bool at_shards = false;
 };
 

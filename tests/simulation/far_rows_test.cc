@@ -288,5 +288,11 @@ TEST_F(FarRows, WritesTakeTheRoundTripsOfTheManual) {
   ExpectNoLostUpdate();
 }
 
+TEST_F(FarRows, AreSummedAtTheirShardsAfterTheFirstPage) {
+  Must("INSERT INTO people SELECT 'us', id, id, 2 FROM generate_series(6, 3305) id");
+  Must("ANALYZE people");
+  EXPECT_EQ(Measure({"SELECT sum(cents + 1) FROM people"}), "9905 in 3");
+}
+
 }  // namespace
 }  // namespace simulation

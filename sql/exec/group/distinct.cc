@@ -4,8 +4,10 @@
 #include <variant>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
 #include "sql/exec/group/distinct_rows.h"
 #include "sql/exec/join/hash_join.h"
+#include "sql/exec/key_table.h"
 #include "sql/exec/pacing.h"
 #include "sql/exec/step.h"
 #include "sql/types/internal_error.h"
@@ -32,41 +34,92 @@ bool ComputesWithEffects(const Plan& input, const ExecutionContext& context) {
   return std::holds_alternative<AppendPlan>(input.node) && RunHasEffects(input, context);
 }
 
-class DistinctCursor final : public Cursor {
+class DistinctCursor final : public TwoFormCursor {
  public:
-  DistinctCursor(CursorPtr input, std::vector<ExpressionPtr> keys, const ExecutionContext* context)
+  // The input has `width` columns.
+  DistinctCursor(CursorPtr input, size_t width, std::vector<ExpressionPtr> keys,
+                 const ExecutionContext* context)
       : input_(std::move(input)),
+        width_(width),
         keys_(std::move(keys)),
+        key_columns_(keys_, width),
         context_(*context),
-        rows_(TypesOf(keys_), context) {}
+        rows_(TypesOf(keys_), key_columns_.slots(), key_columns_.keyed_width(), context->memory) {}
 
-  Task<absl::StatusOr<Batch>> Next() override {
-    while (!input_ended_) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
-      input_ended_ = batch.empty();
-      CO_RETURN_IF_ERROR(
-          Guarded([&] { return input_ended_ ? rows_.Finish() : KeepFirsts(&batch); }));
-      if (!batch.empty()) co_return batch;
-    }
-    co_return Guarded(
-        [&] { return CollectBatch(rows_.remaining(), [&] { return rows_.Take(); }); });
+  void Expect(size_t rows) override {
+    is_paced_ = true;
+    input_->Expect(rows);
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override { return input_->Alternate(); }
+  // The order of the input still decides which row of a key is the first.
+  void IgnoreOrder() override { rows_.IgnoreOrder(); }
+  bool Alternate() override {
+    is_paced_ = true;
+    return input_->Alternate();
+  }
   bool Rewind() override {
     rows_.Rewind();
-    input_ended_ = false;
+    columns_.Set({});
+    is_long_ = has_deferred_ = is_paced_ = false;
+    DropResult();
     return input_->Rewind();
   }
 
  private:
+  Task<absl::StatusOr<Batch>> NextByRow() override {
+    while (!ComputesByColumn()) {
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
+      if (batch.empty()) {
+        CO_ASSIGN_OR_RETURN(has_deferred_, Guarded([&] { return rows_.Finish(); }));
+        if (!has_deferred_) co_return batch;
+      }
+      CO_RETURN_IF_ERROR(Guarded([&] { return KeepFirsts(&batch); }));
+      if (!batch.empty()) co_return batch;
+    }
+    co_return co_await Next();
+  }
+  bool ComputesByColumn() const override {
+    const auto runs = [](const ExpressionPtr& key) { return RunsByBatch(*key); };
+    return has_deferred_ || is_long_ ||
+           (!is_paced_ && input_->by_column() && std::ranges::all_of(keys_, runs));
+  }
+  Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override {
+    is_long_ = true;
+    if (!has_deferred_ && columns_.empty()) {
+      absl::StatusOr<ColumnBatch> more = co_await input_->NextColumns();
+      if (!more.ok()) {
+        Stop(more.status());
+        co_return ColumnBatch();
+      }
+      columns_.Set(*std::move(more));
+      if (columns_.empty()) {
+        CO_ASSIGN_OR_RETURN(has_deferred_, Guarded([&] { return rows_.Finish(); }));
+      }
+    }
+    co_return Guarded([&] { return TakeFirsts(); });
+  }
+
+  // Takes them from `columns_`, or from the deferred rows if the input has ended.
+  absl::StatusOr<ColumnBatch> TakeFirsts() {
+    ColumnBatch batch;
+    if (columns_.empty()) {
+      ASSIGN_OR_RETURN(batch, rows_.Take());
+      if (batch.selected.empty()) Stop(absl::OkStatus());
+    } else {
+      absl::Status error;
+      batch = key_columns_.Take(On(&context_, nullptr), &columns_, &error);
+      if (!error.ok()) Stop(std::move(error));
+      RETURN_IF_ERROR(rows_.KeepFirsts(&batch));
+    }
+    batch.columns.resize(width_);
+    return batch;
+  }
+
   absl::Status KeepFirsts(Batch* batch) {
     Row key;
     size_t kept = 0;
-    rows_.Expect(batch->size());
     for (Row& row : *batch) {
       RETURN_IF_ERROR(EvaluateAll(keys_, &context_, &row, &key));
-      ASSIGN_OR_RETURN(const bool first, rows_.Add(&key, row));
+      ASSIGN_OR_RETURN(const bool first, rows_.Add(key, row));
       if (first) row.swap((*batch)[kept++]);
     }
     batch->resize(kept);
@@ -74,10 +127,15 @@ class DistinctCursor final : public Cursor {
   }
 
   const CursorPtr input_;
+  const size_t width_;
   const std::vector<ExpressionPtr> keys_;
+  const KeyColumns key_columns_;
   const ExecutionContext& context_;
   DistinctRows rows_;
-  bool input_ended_ = false;
+  PendingColumns columns_;
+  bool is_long_ = false;       // It has changed to columns, and keeps to them.
+  bool has_deferred_ = false;  // The input has ended, and `rows_` has further rows.
+  bool is_paced_ = false;      // The caller may stop early, or has effects for each row.
 };
 
 }  // namespace
@@ -85,8 +143,9 @@ class DistinctCursor final : public Cursor {
 CursorPtr OpenStep(const DistinctPlan& node, ExecutionContext* context) {
   CursorPtr input = OpenPlan(*node.input, context);
   if (ComputesWithEffects(*node.input, *context)) input = AllFirst(std::move(input), context);
-  return std::make_unique<DistinctCursor>(
-      std::move(input), node.keys.empty() ? AllColumnsOf(*node.input) : node.keys, context);
+  return std::make_unique<DistinctCursor>(std::move(input), node.input->output.size(),
+                                          node.keys.empty() ? AllColumnsOf(*node.input) : node.keys,
+                                          context);
 }
 
 // INTERSECT is a semi join on all columns, and EXCEPT an anti join.
@@ -102,7 +161,7 @@ CursorPtr OpenStep(const SetOperationPlan& node, ExecutionContext* context) {
                                 context);
   if (RunHasEffects(*node.left, *context)) rows = AllFirst(std::move(rows), context);
   if (node.all) return rows;
-  return std::make_unique<DistinctCursor>(std::move(rows), columns, context);
+  return std::make_unique<DistinctCursor>(std::move(rows), columns.size(), columns, context);
 }
 
 }  // namespace sql

@@ -1,71 +1,103 @@
 #include "sql/exec/group/distinct_rows.h"
 
-#include <iterator>
+#include <numeric>
 
 #include "runtime/status_macros.h"
+#include "sql/exec/column_flow.h"
+#include "sql/exec/spill/row_store.h"
 
 namespace sql {
 
-absl::StatusOr<bool> DistinctRows::Add(Row* key, const Row& row) {
-  if (deferred_ == nullptr) {
-    ASSIGN_OR_RETURN(const KeyTable::Added added, seen_.Add(key));
-    if (added.is_new && seen_.IsFull(level_, 0))
-      deferred_ = std::make_unique<Partitions>(context_.memory, level_);
-    return added.is_new;
-  }
-  if (seen_.Find(*key)) return false;
-  const size_t hash = seen_.HashOf(*key);
-  width_ = row.size();
-  Row entry = std::move(*key);
-  entry.reserve(entry.size() + width_ + 1);
-  entry.insert(entry.end(), row.begin(), row.end());
-  entry.emplace_back(next_number_++);
-  RETURN_IF_ERROR(deferred_->Add(hash, std::move(entry)));
+absl::StatusOr<bool> DistinctRows::Add(const Row& key, const Row& row) {
+  seen_.CloseIfFull(0);
+  const size_t known = seen_.table().size();
+  ASSIGN_OR_RETURN(const uint32_t number, seen_.Add(key));
+  if (number != ColumnKeys::kAbsent) return number == known;
+  Row entry = row;
+  entry.resize(width_);
+  for (size_t part = 0; part < key.size(); ++part) entry[seen_.slots()[part]] = key[part];
+  if (keeps_order_) entry.emplace_back(next_number_++);
+  RETURN_IF_ERROR(seen_.Defer(std::move(entry)));
   return false;
 }
 
-absl::Status DistinctRows::Finish() {
-  seen_.Clear();
-  if (deferred_ == nullptr) return absl::OkStatus();
-  RETURN_IF_ERROR(deferred_->Flush());
-  firsts_ =
-      std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}}, context_.memory);
-  for (size_t part = 0; part < Partitions::kCount; ++part) {
-    RETURN_IF_ERROR(AddFirstsOf(deferred_->Take(part).get()));
+absl::Status DistinctRows::KeepFirsts(ColumnBatch* batch) {
+  const Selection all = std::exchange(batch->selected, {});
+  for (RowNumbers left = all; !left.empty();) {
+    seen_.CloseIfFull(0);
+    const RowNumbers rows = left.first(seen_.RowsAtOnce(batch->columns, left));
+    left.remove_prefix(rows.size());
+    std::vector<ColumnValuesPtr> entries =
+        rows.size() == batch->size ? batch->columns : GatherColumns(batch->columns, rows);
+    size_t known = seen_.table().size();
+    ASSIGN_OR_RETURN(const std::vector<uint32_t> numbers, seen_.Add(entries, rows.size()));
+    Selection unknown;
+    for (uint32_t i = 0; i < rows.size(); ++i) {
+      if (numbers[i] == ColumnKeys::kAbsent) unknown.push_back(i);
+      if (numbers[i] != known) continue;
+      batch->selected.push_back(rows[i]);
+      ++known;
+    }
+    if (!unknown.empty() && keeps_order_ && entries.size() == width_) {
+      std::vector<int64_t> places(rows.size());
+      std::iota(places.begin(), places.end(), next_number_);
+      next_number_ += std::ssize(places);
+      entries.push_back(ShareColumn(ColumnValues::OfIntegers(std::move(places))));
+    }
+    RETURN_IF_ERROR(seen_.Defer(SpillingKeys::Kind::kRows, entries, unknown));
   }
-  return firsts_->Finish();
+  return absl::OkStatus();
 }
 
-absl::Status DistinctRows::AddFirstsOf(RowStore* part) {
-  DistinctRows inner(seen_.types(), &context_, level_ + 1);
-  for (size_t i = 0; i < part->size(); ++i) {
-    ASSIGN_OR_RETURN(Row row, part->Take(i));
-    const auto key_end = row.begin() + std::ssize(seen_.types());
-    Row key(std::make_move_iterator(row.begin()), std::make_move_iterator(key_end));
-    row.erase(row.begin(), key_end);
-    ASSIGN_OR_RETURN(const bool first, inner.Add(&key, row));
-    if (first) RETURN_IF_ERROR(firsts_->AddToRun(std::move(row)));
+absl::StatusOr<bool> DistinctRows::Finish() {
+  RETURN_IF_ERROR(seen_.EndPass());
+  const bool has_deferred = seen_.has_further_pass();
+  if (has_deferred && keeps_order_) RETURN_IF_ERROR(SortFirsts());
+  seen_.BeginPass();
+  if (firsts_ != nullptr) RETURN_IF_ERROR(firsts_->Finish());
+  return has_deferred;
+}
+
+absl::StatusOr<ColumnBatch> DistinctRows::NextOfPass() {
+  for (;;) {
+    ASSIGN_OR_RETURN(ColumnBatch batch, seen_.Read(SpillingKeys::Kind::kRows));
+    RETURN_IF_ERROR(batch.size == 0 ? seen_.EndPass() : KeepFirsts(&batch));
+    if (batch.size == 0 || !batch.selected.empty()) return batch;
   }
-  RETURN_IF_ERROR(inner.Finish());
-  while (inner.remaining() > 0) {
-    ASSIGN_OR_RETURN(Row row, inner.Take());
-    RETURN_IF_ERROR(firsts_->AddToRun(std::move(row)));
+}
+
+absl::Status DistinctRows::SortFirsts() {
+  firsts_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}}, &budget_);
+  while (seen_.has_further_pass()) {
+    seen_.BeginPass();
+    for (;;) {
+      ASSIGN_OR_RETURN(const ColumnBatch batch, NextOfPass());
+      if (batch.selected.empty()) break;
+      for (const uint32_t row : batch.selected)
+        RETURN_IF_ERROR(firsts_->AddToRun(RowOfBatch(batch, row)));
+    }
+    RETURN_IF_ERROR(firsts_->EndRun());
   }
-  return firsts_->EndRun();
+  return absl::OkStatus();
+}
+
+absl::StatusOr<ColumnBatch> DistinctRows::Take() {
+  if (firsts_ != nullptr) {
+    ASSIGN_OR_RETURN(const Batch rows,
+                     CollectBatch(firsts_->remaining(), [this] { return firsts_->Take(); }));
+    return ColumnBatch::OfRows(rows, width_);
+  }
+  ASSIGN_OR_RETURN(ColumnBatch batch, NextOfPass());
+  if (!batch.selected.empty()) return batch;
+  seen_.BeginPass();
+  return NextOfPass();
 }
 
 void DistinctRows::Rewind() {
   seen_.Rewind();
-  deferred_.reset();
   firsts_.reset();
-  width_ = 0;
+  keeps_order_ = true;
   next_number_ = 0;
-}
-
-absl::StatusOr<Row> DistinctRows::Take() {
-  ASSIGN_OR_RETURN(Row row, firsts_->Take());
-  row.pop_back();
-  return row;
 }
 
 }  // namespace sql

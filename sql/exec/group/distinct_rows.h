@@ -1,8 +1,9 @@
 // DistinctRows: finds the first row of each key, in the order of the input.
 //
-// While the keys fit in memory, Add() decides at once. After that it defers the rows of unknown
-// keys: they are numbered and partitioned. Finish() removes the duplicates of each partition and
-// merges the rest by their numbers.
+// While the keys fit in memory, it decides at once. After that it numbers and defers the rows of
+// unknown keys. Later passes remove their duplicates, and the rest are merged by their numbers.
+//
+// Rules: call it within Guarded().
 #ifndef SQL_EXEC_GROUP_DISTINCT_ROWS_H_
 #define SQL_EXEC_GROUP_DISTINCT_ROWS_H_
 
@@ -14,39 +15,43 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sql/exec/key_table.h"
-#include "sql/exec/spill/partitions.h"
+#include "sql/exec/group/spilling_keys.h"
 #include "sql/exec/spill/row_sorter.h"
 
 namespace sql {
 
 class DistinctRows {
  public:
-  DistinctRows(std::vector<Type> key_types, const ExecutionContext* context, int level = 0)
-      : context_(*context), level_(level), seen_(std::move(key_types), context) {}
+  // A row has `width` columns, and `key_slots` are among them.
+  DistinctRows(const std::vector<Type>& key_types, std::vector<size_t> key_slots, size_t width,
+               MemoryBudget* budget)
+      : width_(width), budget_(*budget), seen_(key_types, std::move(key_slots), budget) {}
 
-  // See KeyTable::Expect().
-  void Expect(size_t rows) { seen_.Expect(rows); }
+  // Allows Take() to return its rows in any order. Call it before the first row.
+  void IgnoreOrder() { keeps_order_ = false; }
   // Returns true if `row` is the first with its key, and false if it is a duplicate or was
-  // deferred. May move from `key`.
-  absl::StatusOr<bool> Add(Row* key, const Row& row);
+  // deferred. The row may lack parts of the key at its end.
+  absl::StatusOr<bool> Add(const Row& key, const Row& row);
+  // Adds the selected rows, and keeps those for which Add() would return true.
+  absl::Status KeepFirsts(ColumnBatch* batch);
 
-  // Call it once, after the last Add(). Take() then returns the deferred rows that are not
-  // duplicates.
-  absl::Status Finish();
-  size_t remaining() const { return firsts_ == nullptr ? 0 : firsts_->remaining(); }
-  absl::StatusOr<Row> Take();
-  // Forgets all rows, so that another input can begin.
+  // Call it once, after the last row. Returns whether any row was deferred.
+  absl::StatusOr<bool> Finish();
+  // Returns the next deferred rows that are not duplicates, or none at their end.
+  absl::StatusOr<ColumnBatch> Take();
+  // Forgets all rows and IgnoreOrder(), so that another input can begin.
   void Rewind();
 
  private:
-  absl::Status AddFirstsOf(RowStore* part);
+  // Returns the next first rows of the current pass. If there are none, it ends the pass.
+  absl::StatusOr<ColumnBatch> NextOfPass();
+  // Runs all further passes, each of which gives `firsts_` a run.
+  absl::Status SortFirsts();
 
-  const ExecutionContext& context_;
-  const int level_;
-  KeyTable seen_;
-  std::unique_ptr<Partitions> deferred_;  // Each entry holds a key, a row and the row's number.
-  size_t width_ = 0;
+  const size_t width_;
+  MemoryBudget& budget_;
+  SpillingKeys seen_;
+  bool keeps_order_ = true;  // Each deferred row then ends with its number.
   int64_t next_number_ = 0;
   std::unique_ptr<RowSorter> firsts_;
 };

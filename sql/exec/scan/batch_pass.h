@@ -22,6 +22,13 @@
 
 namespace sql {
 
+// What a SummingPass outputs. Only the first is known below level 3.
+enum class SumsForm : uint8_t {
+  kSingleGroups,
+  kGroupsByColumn,
+  kUnsummedRows,  // The columns that the grouping keys read, for each row.
+};
+
 struct PassRules {
   EntryLayout layout;
   const ScanHints& hints;
@@ -32,6 +39,7 @@ struct PassRules {
   // the numbers of entries that the pass has read and removed, and of blocks that it has skipped.
   bool tallies = false;
   bool is_costly = false;
+  SumsForm sums = SumsForm::kSingleGroups;
 };
 
 bool IsTally(const txn::ScannedRow& row);

@@ -12,15 +12,19 @@ namespace sql {
 GroupRules::GroupRules(const std::vector<ExpressionPtr>& by,
                        const std::vector<AggregateCallPlan>& plans)
     : key_types(TypesOf(by)), keys(by) {
-  std::vector<ExpressionPtr> all = by;
+  std::vector<ExpressionPtr> all;
   calls.reserve(plans.size());
   for (const AggregateCallPlan& plan : plans) {
-    calls.push_back({.aggregate = plan.aggregate, .arguments = BatchProjection(plan.arguments)});
-    all.insert(all.end(), plan.arguments.begin(), plan.arguments.end());
+    std::vector<ExpressionPtr> values = plan.arguments;
+    for (const SortKey& key : plan.order) values.push_back(key.expression);
+    all.insert(all.end(), values.begin(), values.end());
+    calls.push_back({.aggregate = plan.aggregate, .arguments = BatchProjection(std::move(values))});
     if (plan.filter == nullptr) continue;
     calls.back().filter.emplace(plan.filter);
     all.push_back(plan.filter);
   }
+  call_slots = SlotsReadBy(all);
+  all.insert(all.end(), by.begin(), by.end());
   slots = SlotsReadBy(all);
 }
 
@@ -36,6 +40,15 @@ ColumnBatch GroupRules::Gather(const ColumnBatch& from, RowNumbers rows) const {
 
 absl::Status GroupRules::Call::Add(const Evaluation& in, absl::Span<const uint32_t> all_groups,
                                    GroupStates* states, ColumnBatch* batch) const {
+  const auto add = [states](ColumnSpan values, size_t rows, absl::Span<const uint32_t> groups) {
+    return groups.empty() ? states->AddColumnsTo(0, values, rows)
+                          : states->AddColumns(values, groups);
+  };
+  return Add(in, all_groups, add, batch);
+}
+
+absl::Status GroupRules::Call::Add(const Evaluation& in, absl::Span<const uint32_t> all_groups,
+                                   Adder add, ColumnBatch* batch) const {
   RowNumbers rows = batch->selected;
   absl::Span<const uint32_t> groups = all_groups;
   absl::Status error;
@@ -55,9 +68,10 @@ absl::Status GroupRules::Call::Add(const Evaluation& in, absl::Span<const uint32
   }
   for (size_t done = 0; done < rows.size();) {
     const ComputedColumns values = arguments.Compute(in, *batch, rows.subspan(done));
-    const AddedRows added =
-        groups.empty() ? states->AddColumnsTo(0, values.columns, values.rows)
-                       : states->AddColumns(values.columns, groups.subspan(done, values.rows));
+    const AddedRows added = values.rows == 0
+                                ? AddedRows()
+                                : add(values.columns, values.rows,
+                                      groups.empty() ? groups : groups.subspan(done, values.rows));
     done += added.rows;
     if (added.error.ok() && values.error.ok()) continue;
     batch->selected.resize(rows[done]);
@@ -111,11 +125,19 @@ absl::Status ColumnGroups::ChargeMemory() {
   return bytes > memory_.held() ? memory_.Take(bytes - memory_.held()) : absl::OkStatus();
 }
 
-Row ColumnGroups::Save(size_t group) {
-  Row saved;
+ColumnBatch ColumnGroups::Save(RowNumbers groups) {
+  ColumnBatch saved = ColumnBatch::Of({}, groups.size());
   for (size_t part = 0; part < rules_.key_types.size(); ++part)
-    saved.push_back(keys_.column(part).At(group));
-  for (const std::unique_ptr<GroupStates>& states : states_) states->Save(group, &saved);
+    saved.columns.push_back(ShareColumn(keys_.column(part).Gather(groups)));
+  std::vector<ColumnBuilder> builders;
+  Row values;
+  for (const uint32_t group : groups) {
+    values.clear();
+    for (const std::unique_ptr<GroupStates>& states : states_) states->Save(group, &values);
+    while (builders.size() < values.size()) builders.emplace_back(groups.size());
+    for (size_t i = 0; i < values.size(); ++i) builders[i].Add(values[i]);
+  }
+  for (ColumnBuilder& builder : builders) saved.columns.push_back(ShareColumn(builder.Finish()));
   return saved;
 }
 

@@ -14,6 +14,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "sql/exec/column_keys.h"
 #include "sql/exec/spill/memory_budget.h"
@@ -26,14 +27,20 @@ namespace sql {
 // The expressions of an aggregation, prepared for batches. It is immutable.
 struct GroupRules {
   struct Call {
+    // Takes the arguments of `rows` rows, and their groups.
+    using Adder = absl::FunctionRef<AddedRows(ColumnSpan arguments, size_t rows,
+                                              absl::Span<const uint32_t> groups)>;
+
     // Adds each row to its group in `all_groups`, or to group 0 if that is empty. The selection is
     // a prefix of the rows. If a row fails, it drops the rows from that one on, and returns the
     // error.
     absl::Status Add(const Evaluation& in, absl::Span<const uint32_t> all_groups,
                      GroupStates* states, ColumnBatch* batch) const;
+    absl::Status Add(const Evaluation& in, absl::Span<const uint32_t> all_groups, Adder add,
+                     ColumnBatch* batch) const;
 
     const Function* aggregate = nullptr;
-    BatchProjection arguments;
+    BatchProjection arguments;  // The keys of the call's ORDER BY follow them.
     std::optional<BatchFilter> filter = {};
   };
 
@@ -45,7 +52,8 @@ struct GroupRules {
   std::vector<Type> key_types;
   BatchProjection keys;
   std::vector<Call> calls;
-  std::vector<size_t> slots;  // The columns that they read, in ascending order.
+  std::vector<size_t> slots;       // The columns that they read, in ascending order.
+  std::vector<size_t> call_slots;  // Those that the calls read.
 };
 
 class ColumnGroups {
@@ -57,8 +65,8 @@ class ColumnGroups {
   absl::Status Add(const ColumnBatch& rows);
 
   size_t size() const { return size_; }
-  // Returns a group's keys, and then its partial states.
-  Row Save(size_t group);
+  // Returns the keys of the groups, and then their partial states.
+  ColumnBatch Save(RowNumbers groups);
 
  private:
   // Returns the error of the first row that fails, and drops the rows from that one on.

@@ -31,7 +31,9 @@ class LongScanCursor final : public Cursor {
         codec_(*context->catalog, *plan->table, *plan->index),
         decoder_(&codec_, plan->columns),
         shards_filter_(packing.has_filter),
-        pages_(ReadInParallel(*plan, std::move(ranges), std::move(packing.program),
+        pages_(ReadInParallel(*plan, std::move(ranges),
+                              std::bind_front(ScanAndTally, context->rows, plan,
+                                              std::move(packing.program), context->running),
                               /*in_order=*/true, *context)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -131,6 +133,8 @@ class LongScanCursor final : public Cursor {
   bool has_had_columns_ = false;
 };
 
+}  // namespace
+
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, const ScanPlan* plan,
                                                               txn::RowProgramPtr program,
                                                               StepFigures* figures,
@@ -141,10 +145,8 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, c
   co_return pages;
 }
 
-}  // namespace
-
 txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
-                                txn::RowProgramPtr program, bool in_order,
+                                txn::RangeReader::ReadPages read, bool in_order,
                                 const ExecutionContext& context, txn::ColumnMask also_locked) {
   constexpr size_t kLaterPageRows = 16 << 10;
   const Workspace* const workspace = context.memory->limits().workspace;
@@ -162,8 +164,7 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
                                ? std::clamp<size_t>(cores, 8, 32)
                                : std::clamp<size_t>(3 * std::max(cores, queries.size()), 12, 64);
   return {std::move(queries),
-          {.read = std::bind_front(ScanAndTally, context.rows, &plan, std::move(program),
-                                   context.running),
+          {.read = std::move(read),
            .in_order = in_order,
            .pages_max = pages_max,
            .later_rows = kLaterPageRows}};

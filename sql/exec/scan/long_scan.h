@@ -5,6 +5,8 @@
 
 #include <vector>
 
+#include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/step.h"
 #include "txn/calls/row_program.h"
@@ -18,11 +20,16 @@ namespace sql {
 CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, ScanHints hints,
                        bool reads_all, ExecutionContext* context);
 
-// Runs a program over the ranges, several pages at a time, from a small first page on. `ranges` are
+// Runs a program over one page of each query, and counts what it has read. `figures` may be null.
+runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(
+    RowAccess* rows, const ScanPlan* plan, txn::RowProgramPtr program, StepFigures* figures,
+    std::vector<txn::ScanQuery> queries);
+
+// Reads the ranges with `read`, several pages at a time, from a small first page on. `ranges` are
 // disjoint. They are in the plan's order if `in_order`, and else ascend. `also_locked` are the
-// columns that the program reads of other tables in the ranges.
+// columns that a program reads of other tables in the ranges.
 txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange> ranges,
-                                txn::RowProgramPtr program, bool in_order,
+                                txn::RangeReader::ReadPages read, bool in_order,
                                 const ExecutionContext& context, txn::ColumnMask also_locked = 0);
 
 }  // namespace sql

@@ -12,7 +12,9 @@
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/read_ahead.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/sort_rows.h"
+#include "sql/expression/batches/column_batch.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -51,7 +53,33 @@ void LeafRows::Convert(Batch* rows) const {
 
 namespace {
 
-class PartitionScanCursor final : public Cursor {
+// Returns the columns of the whole scan as expressions on the rows of a leaf. None is the row key.
+std::vector<ExpressionPtr> ColumnsFromLeaf(const ScanPlan& whole, const LeafScan& leaf) {
+  std::vector<ExpressionPtr> values;
+  values.reserve(leaf.sources.size());
+  for (size_t i = 0; i < leaf.sources.size(); ++i) {
+    const Column& column = whole.table->columns[whole.columns[i]];
+    const bool is_oid = whole.columns[i] == whole.partitions->tree().table_oid_column();
+    values.push_back(
+        leaf.sources[i] != PartitionTree::Leaf::kAbsent
+            ? MakeColumnRef(column.type, leaf.sources[i], column.name)
+            : MakeConstant(column.type, is_oid ? Datum(int64_t{OidOf(*leaf.table)}) : Datum()));
+  }
+  return values;
+}
+
+// Passes on those hints for the whole scan that name only stored columns.
+void GiveHintsToLeaf(ScanHints hints, const LeafScan& leaf, Cursor* cursor) {
+  constexpr size_t kAbsent = PartitionTree::Leaf::kAbsent;
+  for (size_t* const slot : hints.Slots()) *slot = leaf.sources[*slot];
+  for (const JoinFilter& join : hints.joins) {
+    if (join.slot != kAbsent) cursor->ExpectMatches(join);
+  }
+  if (hints.top && std::ranges::count(hints.top->order, kAbsent, &SortColumn::slot) == 0)
+    cursor->ExpectTop(*hints.top);
+}
+
+class PartitionScanCursor final : public Cursor, public WorkParts {
  public:
   PartitionScanCursor(const ScanPlan* plan, ExecutionContext* context)
       : plan_(*plan), context_(*context), memory_(context), open_(context->partitions) {
@@ -78,7 +106,60 @@ class PartitionScanCursor final : public Cursor {
     co_return Guarded([&]() -> absl::StatusOr<Batch> { return TakeRows(); });
   }
 
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    if (!by_column()) co_return co_await Cursor::NextColumns();
+    Chain& chain = chains_.front();
+    CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await chain.cursor->NextColumns());
+    if (batch.selected.empty()) {
+      chain.cursor.reset();
+      co_return co_await Cursor::NextColumns();
+    }
+    const std::vector<ColumnValuesPtr> stored = std::exchange(batch.columns, {});
+    for (const ExpressionPtr& value : ColumnsFromLeaf(plan_, *chain.scan)) {
+      const auto* const column = As<ColumnRef>(value);
+      batch.columns.push_back(column != nullptr ? stored[column->slot]
+                                                : ShareColumn(ColumnValues::OfConstant(
+                                                      As<Constant>(value)->value, batch.size)));
+    }
+    co_return batch;
+  }
+  bool by_column() const override {
+    if (chains_.size() != 1 || !ready_.empty() || !passes_leaves_on()) return false;
+    return chains_.front().cursor != nullptr && chains_.front().cursor->by_column();
+  }
+
   void Expect(size_t rows) override { expected_ = rows; }
+  // Under a limit, dropping a row would bring another one in.
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
+  }
+  void ExpectTop(const TopRows& top) override {
+    if (plan_.limit == nullptr) hints_.top = top;
+  }
+
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    work->parts = this;
+    co_return !begun_ && plan_.keys.empty() && passes_leaves_on() &&
+        plan_.partitions->HasLongLeaves(plan_);
+  }
+  Task<absl::StatusOr<Part>> TakePart() override {
+    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    for (; !drained_.empty(); drained_.pop_back()) {
+      for (Chain& chain = *drained_.back(); !chain.leaves.empty();) {
+        CO_RETURN_IF_ERROR(OpenNextLeaf(&chain));
+        Part part{.plan = chain.scan->plan.get(), .may_be_long = chain.scan->is_long};
+        // One request has the first pages of all distant leaves, which may be all their rows.
+        if (ahead_ != nullptr) {
+          CO_ASSIGN_OR_RETURN(part.first_rows, co_await FirstRowsOf(&chain));
+          if (part.first_rows.empty()) continue;
+        }
+        part.cursor = std::move(chain.cursor);
+        part.conversion = {PassStep::Kind::kProject, ColumnsFromLeaf(plan_, *chain.scan)};
+        co_return part;
+      }
+    }
+    co_return Part();
+  }
 
  private:
   static constexpr uint64_t kNoLimit = std::numeric_limits<uint64_t>::max();
@@ -87,6 +168,7 @@ class PartitionScanCursor final : public Cursor {
   struct Chain {
     std::vector<size_t> leaves;  // Those that are still to be opened, the next one last.
     size_t leaf = 0;             // The one that `cursor` reads.
+    const LeafScan* scan = nullptr;
     CursorPtr cursor = {};
     std::optional<LeafRows> conversion = {};
     Batch rows = {};
@@ -96,6 +178,29 @@ class PartitionScanCursor final : public Cursor {
 
   // A scan with keys to compute cannot tell its leaves before it begins.
   bool is_pending() const { return open_ != nullptr && !begun_ && plan_.keys.empty(); }
+
+  // Whether the scan returns all rows of its leaves, and need not compute their keys.
+  bool passes_leaves_on() const {
+    return plan_.limit == nullptr && !plan_.partitions->finds_one_row() &&
+           std::ranges::count(plan_.columns, plan_.partitions->tree().row_key_column()) == 0;
+  }
+
+  // Fills `order_` and `computed_keys_`.
+  void PrepareMerge() {
+    const auto to_slot = [this](const ExpressionPtr& part) -> ExpressionPtr {
+      const auto* const column = As<ColumnRef>(part);
+      if (column == nullptr) return nullptr;
+      const auto slot = std::ranges::find(plan_.columns, column->slot) - plan_.columns.begin();
+      return MakeColumnRef(part->type, static_cast<size_t>(slot), column->name);
+    };
+    for (const SortKey& key : plan_.partitions->sort_keys()) {
+      const ExpressionPtr value = Rewrite(key.expression, to_slot);
+      const auto* const column = As<ColumnRef>(value);
+      const size_t next_slot = plan_.columns.size() + computed_keys_.size();
+      order_.push_back({column != nullptr ? column->slot : next_slot, value->type, key.order});
+      if (column == nullptr) computed_keys_.push_back(value);
+    }
+  }
 
   absl::Status Begin() {
     if (is_pending()) open_->RemovePending(plan_.partitions.get());
@@ -117,11 +222,7 @@ class PartitionScanCursor final : public Cursor {
       std::ranges::reverse(leaves);
       drained_.push_back(&chains_.emplace_back(Chain{std::move(leaves)}));
     }
-    for (const OrderColumn& column : partitions.order()) {
-      const auto slot = std::ranges::find(plan_.columns, column.attribute) - plan_.columns.begin();
-      order_.push_back(
-          {static_cast<size_t>(slot), plan_.table->columns[column.attribute].type, column.order});
-    }
+    if (chains_.size() > 1) PrepareMerge();
     // Exclusive locks are taken in the order of the leaves, so that two writers do not deadlock.
     if (plan_.lock == RowLock::kPlain && !chains_.empty()) PrepareToAskAtOnce(distant);
     return absl::OkStatus();
@@ -176,7 +277,9 @@ class PartitionScanCursor final : public Cursor {
     ASSIGN_OR_RETURN(const LeafScan* const leaf, plan_.partitions->PlanOf(plan_, chain->leaf));
     chain->leaves.pop_back();
     chain->conversion.emplace(&plan_, leaf, context_.catalog);
+    chain->scan = leaf;
     chain->cursor = OpenLeaf(*leaf, &context_);
+    GiveHintsToLeaf(hints_, *leaf, chain->cursor.get());
     return absl::OkStatus();
   }
 
@@ -198,6 +301,12 @@ class PartitionScanCursor final : public Cursor {
   // Enters a chain's new rows into the merge.
   absl::Status Offer(Chain* chain) {
     chain->conversion->Convert(&chain->rows);
+    for (const ExpressionPtr& key : computed_keys_) {
+      for (Row& row : chain->rows) {
+        ASSIGN_OR_RETURN(Datum value, Evaluate(*key, On(&context_, &row)));
+        row.push_back(std::move(value));
+      }
+    }
     ready_.push_back(chain);
     std::ranges::push_heap(ready_, ComesLater());
     if (chains_.size() == 1) return absl::OkStatus();
@@ -215,6 +324,7 @@ class PartitionScanCursor final : public Cursor {
       std::ranges::pop_heap(ready_, ComesLater());
       Chain& chain = *ready_.back();
       batch.push_back(std::move(chain.rows[chain.next++]));
+      if (!computed_keys_.empty()) batch.back().resize(plan_.columns.size());
       --left_;
       if (chain.next < chain.rows.size()) {
         std::ranges::push_heap(ready_, ComesLater());
@@ -237,7 +347,9 @@ class PartitionScanCursor final : public Cursor {
   bool begun_ = false;
   uint64_t left_ = kNoLimit;
   size_t expected_ = kBatchRows;
+  ScanHints hints_;
   std::vector<SortColumn> order_;
+  std::vector<ExpressionPtr> computed_keys_;  // The rows in a merge end with their values.
   std::deque<Chain> chains_;
   std::vector<Chain*> drained_;  // They must be read before the next row is known.
   std::vector<Chain*> ready_;    // A heap by their next rows.

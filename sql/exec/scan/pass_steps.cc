@@ -17,10 +17,11 @@ void UniteSlots(const std::vector<size_t>& more, std::vector<size_t>* slots) {
 }
 
 // Passes the values of the selected rows to `use`, with those rows. Large values come in parts.
-absl::Status ComputeInParts(const BatchProjection& values, const ColumnBatch& batch,
+absl::Status ComputeInParts(const Evaluation& in, const BatchProjection& values,
+                            const ColumnBatch& batch,
                             absl::FunctionRef<absl::Status(ComputedColumns, RowNumbers)> use) {
   for (RowNumbers left = batch.selected; !left.empty();) {
-    ComputedColumns computed = values.Compute({}, batch, left);
+    ComputedColumns computed = values.Compute(in, batch, left);
     RETURN_IF_ERROR(computed.error);
     const RowNumbers rows = left.first(computed.rows);
     left.remove_prefix(rows.size());
@@ -42,7 +43,7 @@ size_t WidthAfter(const PassStep& step, size_t input_width) {
   return input_width + (step.gives_both() ? step.table->width() : 0);
 }
 
-PassSteps::PassSteps(const std::vector<PassStep>& steps, size_t width, std::vector<size_t> wanted)
+PassSteps::PassSteps(absl::Span<const PassStep> steps, size_t width, std::vector<size_t> wanted)
     : slots_(std::move(wanted)) {
   std::vector<size_t> input_widths;
   stages_.reserve(steps.size());
@@ -72,10 +73,10 @@ absl::Status PassSteps::Push(size_t stage, ColumnBatch batch, const Output& outp
   const Stage& own = stages_[stage];
   if (own.step.is_join()) return Join(stage, std::move(batch), output);
   if (own.step.kind == PassStep::Kind::kFilter) {
-    RETURN_IF_ERROR(own.condition->Narrow({}, &batch));
+    RETURN_IF_ERROR(own.condition->Narrow(output.in, &batch));
     return Push(stage + 1, std::move(batch), output);
   }
-  return ComputeInParts(own.values, batch, [&](ComputedColumns values, RowNumbers rows) {
+  return ComputeInParts(output.in, own.values, batch, [&](ComputedColumns values, RowNumbers rows) {
     return Push(stage + 1, ColumnBatch::Of(std::move(values.columns), rows.size()), output);
   });
 }
@@ -99,7 +100,7 @@ absl::Status PassSteps::Join(size_t stage, ColumnBatch batch, const Output& outp
     }
     return absl::OkStatus();
   };
-  RETURN_IF_ERROR(ComputeInParts(stages_[stage].values, batch, probe));
+  RETURN_IF_ERROR(ComputeInParts(output.in, stages_[stage].values, batch, probe));
   RETURN_IF_ERROR(TestPairs(stage, batch, pairs, &matched, output));
   if (step.kind == PassStep::Kind::kInner) return absl::OkStatus();
   const uint8_t wanted = step.kind == PassStep::Kind::kSemi ? 1 : 0;
@@ -129,7 +130,7 @@ absl::Status PassSteps::TestPairs(size_t stage, const ColumnBatch& batch, const 
       both.columns[slot] = each_row_once ? column : ShareColumn(column->Gather(pairs.left));
     }
   }
-  if (own.condition) RETURN_IF_ERROR(own.condition->Narrow({}, &both));
+  if (own.condition) RETURN_IF_ERROR(own.condition->Narrow(output.in, &both));
   output.counts[stage + 1].removed += both.size - both.selected.size();
   if (!matched->empty()) {
     for (const uint32_t pair : both.selected) (*matched)[pairs.left[pair]] = 1;

@@ -27,6 +27,13 @@ size_t WidthAfter(const PassStep& step, size_t input_width);
 
 // For EXPLAIN ANALYZE.
 struct StepCounts {
+  // `sum` is a StepCounts or a StepFigures.
+  template <typename Sum>
+  void AddTo(Sum* sum) const {
+    sum->rows += rows;
+    sum->removed += removed;
+  }
+
   uint64_t rows = 0;
   uint64_t removed = 0;  // The pairs that fail a join's condition.
 };
@@ -36,15 +43,16 @@ class PassSteps {
   using Reader = absl::FunctionRef<absl::Status(const ColumnBatch&)>;
 
   // The input has `width` columns, and the reader needs `wanted` of those of the last step.
-  PassSteps(const std::vector<PassStep>& steps, size_t width, std::vector<size_t> wanted);
+  PassSteps(absl::Span<const PassStep> steps, size_t width, std::vector<size_t> wanted);
 
   size_t size() const { return stages_.size(); }
   // The columns of the input that Run() needs.
   const std::vector<size_t>& slots() const { return slots_; }
   // Passes the output to `read`, in any number of batches. It adds to the counts of the input and
   // then of each step.
-  absl::Status Run(ColumnBatch batch, absl::Span<StepCounts> counts, Reader read) const {
-    return Push(0, std::move(batch), {counts, read});
+  absl::Status Run(const Evaluation& in, ColumnBatch batch, absl::Span<StepCounts> counts,
+                   Reader read) const {
+    return Push(0, std::move(batch), {in, counts, read});
   }
 
  private:
@@ -55,6 +63,7 @@ class PassSteps {
     std::vector<size_t> paired = {};  // The columns of a join's pairs that anything reads.
   };
   struct Output {
+    const Evaluation& in;
     absl::Span<StepCounts> counts;
     Reader read;
   };

@@ -80,13 +80,20 @@ class ScanCursor final : public Cursor {
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     work->scan = &plan_;
     work->hints = hints_;
-    co_return !begun_ && plan_.keys.empty() && plan_.limit == nullptr && reader_.covers() &&
-        IsShared(plan_.lock) && !reader_.spans().are_points() && !context_.batch;
+    if (work->rest) work->rest = UnreadParts();
+    const bool can_go_on = work->rest && is_long_ && long_scan_ == nullptr && !reader_.has_more();
+    co_return (!begun_ || can_go_on) && plan_.keys.empty() &&
+        plan_.limit == nullptr&& reader_.covers() && IsShared(plan_.lock) &&
+        !reader_.spans().are_points() && !context_.batch;
   }
   bool Rewind() override;
 
  private:
   absl::Status Begin();
+  std::vector<txn::KeyRange> UnreadParts() const {
+    const std::vector<txn::KeyRange>& parts = ranges_.parts();
+    return {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()};
+  }
   void KeepToBatch(std::vector<txn::KeyRange>* ranges);
   Task<absl::StatusOr<Batch>> Read() {
     if (reader_.has_more()) return WithLaterRanges(RestOfRead());
@@ -234,10 +241,8 @@ bool ScanCursor::MayReadAhead() const {
 Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
   if (long_scan_ == nullptr) {
     CO_RETURN_IF_ERROR(Guarded([&] {
-      const std::vector<txn::KeyRange>& parts = ranges_.parts();
-      long_scan_ = OpenLongScan(
-          plan_, {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()},
-          std::move(hints_), /*reads_all=*/!may_stop_early_, &context_);
+      long_scan_ = OpenLongScan(plan_, UnreadParts(), std::move(hints_),
+                                /*reads_all=*/!may_stop_early_, &context_);
     }));
   }
   CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());

@@ -202,7 +202,38 @@ class TopPass final : public BatchPass {
 // --- Aggregation ---
 
 // Each value of the output starts with this byte.
-enum class SumsItem : uint8_t { kError = 0, kGroup = 1, kCounts = 2 };
+enum class SumsItem : uint8_t { kError = 0, kGroup = 1, kCounts = 2, kGroups = 3, kRows = 4 };
+
+// The memory limits for summing one page. The lower one applies if the gateway can take over.
+constexpr size_t kPassMemoryMax = 64 << 20;
+constexpr size_t kRepeatablePassMemoryMax = 16 << 20;
+
+bool IsSumsItem(const txn::ScannedRow& row, SumsItem item) {
+  return row.key.empty() && row.value.starts_with(static_cast<char>(item));
+}
+
+std::string WriteColumnsOfSums(SumsItem item, const ColumnBatch& rows) {
+  std::string value(1, static_cast<char>(item));
+  AppendColumns(rows, &value);
+  return value;
+}
+
+absl::StatusOr<ColumnBatch> TakeSingleGroups(absl::Span<txn::ScannedRow>* output) {
+  Batch groups;
+  for (BatchMeter meter;
+       !output->empty() && IsSumsItem(output->front(), SumsItem::kGroup) && !meter.IsFull(groups);
+       output->remove_prefix(1)) {
+    storage::Decoder in(absl::string_view(output->front().value).substr(1));
+    Row& group = groups.emplace_back();
+    for (uint64_t left = in.TakeVarint(); left > 0; --left) {
+      ASSIGN_OR_RETURN(group.emplace_back(), TakeDatum(&in));
+    }
+    RETURN_IF_ERROR(in.Finish("a partial aggregate"));
+    if (group.size() != groups.front().size())
+      return absl::DataLossError("partial aggregates differ in width");
+  }
+  return ColumnBatch::OfRows(groups, groups.front().size());
+}
 
 std::string WriteCounts(const std::vector<StepCounts>& counts) {
   std::string value(1, static_cast<char>(SumsItem::kCounts));
@@ -309,7 +340,13 @@ absl::Status TakeErrorOfSums(storage::Decoder* in) {
 }  // namespace
 
 SummingPass::SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups)
-    : BatchPass(rules), steps_(*steps), counts_(steps->size() + 1), groups_(groups, &memory_) {}
+    : BatchPass(rules),
+      form_(rules->sums),
+      group_rules_(*groups),
+      steps_(*steps),
+      counts_(steps->size() + 1),
+      memory_(form_ == SumsForm::kSingleGroups ? kPassMemoryMax : kRepeatablePassMemoryMax),
+      groups_(groups, &memory_) {}
 
 void SummingPass::Consume(ColumnBatch batch) {
   if (!error_.ok()) return;
@@ -327,18 +364,39 @@ absl::Status SummingPass::Sum(ColumnBatch batch) {
 }
 
 absl::Status SummingPass::RunSteps(ColumnBatch batch) {
-  return steps_.Run(std::move(batch), absl::MakeSpan(counts_),
-                    [this](const ColumnBatch& rows) { return groups_.Add(rows); });
+  return steps_.Run({}, std::move(batch), absl::MakeSpan(counts_), [this](const ColumnBatch& rows) {
+    if (form_ != SumsForm::kUnsummedRows) return groups_.Add(rows);
+    OutputUnsummed(rows);
+    return absl::OkStatus();
+  });
+}
+
+void SummingPass::OutputUnsummed(const ColumnBatch& rows) {
+  ColumnBatch read{.size = rows.size, .selected = rows.selected};
+  for (const size_t slot : group_rules_.slots) read.columns.push_back(rows.columns[slot]);
+  output_.push_back({.key = {}, .value = WriteColumnsOfSums(SumsItem::kRows, read)});
+  unsummed_bytes_ += output_.back().value.size();
+}
+
+void SummingPass::OutputGroups() {
+  const Selection all = EveryRow(groups_.size());
+  for (size_t first = 0; first < all.size(); first += kColumnBatchRows) {
+    const ColumnBatch saved = groups_.Save(RowNumbers(all).subspan(first, kColumnBatchRows));
+    if (form_ == SumsForm::kGroupsByColumn) {
+      output_.push_back({.key = {}, .value = WriteColumnsOfSums(SumsItem::kGroups, saved)});
+      continue;
+    }
+    for (const Row& group : saved.ToRows())
+      output_.push_back({.key = {}, .value = WriteSums(group)});
+  }
 }
 
 std::vector<txn::ScannedRow> SummingPass::TakeOutput() {
-  std::vector<txn::ScannedRow> rows;
-  rows.reserve(groups_.size() + 2);
-  for (size_t i = 0; i < groups_.size() && error_.ok(); ++i)
-    error_ = Guarded([&] { rows.push_back({.key = {}, .value = WriteSums(groups_.Save(i))}); });
+  if (error_.ok()) error_ = Guarded([&] { OutputGroups(); });
   if (!error_.ok()) return {{.key = {}, .value = WriteError(error_)}};
-  if (steps_.size() > 0) rows.push_back({.key = {}, .value = WriteCounts(counts_)});
-  return rows;
+  if (steps_.size() > 0 || form_ != SumsForm::kSingleGroups)
+    output_.push_back({.key = {}, .value = WriteCounts(counts_)});
+  return std::move(output_);
 }
 
 ScanPassPtr BeginSampling(const PassRules* rules, uint64_t hash_max) {
@@ -354,25 +412,31 @@ ScanPassPtr BeginPacking(const PassRules* rules, bool by_column) {
   return std::make_unique<PackingPass>(rules, by_column);
 }
 
-absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value,
-                                            absl::Span<StepCounts> counts) {
-  storage::Decoder in(value);
+absl::StatusOr<PageSums> TakeSums(absl::Span<txn::ScannedRow>* output) {
+  PageSums sums;
+  if (IsSumsItem(output->front(), SumsItem::kGroup)) {
+    ASSIGN_OR_RETURN(sums.rows, TakeSingleGroups(output));
+    return sums;
+  }
+  storage::Decoder in(output->front().value);
+  output->remove_prefix(1);
   const auto item = static_cast<SumsItem>(in.TakeByte());
   if (item == SumsItem::kError) return TakeErrorOfSums(&in);
-  std::optional<Row> row;
   if (item == SumsItem::kCounts) {
-    for (StepCounts& step : counts) {
-      step.rows += in.TakeVarint();
-      step.removed += in.TakeVarint();
-    }
-  } else {
-    row.emplace();
-    for (uint64_t left = in.TakeVarint(); left > 0; --left) {
-      ASSIGN_OR_RETURN(row->emplace_back(), TakeDatum(&in));
-    }
+    while (!in.at_end() && !in.failed())
+      sums.counts.push_back({.rows = in.TakeVarint(), .removed = in.TakeVarint()});
+  } else if (item == SumsItem::kGroups || item == SumsItem::kRows) {
+    sums.are_groups = item == SumsItem::kGroups;
+    ASSIGN_OR_RETURN(sums.rows, TakeColumns(&in));
   }
   RETURN_IF_ERROR(in.Finish("a partial aggregate"));
-  return row;
+  return sums;
+}
+
+bool IsOverflowOfSums(const txn::ScannedRow& row) {
+  return IsSumsItem(row, SumsItem::kError) &&
+         storage::Decoder(absl::string_view(row.value).substr(1)).TakeBytes() ==
+             sqlstate::kOutOfMemory;
 }
 
 }  // namespace sql

@@ -6,11 +6,11 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "sql/exec/scan/batch_pass.h"
 #include "sql/exec/scan/column_groups.h"
 #include "sql/exec/scan/pass_steps.h"
@@ -37,14 +37,14 @@ enum class PackedItem : uint8_t {
   kColumns = 2,      // It holds for all their rows.
 };
 
-// Outputs one row for each group, or one for the first error. With steps, one more has their
-// counts.
+// Outputs the groups in the form that the rules ask for, or else the first error. From level 3, a
+// last row has the counts of the scan and of each step.
 class SummingPass : public BatchPass {
  public:
   SummingPass(const PassRules* rules, const PassSteps* steps, const GroupRules* groups);
 
   // A group takes several times as much memory as its output.
-  size_t output_bytes() const override { return memory_.taken() / 4; }
+  size_t output_bytes() const override { return (memory_.taken() / 4) + unsummed_bytes_; }
 
  protected:
   // Takes the rows that have passed the scan's filter, and calls RunSteps().
@@ -54,21 +54,31 @@ class SummingPass : public BatchPass {
   std::vector<StepCounts>& counts() { return counts_; }
 
  private:
-  // The memory limit for aggregating one page.
-  static constexpr size_t kMemoryMax = 64 << 20;
-
   void Consume(ColumnBatch batch) final;
+  void OutputUnsummed(const ColumnBatch& rows);
+  void OutputGroups();
 
+  const SumsForm form_;
+  const GroupRules& group_rules_;
   const PassSteps& steps_;
   std::vector<StepCounts> counts_;
-  MemoryBudget memory_{kMemoryMax};
+  MemoryBudget memory_;
   ColumnGroups groups_;
+  std::vector<txn::ScannedRow> output_;
+  size_t unsummed_bytes_ = 0;
   absl::Status error_;
 };
 
-// Decodes the value of a row of that output into the input of Groups::Merge(). If the row has
-// counts, it adds them to those of the scan and of each step, and returns nullopt.
-absl::StatusOr<std::optional<Row>> ReadSums(absl::string_view value, absl::Span<StepCounts> counts);
+// A part of that output. It has either counts or rows.
+struct PageSums {
+  std::vector<StepCounts> counts = {};
+  ColumnBatch rows = {};
+  bool are_groups = true;  // The rows are for Groups::Merge().
+};
+// Decodes and removes at least the first row of `output`. Returns the pass's error if that is one.
+absl::StatusOr<PageSums> TakeSums(absl::Span<txn::ScannedRow>* output);
+// Whether a row of the output says that the pass has run out of memory.
+bool IsOverflowOfSums(const txn::ScannedRow& row);
 
 // A sample consists of the rows whose keys have the lowest hashes, so samples can be merged.
 // The first row of the output has the number of rows, as a varint. Each further one has a hash of

@@ -35,6 +35,7 @@ constexpr uint8_t kFlagTallies = 1;
 constexpr uint8_t kFlagLargePages = 2;
 constexpr uint8_t kFlagByColumn = 4;
 constexpr uint8_t kFlagParent = 8;
+constexpr uint8_t kFlagUnsummed = 16;
 
 // Joins that make more rows of one row make a program costly.
 constexpr size_t kCheapFanOutMax = 8;
@@ -265,6 +266,8 @@ struct ScanProgram::Prepared {
     if (rules.layout.rows_max < kColumnBatchRows) rules.is_costly = true;
     SetFilter(parts.filter, &rules);
     if (!parts.sums) return;
+    if (parts.by_column)
+      rules.sums = parts.unsummed ? SumsForm::kUnsummedRows : SumsForm::kGroupsByColumn;
     groups.emplace(parts.by, parts.calls);
     const size_t parent_width = parts.parent ? parts.parent->columns.size() : 0;
     steps.emplace(parts.steps, parts.columns.size() + parent_width, groups->slots);
@@ -367,7 +370,8 @@ txn::RowProgramPtr ScanProgram::Make(const AggregatePlan& sums, const ShardWork&
               .calls = sums.aggregates,
               .hints = work.hints,
               .tallies = WantsTallies(context),
-              .is_extended = !work.steps.empty(),
+              .is_extended = context.scans_by_column || !work.steps.empty(),
+              .by_column = context.scans_by_column,
               .steps = work.steps};
   for (PassStep& step : parts.steps) {
     fix.Fix(&step.values);
@@ -396,6 +400,22 @@ txn::RowProgramPtr ScanProgram::ForStrays(const txn::RowProgram& program) {
   parts.parent->takes_strays = true;
   parts.tallies = false;  // The shards have counted these rows.
   return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
+txn::RowProgramPtr ScanProgram::WithoutSums(const txn::RowProgram& program,
+                                            const std::vector<size_t>& slots) {
+  Parts parts = static_cast<const ScanProgram&>(program).parts_;
+  parts.unsummed = true;
+  parts.steps.resize(parts.parent ? 1 : 0);
+  parts.calls.clear();
+  parts.by.clear();
+  // The keys only name the columns. Nothing computes them, so they need no type.
+  for (const size_t slot : slots) parts.by.push_back(MakeColumnRef(Type(), slot, ""));
+  return txn::RowProgramPtr(new ScanProgram(std::move(parts)));
+}
+
+bool ScanProgram::IsCostly(const txn::RowProgram& program) {
+  return static_cast<const ScanProgram&>(program).prepared_->rules.is_costly;
 }
 
 txn::RowProgramPtr ScanProgram::MakeSampling(const Catalog& catalog, const Table& table,
@@ -449,7 +469,8 @@ std::string ScanProgram::ToBytes() const {
     out.push_back(kExtended);
     out.push_back(static_cast<char>(
         (parts_.tallies ? kFlagTallies : 0) | (parts_.large_pages ? kFlagLargePages : 0) |
-        (parts_.by_column ? kFlagByColumn : 0) | (parts_.parent ? kFlagParent : 0)));
+        (parts_.by_column ? kFlagByColumn : 0) | (parts_.parent ? kFlagParent : 0) |
+        (parts_.unsummed ? kFlagUnsummed : 0)));
     if (!parts_.sums) return out;
     storage::AppendBytes(hints, &out);
     storage::AppendVarint(parts_.steps.size(), &out);
@@ -523,11 +544,12 @@ absl::Status ScanProgram::ReadExtras(storage::Decoder* in, Parts* parts) {
                                                                  : InvalidProgram();
   }
   const uint8_t flags = in->TakeByte();
-  if (extra != kExtended || flags >= 2 * kFlagParent) return InvalidProgram();
+  if (extra != kExtended || flags >= 2 * kFlagUnsummed) return InvalidProgram();
   parts->is_extended = true;
   parts->tallies = (flags & kFlagTallies) != 0;
   parts->large_pages = (flags & kFlagLargePages) != 0;
   parts->by_column = (flags & kFlagByColumn) != 0;
+  parts->unsummed = (flags & kFlagUnsummed) != 0;
   if (!parts->sums) return absl::OkStatus();
   ASSIGN_OR_RETURN(parts->hints, ScanHints::Read(in->TakeBytes(), parts->columns.size()));
   for (uint64_t left = in->TakeVarint(); left > 0 && !in->failed(); --left) {

@@ -35,6 +35,12 @@ class ScanProgram final : public txn::RowProgram {
   // Returns the program that the gateway runs on the strays of `program`, which joins interleaved
   // tables (family_pass.h). It is never sent.
   static txn::RowProgramPtr ForStrays(const txn::RowProgram& program);
+  // Returns a program that outputs these columns of the rows on which `program` runs its steps and
+  // sums. It still joins interleaved tables. It needs level 3.
+  static txn::RowProgramPtr WithoutSums(const txn::RowProgram& program,
+                                        const std::vector<size_t>& slots);
+  // Whether the program does much work for each row.
+  static bool IsCostly(const txn::RowProgram& program);
   // Builds a program whose output is packed (scan_passes.h). Nodes of releases without packs ignore
   // the hints and return plain rows. With `reads_all`, its pages over row files are large.
   struct Packing {
@@ -80,7 +86,8 @@ class ScanProgram final : public txn::RowProgram {
     // The rest needs level 3, and so do hints for sums.
     bool is_extended = false;
     bool large_pages = false;
-    bool by_column = false;  // The pack may have `columns` in place of entries.
+    bool by_column = false;  // The output may have columns in place of entries or single groups.
+    bool unsummed = false;   // See SumsForm::kUnsummedRows.
     std::vector<PassStep> steps = {};
     std::optional<Parent> parent = {};
   };

@@ -1,17 +1,15 @@
 #include "sql/exec/scan/shard_sums.h"
 
+#include <optional>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "runtime/status_macros.h"
-#include "sql/exec/scan/index_reader.h"
-#include "sql/exec/scan/key_spans.h"
-#include "sql/exec/scan/long_scan.h"
-#include "sql/exec/scan/scan_passes.h"
 #include "sql/exec/scan/scan_program.h"
-#include "sql/exec/step.h"
-#include "sql/exec/usage_tally.h"
+#include "sql/exec/scan/scan_sums.h"
+#include "sql/exec/scan/shard_work.h"
 #include "sql/types/internal_error.h"
-#include "txn/kernel/lock.h"
 
 namespace sql {
 
@@ -19,116 +17,101 @@ using runtime::Task;
 
 namespace {
 
-// Both lists ascend, and so does the result.
-std::vector<txn::KeyRange> CommonRanges(const std::vector<txn::KeyRange>& some,
-                                        const std::vector<txn::KeyRange>& others) {
-  std::vector<txn::KeyRange> common;
-  for (size_t i = 0, k = 0; i < some.size() && k < others.size();) {
-    txn::KeyRange both = txn::Intersection(some[i], others[k]);
-    if (!both.empty()) common.push_back(std::move(both));
-    ++(some[i].end < others[k].end ? i : k);  // The ranges of a table all have an end.
+class WorkSummer {
+ public:
+  WorkSummer(const AggregatePlan* plan, Groups* groups, ExecutionContext* context)
+      : plan_(*plan), groups_(*groups), context_(*context) {}
+
+  // Sums the rows of `input` after the steps of `above`, if the cursor can delegate them.
+  Task<absl::StatusOr<bool>> SumCursor(Cursor* input, const ShardWork* above, bool has_begun) {
+    ShardWork work;
+    if (has_begun) work.rest.emplace();
+    CO_ASSIGN_OR_RETURN(const bool described, co_await input->Delegate(&work));
+    if (!described || !work.AddStepsOf(*above, context_)) co_return false;
+    co_return co_await Sum(&work, has_begun ? 0 : work.measured.size() - above->measured.size());
   }
-  return common;
-}
+
+  // The first `new_steps` of the measured steps begin a run.
+  Task<absl::StatusOr<bool>> Sum(const ShardWork* work, size_t new_steps) {
+    if (work->parts != nullptr) {
+      CO_RETURN_IF_ERROR(co_await SumParts(work));
+    } else {
+      txn::RowProgramPtr program;
+      CO_RETURN_IF_ERROR(Guarded([&] { program = ScanProgram::Make(plan_, *work, context_); }));
+      if (program == nullptr) co_return false;
+      ScanSums sums(work, std::move(program), &groups_, &context_);
+      CO_RETURN_IF_ERROR(co_await sums.Run());
+    }
+    for (size_t i = 0; i < new_steps; ++i) ++(*context_.figures)[work->measured[i]].loops;
+    if (work->measured_parent) ++(*context_.figures)[*work->measured_parent].loops;
+    co_return true;
+  }
+
+ private:
+  Task<absl::Status> SumParts(const ShardWork* work) {
+    for (;;) {
+      CO_ASSIGN_OR_RETURN(const WorkParts::Part part, co_await work->parts->TakePart());
+      if (part.cursor == nullptr) co_return absl::OkStatus();
+      // The conversion counts as the step that has the parts.
+      ShardWork above = *work;
+      above.steps.insert(above.steps.begin(), part.conversion);
+      CO_RETURN_IF_ERROR(co_await SumPart(&part, &above));
+    }
+  }
+
+  Task<absl::Status> SumPart(const WorkParts::Part* part, const ShardWork* above) {
+    const Batch& first = part->first_rows;
+    std::optional<PassSteps> steps;
+    std::vector<StepCounts> counts(above->steps.size() + 1);
+    const auto add = [&](ColumnBatch rows) {
+      return Guarded([&] {
+        if (!steps) steps.emplace(above->steps, rows.columns.size(), groups_.Slots());
+        return SumAtGateway(*steps, std::move(rows), absl::MakeSpan(counts), &groups_, context_);
+      });
+    };
+    if (!first.empty()) CO_RETURN_IF_ERROR(add(ColumnBatch::OfRows(first, first.front().size())));
+    bool is_done = false;
+    if (part->may_be_long) {
+      CO_ASSIGN_OR_RETURN(is_done, co_await SumCursor(part->cursor.get(), above, !first.empty()));
+    }
+    const runtime::Duration before = TimeOf(*part->plan);
+    while (!is_done) {
+      CO_ASSIGN_OR_RETURN(ColumnBatch rows, co_await part->cursor->NextColumns());
+      is_done = rows.selected.empty();
+      if (!is_done) CO_RETURN_IF_ERROR(add(std::move(rows)));
+    }
+    for (size_t i = 0; i < above->measured.size(); ++i) {
+      StepFigures& figures = (*context_.figures)[above->measured[i]];
+      counts[i + 1].AddTo(&figures);
+      figures.time += TimeOf(*part->plan) - before;
+    }
+    co_return absl::OkStatus();
+  }
+
+  runtime::Duration TimeOf(const Plan& step) const {
+    return context_.figures != nullptr ? (*context_.figures)[step.step].time : runtime::Duration();
+  }
+
+  const AggregatePlan& plan_;
+  Groups& groups_;
+  ExecutionContext& context_;
+};
 
 }  // namespace
 
-std::unique_ptr<ShardSums> ShardSums::Make(const AggregatePlan* plan, ExecutionContext* context) {
-  std::unique_ptr<ShardSums> sums(new ShardSums(context));
-  sums->work_.scan = &std::get<ScanPlan>(plan->input->node);
-  if (context->figures != nullptr) sums->work_.measured.push_back(plan->input->step);
-  sums->program_ = ScanProgram::Make(*plan, sums->work_, *context);
-  return sums->program_ != nullptr ? std::move(sums) : nullptr;
-}
-
-Task<absl::StatusOr<std::unique_ptr<ShardSums>>> ShardSums::MakeOverJoins(
-    const AggregatePlan* plan, Cursor* input, ExecutionContext* context) {
-  if (!context->scans_by_column) co_return nullptr;
-  std::unique_ptr<ShardSums> sums(new ShardSums(context));
-  CO_ASSIGN_OR_RETURN(const bool described, co_await input->Delegate(&sums->work_));
-  if (!described) co_return nullptr;
-  CO_RETURN_IF_ERROR(
-      Guarded([&] { sums->program_ = ScanProgram::Make(*plan, sums->work_, *context); }));
-  if (sums->work_.measured_parent) sums->work_.measured.push_back(*sums->work_.measured_parent);
-  sums->counts_.resize(sums->work_.steps.size() + (sums->work_.family ? 2 : 1));
-  co_return sums->program_ != nullptr ? std::move(sums) : nullptr;
-}
-
-absl::StatusOr<std::vector<txn::KeyRange>> ShardSums::RangesOf(const ScanPlan& scan) {
-  const IndexCodec codec(*context_.catalog, *scan.table, *scan.index);
-  std::vector<txn::KeyRange> ranges;
-  RETURN_IF_ERROR(KeySpans(&scan, &codec).AddRanges(On(&context_, nullptr), &ranges));
-  Unite(&ranges);
-  CountScans(context_.rows, scan, ranges.size());
-  return ranges;
-}
-
-absl::Status ShardSums::Begin() {
-  for (const size_t step : work_.measured) ++(*context_.figures)[step].loops;
-  ASSIGN_OR_RETURN(std::vector<txn::KeyRange> ranges, RangesOf(*work_.scan));
-  txn::ColumnMask also_locked = 0;
-  if (work_.family) {
-    const ScanPlan& parent = *work_.family->parent;
-    ASSIGN_OR_RETURN(const std::vector<txn::KeyRange> families, RangesOf(parent));
-    ranges = CommonRanges(ranges, families);
-    also_locked = ColumnsLockedBy(parent, *parent.index, context_);
-    RETURN_IF_ERROR(Guarded(
-        [&] { strays_.emplace(*work_.family, ScanProgram::ForStrays(*program_), &context_); }));
+Task<absl::StatusOr<bool>> SumAtShards(const AggregatePlan* plan, Cursor* input, Groups* groups,
+                                       ExecutionContext* context) {
+  WorkSummer summer(plan, groups, context);
+  ShardWork work;
+  // The nodes of every release can sum the scan of one table.
+  if (const auto* const scan = std::get_if<ScanPlan>(&plan->input->node);
+      scan != nullptr && scan->partitions == nullptr) {
+    work.scan = scan;
+    if (context->figures != nullptr) work.measured.push_back(plan->input->step);
+    co_return co_await summer.Sum(&work, work.measured.size());
   }
-  pages_ = ReadInParallel(*work_.scan, std::move(ranges), program_, /*in_order=*/false, context_,
-                          also_locked);
-  return absl::OkStatus();
-}
-
-void ShardSums::CountParents() {
-  const uint64_t read = counts_.back().rows + counts_.back().removed;
-  CountEntries(context_.rows, *work_.family->parent, read);
-  if (work_.measured_parent) {
-    (*context_.figures)[*work_.measured_parent].read += read;
-  } else {
-    counts_.back() = {};  // CountSteps() will not run.
-  }
-}
-
-Task<absl::StatusOr<std::vector<Row>>> ShardSums::Next() {
-  constexpr size_t kSumsMax = 16 << 10;
-  std::optional<MeasuredWork> work;
-  if (!work_.measured.empty()) work.emplace(&context_, work_.measured.front());
-  StepFigures* const scan = context_.running;
-  if (!pages_) CO_RETURN_IF_ERROR(Begin());
-  std::vector<Row> sums;
-  while (sums.empty() || (next_ < output_.size() && sums.size() < kSumsMax)) {
-    if (next_ == output_.size()) {
-      auto more = strays_ && !strays_->empty() ? strays_->Next() : pages_->NextFilled();
-      CO_ASSIGN_OR_RETURN(output_, co_await std::move(more));
-      next_ = 0;
-      if (output_.empty()) break;
-    }
-    if (strays_ && !output_[next_].key.empty()) {
-      CO_RETURN_IF_ERROR(strays_->Add(std::move(output_[next_++])));
-      continue;
-    }
-    CO_ASSIGN_OR_RETURN(std::optional<Row> group,
-                        ReadSums(output_[next_++].value, absl::MakeSpan(counts_)));
-    if (group) sums.push_back(*std::move(group));
-  }
-  if (work_.family) CountParents();
-  if (!work) co_return sums;
-  const runtime::Duration before = scan->time;
-  work.reset();
-  if (counts_.empty()) scan->rows = scan->read - scan->removed;
-  CountSteps(scan->time - before);
-  co_return sums;
-}
-
-void ShardSums::CountSteps(runtime::Duration time) {
-  for (size_t i = 0; i < counts_.size(); ++i) {
-    StepFigures& figures = (*context_.figures)[work_.measured[i]];
-    const StepCounts counts = std::exchange(counts_[i], {});
-    figures.rows += counts.rows;
-    figures.removed += counts.removed;
-    if (i > 0) figures.time += time;
-  }
+  if (!context->scans_by_column) co_return false;
+  co_return co_await summer.SumCursor(input, &work, /*has_begun=*/false);
 }
 
 }  // namespace sql

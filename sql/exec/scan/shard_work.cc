@@ -18,9 +18,13 @@ namespace {
 // The limits on the memory of all tables. A node with peers may have to send them with each page.
 constexpr size_t kSharedTableBytesMax = 8 << 20;
 constexpr size_t kSentTableBytesMax = 512 << 10;
-// With this limit and kFanOutMax, the groups of one batch fit into the memory of a pass.
+// With this limit and kFanOutMax, the groups of one batch seldom overflow the memory of a pass.
 constexpr size_t kProbedRowBytesMax = 2 << 10;
 constexpr size_t kFanOutMax = 256;
+
+size_t JoinedBytesMax(const ExecutionContext& context) {
+  return context.reads_ahead ? kSentTableBytesMax : kSharedTableBytesMax;
+}
 
 std::optional<PassStep::Kind> PassKindOf(const HashJoinPlan& join) {
   if (join.kind == JoinKind::kInner) return PassStep::Kind::kInner;
@@ -41,6 +45,19 @@ bool HasWideRow(const ProbeTable& table) {
 }
 
 }  // namespace
+
+bool ShardWork::AddStepsOf(const ShardWork& above, const ExecutionContext& context) {
+  steps.insert(steps.end(), above.steps.begin(), above.steps.end());
+  measured.insert(measured.end(), above.measured.begin(), above.measured.end());
+  table_bytes += above.table_bytes;
+  const auto runs = [](const ExpressionPtr& value) {
+    return value == nullptr || RunsByBatch(*value);
+  };
+  return table_bytes <= JoinedBytesMax(context) && FanOutOf(steps) <= kFanOutMax &&
+         std::ranges::all_of(steps, [&runs](const PassStep& step) {
+           return runs(step.condition) && std::ranges::all_of(step.values, runs);
+         });
+}
 
 runtime::Task<absl::StatusOr<bool>> ShardWork::StartWith(FamilyJoin join, Cursor* left,
                                                          Cursor* right) {
@@ -74,7 +91,7 @@ absl::StatusOr<bool> ShardWork::AddJoin(const HashJoinPlan& join,
     ASSIGN_OR_RETURN(table, ProbeTable::Make(TypesOf(join.left_keys), keys.Compacted()));
   }
   const size_t bytes = table->bytes();
-  if (table_bytes + bytes > (context.reads_ahead ? kSentTableBytesMax : kSharedTableBytesMax) ||
+  if (table_bytes + bytes > JoinedBytesMax(context) ||
       FanOutOf(steps) * table->matches_max() > kFanOutMax || HasWideRow(*table)) {
     return false;
   }

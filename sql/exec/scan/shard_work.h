@@ -33,7 +33,27 @@ struct PassStep {
   std::shared_ptr<const ProbeTable> table = {};
 };
 
+// A cursor whose rows are those of other cursors: of partitions, or of the inputs of a UNION ALL.
+class WorkParts {
+ public:
+  struct Part {
+    std::unique_ptr<Cursor> cursor = {};  // Null after the last part.
+    const Plan* plan = nullptr;
+    PassStep conversion = {};  // Turns the part's rows into those of the whole.
+    bool may_be_long = true;
+    Batch first_rows = {};  // Those that the cursor has already returned.
+  };
+  // The whole cursor cannot be read afterwards.
+  virtual runtime::Task<absl::StatusOr<Part>> TakePart() = 0;
+
+ protected:
+  ~WorkParts() = default;
+};
+
 struct ShardWork {
+  // Puts the steps of `above` on top of its own. Returns whether a pass can run them all.
+  bool AddStepsOf(const ShardWork& above, const ExecutionContext& context);
+
   // Adds a join above the other steps, if its table is small enough to travel with each page's
   // request. Returns whether it has. `table` is null if it has no rows. Call it within Guarded().
   absl::StatusOr<bool> AddJoin(const HashJoinPlan& join, std::shared_ptr<const ProbeTable> table,
@@ -51,7 +71,10 @@ struct ShardWork {
   std::vector<PassStep> steps;  // From the scan upwards.
   // If the statement is measured, the Plan::step of the scan and of each of `steps`.
   std::vector<size_t> measured;
-  size_t table_bytes = 0;  // The joins count their tables against the budget.
+  size_t table_bytes = 0;      // The joins count their tables against the budget.
+  WorkParts* parts = nullptr;  // If set, it takes the place of `scan`.
+  // If the caller of Delegate() sets this, the scan has begun, and stores its unread ranges here.
+  std::optional<std::vector<txn::KeyRange>> rest;
 };
 
 }  // namespace sql

@@ -145,7 +145,10 @@ void ColumnBuilder::AddText(absl::string_view text, size_t blanks) {
   }
   char* const copy = TakeBytes(length);
   std::fill_n(std::copy(text.begin(), text.end(), copy), blanks, ' ');
-  Push(absl::string_view(copy, length), &values_.texts_);
+  // Building the view in place is faster than Push().
+  values_.texts_.emplace_back(copy, length);
+  if (values_.has_nulls()) values_.nulls_.push_back(0);
+  ++values_.size_;
 }
 
 char* ColumnBuilder::TakeBytes(size_t bytes) {

@@ -70,6 +70,15 @@ absl::StatusOr<Datum> GroupStates::Finish(size_t group) {
   return result;
 }
 
+absl::Status GroupStates::FinishAll(RowNumbers groups, ColumnBuilder* results) {
+  for (const uint32_t group : groups) {
+    const absl::StatusOr<Datum> result = Finish(group);
+    if (!result.ok()) return result.status();
+    results->Add(*result);
+  }
+  return absl::OkStatus();
+}
+
 AddedRows GroupStates::AddAll(ColumnSpan arguments, size_t rows, ColumnView<uint32_t> groups) {
   Row values(arguments.size());
   for (size_t row = 0; row < rows; ++row) {

@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "absl/types/span.h"
 #include "sql/expression/batches/column_batch.h"
+#include "sql/expression/batches/column_builder.h"
 #include "sql/expression/function.h"
 
 namespace sql {
@@ -57,6 +58,8 @@ class GroupStates {
   absl::Status Merge(size_t group, absl::Span<const Datum> values);
   // The group cannot be used afterwards. Its memory may be freed.
   absl::StatusOr<Datum> Finish(size_t group);
+  // Finishes each of the groups, and appends its result.
+  virtual absl::Status FinishAll(RowNumbers groups, ColumnBuilder* results);
 
  protected:
   explicit GroupStates(const Function* aggregate) : aggregate_(*aggregate) {}

@@ -36,6 +36,15 @@ class PackedStates final : public GroupStates {
     return std::make_unique<PackedStates>(of);
   }
 
+  absl::Status FinishAll(RowNumbers groups, ColumnBuilder* results) override {
+    for (const uint32_t group : groups) {
+      const absl::StatusOr<Datum> result = states_[group].State::Finish();
+      if (!result.ok()) return result.status();
+      results->Add(*result);
+    }
+    return absl::OkStatus();
+  }
+
  private:
   using Groups = ColumnView<uint32_t>;
 

@@ -15,6 +15,7 @@
 #include "sql/plan/optimize/index_probes.h"
 #include "sql/plan/optimize/joined_subquery.h"
 #include "sql/plan/optimize/null_rows.h"
+#include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/optimize/physical_planner.h"
 #include "sql/plan/optimize/rewrite.h"
 #include "sql/plan/optimize/window_limits.h"
@@ -125,10 +126,10 @@ std::optional<FamilyJoin> FamilyJoinAt(const Plan& plan) {
   return std::nullopt;
 }
 
-// Returns the scan below joins, filters and projections that the shards could run on its rows.
-// Returns null unless the scan is long, and there is a join. All right sides must look small,
-// except in a first join of interleaved tables.
-const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool joins = false) {
+// Returns a scan below joins, unions, filters and projections that the shards could run on its
+// rows. Returns null unless the scan is long, and is partitioned or `combined` with others by a
+// join or a union. All right sides must look small, except in a first join of interleaved tables.
+const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool combined = false) {
   constexpr double kRightRowsMax = 64 << 10;
   const auto all = [](const std::vector<ExpressionPtr>& expressions) {
     return !AnyWaits(expressions) && std::ranges::all_of(expressions, RunsAnywhere);
@@ -147,15 +148,21 @@ const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool joins = false) {
     return ScanBelowSmallJoins(*join->left, true);
   }
   if (const auto* const filter = std::get_if<FilterPlan>(&plan.node))
-    return all({filter->condition}) ? ScanBelowSmallJoins(*filter->input, joins) : nullptr;
+    return all({filter->condition}) ? ScanBelowSmallJoins(*filter->input, combined) : nullptr;
   if (const auto* const project = std::get_if<ProjectPlan>(&plan.node)) {
     if (project->appends || !all(project->expressions)) return nullptr;
-    return ScanBelowSmallJoins(*project->input, joins);
+    return ScanBelowSmallJoins(*project->input, combined);
+  }
+  if (const auto* const append = std::get_if<AppendPlan>(&plan.node);
+      append != nullptr && append->order.empty()) {
+    for (const PlanPtr& input : append->inputs) {
+      if (const ScanPlan* const scan = ScanBelowSmallJoins(*input, true)) return scan;
+    }
   }
   const auto* const scan = std::get_if<ScanPlan>(&plan.node);
-  if (scan == nullptr || !joins || scan->hashed != nullptr || scan->partitions != nullptr)
-    return nullptr;
-  return plan.rows >= 2 * kManyEntries && scan->keys.empty() ? scan : nullptr;
+  if (scan == nullptr || scan->hashed != nullptr || !scan->keys.empty()) return nullptr;
+  if (scan->partitions != nullptr) return scan->partitions->HasLongLeaves(*scan) ? scan : nullptr;
+  return combined && plan.rows >= 2 * kManyEntries ? scan : nullptr;
 }
 
 // Whether the shards can compute partial aggregates over the scan. Precondition: all calls on its

@@ -53,15 +53,37 @@ Step LookUpInLeaf(const logical::Scan& scan, Conditions conditions, const Attrib
   return planner->MakeStep(std::move(plan), std::move(layout), path.rows);
 }
 
-Step ScanLeafInOrder(const logical::Scan& scan, Conditions conditions, const Wanted& wanted,
-                     PhysicalPlanner* planner) {
-  Step step = planner->Scan(scan, std::move(conditions), wanted, /*may_unite=*/false);
-  if (step.ordering.Satisfies(wanted.order)) return step;
-  SortPlan sort{.input = step.plan, .keys = {}, .limit = wanted.first};
-  for (const OrderColumn& column : wanted.order) {
-    sort.keys.push_back(
-        {planner->Lower(planner->binding().Ref(column.attribute), step.layout), column.order});
+// Returns the expression that a column stands for in an order, on the positions of the table.
+// Returns null for a hidden column that belongs to no index.
+ExpressionPtr OrderedValueAt(const TableColumns& table, size_t position) {
+  const Column& column = table.table->columns[position];
+  if (!column.hidden) return MakeColumnRef(column.type, position, column.name);
+  if (table.rules == nullptr) return nullptr;
+  for (const IndexRules& index : table.rules->indexes) {
+    const auto key = std::ranges::find(index.expressions, position, &ComputedColumn::column);
+    if (key != index.expressions.end()) return Relabelled(key->value, column.type);
   }
+  return nullptr;
+}
+
+// `wanted` has no order yet. A leaf may lack the index that has the expression of a key.
+Step ScanLeafInOrder(const logical::Scan& scan, Conditions conditions,
+                     const std::vector<SortKey>& keys, Wanted wanted, PhysicalPlanner* planner) {
+  for (const SortKey& key : keys) {
+    const ColumnRef* const column = As<ColumnRef>(key.expression);
+    const bool is_stored =
+        column != nullptr && key.expression->type == scan.table.table->columns[column->slot].type;
+    const std::optional<Attribute> attribute =
+        is_stored ? column->slot : IndexedValueOf(scan.table, *key.expression);
+    if (attribute) wanted.order.push_back({*attribute, key.order});
+  }
+  const bool has_columns = wanted.order.size() == keys.size();
+  Step step = planner->Scan(scan, std::move(conditions),
+                            has_columns ? wanted : Wanted{.attributes = wanted.attributes},
+                            /*may_unite=*/false);
+  if (has_columns && step.ordering.Satisfies(wanted.order)) return step;
+  SortPlan sort{
+      .input = step.plan, .keys = planner->Lower(keys, step.layout), .limit = wanted.first};
   return planner->MakeStep(std::move(sort), step.layout, std::min(step.plan->rows, wanted.rows));
 }
 
@@ -204,6 +226,14 @@ absl::StatusOr<const LeafScan*> PartitionScan::PlanOf(const ScanPlan& whole, siz
   return &planned_.try_emplace(leaf, std::move(scan)).first->second;
 }
 
+bool PartitionScan::HasLongLeaves(const ScanPlan& whole) const {
+  if (finds_one_row() || request_.leaf_rows < kManyEntries) return false;
+  const std::vector<size_t> leaves = Leaves({});
+  if (leaves.empty()) return false;
+  const absl::StatusOr<const LeafScan*> sample = PlanOf(whole, leaves.front());
+  return sample.ok() && (*sample)->is_long;
+}
+
 absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf) const {
   const auto& [table, positions] = tree().leaves()[leaf];
   // The leaf's attributes start at 0, so they equal the positions of its columns.
@@ -221,11 +251,12 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   if (finds_one_row()) RETURN_IF_ERROR(AddValuesOfBounds(scan.table, &binding, &conditions));
 
   Wanted wanted{.attributes = {}};
+  std::vector<SortKey> keys;
   if (!finds_one_row()) {  // A single row is in any order.
     wanted.rows = request_.rows_wanted;
     wanted.first = whole.limit;
-    for (const OrderColumn& column : order())
-      wanted.order.push_back({positions[column.attribute], column.order});
+    keys = sort_keys();
+    for (SortKey& key : keys) key.expression = tree().OnLeaf(key.expression, leaf);
   }
   LeafScan result{.table = table};
   for (const size_t column : whole.columns) {
@@ -239,10 +270,11 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   const Step step = request_.left_width > 0
                         ? LookUpInLeaf(scan, std::move(conditions), wanted.attributes,
                                        request_.left_width, &planner)
-                        : ScanLeafInOrder(scan, std::move(conditions), wanted, &planner);
+                        : ScanLeafInOrder(scan, std::move(conditions), keys, wanted, &planner);
   RETURN_IF_ERROR(planner.status());
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   result.plan = step.plan;
+  result.is_long = step.long_scan;
   for (std::vector<size_t>* columns : {&result.sources, &result.key_slots}) {
     for (size_t& column : *columns) {
       const auto slot = std::ranges::find(step.layout, column);
@@ -307,10 +339,14 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   std::erase_if(conditions, on_row_key);
   AttributeSet read = wanted.attributes;
   std::vector<OrderColumn> order;
+  std::vector<SortKey> sort_keys;
   for (const OrderColumn& column : wanted.order) {
     const size_t position = column.attribute - table.first;
-    if (!table.Has(column.attribute) || table.table->columns[position].hidden) break;
-    read.Add(column.attribute);
+    const ExpressionPtr value =
+        table.Has(column.attribute) ? OrderedValueAt(table, position) : nullptr;
+    if (value == nullptr) break;
+    AddAttributes(*OnAttributes(value, table.first), &read);
+    sort_keys.push_back({value, column.order});
     order.push_back({position, column.order});
   }
   Layout layout = LayoutOf(table, read, waiting);
@@ -326,6 +362,7 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   if (ordered) {
     PartitionScan::Request request = unordered;
     request.order = order;
+    request.sort_keys = std::move(sort_keys);
     request.rows_wanted = wanted.rows;
     if (waiting.empty()) plan.limit = Lower(wanted.first, {});
     plan.partitions = std::make_shared<const PartitionScan>(std::move(request));

@@ -31,6 +31,7 @@ struct LeafScan {
   std::vector<size_t> sources = {};
   // The slots of the leaf's primary key, if the scan returns the hidden row key.
   std::vector<size_t> key_slots = {};
+  bool is_long = false;  // See Step::long_scan.
 };
 
 class PartitionScan {
@@ -54,12 +55,15 @@ class PartitionScan {
     bool by_primary_key = false;
     RewriteSet disabled = {};
     bool one_row = false;
+    // The same order as `order`, with its expression in place of each hidden column of an index.
+    std::vector<SortKey> sort_keys = {};
   };
 
   explicit PartitionScan(Request request);
 
   const PartitionTree& tree() const { return *request_.tree; }
   const std::vector<OrderColumn>& order() const { return request_.order; }
+  const std::vector<SortKey>& sort_keys() const { return request_.sort_keys; }
   // Whether the bounds of the table's own partitions follow order().
   bool bounds_are_in_order() const { return bounds_are_in_order_; }
   // Whether a key across partitions proves that all leaves together have at most one of the rows.
@@ -72,6 +76,8 @@ class PartitionScan {
   std::vector<std::vector<size_t>> Chains(std::vector<size_t> leaves) const;
   // `whole` is the scan to which this object belongs.
   absl::StatusOr<const LeafScan*> PlanOf(const ScanPlan& whole, size_t leaf) const;
+  // Whether the shards should work on the rows, judged by one of the leaves.
+  bool HasLongLeaves(const ScanPlan& whole) const;
 
  private:
   absl::StatusOr<LeafScan> Build(const ScanPlan& whole, size_t leaf) const;

@@ -13,6 +13,7 @@ add_isochron_test(
     internal_error_test.cc
     wide_rows_test.cc
     spill_test.cc
+    many_groups_test.cc
     long_scan_test.cc
     batch_scan_test.cc family_join_test.cc column_sort_test.cc column_steps_test.cc
     work_meter.cc

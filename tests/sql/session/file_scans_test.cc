@@ -100,6 +100,21 @@ TEST_F(FileScans, GiveTheResultsOfRowsInLevelDb) {
   EXPECT_THAT(Run(explain, 4), HasSubstr("Blocks Skipped"));
 }
 
+TEST_F(FileScans, SumEachPartitionAtItsShards) {
+  Run(R"(CREATE TABLE halves (LIKE sales) PARTITION BY RANGE (id);
+         CREATE TABLE low PARTITION OF halves FOR VALUES FROM (1) TO (1101);
+         CREATE TABLE high PARTITION OF halves DEFAULT)");
+  Run("INSERT INTO halves TABLE sales");
+  Run("ANALYZE");
+  const std::string sums = "SELECT count(*), sum(a), max(note) FROM ";
+  EXPECT_EQ(Run(sums + "halves", 4), Run(sums + "sales"));
+  const std::string plan = Run("EXPLAIN ANALYZE " + sums + "halves");
+  for (const char* const part :
+       {"At Shards: partial sums", "actual rows=2400 ", "actual rows=1100 ", "actual rows=1300 "}) {
+    EXPECT_THAT(plan, HasSubstr(part));
+  }
+}
+
 // Beside the transaction's own writes, the gateway runs the program. It ends these pages early.
 TEST_F(FileScans, JoinManyMatchesBesideOwnWrites) {
   Run(R"(CREATE TABLE labels (id int PRIMARY KEY, day int, label text);

@@ -28,6 +28,7 @@ CREATE INDEX ON o (c, at); CREATE INDEX ON o (other); CREATE INDEX ON o (at);
 CREATE INDEX ON o (status);
 CREATE INDEX ON old (c); CREATE INDEX ON old (other); CREATE INDEX ON old (at);
 CREATE INDEX ON part (c); CREATE INDEX ON part (other); CREATE INDEX ON part (at);
+CREATE INDEX ON part ((-at));
 CREATE INDEX ON pages USING gin (words); CREATE INDEX ON pages USING gin (tags);
 CREATE INDEX ON pages USING gin (doc);
 CREATE FUNCTION since(int) RETURNS SETOF o STABLE LANGUAGE sql AS 'SELECT * FROM o WHERE at >= $1';
@@ -154,6 +155,7 @@ OTHERS = [
     " WHERE o.other IN (SELECT id FROM c WHERE email = 'User5@example.org')",
     "SELECT other, total FROM o ORDER BY other DESC, total LIMIT 10",
     "SELECT id FROM c ORDER BY lower(email) LIMIT 5",
+    "SELECT id FROM part ORDER BY -at LIMIT 5",
     "SELECT c.id, o.id FROM c JOIN o ON o.c = c.id OR o.other = c.id WHERE c.id < 6",
     "SELECT c.id, o.id FROM c LEFT JOIN o ON o.c = c.id OR o.other = c.id WHERE c.id < 6",
     "SELECT id FROM c WHERE id < 6 AND EXISTS (SELECT FROM o WHERE o.c = c.id OR o.other = c.id)",
