@@ -35,6 +35,8 @@ std::optional<FamilyJoin> MatchFamilyJoin(const JoinPlan& join) {
                     .condition = join.condition};
   if (join.kind != JoinKind::kInner || family.parent == nullptr || family.child == nullptr)
     return std::nullopt;
+  // The scan of a materialized WITH query has no table.
+  if (family.parent->table == nullptr || family.child->table == nullptr) return std::nullopt;
   family.parent_is_left = family.child->table->interleave_in == family.parent->table->id;
   if (!family.parent_is_left) std::swap(family.parent, family.child);
   const ScanPlan& parent = *family.parent;
