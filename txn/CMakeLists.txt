@@ -6,6 +6,7 @@ add_floor(
           gateway/newest_nearby.cc gateway/page_spreader.cc shard/outcome_records.cc
           gateway/page_maker.cc gateway/read_write.cc gateway/read_write_commit.cc
           gateway/replica_caller.cc gateway/session_errors.cc gateway/snapshot_reads.cc
+          gateway/sorted_rows.cc
           gateway/timeline.cc gateway/write_buffer.cc kernel/key_times.cc kernel/load_meter.cc
           kernel/lock_conflict.cc kernel/lock_segments.cc kernel/lock_table.cc kernel/lock_words.cc
           kernel/lock_table_views.cc kernel/outcomes.cc kernel/prepared_table.cc

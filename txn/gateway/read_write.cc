@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace txn {
 
@@ -155,6 +156,12 @@ absl::Status ReadWrite::Update(Key key, std::string value, ColumnMask columns) {
 }
 
 absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullopt, kAllColumns); }
+
+absl::Status ReadWrite::PutAll(const SortedRows& rows) {
+  return rows.ForEach([this](absl::string_view key, absl::string_view value) {
+    return Put(Key(key), std::string(value));
+  });
+}
 
 absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value, ColumnMask columns) {
   RETURN_IF_ERROR(CheckOpen());

@@ -70,6 +70,7 @@ class ReadWrite final : public Transaction {
 
   absl::Status Update(Key key, std::string value, ColumnMask columns) override;
   absl::Status Delete(Key key) override;
+  absl::Status PutAll(const SortedRows& rows) override;
   Savepoint Save() override { return writes_.Save(); }
   void RollBackTo(Savepoint savepoint) override;
   const WriteBuffer& writes() const override { return writes_; }

@@ -42,6 +42,7 @@ namespace txn {
 
 class ReadOnly;     // Defined in read_only.h.
 struct ReadBound;   // Defined in read_only.h.
+class SortedRows;   // Defined in sorted_rows.h.
 class Timeline;     // Defined in timeline.h.
 class WriteBuffer;  // Defined in write_buffer.h.
 
@@ -225,6 +226,11 @@ class Transaction {
   virtual runtime::Task<void> Rollback() = 0;
   // Makes all further reads lock at once. The next one also takes the deferred locks.
   virtual void StopDeferring() = 0;
+
+  // --- Loads ---
+
+  // Like Put() for each row. It is much faster in a transaction that outgrows its buffer.
+  virtual absl::Status PutAll(const SortedRows& rows) = 0;
 
  protected:
   Transaction() = default;
