@@ -20,6 +20,7 @@
 #include "tests/txn/shard_replica.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/gateway/gateway_core.h"
+#include "txn/gateway/sorted_rows.h"
 #include "txn/kernel/stamp.h"
 #include "txn/leader/shard.h"
 #include "txn/shard/part.h"
@@ -158,7 +159,9 @@ class FileLoads : public testing::Test {
     size_t bytes = 0;
   };
 
-  FileLoads() { EXPECT_TRUE(Await(load_->Get({"a"}, LockMode::kShared)).ok()); }
+  explicit FileLoads(size_t parts_per_file = 8) : parts_per_file_(parts_per_file) {
+    EXPECT_TRUE(Await(load_->Get({"a"}, LockMode::kShared)).ok());
+  }
 
   template <typename T>
   T Await(runtime::Task<T> task) {
@@ -174,6 +177,15 @@ class FileLoads : public testing::Test {
   void Put(const Key& key, const std::string& value = "a row of the load") {
     ASSERT_EQ(load_->Put(key, value), absl::OkStatus());
     expected_[key] = value;
+  }
+  void PutAll(absl::string_view index, int first, int count,
+              const std::string& value = "a row of the load") {
+    SortedRows rows;
+    for (int i = first; i < first + count; ++i) {
+      ASSERT_TRUE(rows.Add(NumberedKey(index, i), value));
+      expected_[NumberedKey(index, i)] = value;
+    }
+    ASSERT_EQ(load_->PutAll(rows), absl::OkStatus());
   }
   void Delete(const Key& key) {
     ASSERT_EQ(load_->Delete(key), absl::OkStatus());
@@ -227,6 +239,7 @@ class FileLoads : public testing::Test {
     EXPECT_TRUE(found == expected_);
   }
 
+  const size_t parts_per_file_;
   simulated::MemoryScratch scratch_;
   const CutterOfShortIndexes cutter_;
   // A run has about 250 rows.
@@ -235,6 +248,7 @@ class FileLoads : public testing::Test {
                                            .scratch = &scratch_,
                                            .part_bytes = 2000,
                                            .file_bytes_min = 500,
+                                           .parts_per_file = parts_per_file_,
                                            .files = {.cutter = &cutter_}}}};
   Transaction* const load_ = Await(BeginOnNode());
   std::map<Key, std::string> expected_;
@@ -252,6 +266,53 @@ TEST_F(FileLoads, StageSeveralStreamsAheadAndLogLessThanTheirRows) {
   EXPECT_LT(all.bytes, 3000u * 10);
   ExpectDisjointAndInOneIndex(all.files);
   ExpectToCommit();
+}
+
+TEST_F(FileLoads, OfSortedRowsSkipTheBufferOnceItIsFull) {
+  for (int i = 0; i < 2000; i += 50) {
+    for (const char* stream : {"b1", "b2odd", "b2even"}) PutAll(stream, i, 50);
+  }
+  EXPECT_EQ(load_->writes().writes().size(), 200u);
+  Put(NumberedKey("b1", 2000));
+  EXPECT_GE(StagedIn().files.size(), 6u);
+  const Staged all = Flush();
+  EXPECT_LT(all.records, 60u);
+  ExpectDisjointAndInOneIndex(all.files);
+  ExpectToCommit();
+  EXPECT_EQ(Adopted().size(), all.files.size());
+}
+
+TEST_F(FileLoads, OfSortedRowsKeepTheLastWriteOfEachKey) {
+  for (int i = 0; i < 3000; i += 300) PutAll("b1", i, 300);
+  ASSERT_FALSE(StagedIn().files.empty());
+  Delete(NumberedKey("b1", 5));
+  Put(NumberedKey("b1", 3100), "early");
+  PutAll("b1", 3000, 150, "over the buffer");
+  PutAll("b1", 1000, 100, "over a file");
+  PutAll("b1", 1090, 20, "over the open run");
+  PutAll("b2", 0, 100, std::string(kPendingStamp));
+  PutAll("b3", 0, 3, std::string(3000, 'x'));
+  const Transaction::Savepoint savepoint = load_->Save();
+  const std::map<Key, std::string> saved = expected_;
+  for (int i = 0; i < 3000; i += 300) PutAll("b4", i, 300);
+  cluster_.RunFor(std::chrono::seconds(1));
+  load_->RollBackTo(savepoint);
+  expected_ = saved;
+  PutAll("b1", 2000, 100, "after the savepoint");
+  Flush();
+  PutAll("b1", 2050, 10, "after the parts");
+  ExpectToCommit();
+}
+
+class LoadsOfTinyRuns : public FileLoads {
+ protected:
+  LoadsOfTinyRuns() : FileLoads(/*parts_per_file=*/500) {}
+};
+
+TEST_F(LoadsOfTinyRuns, LeaveTheRestForLargerFilesOnceTheyAreFarAhead) {
+  // There are 200 runs, and the shards get no time meanwhile.
+  for (int i = 0; i < 2400; ++i) Put(NumberedKey("b1", i), std::string(1900, 'x'));
+  EXPECT_LT(Flush().files.size(), 110u);
 }
 
 TEST_F(FileLoads, InNoOrderBecomeDisjointFilesAtTheCommit) {

@@ -17,6 +17,7 @@
 #include "storage/faults.h"
 #include "tests/txn/shard_replica.h"
 #include "txn/gateway/range_cover.h"
+#include "txn/gateway/sorted_rows.h"
 #include "txn/gateway/write_reader.h"
 #include "txn/gateway/write_spiller.h"
 #include "txn/kernel/lock_table.h"
@@ -133,10 +134,10 @@ TEST(Spilling, WritesALoadAboutOnceAndKeepsFewFilesOpen) {
           writes.Set(absl::StrCat(index, kRows * 2 + i), std::string(kValueBytes, 'x')).ok());
       ASSERT_TRUE(spiller.SpillIfFull().ok());
     }
-    if (const auto spilled = spiller.TakeSpilled()) {
-      ASSERT_TRUE(spilled->order.ascends);
-      ASSERT_EQ(spilled->order.ends.size(), 2u);
-      ASSERT_EQ(spilled->order.covered.size(), 2u);
+    for (const WriteSpiller::Spilled& spilled : spiller.TakeSpilled()) {
+      ASSERT_TRUE(spilled.order.ascends);
+      ASSERT_EQ(spilled.order.ends.size(), 2u);
+      ASSERT_EQ(spilled.order.covered.size(), 2u);
     }
     ASSERT_LT(scratch.open, 24);
   }
@@ -167,6 +168,49 @@ TEST(Spilling, AgreesWithAModelWhenMergesReferToBlocks) {
     }
     ExpectWrites(writes, model, {});
     for (const auto& [key, value] : model) ASSERT_TRUE(**FindWrite(writes, key) == value) << key;
+  }
+}
+
+TEST(Spilling, AgreesWithAModelWhenSortedRowsSkipTheMemory) {
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    runtime::Random random(seed);
+    simulated::MemoryScratch scratch;
+    WriteBuffer writes(SIZE_MAX);
+    WriteSpiller spiller(&writes, &scratch, 500 * seed);
+    SpillModel model;
+    std::optional<std::pair<WriteBuffer::Savepoint, SpillModel>> saved;
+    std::optional<std::pair<ReadPoint, SpillModel>> point;
+    int accepted = 0;
+    for (int step = 0; step < 500; ++step) {
+      const int64_t first = random.Uniform(1000, 1400);
+      const std::string value = absl::StrCat(step, std::string(40, 'x'));
+      SortedRows rows;
+      for (int64_t i = 0; i < 5; ++i) ASSERT_TRUE(rows.Add(absl::StrCat(first + 2 * i), value));
+      if (random.Chance(0.6) && spiller.Accepts(rows)) {
+        ASSERT_TRUE(spiller.AddSorted(rows).ok());
+        for (int64_t i = 0; i < 5; ++i) model[absl::StrCat(first + 2 * i)] = value;
+        ++accepted;
+      } else {
+        model[absl::StrCat(first)] = value;
+        ASSERT_TRUE(writes.Set(absl::StrCat(first), value).ok() && spiller.SpillIfFull().ok());
+      }
+      if (random.Chance(0.05)) saved.emplace(writes.Save(), model);
+      if (random.Chance(0.1)) point.reset();
+      if (random.Chance(0.1)) point.emplace(writes.TakeReadPoint(), model);
+      if (saved && random.Chance(0.03)) {
+        point.reset();
+        writes.RollBackTo(saved->first);
+        model = saved->second;
+      }
+      const KeyRange near{absl::StrCat(first + step % 4), absl::StrCat(first + 12)};
+      ExpectWrites(writes, model, near);
+      if (!point) continue;
+      writes.ReadAt(point->first);
+      ExpectWrites(writes, point->second, near);
+      writes.ReadAt(nullptr);
+    }
+    EXPECT_GT(accepted, 100);
+    ExpectWrites(writes, model, {});
   }
 }
 

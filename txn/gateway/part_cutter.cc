@@ -1,5 +1,6 @@
 #include "txn/gateway/part_cutter.h"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -74,6 +75,7 @@ absl::Status PartCutter::TakeWrite(Source* source) {
     } else if (source->makes_files && storage::FitsInRowFile(key, *value) &&
                !HasPendingStamp(*value) && !MayBeInEarlierSource(key, source)) {
       AddToStretch({kRow, key, *value}, source);
+      ExtendStretch(source);
     } else {
       AddToList({kRow, key, *value});
     }
@@ -94,6 +96,7 @@ bool PartCutter::MayBeInEarlierSource(const Key& key, Source* source) const {
   const RecycledMap<Key, Key>& ends = earlier_.ends();
   auto& next = source->next_earlier;
   if (!next || (*next != ends.end() && (*next)->second <= key)) {
+    source->passed_earlier = true;
     next = ends.upper_bound(key);
     if (*next != ends.begin() && key < std::prev(*next)->second) --*next;
   }
@@ -107,13 +110,35 @@ void PartCutter::AddToStretch(const PartRecord& row, Source* source) {
        ++source->next_end) {
     EndStretch();
   }
-  if (!absl::StartsWith(row.key, index_)) EndStretch();
+  if (std::exchange(source->passed_earlier, false) || !absl::StartsWith(row.key, index_)) {
+    EndStretch();
+  }
   if (const storage::RowCutter* const cutter = options_.files.cutter;
       stretch_.records.empty() && cutter != nullptr) {
     index_ = std::string(cutter->IndexOf(row.key));
   }
   stretch_.Add(row);
   if (stretch_.records.size() >= options_.file_bytes_max()) EndStretch();
+}
+
+void PartCutter::ExtendStretch(Source* source) {
+  const std::optional<WriteRun::PlainRows> rows = source->reader.PlainRowsAhead();
+  if (!rows || stretch_.records.empty() || rows->value_bytes_max > options_.part_bytes ||
+      rows->records.size() > std::min(storage::kFileRowBytesMax, kStagedKeyBytesMax) ||
+      stretch_.records.size() + rows->records.size() >= options_.file_bytes_max() ||
+      !absl::StartsWith(rows->last_key, index_)) {
+    return;
+  }
+  const std::vector<Key>& ends = source->order.ends;
+  if (source->next_end < ends.size() && ends[source->next_end] < rows->last_key) return;
+  const auto earlier = *source->next_earlier;
+  if (earlier != earlier_.ends().end() && earlier->first <= rows->last_key) return;
+  if (stretch_.records.size() >= options_.part_bytes) {
+    stretch_.records.reserve(options_.file_bytes_max() + WriteRun::kSmallValueBytesMax);
+  }
+  stretch_.records.append(rows->records.data(), rows->records.size());
+  stretch_.last_key = Key(rows->last_key);
+  source->reader.SkipPlainRows();
 }
 
 void PartCutter::AddToList(const PartRecord& record) {

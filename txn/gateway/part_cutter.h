@@ -62,12 +62,15 @@ class PartCutter {
     size_t next_end = 0;  // The first of `order.ends` that no key has passed.
     // The range of `earlier_` that ends after the last key, or else the end of its ranges.
     std::optional<RecycledMap<Key, Key>::const_iterator> next_earlier = {};
+    bool passed_earlier = false;  // Such a range lies between the stretch and the last key.
   };
 
   // Takes the source's current write, or the next piece of it.
   absl::Status TakeWrite(Source* source);
   bool MayBeInEarlierSource(const Key& key, Source* source) const;
   void AddToStretch(const PartRecord& row, Source* source);
+  // Adds the rows behind the one that the stretch has just taken, if all of them belong to it.
+  void ExtendStretch(Source* source);
   void AddToList(const PartRecord& record);
   void EndStretch();
   void End(PartRows* rows);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <optional>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -13,7 +12,6 @@
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
-#include "storage/store/bloom_filter.h"
 #include "txn/calls/bills.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/session_errors.h"
@@ -30,8 +28,11 @@ namespace {
 constexpr size_t kPartsPerWave = 8;
 // The queue holds up to a wave of lists, or the rows of this number of full files.
 constexpr size_t kFullFilesQueued = 6;
+// Small files must not queue up by thousands, since each source takes a wave of its own.
+constexpr size_t kQueuedPartsMax = 4 * kPartsPerWave;
 // Each waiting source keeps its runs, even after they have been merged.
 constexpr size_t kWaitingSourcesMax = 64;
+constexpr size_t kGatheredRunsMax = 8;
 // What a file may take beyond the largest size of its rows. The log has no room for much more.
 constexpr size_t kFileOverheadMax = 2 << 10;
 
@@ -41,6 +42,20 @@ std::vector<absl::string_view> KeysOfPart(const PartRows& rows) {
     keys.push_back(TakePartRecord(&decoder).key);
   }
   return keys;
+}
+
+// Adds each series of keys that the cover would join as one range.
+void CoverAscending(const PartRows& rows, RangeCover* cover) {
+  storage::Decoder decoder(rows.records);
+  absl::string_view first = TakePartRecord(&decoder).key;
+  for (absl::string_view last = first; !decoder.at_end();) {
+    const absl::string_view key = TakePartRecord(&decoder).key;
+    if (!cover->AreClose(first, key)) {
+      cover->Add({Key(std::exchange(first, key)), storage::KeyAfter(last)});
+    }
+    last = key;
+  }
+  cover->Add({Key(first), storage::KeyAfter(rows.last_key)});
 }
 
 }  // namespace
@@ -68,7 +83,7 @@ void PartSender::NoteSpill(WriteSpiller::Spilled spilled, WriteBuffer* writes,
   gathered_.push_back(std::move(run));
   std::ranges::move(gathered_order_.covered, std::back_inserter(order.covered));
   gathered_order_ = std::move(order);
-  if (gathered_.size() < gathered_order_.ends.size()) return;
+  if (gathered_.size() < std::min(gathered_order_.ends.size(), kGatheredRunsMax)) return;
   AddGathered();
   // The savepoint ends layer 0, so all later writes wait for the commit.
   if (cutter_.sources() >= kWaitingSourcesMax) writes->Save();
@@ -83,9 +98,12 @@ void PartSender::NoteSpill(WriteSpiller::Spilled spilled, WriteBuffer* writes,
 
 void PartSender::AddGathered() {
   if (gathered_.empty()) return;
-  cutter_.Add(WriteReader(gathered_), std::exchange(gathered_order_, {}), MakesFiles());
-  gathered_.clear();
-  ++early_sources_;
+  const bool makes_files = MakesFiles();
+  cutter_.Add(WriteReader(gathered_), std::exchange(gathered_order_, {}), makes_files);
+  std::vector<WriteRun>& kept = early_sources_.emplace_back();
+  for (const SpilledRun& one : std::exchange(gathered_, {})) {
+    if (makes_files) kept.push_back(one.run->WithoutCache());
+  }
 }
 
 Task<void> PartSender::SendAhead(std::shared_ptr<PartSender> self) {
@@ -119,7 +137,7 @@ void PartSender::AddRest(const WriteBuffer* writes) {
 
 absl::Status PartSender::FillQueue() {
   const GatewayOptions& options = core_.options();
-  while (true) {
+  while (queue_.size() < kQueuedPartsMax) {
     size_t lists = 0;
     size_t file_bytes = 0;
     for (const std::shared_ptr<Part>& part : queue_) {
@@ -148,26 +166,23 @@ void PartSender::Enqueue(size_t place, PartRows rows) {
     const auto part = std::make_shared<Part>(std::move(piece));
     queue_.insert(queue_.begin() + static_cast<ptrdiff_t>(place++), part);
     if (part->rows.for_file) {
-      const bool early = part->rows.source < early_sources_;
-      core_.Spawn(runtime::KeepingPriority(MakeFile(&core_, part, early)));
+      core_.Spawn(runtime::KeepingPriority(MakeFile(&core_, part)));
     } else {
       part->ready.Set();
     }
   }
 }
 
-Task<void> PartSender::MakeFile(GatewayCore* core, std::shared_ptr<Part> part, bool early) {
+Task<void> PartSender::MakeFile(GatewayCore* core, std::shared_ptr<Part> part) {
   const GatewayOptions& options = core->options();
   const size_t bytes_max =
       std::max(options.file_bytes_max(), part->rows.records.size()) + kFileOverheadMax;
-  auto make = [part, files = options.files, bytes_max, early] {
+  auto make = [part, files = options.files, bytes_max] {
     absl::StatusOr<std::string> file = MakeFilePart(part->rows.records, files);
-    if (!file.ok() || file->size() > bytes_max) return std::pair<std::string, std::string>();
-    return std::pair(*std::move(file),
-                     early ? storage::MakeBloomFilter(KeysOfPart(part->rows)) : std::string());
+    return file.ok() && file->size() <= bytes_max ? *std::move(file) : std::string();
   };
-  std::tie(part->file, part->filter) = co_await runtime::RunBlocking(
-      &core->world().blocking(), std::move(make), runtime::Blocks::kForClient);
+  part->file = co_await runtime::RunBlocking(&core->world().blocking(), std::move(make),
+                                             runtime::Blocks::kForClient);
   part->ready.Set();
 }
 
@@ -257,8 +272,9 @@ std::vector<uint64_t> PartSender::FindOverwritten(const PartRows& rows) const {
     if (file.source == rows.source) break;
     const auto first = std::ranges::lower_bound(keys, absl::string_view(file.first_key));
     const auto end = std::upper_bound(first, keys.end(), absl::string_view(file.last_key));
-    const auto may_be_in_file = [&file](absl::string_view key) {
-      return storage::BloomFilterMayContain(file.filter, key);
+    const auto may_be_in_file = [&](absl::string_view key) {
+      return std::ranges::any_of(early_sources_[file.source],
+                                 [key](const WriteRun& run) { return run.MayContain(key); });
     };
     if (std::any_of(first, end, may_be_in_file)) numbers.push_back(file.number);
   }
@@ -267,9 +283,9 @@ std::vector<uint64_t> PartSender::FindOverwritten(const PartRows& rows) const {
 }
 
 void PartSender::NoteStaged(Part* part) {
-  if (!part->filter.empty()) {
-    early_files_.push_back({part->number, part->rows.source, part->rows.first_key,
-                            part->rows.last_key, std::move(part->filter)});
+  if (!part->file.empty() && part->rows.source < early_sources_.size()) {
+    early_files_.push_back(
+        {part->number, part->rows.source, part->rows.first_key, part->rows.last_key});
   }
   const RangeCover empty(core_.options().lock_bytes_max / kEscalationFactor);
   StagedInGroup& staged =
@@ -277,6 +293,7 @@ void PartSender::NoteStaged(Part* part) {
   ++staged.parts;
   staged.written.AddWall(part->range_start);
   staged.deleted.AddWall(part->range_start);
+  if (part->rows.for_file) return CoverAscending(part->rows, &staged.written);
   for (storage::Decoder decoder(part->rows.records); !decoder.at_end();) {
     const PartRecord record = TakePartRecord(&decoder);
     if (record.kind == PartRecord::Kind::kDeletion) staged.deleted.AddKey(record.key);

@@ -33,6 +33,7 @@
 #include "txn/gateway/part_cutter.h"
 #include "txn/gateway/range_cover.h"
 #include "txn/gateway/write_buffer.h"
+#include "txn/gateway/write_run.h"
 #include "txn/gateway/write_spiller.h"
 
 namespace txn {
@@ -50,8 +51,7 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
     explicit Part(PartRows cut) : rows(std::move(cut)) {}
 
     const PartRows rows;
-    std::string file;    // If it is empty once `ready` is set, the records are sent.
-    std::string filter;  // The Bloom filter of a file that later sources may overwrite.
+    std::string file;  // If it is empty once `ready` is set, the records are sent.
     runtime::Event ready;
     // These are set when its wave begins.
     storage::GroupId group;
@@ -88,7 +88,6 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
     size_t source = 0;
     Key first_key;
     Key last_key;
-    std::string filter;
   };
 
   bool MakesFiles() const;
@@ -102,7 +101,7 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
   absl::Status BeginWave();
   // Returns the unanswered parts, which no shard has stored, to the queue.
   void TakeBackWave();
-  static runtime::Task<void> MakeFile(GatewayCore* core, std::shared_ptr<Part> part, bool early);
+  static runtime::Task<void> MakeFile(GatewayCore* core, std::shared_ptr<Part> part);
   static runtime::Task<void> SendAhead(std::shared_ptr<PartSender> self);
   runtime::Task<absl::Status> SendPart(std::shared_ptr<Part> part);
   // Returns the numbers of the early files that may have one of the keys.
@@ -116,7 +115,8 @@ class PartSender : public std::enable_shared_from_this<PartSender> {
   // The last runs, and their order. A source takes a run for each stream, so its files are large.
   std::vector<SpilledRun> gathered_;
   WriteOrder gathered_order_;
-  size_t early_sources_ = 0;
+  // The runs of each source that goes ahead. They tell which keys its files may have.
+  std::vector<std::vector<WriteRun>> early_sources_;
   std::vector<EarlyFile> early_files_;
   std::deque<std::shared_ptr<Part>> queue_;
   std::map<uint64_t, std::shared_ptr<Part>> unanswered_;  // By number.

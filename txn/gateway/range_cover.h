@@ -27,6 +27,11 @@ class RangeCover {
   void Add(KeyRange range);
   // Adds a single key. It is cheap for ascending keys that lie as close as some joined before.
   void AddKey(absl::string_view key);
+  // Whether the keys lie as close as some that were joined.
+  bool AreClose(absl::string_view a, absl::string_view b) const {
+    const auto bytes = static_cast<size_t>(joined_prefix_);
+    return a.substr(0, bytes) == b.substr(0, bytes);
+  }
   // Returns sorted, disjoint ranges within the size, or else one between any two walls. They reach
   // no further than the lowest and the highest key added.
   const std::vector<KeyRange>& Ranges();

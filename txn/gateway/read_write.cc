@@ -158,6 +158,11 @@ absl::Status ReadWrite::Update(Key key, std::string value, ColumnMask columns) {
 absl::Status ReadWrite::Delete(Key key) { return Set(std::move(key), std::nullopt, kAllColumns); }
 
 absl::Status ReadWrite::PutAll(const SortedRows& rows) {
+  RETURN_IF_ERROR(CheckOpen());
+  if (staged_.empty() && followed_.empty() &&
+      rows.row_bytes_max() <= core_.options().value_bytes_max && spiller_.Accepts(rows)) {
+    return PassOnRuns(spiller_.AddSorted(rows));
+  }
   return rows.ForEach([this](absl::string_view key, absl::string_view value) {
     return Put(Key(key), std::string(value));
   });
@@ -168,11 +173,14 @@ absl::Status ReadWrite::Set(Key key, WriteBuffer::Value value, ColumnMask column
   followed_.NoteWrite(key, columns);
   if (!staged_.empty()) RETURN_IF_ERROR(after_staging_.Set(key, value));
   RETURN_IF_ERROR(writes_.Set(std::move(key), std::move(value), columns));
-  absl::Status spilled = spiller_.SpillIfFull();
-  if (std::optional<WriteSpiller::Spilled> last = spiller_.TakeSpilled()) {
-    sender().NoteSpill(*std::move(last), &writes_, ledger_);
+  return PassOnRuns(spiller_.SpillIfFull());
+}
+
+absl::Status ReadWrite::PassOnRuns(absl::Status result) {
+  for (WriteSpiller::Spilled& ended : spiller_.TakeSpilled()) {
+    sender().NoteSpill(std::move(ended), &writes_, ledger_);
   }
-  return spilled;
+  return result;
 }
 
 void ReadWrite::PromiseLocks() {

@@ -169,6 +169,8 @@ class ReadWrite final : public Transaction {
   void ReleaseAllBut(const Plan& kept, std::optional<runtime::Timestamp> committed = {});
 
   absl::Status Set(Key key, WriteBuffer::Value value, ColumnMask columns);
+  // Gives the sender the runs that a call of the spiller has ended, and returns its `result`.
+  absl::Status PassOnRuns(absl::Status result);
 
   // --- Reads; read_write_reads.cc ---
 

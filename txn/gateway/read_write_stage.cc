@@ -44,6 +44,8 @@ PartSender& ReadWrite::sender() {
 }
 
 Task<absl::Status> ReadWrite::StageWrites() {
+  // A sender that has staged ahead expects to be given every run.
+  if (sender_ != nullptr) CO_RETURN_IF_ERROR(PassOnRuns(spiller_.EndOpenRun()));
   sender().Stop();
   const std::shared_ptr<PartSender> parts = sender_;  // A keep-alive may end the transaction.
   CO_RETURN_IF_ERROR(co_await parts->Idle());

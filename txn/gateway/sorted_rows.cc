@@ -1,11 +1,11 @@
 #include "txn/gateway/sorted_rows.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "runtime/status_macros.h"
 #include "storage/coding.h"
 #include "txn/gateway/write_buffer.h"
-#include "txn/kernel/stamp.h"
 #include "txn/shard/part.h"
 
 namespace txn {
@@ -30,15 +30,20 @@ bool SortedRows::Add(absl::string_view key, absl::string_view value) {
     blocks_.emplace_back().records.reserve(empty() ? 0 : kSortedBlockBytes);
   }
   Block& block = blocks_.back();
-  block.records.push_back(static_cast<char>(PartRecord::Kind::kRow));
-  storage::AppendBytes(key, &block.records);
-  block.last_key_at = block.records.size() - key.size();
+  block.last_key_at = AppendPartRecord({PartRecord::Kind::kRow, key, value}, &block.records);
   block.last_key_bytes = key.size();
-  storage::AppendBytes(value, &block.records);
   ++size_;
   row_bytes_ += bytes;
   row_bytes_max_ = std::max(row_bytes_max_, bytes);
-  has_pending_stamp_ = has_pending_stamp_ || HasPendingStamp(value);
+  return true;
+}
+
+bool SortedRows::Append(SortedRows later) {
+  if (!empty() && later.first_key() <= last_key()) return false;
+  std::ranges::move(later.blocks_, std::back_inserter(blocks_));
+  size_ += later.size_;
+  row_bytes_ += later.row_bytes_;
+  row_bytes_max_ = std::max(row_bytes_max_, later.row_bytes_max_);
   return true;
 }
 

@@ -1,7 +1,7 @@
 // SortedRows: rows with ascending keys, packed for Transaction::PutAll().
 //
 // Cost:        a row needs no allocation of its own. The blocks have the format of a staged part,
-//              so a large transaction passes them on without a look at each row.
+//              so a large transaction copies them whole.
 // Concurrency: any thread may fill one.
 #ifndef TXN_GATEWAY_SORTED_ROWS_H_
 #define TXN_GATEWAY_SORTED_ROWS_H_
@@ -30,6 +30,8 @@ class SortedRows {
 
   // Returns false, and adds nothing, unless the key is above all earlier ones.
   [[nodiscard]] bool Add(absl::string_view key, absl::string_view value);
+  // The same for all rows of `later`, which must have one.
+  [[nodiscard]] bool Append(SortedRows later);
 
   bool empty() const { return size_ == 0; }
   size_t size() const { return size_; }
@@ -37,7 +39,6 @@ class SortedRows {
   size_t buffer_bytes() const;
   // The size of the largest row, with its key.
   size_t row_bytes_max() const { return row_bytes_max_; }
-  bool has_pending_stamp() const { return has_pending_stamp_; }
   // These require a row.
   absl::string_view first_key() const { return blocks_.front().first_key(); }
   absl::string_view last_key() const { return blocks_.back().last_key(); }
@@ -52,7 +53,6 @@ class SortedRows {
   size_t size_ = 0;
   size_t row_bytes_ = 0;
   size_t row_bytes_max_ = 0;
-  bool has_pending_stamp_ = false;
 };
 
 }  // namespace txn

@@ -93,6 +93,12 @@ void WriteReader::Next() {
   Settle();
 }
 
+std::optional<WriteRun::PlainRows> WriteReader::PlainRowsAhead() const {
+  if (!source_) return std::nullopt;
+  const std::optional<WriteRun::PlainRows> rows = runs_[*source_].RestOfBlock();
+  return rows && rival_ && *rival_ <= rows->last_key ? std::nullopt : rows;
+}
+
 void WriteReader::Settle() {
   while (source_ && runs_[*source_].versions().front().layer < spilled_layer_min_) Step();
 }

@@ -39,6 +39,10 @@ class WriteReader {
   std::optional<absl::string_view> ViewValue();
   WriteBuffer::Value ReadValue();
   void Next();
+  // Returns some of the writes that follow the current one, if they can be copied as they are.
+  std::optional<WriteRun::PlainRows> PlainRowsAhead() const;
+  // Makes Next() skip them.
+  void SkipPlainRows() { runs_[*source_].SkipRestOfBlock(); }
 
  private:
   bool Precedes(absl::string_view a, absl::string_view b) const {

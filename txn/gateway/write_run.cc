@@ -9,6 +9,8 @@
 #include "storage/crc32c.h"
 #include "storage/faults.h"
 #include "storage/store/bloom_filter.h"
+#include "txn/kernel/stamp.h"
+#include "txn/shard/part.h"
 
 namespace txn {
 
@@ -19,18 +21,36 @@ constexpr size_t kBlocksAtOnceMax = 256;
 // Referring to a block takes about as long as writing this number of bytes.
 constexpr uint64_t kWorkOfReference = 128;
 
-enum class ValueForm : uint8_t { kDeleted, kInBlock, kLarge };
+// The value of such a record is the extent of the true value.
+constexpr PartRecord::Kind kLargeValueKind = PartRecord::Kind::kRowInPieces;
 
 }  // namespace
 
-size_t WriteRun::FindBlock(const Key& key) const {
-  const auto found = std::ranges::lower_bound(blocks_, key, {}, &BlockHandle::last_key);
+size_t WriteRun::FindBlock(absl::string_view key) const {
+  const auto found = std::ranges::partition_point(
+      blocks_, [key](const BlockHandle& block) { return block.last_key < key; });
   return static_cast<size_t>(found - blocks_.begin());
 }
 
-bool WriteRun::MayContain(const Key& key) const {
-  if (key > blocks_.back().last_key || key < first_key_) return false;
-  return storage::BloomFilterMayContain(blocks_[FindBlock(key)].filter, key);
+bool WriteRun::MayContain(absl::string_view key) const {
+  if (key > blocks_.back().last_key || key < blocks_.front().first_key) return false;
+  const size_t number = FindBlock(key);
+  const BlockHandle& handle = blocks_[number];
+  if (key < handle.first_key) return false;
+  if (handle.filter.empty()) {
+    const absl::StatusOr<std::shared_ptr<const Block>> block = ReadBlock(number);
+    if (!block.ok()) return true;
+    std::vector<absl::string_view> keys((*block)->versions.size());
+    std::ranges::transform((*block)->versions, keys.begin(), &Version::key);
+    handle.filter = storage::MakeBloomFilter(keys);
+  }
+  return storage::BloomFilterMayContain(handle.filter, key);
+}
+
+WriteRun WriteRun::WithoutCache() const {
+  WriteRun copy = *this;
+  copy.last_read_ = nullptr;
+  return copy;
 }
 
 absl::StatusOr<std::optional<absl::string_view>> WriteRun::ValueOf(const Version& version,
@@ -56,19 +76,24 @@ absl::StatusOr<std::shared_ptr<const WriteRun::Block>> WriteRun::ReadBlock(size_
   if (last_read_ != nullptr) block->versions.reserve(last_read_->versions.size() + 1);
   storage::Decoder decoder(block->bytes);
   while (!decoder.at_end() && !decoder.failed()) {
-    Version version{.key = decoder.TakeBytes(), .layer = decoder.TakeVarint()};
-    const auto form = static_cast<ValueForm>(decoder.TakeByte());
-    version.deleted = form == ValueForm::kDeleted;
-    if (form == ValueForm::kInBlock) version.value = decoder.TakeBytes();
-    if (form == ValueForm::kLarge) {
-      version.large_value = {blocks_[number].extent.file, decoder.TakeVarint(),
-                             decoder.TakeVarint(), decoder.TakeFixed32()};
+    const PartRecord record = TakePartRecord(&decoder);
+    Version& version = block->versions.emplace_back();
+    version.key = record.key;
+    version.layer = blocks_[number].layer + record.number;
+    version.deleted = record.kind == PartRecord::Kind::kDeletion;
+    if (record.kind == kLargeValueKind) {
+      storage::Decoder extent(record.value);
+      version.large_value = {blocks_[number].extent.file, extent.TakeVarint(), extent.TakeVarint(),
+                             extent.TakeFixed32()};
+    } else {
+      version.value = record.value;
     }
-    block->versions.push_back(version);
+    block->value_bytes_max = std::max(block->value_bytes_max, record.value.size());
+    block->plain = block->plain && record.kind == PartRecord::Kind::kRow && record.number == 0 &&
+                   !HasPendingStamp(record.value);
   }
   RETURN_IF_ERROR(decoder.Finish("a block of spilled writes"));
-  last_read_ = block;
-  return last_read_;
+  return block;
 }
 
 // --- Builder ---
@@ -80,27 +105,52 @@ WriteRun::Builder::Builder(std::shared_ptr<File> file, size_t level) : file_(std
 
 absl::Status WriteRun::Builder::Add(absl::string_view key, size_t layer,
                                     std::optional<absl::string_view> value) {
-  if (work() == 0) run_->first_key_ = Key(key);
   run_->layer_min_ = std::min(run_->layer_min_, layer);
   run_->layer_max_ = std::max(run_->layer_max_, layer);
   const bool is_new = keys_.empty() || KeyAt(keys_.size() - 1) != key;
   if (is_new && block_.size() >= kRunBlockBytes) RETURN_IF_ERROR(FinishBlock());
-  storage::AppendBytes(key, &block_);
-  if (is_new) keys_.emplace_back(block_.size() - key.size(), key.size());
-  storage::AppendVarint(layer, &block_);
-  if (!value) {
-    block_.push_back(static_cast<char>(ValueForm::kDeleted));
-  } else if (value->size() <= kRunBlockBytes) {
-    block_.push_back(static_cast<char>(ValueForm::kInBlock));
-    storage::AppendBytes(*value, &block_);
-  } else {
-    ASSIGN_OR_RETURN(const Extent extent, Append(*value));
+  PartRecord record{value ? PartRecord::Kind::kRow : PartRecord::Kind::kDeletion, key,
+                    value.value_or(""), static_cast<uint32_t>(layer)};
+  std::string place;
+  if (record.value.size() > kSmallValueBytesMax) {
+    ASSIGN_OR_RETURN(const Extent extent, Append(record.value));
     large_bytes_ += extent.size;
-    block_.push_back(static_cast<char>(ValueForm::kLarge));
-    storage::AppendVarint(extent.offset, &block_);
-    storage::AppendVarint(extent.size, &block_);
-    storage::AppendFixed32(extent.checksum, &block_);
+    storage::AppendVarint(extent.offset, &place);
+    storage::AppendVarint(extent.size, &place);
+    storage::AppendFixed32(extent.checksum, &place);
+    record.kind = kLargeValueKind;
+    record.value = place;
   }
+  const size_t key_at = AppendPartRecord(record, &block_);
+  if (is_new) keys_.emplace_back(key_at, key.size());
+  return absl::OkStatus();
+}
+
+bool WriteRun::Builder::HasGapFor(const SortedRows& rows) const {
+  const size_t next = run_->FindBlock(rows.first_key());
+  return next == run_->blocks_.size() || rows.last_key() < run_->blocks_[next].first_key;
+}
+
+const Key* WriteRun::Builder::KeyBefore(absl::string_view key) const {
+  const size_t next = run_->FindBlock(key);
+  return next == 0 ? nullptr : &run_->blocks_[next - 1].last_key;
+}
+
+absl::Status WriteRun::Builder::Insert(const SortedRows& rows, size_t layer) {
+  std::vector<BlockHandle> added;
+  for (const SortedRows::Block& block : rows.blocks()) {
+    ASSIGN_OR_RETURN(const Extent extent, Append(block.records));
+    added.push_back({.first_key = Key(block.first_key()),
+                     .last_key = Key(block.last_key()),
+                     .extent = extent,
+                     .bytes = extent.size,
+                     .layer = layer});
+  }
+  for (const BlockHandle& block : added) run_->bytes_ += block.bytes;
+  const auto place = static_cast<ptrdiff_t>(run_->FindBlock(rows.first_key()));
+  run_->blocks_.insert(run_->blocks_.begin() + place, added.begin(), added.end());
+  run_->last_read_ = nullptr;  // Its number may have changed.
+  run_->layer_min_ = run_->layer_max_ = layer;
   return absl::OkStatus();
 }
 
@@ -115,7 +165,6 @@ absl::StatusOr<bool> WriteRun::Builder::AddBlocks(Cursor* cursor,
     const BlockHandle& block = from.blocks_[next];
     // References to the files of merges would keep ever more files open.
     if (!block.extent.file->shared || (end && absl::string_view(block.last_key) >= *end)) break;
-    if (work() == 0) run_->first_key_ = Key(cursor->key());
     RETURN_IF_ERROR(FinishBlock());
     const auto owner = [](const std::shared_ptr<const File>& file) { return file.get(); };
     if (std::ranges::count(run_->files_, block.extent.file, owner) == 0) {
@@ -155,6 +204,7 @@ absl::Status WriteRun::Builder::FinishBlock() {
   std::vector<absl::string_view> keys(keys_.size());
   for (size_t i = 0; i < keys.size(); ++i) keys[i] = KeyAt(i);
   handle.filter = storage::MakeBloomFilter(keys);
+  handle.first_key = Key(keys.front());
   handle.last_key = Key(keys.back());
   handle.bytes = block_.size() + std::exchange(large_bytes_, 0);
   run_->bytes_ += handle.bytes;
@@ -175,10 +225,15 @@ absl::StatusOr<SpilledRun> WriteRun::Builder::Finish() {
 WriteRun::Cursor::Cursor(SpilledRun run, KeyRange range, bool backward)
     : run_(std::move(run)), range_(std::move(range)), backward_(backward) {
   const WriteRun& all = *run_.run;
-  if (!Overlap(range_, {all.first_key_, storage::KeyAfter(all.blocks_.back().last_key)})) return;
+  const size_t first = all.FindBlock(range_.start);
+  if (range_.empty() || first == all.blocks_.size()) return;
+  if (!range_.end.empty() && range_.end <= all.blocks_[first].first_key) return;
   const size_t last = all.blocks_.size() - 1;
-  const Key& from = backward_ ? range_.end : range_.start;
-  Load(backward_ && from.empty() ? last : std::min(last, all.FindBlock(from)));
+  if (backward_) {
+    Load(range_.end.empty() ? last : std::min(last, all.FindBlock(range_.end)));
+  } else {
+    Load(first);
+  }
   Next();
 }
 
@@ -189,7 +244,7 @@ void WriteRun::Cursor::Load(size_t number) {
     last_block_ = true;
     return;
   }
-  block_ = *std::move(block);
+  run().last_read_ = block_ = *std::move(block);
   const std::vector<Version>& all = block_->versions;
   const auto position = [&all](absl::string_view key) {
     return static_cast<size_t>(std::ranges::lower_bound(all, key, {}, &Version::key) - all.begin());
@@ -199,6 +254,17 @@ void WriteRun::Cursor::Load(size_t number) {
   unread_ = absl::MakeConstSpan(all).subspan(begin, end - begin);
   last_block_ =
       backward_ ? begin > 0 || number == 0 : end < all.size() || number + 1 == run().blocks_.size();
+}
+
+std::optional<WriteRun::PlainRows> WriteRun::Cursor::RestOfBlock() const {
+  const Version& last = block_->versions.back();
+  if (!block_->plain || backward_ || unread_.empty() || &unread_.back() != &last) {
+    return std::nullopt;
+  }
+  const absl::string_view value = versions_.front().value;  // It ends the current record.
+  const auto rest = static_cast<size_t>(value.data() + value.size() - block_->bytes.data());
+  return PlainRows{absl::string_view(block_->bytes).substr(rest), last.key,
+                   block_->value_bytes_max};
 }
 
 void WriteRun::Cursor::Next() {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <tuple>
 #include <utility>
 
@@ -33,7 +34,56 @@ absl::StatusOr<std::shared_ptr<WriteRun::File>> WriteSpiller::FileForSpill() {
   return file;
 }
 
+bool WriteSpiller::Accepts(const SortedRows& rows) const {
+  if (scratch_ == nullptr || rows.empty() || rows.row_bytes_max() > WriteRun::kSmallValueBytesMax ||
+      (writes_.runs_.empty() && writes_.bytes_ + rows.buffer_bytes() <= bytes_max_)) {
+    return false;
+  }
+  const auto next = writes_.writes_.lower_bound(Key(rows.first_key()));
+  if (next != writes_.writes_.end() && next->first <= rows.last_key()) return false;
+  return !HasOpenRun() || open_->builder.HasGapFor(rows);
+}
+
+bool WriteSpiller::HasOpenRun() const {
+  return open_ != nullptr && !writes_.runs_.empty() &&
+         writes_.runs_.back() == open_->builder.so_far();
+}
+
+absl::Status WriteSpiller::AddSorted(const SortedRows& rows) {
+  const size_t layer = writes_.boundaries_.size();
+  if (!HasOpenRun() || writes_.runs_.back().layer_max != layer ||
+      open_->builder.work() > bytes_max_) {
+    RETURN_IF_ERROR(EndOpenRun());
+    ASSIGN_OR_RETURN(auto file, FileForSpill());
+    open_ = std::make_unique<OpenRun>(OpenRun{{std::move(file), /*level=*/0}});
+  }
+  RETURN_IF_ERROR(open_->builder.Insert(rows, layer));
+  if (open_->covered.empty()) writes_.runs_.push_back(open_->builder.so_far());
+  open_->covered.push_back({Key(rows.first_key()), storage::KeyAfter(rows.last_key())});
+  if (const Key* const before = open_->builder.KeyBefore(rows.first_key())) {
+    open_->ends.erase(*before);
+  }
+  open_->ends.emplace(rows.last_key());
+  // Only the last boundary is ever removed, so this keeps the earlier ones too.
+  if (layer > 0) writes_.boundaries_.back().permanent = true;
+  writes_.saved_ = false;
+  writes_.spilled_bytes_ += rows.buffer_bytes();
+  return absl::OkStatus();
+}
+
+absl::Status WriteSpiller::EndOpenRun() {
+  spilled_.clear();
+  const bool has_rows = HasOpenRun();
+  const std::unique_ptr<OpenRun> open = std::move(open_);
+  if (!has_rows) return absl::OkStatus();
+  spilled_.push_back(
+      {writes_.runs_.back(),
+       {.ends = {open->ends.begin(), open->ends.end()}, .covered = std::move(open->covered)}});
+  return AdvanceAll(2 * open->builder.work());
+}
+
 absl::Status WriteSpiller::Spill() {
+  RETURN_IF_ERROR(EndOpenRun());
   std::vector<const WriteBuffer::Before*> older;
   for (const WriteBuffer::Before& before : writes_.undo_) {
     if (before.written) older.push_back(&before);
@@ -57,7 +107,7 @@ absl::Status WriteSpiller::Spill() {
   ASSIGN_OR_RETURN(SpilledRun run, builder.Finish());
   const uint64_t bytes = 2 * builder.work();
   all_ascend_ = all_ascend_ && order.ascends;
-  spilled_ = {run, std::move(order)};
+  spilled_.push_back({run, std::move(order)});
   writes_.runs_.push_back(std::move(run));
   writes_.writes_.clear();
   writes_.streams_ = {};
@@ -68,7 +118,10 @@ absl::Status WriteSpiller::Spill() {
     boundary.permanent = true;
   }
   writes_.spilled_bytes_ += std::exchange(writes_.bytes_, 0);
+  return AdvanceAll(bytes);
+}
 
+absl::Status WriteSpiller::AdvanceAll(uint64_t bytes) {
   for (size_t level = 0; level <= writes_.runs_.front().run->level(); ++level) {
     if (const absl::Status merged = Advance(level, bytes); !merged.ok()) {
       merges_.clear();

@@ -5,6 +5,8 @@
 //              long.
 // Loads:       only runs with ascending keys are staged ahead (TX-STAGE-AHEAD). When the keys stop
 //              ascending, the spiller ends layer 0 before the run that has them.
+// Open run:    SortedRows skip the memory, and join the newest run while that is *open*. It ends
+//              when it is full, when another layer has begun, and before the next spill.
 // Concurrency: one loop. No method suspends.
 
 #ifndef TXN_GATEWAY_WRITE_SPILLER_H_
@@ -12,7 +14,7 @@
 
 #include <map>
 #include <memory>
-#include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -39,8 +41,13 @@ class WriteSpiller {
   absl::Status SpillIfFull() {
     return full() && writes_.bytes_ - bytes_max_ > bytes_max_ / 8 ? Spill() : absl::OkStatus();
   }
-  // Returns the run of the last spill, once, even if it has been merged since.
-  std::optional<Spilled> TakeSpilled() { return std::exchange(spilled_, std::nullopt); }
+  // Whether AddSorted() may take the rows. They must make the transaction large, unless it is
+  // already, and no write in memory or in the open run may lie among them.
+  bool Accepts(const SortedRows& rows) const;
+  absl::Status AddSorted(const SortedRows& rows);
+  absl::Status EndOpenRun();
+  // Returns the runs that the last call has ended, once, even if they have been merged since.
+  std::vector<Spilled> TakeSpilled() { return std::exchange(spilled_, {}); }
   // Whether the writes exceed `bytes_max`.
   bool outgrown() const { return full() || !writes_.runs_.empty(); }
 
@@ -51,10 +58,19 @@ class WriteSpiller {
     WriteRun::Builder output;
   };
 
+  struct OpenRun {
+    WriteRun::Builder builder;
+    std::set<Key> ends = {};  // The last key of each stream.
+    std::vector<KeyRange> covered = {};
+  };
+
   bool full() const { return writes_.bytes_ > bytes_max_; }
+  // A rollback may have removed the run of `open_`.
+  bool HasOpenRun() const;
   absl::Status Spill();
   absl::StatusOr<std::shared_ptr<WriteRun::File>> NewFile(bool shared);
   absl::StatusOr<std::shared_ptr<WriteRun::File>> FileForSpill();
+  absl::Status AdvanceAll(uint64_t bytes);
   // Starts or continues the merge of a level, if it has enough runs.
   absl::Status Advance(size_t level, uint64_t bytes);
   // Copies the lowest key, or takes the blocks that start with it. Returns false if no key is left.
@@ -63,7 +79,8 @@ class WriteSpiller {
   WriteBuffer& writes_;
   runtime::ScratchSpace* const scratch_;
   const size_t bytes_max_;
-  std::optional<Spilled> spilled_;
+  std::unique_ptr<OpenRun> open_;
+  std::vector<Spilled> spilled_;
   bool all_ascend_ = true;                // Whether all spills have.
   std::weak_ptr<WriteRun::File> shared_;  // The file of the last spill.
   std::map<size_t, Merge> merges_;        // By the level of the inputs.

@@ -61,10 +61,12 @@ absl::StatusOr<size_t> InstallFilePart(absl::string_view file, const LaterWrites
 
 }  // namespace
 
-void AppendPartRecord(const PartRecord& record, std::string* part) {
+size_t AppendPartRecord(const PartRecord& record, std::string* part) {
   storage::AppendVarint(uint64_t{record.number} * 4 + static_cast<uint64_t>(record.kind), part);
   storage::AppendBytes(record.key, part);
+  const size_t key_at = part->size() - record.key.size();
   storage::AppendBytes(record.value, part);
+  return key_at;
 }
 
 absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part) {

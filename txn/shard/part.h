@@ -38,7 +38,8 @@ struct PartRecord {
   uint32_t number = 0;
 };
 
-void AppendPartRecord(const PartRecord& record, std::string* part);
+// Returns the offset of the key in `*part`.
+size_t AppendPartRecord(const PartRecord& record, std::string* part);
 // Takes a record that points into the decoder's bytes.
 inline PartRecord TakePartRecord(storage::Decoder* decoder) {
   const uint64_t head = decoder->TakeVarint();
