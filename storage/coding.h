@@ -79,14 +79,16 @@ inline uint8_t Decoder::TakeByte() {
 
 inline uint64_t Decoder::TakeVarint() {
   if (!rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80) return TakeByte();
+  constexpr size_t kLastByte = 9;
   uint64_t value = 0;
-  for (int shift = 0; shift < 64; shift += 7) {
-    const uint8_t byte = TakeByte();
-    const uint64_t bits = byte & 0x7f;
+  for (size_t i = 0; i < rest_.size() && i <= kLastByte; ++i) {
+    const auto byte = static_cast<uint8_t>(rest_[i]);
+    value |= uint64_t{byte & 0x7fu} << (7 * i);
+    if (byte >= 0x80) continue;
     // Accept only the shortest encoding: no trailing zero byte, and at most 64 bits.
-    if ((byte == 0 && shift > 0) || bits << shift >> shift != bits) break;
-    value |= bits << shift;
-    if (byte < 0x80) return failed_ ? 0 : value;
+    if (byte == 0 || (i == kLastByte && byte > 1)) break;
+    rest_.remove_prefix(i + 1);
+    return value;
   }
   failed_ = true;
   rest_ = {};

@@ -33,7 +33,9 @@ absl::StatusOr<Datum> FitText(const Type& type, Datum value, bool cut) {
   }
   const size_t characters = is_padded ? CharactersOf(text) : length_max;
   if (characters >= length_max) return value;
-  return Datum(absl::StrCat(text, std::string(length_max - characters, ' ')));
+  std::string padded(text.size() + length_max - characters, ' ');
+  text.copy(padded.data(), text.size());
+  return Datum(std::move(padded));
 }
 
 absl::StatusOr<Datum> FitNumeric(const Type& type, Datum value) {
@@ -47,6 +49,10 @@ absl::StatusOr<Datum> FitNumeric(const Type& type, Datum value) {
   };
   if (number.kind() == Decimal::Kind::kNaN) return value;
   if (!number.is_number()) return refuse("cannot hold an infinite value.");
+  if (std::optional<int64_t> rest = number.Unscaled(); rest && number.scale() == bounds.scale) {
+    for (int digits = 0; digits < bounds.precision && *rest != 0; ++digits) *rest /= 10;
+    if (*rest == 0) return value;
+  }
   Decimal rounded = number.Rounded(bounds.scale);
   const int whole_digits_max = bounds.precision - bounds.scale;
   const int whole_digits = static_cast<int>(rounded.digits().size()) - rounded.scale();

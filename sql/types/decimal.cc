@@ -205,6 +205,24 @@ absl::StatusOr<Decimal> DivideAt(const Decimal& a, const Decimal& b, int scale, 
                         scale);
 }
 
+// Parses a number that has only a few digits, and perhaps a minus sign and a point.
+std::optional<Decimal> ParseShortDecimal(absl::string_view text) {
+  const bool negative = absl::ConsumePrefix(&text, "-");
+  if (text.empty() || text.size() > std::numeric_limits<int64_t>::digits10) return std::nullopt;
+  int64_t value = 0;
+  std::optional<int> scale;
+  for (size_t i = 0; i < text.size(); ++i) {
+    if (text[i] >= '0' && text[i] <= '9') {
+      value = (10 * value) + (text[i] - '0');
+    } else if (text[i] == '.' && !scale && text.size() > 1) {
+      scale = static_cast<int>(text.size() - 1 - i);
+    } else {
+      return std::nullopt;
+    }
+  }
+  return Decimal::FromScaled(negative ? -value : value, scale.value_or(0));
+}
+
 }  // namespace
 
 Decimal Decimal::OfKind(Kind kind) {
@@ -359,6 +377,7 @@ size_t Decimal::heap_bytes() const {
 }
 
 absl::StatusOr<Decimal> Decimal::FromText(absl::string_view text) {
+  if (std::optional<Decimal> number = ParseShortDecimal(text)) return *std::move(number);
   const auto invalid = [text] {
     return SqlError(sqlstate::kInvalidText,
                     absl::StrCat("invalid input syntax for type numeric: \"", text, "\""));

@@ -37,7 +37,7 @@ bool IsCharacter(absl::string_view bytes) {
   return true;
 }
 
-// A fast path for ASCII: skips eight bytes at a time while none is zero or has its high bit set.
+// A fast path for ASCII: skips bytes, mostly eight at a time, up to a zero or one with a high bit.
 size_t PlainBytes(absl::string_view text, size_t from) {
   constexpr uint64_t kOnes = 0x0101010101010101, kUpper = 0x8080808080808080;
   size_t at = from;
@@ -46,6 +46,7 @@ size_t PlainBytes(absl::string_view text, size_t from) {
     std::memcpy(&word, text.data() + at, 8);
     if (((word | (word - kOnes)) & kUpper) != 0) break;
   }
+  while (at < text.size() && static_cast<signed char>(text[at]) > 0) ++at;
   return at;
 }
 
