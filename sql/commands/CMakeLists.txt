@@ -5,6 +5,7 @@ add_floor(
     copy/copy.cc
     copy/copy_options.cc
     copy/copy_parser.cc
+    copy/copy_pages.cc
     copy/copy_receiver.cc
     copy/copy_splitter.cc
     copy/copy_writer.cc

@@ -25,6 +25,7 @@ add_floor(
           write/modify_update.cc write/on_conflict.cc write/pending_checks.cc write/row_changer.cc
           write/partition_changer.cc write/table_conflicts.cc
           write/table_triggers.cc write/table_writer.cc write/untouched_columns.cc
+          write/table_load.cc
           pacing.cc moved_rows.cc open_partitions.cc stream_events.cc write/peer_indexes.cc
           usage_tally.cc described_row.cc execution.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan

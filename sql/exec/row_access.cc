@@ -10,6 +10,7 @@
 #include "sql/types/error.h"
 #include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace sql {
 
@@ -119,6 +120,12 @@ txn::LockMode ModeOf(RowLock lock) {
 
 Task<absl::StatusOr<storage::VersionPage>> RowAccess::ScanVersions(storage::VersionQuery) {
   co_return storage::VersionPage();
+}
+
+absl::Status RowAccess::PutAll(const txn::SortedRows& rows) {
+  return rows.ForEach([this](absl::string_view key, absl::string_view value) {
+    return Put(txn::Key(key), std::string(value));
+  });
 }
 
 Task<absl::Status> RowAccess::LockUnchanged(std::vector<txn::Key>, RowLock) {

@@ -107,6 +107,11 @@ class RowAccess {
     return Put(std::move(key), std::move(value));
   }
   virtual absl::Status Delete(txn::Key key) = 0;
+
+  // These take at least one row, and all rows belong to one index. The first is like Put() for
+  // each. If the second is false, so is HasDeleted() for each.
+  virtual absl::Status PutAll(const txn::SortedRows& rows);
+  virtual bool MayHaveDeleted(const txn::SortedRows& /*rows*/) const { return true; }
 };
 
 // The transaction or snapshot must outlive the two adapters below.

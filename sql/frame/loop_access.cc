@@ -20,6 +20,7 @@
 #include "sql/frame/passing_rows.h"
 #include "sql/frame/transaction/route.h"
 #include "sql/migration/build_keys.h"
+#include "txn/gateway/sorted_rows.h"
 #include "txn/gateway/write_reader.h"
 
 namespace sql {
@@ -405,6 +406,15 @@ absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
   return written.has_value() && !written->has_value();
 }
 
+bool LoopRows::MayHaveDeleted(const txn::SortedRows& rows) const {
+  const runtime::OnLoop on_loop;
+  const txn::KeyRange keys{txn::Key(rows.first_key()), storage::KeyAfter(rows.last_key())};
+  if (MarksAllArrivals(frame_, keys.start)) return true;
+  if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
+  const txn::WriteReader written(rows_->writes(), keys, /*backward=*/false);
+  return written.valid() || !written.status().ok();
+}
+
 void LoopRows::NoteInsertion(TableId table) {
   const runtime::OnLoop on_loop;
   if (!rows_->insertions().Has(table)) rows_->insertions().tables.push_back(table);
@@ -425,6 +435,14 @@ absl::Status LoopRows::Update(txn::Key key, std::string value, txn::ColumnMask c
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
   return rows_->reader().Update(std::move(key), std::move(value), columns);
+}
+
+absl::Status LoopRows::PutAll(const txn::SortedRows& rows) {
+  const runtime::OnLoop on_loop;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const std::vector<txn::Key> ends = {txn::Key(rows.first_key()), txn::Key(rows.last_key())};
+  RETURN_IF_ERROR(CheckRoute(ends, /*writes=*/true));
+  return rows_->reader().PutAll(rows);
 }
 
 absl::Status LoopRows::Delete(txn::Key key) {

@@ -92,6 +92,8 @@ class LoopRows final : public RowAccess {
   }
   absl::Status Update(txn::Key key, std::string value, txn::ColumnMask columns) override;
   absl::Status Delete(txn::Key key) override;
+  absl::Status PutAll(const txn::SortedRows& rows) override;
+  bool MayHaveDeleted(const txn::SortedRows& rows) const override;
 
  private:
   // What a replay must learn of the rows that a read finds, besides their contents.

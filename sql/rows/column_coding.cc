@@ -34,6 +34,7 @@ using value_format::NumericForm;
 using enum value_format::Form;
 
 constexpr size_t kSmallDigits = 18;
+constexpr int64_t kSmallNumberEnd = 1'000'000'000'000'000'000;  // It has one more digit.
 
 uint64_t Zigzag(int64_t value) {
   return static_cast<uint64_t>(value) << 1 ^ static_cast<uint64_t>(value >> 63);
@@ -61,18 +62,16 @@ std::string EncodeNumeric(const Decimal& value) {
     case Decimal::Kind::kNumber:
       break;
   }
-  const std::string digits = value.digits();
-  const bool negative = value.sign() < 0;
-  if (digits.size() <= kSmallDigits) {
-    int64_t number = 0;
-    for (const char digit : digits) number = 10 * number + (digit - '0');
+  const std::optional<int64_t> number = value.Unscaled();
+  if (number && *number > -kSmallNumberEnd && *number < kSmallNumberEnd) {
     bytes.push_back(static_cast<char>(NumericForm::kSmall));
     storage::AppendVarint(static_cast<uint64_t>(value.scale()), &bytes);
-    storage::AppendVarint(Zigzag(negative ? -number : number), &bytes);
+    storage::AppendVarint(Zigzag(*number), &bytes);
   } else {
+    const bool negative = value.sign() < 0;
     bytes.push_back(static_cast<char>(negative ? NumericForm::kNegative : NumericForm::kPositive));
     storage::AppendVarint(static_cast<uint64_t>(value.scale()), &bytes);
-    bytes += digits;
+    bytes += value.digits();
   }
   return bytes;
 }
@@ -266,7 +265,11 @@ absl::Status PendingValueUnknown(const Column& column, absl::string_view reader)
 
 // --- Writing ---
 
-ColumnWriter::ColumnWriter(size_t expected_bytes) {
+ColumnWriter::ColumnWriter(size_t expected_bytes) : ColumnWriter(expected_bytes, {}) {}
+
+ColumnWriter::ColumnWriter(size_t expected_bytes, std::string&& buffer)
+    : bytes_(std::move(buffer)) {
+  bytes_.clear();
   if (expected_bytes > bytes_.capacity()) bytes_.reserve(expected_bytes);
   bytes_.push_back(kFormat);
 }

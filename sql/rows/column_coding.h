@@ -37,6 +37,8 @@ class ColumnWriter {
  public:
   // `expected_bytes` is an estimate of the result's size.
   explicit ColumnWriter(size_t expected_bytes = 0);
+  // The result reuses the memory of `buffer`.
+  ColumnWriter(size_t expected_bytes, std::string&& buffer);
   // Columns must be appended in ascending order of id.
   void Append(ColumnId id, const Type& type, const Datum& value);
   // Appends the reader's current column, without decoding it.

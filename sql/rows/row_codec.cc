@@ -86,8 +86,7 @@ void IndexCodec::Interleave(const Catalog& catalog, uint32_t depth) {
 
 // --- Keys ---
 
-Key IndexCodec::MakeKey(size_t count, Values values) const {
-  Key begin;
+Key IndexCodec::MakeKey(size_t count, Values values, Key&& begin) const {
   begin.reserve(prefix_.size() + (kIntegerKeyBytes * count));
   begin = prefix_;
   storage::KeyBuilder key(std::move(begin));
@@ -193,9 +192,15 @@ bool IndexCodec::IsInValue(size_t column, const Datum& value, size_t columns_in_
 }
 
 StoredRow IndexCodec::Encode(const Row& row) const {
+  StoredRow stored;
+  EncodeInto(row, &stored);
+  return stored;
+}
+
+void IndexCodec::EncodeInto(const Row& row, StoredRow* stored) const {
   if (row.size() < table_.columns.size()) {
     BrokenInvariant("a row has fewer values than its table has columns");
-    return {};
+    return;
   }
   const auto value = [this, &row](size_t i) -> const Datum& { return row[key_[i].column]; };
   const size_t columns_in_key = ColumnsInKey(key_.size(), value);
@@ -206,10 +211,11 @@ StoredRow IndexCodec::Encode(const Row& row) const {
     in_value.push_back(i);
     bytes += StoredBytesOf(table_.columns[i].type, row[i]);
   }
-  ColumnWriter writer(bytes);
+  ColumnWriter writer(bytes, std::move(stored->value));
   for (const size_t i : in_value)
     writer.Append(table_.columns[i].id, table_.columns[i].type, row[i]);
-  return {MakeKey(columns_in_key, value), writer.Take()};
+  stored->value = writer.Take();
+  stored->key = MakeKey(columns_in_key, value, std::move(stored->key));
 }
 
 absl::StatusOr<StoredRow> IndexCodec::Rewrite(const Row& row, absl::Span<const size_t> copied,

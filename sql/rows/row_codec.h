@@ -54,6 +54,8 @@ class IndexCodec {
   // Returns the key and value for `row`. Extra values after the table's columns (UPDATE ... FROM)
   // are ignored.
   StoredRow Encode(const Row& row) const;
+  // Like Encode(), but reuses the memory of `*stored`.
+  void EncodeInto(const Row& row, StoredRow* stored) const;
   // For the primary index: like Encode(), but the columns in `copied`, which ascend, keep the bytes
   // that they have in the value `stored`. They must not be in the key.
   absl::StatusOr<StoredRow> Rewrite(const Row& row, absl::Span<const size_t> copied,
@@ -123,8 +125,8 @@ class IndexCodec {
 
   // `depth` is as Index::interleave_depth.
   void Interleave(const Catalog& catalog, uint32_t depth);
-  // The key of the first `count` columns.
-  storage::Key MakeKey(size_t count, Values values) const;
+  // The key of the first `count` columns. It reuses the memory of `begin`.
+  storage::Key MakeKey(size_t count, Values values, storage::Key&& begin = {}) const;
   // Returns the number of columns in a key that starts with the `given` values.
   size_t ColumnsInKey(size_t given, Values values) const;
   // Decodes the key columns that `slots` selects. Returns false if the key belongs to another

@@ -4,12 +4,14 @@ Usage: parallel_loads_test.py ISOCHRON [TEST...]
 """
 
 import io
+import socket
+import struct
 import sys
 import tempfile
 import unittest
 
 import psycopg2
-from node_process import Node, until
+from node_process import LIMIT, Node, until
 
 ISOCHRON = sys.argv.pop(1)
 ROWS = 60_000
@@ -34,6 +36,7 @@ class ParallelLoads(unittest.TestCase):
         cls.addClassCleanup(connection.close)
         connection.autocommit = True
         cls.cursor = connection.cursor()
+        cls.address = node.host, node.sql_port
 
     def setUp(self):
         self.table = self.id().rpartition(".")[2]
@@ -73,6 +76,56 @@ class ParallelLoads(unittest.TestCase):
                          self.refusal({23_000: bad_break, 23_001: bad_value}))
         self.assertEqual(("22P04", f"COPY, line {ROWS}"), self.refusal({ROWS: "1"}))
         self.assertEqual([(0,)], self.run_sql("SELECT count(*) FROM @"))
+
+    def test_a_bad_line_is_reported_while_the_client_pauses(self):
+        client = self.enterContext(socket.create_connection(self.address, LIMIT))
+        replies = self.enterContext(client.makefile("rb"))
+
+        def send(kind, text):
+            client.sendall(kind + struct.pack("!i", len(text) + 4) + text.encode())
+
+        def receive(wanted):
+            while True:
+                kind, size = struct.unpack("!ci", replies.read(5))
+                body = replies.read(size - 4)
+                if kind == wanted:
+                    return body
+
+        send(b"", "\0\3\0\0user\0isochron\0\0")
+        receive(b"Z")
+        send(b"Q", f"COPY {self.table} FROM STDIN\0")
+        send(b"d", lines({ROWS: "1\tx\ty"}))
+        self.assertIn(f"line {ROWS}, column a".encode(), receive(b"E"))
+        send(b"c", "")
+        send(b"Q", f"SELECT 'rows: ' || count(*) FROM {self.table}\0")
+        self.assertIn(b"rows: 0", receive(b"D"))
+
+    def test_a_load_in_order_finds_duplicates(self):
+        # The rows of a step are divided among the cores at multiples of 1024.
+        for line in (5121, 9217, 50_000):
+            self.assertEqual(("23505", f"Key (id)=({line - 1}) already exists."),
+                             self.refusal({line: f"{line - 1}\t0\tx"}))
+        self.run_sql("CREATE UNIQUE INDEX ON @ (a); INSERT INTO @ VALUES (45000, 80000)")
+        for values, key in (("n, -n", "id.=.45000"), ("50000 + n, 2 * n", "a.=.80000"),
+                            ("n % 40960, NULL", "id.=.0")):
+            with self.assertRaisesRegex(psycopg2.errors.UniqueViolation, key):
+                self.run_sql(f"INSERT INTO @ SELECT {values} FROM generate_series(0, 50000) n")
+
+    def test_a_transaction_reads_changes_and_undoes_its_load(self):
+        self.run_sql("CREATE INDEX ON @ (a)")
+        load = "INSERT INTO @ SELECT n, n / 2 FROM generate_series({}, {}) n;".format
+        totals = ("SELECT count(*), count(t), (SELECT count(a) FROM @ WHERE a BETWEEN 0 AND 99999) "
+                  "FROM @")
+        for level in ("SERIALIZABLE", "REPEATABLE READ", "READ COMMITTED"):
+            self.run_sql(f"BEGIN ISOLATION LEVEL {level};" + load(1, ROWS) +
+                         "UPDATE @ SET t = 'x', a = -1 WHERE id IN (7, 30000, 59999);"
+                         "DELETE FROM @ WHERE id BETWEEN 40001 AND 42000;" + load(40_001, 41_000) +
+                         "SAVEPOINT s;" + load(70_001, 90_000) + "ROLLBACK TO s;" +
+                         load(70_001, 71_000))
+            self.assertEqual([(ROWS, 3, ROWS - 3)], self.run_sql(totals))
+            self.run_sql("COMMIT")
+            self.assertEqual([(ROWS, 3, ROWS - 3)], self.run_sql(totals))
+            self.run_sql("TRUNCATE @")
 
     def test_names_of_objects_are_resolved(self):
         self.run_sql("ALTER TABLE @ DROP t, ADD t regclass")

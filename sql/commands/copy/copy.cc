@@ -15,6 +15,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/commands/copy/copy_format.h"
+#include "sql/commands/copy/copy_pages.h"
 #include "sql/commands/copy/copy_receiver.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/frame/cursor_row.h"
@@ -83,36 +84,49 @@ struct ReceivedCopy {
 
   CopyTarget target;
   MemoryBudget memory;
-  RowStore rows{&memory};
+  RowStore pages{&memory};
+  std::vector<Type> types;  // Those of the pages.
 };
 
 class ReceivedRows final : public Cursor {
  public:
   // `types` are the present types of the columns.
-  ReceivedRows(const RowStore* rows, const std::vector<Type>* types, CopyProgress* progress)
-      : rows_(*rows), types_(*types), progress_(*progress) {}
+  ReceivedRows(const ReceivedCopy* received, const std::vector<Type>* types, CopyProgress* progress)
+      : received_(*received), types_(*types), progress_(*progress) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
     ShowProgress();
-    co_return CollectBatch(rows_.size() - next_, [this]() -> absl::StatusOr<Row> {
-      ASSIGN_OR_RETURN(const Row* const stored, reader_.Get(next_++));
-      Row row = *stored;
-      RETURN_IF_ERROR(UpdateValues(types_, &row));
-      return row;
-    });
+    co_return TakeBatch();
   }
 
  private:
   void ShowProgress() {
     const runtime::OnLoop on_loop;
-    progress_.rows = static_cast<int64_t>(next_);
+    progress_.rows = rows_;
   }
 
-  const RowStore& rows_;
+  absl::StatusOr<Batch> TakeBatch() {
+    Batch batch;
+    for (BatchMeter meter; !meter.IsFull(batch); ++rows_) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      if (page_.at_end()) {
+        if (next_page_ == received_.pages.size()) break;
+        ASSIGN_OR_RETURN(const Row* const page, reader_.Get(next_page_++));
+        page_ = storage::Decoder(page->front().text());
+      }
+      ASSIGN_OR_RETURN(batch.emplace_back(), TakeCopiedRow(received_.types, &page_));
+      RETURN_IF_ERROR(UpdateValues(types_, &batch.back()));
+    }
+    return batch;
+  }
+
+  const ReceivedCopy& received_;
   const std::vector<Type>& types_;
-  RowStore::Reader reader_{&rows_};
+  RowStore::Reader reader_{&received_.pages};
   CopyProgress& progress_;
-  size_t next_ = 0;
+  size_t next_page_ = 0;
+  storage::Decoder page_{""};  // The rest of the page that `reader_` holds.
+  int64_t rows_ = 0;
 };
 
 // The schema may change while the client sends. Columns are followed by id, so values reach the
@@ -154,7 +168,7 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
     return PlanCopyInto(received->target, planning.visible_catalog(), &types);
   };
   options.source =
-      std::make_unique<ReceivedRows>(&received->rows, &types, &frame->session().record.copy);
+      std::make_unique<ReceivedRows>(received.get(), &types, &frame->session().record.copy);
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, /*query=*/nullptr, std::move(options)));
   // Without RETURNING, the first batch is the last.
@@ -257,11 +271,12 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
 
   const auto received = std::make_shared<ReceivedCopy>(std::move(target), frame->memory_limits());
   CopyReceiver receiver(options, std::move(columns), frame, sink);
-  CO_RETURN_IF_ERROR(co_await receiver.ReceiveAll(&received->rows));
+  CO_RETURN_IF_ERROR(co_await receiver.ReceiveAll(&received->pages));
+  received->types = receiver.types();
   // Statement triggers fire even without rows.
-  if (received->rows.empty() && !has_triggers) co_return co_await sink->Complete("COPY 0");
+  if (received->pages.empty() && !has_triggers) co_return co_await sink->Complete("COPY 0");
   BlockStep step{.work = std::bind_front(&InsertReceived, received),
-                 .bytes = received->rows.bytes() + received->memory.file_bytes()};
+                 .bytes = received->pages.bytes() + received->memory.file_bytes()};
   co_return co_await Transact(frame, std::move(step), /*writes=*/true, sink);
 }
 

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -95,8 +96,8 @@ class CopyParser {
   CopyParser(CopyOptions options, std::vector<CopyColumn> columns, const FormatOptions* format)
       : options_(std::move(options)), columns_(std::move(columns)), format_(*format) {}
 
-  // Returns a row for each record but the header, or the first error, which names its line.
-  absl::StatusOr<std::vector<Row>> Parse(const CopyRecords& records) const;
+  // Calls `take` with the row of each record but the header. An error names its line.
+  absl::Status Parse(const CopyRecords& records, absl::FunctionRef<void(const Row&)> take) const;
 
  private:
   struct Field {
@@ -113,10 +114,11 @@ class CopyParser {
   absl::Status SplitText(absl::string_view record, Fields* fields) const;
   void SplitCsv(absl::string_view record, Fields* fields) const;
   absl::Status MatchHeader(const std::vector<Field>& fields) const;
-  absl::StatusOr<Row> ToRow(const std::vector<Field>& fields, uint64_t line) const;
-  absl::StatusOr<Row> BinaryToRow(absl::string_view record, uint64_t line) const;
+  // These overwrite the values of `*row`.
+  absl::Status ToRow(const std::vector<Field>& fields, uint64_t line, Row* row) const;
+  absl::Status BinaryToRow(absl::string_view record, uint64_t line, Row* row) const;
   // Fits a value to its column's length or precision. An error gets the line and the column.
-  absl::StatusOr<Datum> ToColumn(size_t column, absl::StatusOr<Datum> value, uint64_t line) const;
+  absl::Status SetColumn(size_t column, absl::StatusOr<Datum> value, uint64_t line, Row* row) const;
 
   const CopyOptions options_;
   const std::vector<CopyColumn> columns_;

@@ -64,20 +64,22 @@ size_t FindEither(absl::string_view text, size_t at, char one, char other) {
 
 }  // namespace
 
-absl::StatusOr<std::vector<Row>> CopyParser::Parse(const CopyRecords& records) const {
-  std::vector<Row> rows;
-  rows.reserve(records.size());
+absl::Status CopyParser::Parse(const CopyRecords& records,
+                               absl::FunctionRef<void(const Row&)> take) const {
+  Row row(columns_.size());
   Fields fields;
   uint64_t line = records.first_line;
   for (size_t begin = 0; const size_t end : records.ends) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     const absl::string_view record = absl::string_view(records.bytes).substr(begin, end - begin);
     if (options_.format == CopyOptions::Format::kBinary) {
-      ASSIGN_OR_RETURN(rows.emplace_back(), BinaryToRow(record, line));
+      RETURN_IF_ERROR(BinaryToRow(record, line, &row));
+      take(row);
     } else {
       RETURN_IF_ERROR(Split(record, &fields));
       if (line > 1 || !options_.header) {
-        ASSIGN_OR_RETURN(rows.emplace_back(), ToRow(fields.list, line));
+        RETURN_IF_ERROR(ToRow(fields.list, line, &row));
+        take(row);
       } else if (options_.match_header) {
         RETURN_IF_ERROR(MatchHeader(fields.list));
       }
@@ -85,7 +87,7 @@ absl::StatusOr<std::vector<Row>> CopyParser::Parse(const CopyRecords& records) c
     begin = end;
     ++line;
   }
-  return rows;
+  return absl::OkStatus();
 }
 
 absl::Status CopyParser::Split(absl::string_view record, Fields* fields) const {
@@ -163,7 +165,7 @@ absl::Status CopyParser::MatchHeader(const std::vector<Field>& fields) const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<Row> CopyParser::ToRow(const std::vector<Field>& fields, uint64_t line) const {
+absl::Status CopyParser::ToRow(const std::vector<Field>& fields, uint64_t line, Row* row) const {
   if (fields.size() < columns_.size()) {
     return BadCopyData(
         line, absl::StrCat("missing data for column \"", columns_[fields.size()].name, "\""));
@@ -171,40 +173,45 @@ absl::StatusOr<Row> CopyParser::ToRow(const std::vector<Field>& fields, uint64_t
   if (fields.size() > columns_.size() && !(columns_.empty() && fields.front().text.empty())) {
     return BadCopyData(line, "extra data after last expected column");
   }
-  Row row(columns_.size());
   for (size_t i = 0; i < columns_.size(); ++i) {
     const CopyColumn& column = columns_[i];
     const bool is_null = fields[i].null ? !column.force_not_null
                                         : column.force_null && fields[i].text == options_.null;
-    if (is_null) continue;
-    ASSIGN_OR_RETURN(row[i], ToColumn(i, FromText(column.type, fields[i].text, format_), line));
+    if (is_null) {
+      (*row)[i] = Datum();
+    } else {
+      RETURN_IF_ERROR(SetColumn(i, FromText(column.type, fields[i].text, format_), line, row));
+    }
   }
-  return row;
+  return absl::OkStatus();
 }
 
-absl::StatusOr<Datum> CopyParser::ToColumn(size_t column, absl::StatusOr<Datum> value,
-                                           uint64_t line) const {
+absl::Status CopyParser::SetColumn(size_t column, absl::StatusOr<Datum> value, uint64_t line,
+                                   Row* row) const {
   const Type& type = columns_[column].type;
   if (value.ok() && type.modifier >= 0)
     value = ApplyModifier(type, *std::move(value), /*cut=*/false);
-  if (value.ok()) return value;
+  if (value.ok()) {
+    (*row)[column] = *std::move(value);
+    return absl::OkStatus();
+  }
   ErrorReport report = ReportOf(value.status());
   report.detail = absl::StrCat("COPY, line ", line, ", column ", columns_[column].name);
   return SqlError(std::move(report));
 }
 
 // The splitter has checked the lengths.
-absl::StatusOr<Row> CopyParser::BinaryToRow(absl::string_view record, uint64_t line) const {
-  Row row(columns_.size());
+absl::Status CopyParser::BinaryToRow(absl::string_view record, uint64_t line, Row* row) const {
   for (size_t i = 0, at = 0; i < columns_.size(); ++i) {
     const auto length = CopyInteger<int32_t>(record, at);
     at += 4;
+    (*row)[i] = Datum();
     if (length == -1) continue;
     const absl::string_view bytes = record.substr(at, static_cast<size_t>(length));
-    ASSIGN_OR_RETURN(row[i], ToColumn(i, FromBinary(columns_[i].type, bytes), line));
+    RETURN_IF_ERROR(SetColumn(i, FromBinary(columns_[i].type, bytes), line, row));
     at += bytes.size();
   }
-  return row;
+  return absl::OkStatus();
 }
 
 }  // namespace sql

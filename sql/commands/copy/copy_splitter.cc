@@ -50,7 +50,16 @@ void CopySplitter::Append(absl::string_view record, CopyRecords* records) {
 // --- Text and csv ---
 
 absl::Status CopySplitter::FindLineBreak() {
-  for (looked_ = std::max(looked_, begin_); looked_ < buffer_.size(); ++looked_) {
+  looked_ = std::max(looked_, begin_);
+  // Most lines have no byte that needs the loop below.
+  if (looked_ == begin_) {
+    const char mark = options_.format == CopyOptions::Format::kText ? '\\' : options_.quote;
+    const auto is_special = [mark](char c) { return c == '\n' || c == '\r' || c == mark; };
+    const absl::string_view rest = absl::string_view(buffer_).substr(begin_);
+    looked_ +=
+        static_cast<size_t>(std::find_if(rest.begin(), rest.end(), is_special) - rest.begin());
+  }
+  for (; looked_ < buffer_.size(); ++looked_) {
     const char c = buffer_[looked_];
     const bool is_break = c == '\n' || c == '\r';
     if (options_.format == CopyOptions::Format::kText) {

@@ -1,5 +1,6 @@
 // The cursor for INSERT.
 #include <algorithm>
+#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -56,10 +57,11 @@ class InsertCursor final : public Cursor {
     }
     for (;;) {
       if (next_ == proposed_.size()) {
-        if (input_->ended()) break;
+        if (drained_ || input_->ended()) break;
         CO_ASSIGN_OR_RETURN(proposed_, co_await input_->Next());
         next_ = 0;
         if (proposed_.empty()) break;
+        if (WantsMore()) CO_RETURN_IF_ERROR(co_await Gather());
         if (ReadsAhead()) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(&proposed_));
       }
       Batch batch;
@@ -84,7 +86,7 @@ class InsertCursor final : public Cursor {
     if (!changer_.Rewind() || !input_->Rewind()) return false;
     if (context_.row_by_row) input_->Alternate();
     if (on_conflict_) on_conflict_->Rewind();
-    begun_ = false;
+    begun_ = drained_ = false;
     ClearBuffer(&proposed_);
     next_ = 0;
     return true;
@@ -102,6 +104,22 @@ class InsertCursor final : public Cursor {
     const bool locks_conflicts =
         !on_conflict_ || updates() || context_.rows->isolation() == Isolation::kSerializable;
     return proposed_.size() > 1 && locks_conflicts && GoesRowByRow();
+  }
+
+  // A load writes several batches at once. A batch that is not full may have large rows.
+  bool WantsMore() {
+    return proposed_.size() + kBatchRows <= changer_.writer().rows_wanted() &&
+           proposed_.size() % kBatchRows == 0 && !on_conflict_ && plan_.returning.empty() &&
+           !drained_ && !input_->ended();
+  }
+  Task<absl::Status> Gather() {
+    proposed_.reserve(changer_.writer().rows_wanted());
+    while (WantsMore()) {
+      CO_ASSIGN_OR_RETURN(Batch more, co_await input_->Next());
+      drained_ = more.empty();
+      std::ranges::move(more, std::back_inserter(proposed_));
+    }
+    co_return absl::OkStatus();
   }
 
   Task<absl::Status> BeginStatement() {
@@ -148,6 +166,7 @@ class InsertCursor final : public Cursor {
   RowChanger changer_;
   std::optional<OnConflict> on_conflict_;
   bool begun_ = false;
+  bool drained_ = false;  // Gather() has met the end of the input.
   Batch proposed_;
   size_t next_ = 0;
 };

@@ -18,30 +18,6 @@ namespace sql {
 
 using runtime::Task;
 
-namespace {
-
-// A range lock also blocks writers of the keys in between. So it is used only after this number of
-// keys, which is about when their locks would be escalated anyway (TX-ESCALATE).
-constexpr size_t kKeysBeforeRanges = 20'000;
-// Consecutive keys have none in between. Fewer of them share a request with the other indexes.
-constexpr size_t kConsecutiveKeysMin = 256;
-
-// Whether `count` ascending keys, from that of `first` to that of `last`, leave no gap.
-bool AreConsecutive(const Table& table, const Index& index, const Row& first, const Row& last,
-                    size_t count) {
-  for (size_t i = 0; i + 1 < index.columns.size(); ++i) {
-    const size_t column = index.columns[i].column;
-    if (Compare(table.columns[column].type, first[column], last[column]) != 0) return false;
-  }
-  const size_t column = index.columns.back().column;
-  if (const Type& type = table.columns[column].type; type.array || !IsInteger(type.id))
-    return false;
-  const auto [low, high] = std::minmax({first[column].integer(), last[column].integer()});
-  return static_cast<uint64_t>(high) - static_cast<uint64_t>(low) == count - 1;
-}
-
-}  // namespace
-
 TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
     : table_(*rules->table), rules_(*rules), context_(*context), marker_(context->writes) {
@@ -74,6 +50,7 @@ void TableWriter::BeginRun() {
 void TableWriter::Rewind() {
   locked_.Rewind();
   reads_ahead_ = false;
+  rows_wanted_ = 0;
   for (Part& part : parts_) {
     part.rows.Rewind();
     part.ascending = 0;
@@ -214,14 +191,22 @@ Task<absl::Status> TableWriter::LearnProposed(const std::vector<Row>* proposed) 
 Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   CO_RETURN_IF_ERROR(rules_.writable);
   if (index_waits_) CO_RETURN_IF_ERROR(co_await LearnChanges(&changes));
+  PackedParts packed;
+  if (pass == Pass::kBoth && IsLoad(changes))
+    CO_RETURN_IF_ERROR(co_await PackParts(&changes, &packed));
+  size_t count = changes.size() * parts_.size();
+  for (const txn::SortedRows& rows : packed) count -= rows.size();
   Entries entries;
-  entries.reserve(changes.size() * parts_.size());
+  entries.reserve(count);
   const auto add_entries = [&]() -> absl::Status {
     for (const Change& change : changes) {
       if (context_.batch && MovesRow(change)) return BatchMovesRow();
       if (change.after != nullptr && table_.partition && HasSchemaChanged(context_))
         RETURN_IF_ERROR(context_.partitions->CheckPresentBound(table_, *change.after));
-      for (const Part& part : parts_) RETURN_IF_ERROR(AddEntry(part, change, &entries));
+      for (size_t i = 0; i < parts_.size(); ++i) {
+        if (packed.empty() || packed[i].empty())
+          RETURN_IF_ERROR(AddEntry(parts_[i], change, &entries));
+      }
       if (notes)
         RETURN_IF_ERROR(
             context_.constraints->Note(rules_, change.before, change.after, change.moved_to));
@@ -264,6 +249,7 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     CO_RETURN_IF_ERROR(context_.writes->Update(std::move(entry.added->key),
                                                std::move(entry.added->value), entry.columns));
   }
+  if (!packed.empty()) CO_RETURN_IF_ERROR(WritePacked(packed));
   if (pass != Pass::kRemovals) CountChanges(changes);
   co_return absl::OkStatus();
 }
@@ -393,36 +379,6 @@ void TableWriter::ForeseeLocks(const Entries& entries) const {
     locks.push_back({txn::PointRange(entry.added->key), txn::LockMode::kExclusive, entry.columns});
   }
   if (!locks.empty()) context_.rows->Foresee(std::move(locks));
-}
-
-Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
-  std::vector<Entry*> checked;
-  for (Entry& entry : *entries) {
-    if (entry.part != part || !entry.is_checked) continue;
-    if (!checked.empty() && entry.added->key <= checked.back()->added->key) {
-      part->ascending = 0;
-      co_return absl::OkStatus();
-    }
-    checked.push_back(&entry);
-  }
-  part->ascending += checked.size();
-  const bool consecutive = part->primary && checked.size() >= kConsecutiveKeysMin &&
-                           AreConsecutive(table_, *part->index, *checked.front()->change->after,
-                                          *checked.back()->change->after, checked.size());
-  if (checked.empty() || (!consecutive && part->ascending < kKeysBeforeRanges)) {
-    co_return absl::OkStatus();
-  }
-  const txn::ScanQuery query{
-      .range = {checked.front()->added->key, storage::KeyAfter(checked.back()->added->key)},
-      .rows_max = 1};
-  CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
-                      co_await context_.writes->Scan(query, RowLock::kExclusive));
-  if (page.rows.empty() && !page.rest) {
-    for (Entry* const entry : checked) entry->is_checked = false;
-  } else {
-    part->ascending = 0;
-  }
-  co_return absl::OkStatus();
 }
 
 absl::Status TableWriter::Check(const Entries& entries) {

@@ -5,6 +5,7 @@
 // For a key across partitions, that call also reads the other partitions' entries (SC-ACROSS).
 // A transaction reads its own writes, so the check also sees rows from earlier calls.
 // A large load in key order instead locks the range of each batch, and checks that it is empty.
+// Its entries are encoded on all cores, and reach the transaction *packed* (txn::SortedRows).
 // Foreign keys, exclusion and deferrable constraints are left to the statement's ConstraintQueue.
 #ifndef SQL_EXEC_WRITE_TABLE_WRITER_H_
 #define SQL_EXEC_WRITE_TABLE_WRITER_H_
@@ -26,6 +27,7 @@
 #include "sql/exec/write/locked_rows.h"
 #include "sql/exec/write/peer_indexes.h"
 #include "sql/rows/row_codec.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace sql {
 
@@ -64,6 +66,8 @@ class TableWriter {
   // Unless `notes` is set, the caller passes the changes to the ConstraintQueue.
   enum class Pass : uint8_t { kBoth, kRemovals, kAdditions };
   runtime::Task<absl::Status> Write(Changes changes, Pass pass, bool notes);
+  // The number of rows that a load should bring to the next Write(), or 0 if any number will do.
+  size_t rows_wanted() const { return rows_wanted_; }
   // Reads the unique keys of `rows` in one call, for rows that will be written one by one.
   runtime::Task<absl::Status> ReadAhead(const std::vector<Row>* rows);
   // Whether an update may change a unique key. Otherwise each batch can be written on its own.
@@ -120,6 +124,8 @@ class TableWriter {
     txn::ColumnMask columns = txn::kAllColumns;  // Those that `added` may change (TX-COLUMNS).
   };
   using Entries = runtime::RecycledVector<Entry>;
+  // The entries of each part that are packed and checked: either all of them or none.
+  using PackedParts = std::vector<txn::SortedRows>;
 
   runtime::Task<absl::Status> LearnChanges(const Changes* changes);
   bool IsTouched(const Part& part, const std::vector<size_t>& assigned) const;
@@ -147,8 +153,6 @@ class TableWriter {
   void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
                           Entries* entries) const;
 
-  // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
-  runtime::Task<absl::Status> CheckAsRange(Part* part, Entries* entries);
   // Takes the locks that the weaker isolation levels need before the statement ends, and adds to
   // `unchanged` the keys that REPEATABLE READ has yet to check.
   runtime::Task<absl::Status> LockChanges(const Entries* entries, Pass pass,
@@ -163,6 +167,24 @@ class TableWriter {
   absl::Status MarkArrival(const Entry& entry);
   void CountChanges(const Changes& changes) const;
 
+  // --- Ascending keys; table_load.cc ---
+
+  // Whether `count` such keys, from that of `first` to that of `last`, may be locked as a range.
+  bool MayLockRange(const Part& part, const Change& first, const Change& last, size_t count) const;
+  // Locks the keys from `first` through `last`, unless it finds a row there.
+  runtime::Task<absl::StatusOr<bool>> LockIfEmpty(Part* part, absl::string_view first,
+                                                  absl::string_view last);
+  // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
+  runtime::Task<absl::Status> CheckAsRange(Part* part, Entries* entries);
+  // Whether the changes are many inserts.
+  bool IsLoad(const Changes& changes) const;
+  absl::StatusOr<bool> MayPack(const Part& part, const Changes& changes) const;
+  // Returns no rows unless the keys ascend.
+  runtime::Task<absl::StatusOr<txn::SortedRows>> Pack(const Part* part,
+                                                      const Changes* changes) const;
+  runtime::Task<absl::Status> PackParts(const Changes* changes, PackedParts* packed);
+  absl::Status WritePacked(const PackedParts& packed);
+
   const Table& table_;
   const TableRules& rules_;
   ExecutionContext& context_;
@@ -173,6 +195,7 @@ class TableWriter {
   bool moves_unique_keys_ = false;
   bool reads_ahead_ = false;
   bool index_waits_ = false;
+  uint32_t rows_wanted_ = 0;
   LockedRows locked_;
   MoveMarker marker_;
 };

@@ -38,10 +38,9 @@ absl::StatusOr<std::vector<std::string>> Read(const CopyOptions& options, const 
       CopyRecords records;
       absl::Status split = at < data.size() ? splitter.Add(data.substr(at, length), &records)
                                             : splitter.Finish(&records);
-      const absl::StatusOr<std::vector<Row>> parsed = parser.Parse(records);
-      if (!parsed.ok()) return parsed.status();
+      absl::Status parsed = parser.Parse(records, [&rows](const Row& row) { rows.push_back(row); });
+      if (!parsed.ok()) return parsed;
       if (!split.ok()) return split;
-      rows.insert(rows.end(), parsed->begin(), parsed->end());
     }
     if (length < data.size()) EXPECT_EQ(Texts(rows), *result) << length;
     result = Texts(rows);

@@ -5,6 +5,7 @@
 #include "runtime/done.h"
 #include "sql/catalog/key_space.h"
 #include "sql/migration/build_keys.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace sql {
 
@@ -176,6 +177,18 @@ absl::Status LockingReader::Update(txn::Key key, std::string value, txn::ColumnM
   if (isolation() != Isolation::kSerializable) return Put(std::move(key), std::move(value));
   RETURN_IF_ERROR(NoteWrite(key));
   return Rows().Update(std::move(key), std::move(value), columns);
+}
+
+absl::Status LockingReader::PutAll(const txn::SortedRows& rows) {
+  const txn::Key first(rows.first_key());
+  const TableId table = TableOfKey(first);
+  RETURN_IF_ERROR(NoteWrite(first));
+  // Only a build needs a note of each key (SC-BUILD).
+  if (core_.catalog.committed() != nullptr && table.value() >= kFirstTableId &&
+      core_.catalog.Use(table).build_claim != 0) {
+    return Reader::PutAll(rows);
+  }
+  return underlying().PutAll(rows);
 }
 
 absl::Status LockingReader::Delete(txn::Key key) {

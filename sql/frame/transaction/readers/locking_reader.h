@@ -54,6 +54,7 @@ class LockingReader : public Reader {
                                                            RowLock lock) override;
   void Foresee(std::vector<txn::Lock>&& locks) override;
   absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status PutAll(const txn::SortedRows& rows) override;
   absl::Status Update(txn::Key key, std::string value, txn::ColumnMask columns) override;
   absl::Status Delete(txn::Key key) override;
 

@@ -12,6 +12,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace sql {
 
@@ -279,6 +280,11 @@ Task<absl::StatusOr<storage::VersionPage>> QuerySnapshotReader::ScanVersions(
   const std::unique_ptr<txn::ReadOnly> newest =
       core_.schema.gateway().BeginReadOnly(txn::ReadBound::At(now));
   co_return co_await newest->ScanVersions(std::move(query));
+}
+
+absl::Status QuerySnapshotReader::PutAll(const txn::SortedRows& rows) {
+  table_lock_waits_.NoteWrite(txn::Key(rows.first_key()));
+  return LockingReader::PutAll(rows);
 }
 
 absl::Status QuerySnapshotReader::Put(txn::Key key, std::string value) {

@@ -61,6 +61,7 @@ class QuerySnapshotReader final : public LockingReader {
   runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) override;
   absl::Status Put(txn::Key key, std::string value) override;
+  absl::Status PutAll(const txn::SortedRows& rows) override;
 
   // Only READ COMMITTED uses it.
   TableLockWaits& table_lock_waits() { return table_lock_waits_; }
