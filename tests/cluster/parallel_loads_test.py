@@ -127,6 +127,15 @@ class ParallelLoads(unittest.TestCase):
             self.assertEqual([(ROWS, 3, ROWS - 3)], self.run_sql(totals))
             self.run_sql("TRUNCATE @")
 
+    def test_a_build_learns_of_a_load_beside_it(self):
+        self.copy(io.StringIO(lines()))
+        builder = psycopg2.connect(self.cursor.connection.dsn)
+        self.addCleanup(builder.close)
+        builder.cursor().execute(f"CREATE INDEX ON {self.table} (a)")
+        self.run_sql("INSERT INTO @ SELECT n, -1 FROM generate_series(70001, 71000) n")
+        builder.commit()
+        self.assertEqual([(1000,)], self.run_sql("SELECT count(*) FROM @ WHERE a = -1"))
+
     def test_names_of_objects_are_resolved(self):
         self.run_sql("ALTER TABLE @ DROP t, ADD t regclass")
         self.copy(io.StringIO("".join(f"{n}\t0\t{self.table}\n" for n in range(20_000))))

@@ -21,6 +21,7 @@
 #include "tests/txn/transaction_cluster.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/sorted_rows.h"
+#include "txn/gateway/write_buffer.h"
 #include "txn/kernel/stamp.h"
 #include "txn/leader/shard.h"
 #include "txn/shard/part.h"

@@ -54,9 +54,8 @@ bool TableWriter::MayLockRange(const Part& part, const Change& first, const Chan
           AreConsecutive(table_, *part.index, *first.after, *last.after, count));
 }
 
-Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, absl::string_view first,
-                                                    absl::string_view last) {
-  const txn::ScanQuery query{.range = {txn::Key(first), storage::KeyAfter(last)}, .rows_max = 1};
+Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, txn::Key first, txn::Key last) {
+  const txn::ScanQuery query{.range = {std::move(first), storage::KeyAfter(last)}, .rows_max = 1};
   CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
                       co_await context_.writes->Scan(query, RowLock::kExclusive));
   const bool empty = page.rows.empty() && !page.rest;
@@ -150,8 +149,8 @@ Task<absl::Status> TableWriter::PackParts(const Changes* changes, PackedParts* p
     CO_ASSIGN_OR_RETURN(txn::SortedRows rows, co_await Pack(&part, changes));
     if (!rows.empty() && (part.primary || part.index->unique)) {
       part.ascending += rows.size();
-      CO_ASSIGN_OR_RETURN(const bool empty,
-                          co_await LockIfEmpty(&part, rows.first_key(), rows.last_key()));
+      CO_ASSIGN_OR_RETURN(const bool empty, co_await LockIfEmpty(&part, txn::Key(rows.first_key()),
+                                                                 txn::Key(rows.last_key())));
       if (!empty) continue;
     }
     (*packed)[i] = std::move(rows);
