@@ -70,6 +70,7 @@ class ReadWrite final : public Transaction {
 
   absl::Status Update(Key key, std::string value, ColumnMask columns) override;
   absl::Status Delete(Key key) override;
+  absl::Status PutAll(const SortedRows& rows) override;
   Savepoint Save() override { return writes_.Save(); }
   void RollBackTo(Savepoint savepoint) override;
   const WriteBuffer& writes() const override { return writes_; }
@@ -168,6 +169,8 @@ class ReadWrite final : public Transaction {
   void ReleaseAllBut(const Plan& kept, std::optional<runtime::Timestamp> committed = {});
 
   absl::Status Set(Key key, WriteBuffer::Value value, ColumnMask columns);
+  // Gives the sender the runs that a call of the spiller has ended, and returns its `result`.
+  absl::Status PassOnRuns(absl::Status result);
 
   // --- Reads; read_write_reads.cc ---
 
