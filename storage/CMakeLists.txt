@@ -11,7 +11,7 @@ add_floor(
           repair/generation_writer.cc repair/salvage.cc repair/salvage_files.cc repair/table_walk.cc
           store/block_scan.cc store/extent_set.cc store/file_opener.cc store/file_rows.cc
           store/fold.cc store/fold_plan.cc store/merged_iterator.cc store/row_files.cc
-          store/store_files.cc
+          store/overlapping_rows.cc store/store_files.cc
           store/apply_batch.cc store/bloom_filter.cc store/damage.cc store/database.cc
           store/dead_stretches.cc store/generation.cc store/key_order.cc store/key_walk.cc
           store/manifest.cc store/manifest_twins.cc store/memory_overlay.cc store/range_scan.cc

@@ -67,7 +67,9 @@ KeyBuilder& KeyBuilder::End(Ordering ordering) {
 }
 
 void KeyBuilder::AppendBigEndian(uint64_t bits, int bytes) {
-  for (int i = bytes - 1; i >= 0; --i) key_.push_back(static_cast<char>(bits >> (8 * i)));
+  std::array<char, sizeof(bits)> all{};
+  for (size_t i = 0; i < all.size(); ++i) all[i] = static_cast<char>(bits >> (56 - (8 * i)));
+  key_.append(all.data() + all.size() - bytes, static_cast<size_t>(bytes));
 }
 
 KeyBuilder& KeyBuilder::AppendBool(std::optional<bool> value, Ordering ordering) {

@@ -1,8 +1,9 @@
 // VisitBlocks() of range_scan.h.
 //
-// The scan goes from cover to cover. In each, the extent with the most rows leads. For each of its
-// blocks, the scan first reads the few versions that LevelDB and the other extents have among the
-// block's keys. Those decide which rows of the block are visible. Everything else goes by rows.
+// The scan goes from cover to cover. In each, the newest of the large extents leads. For each of
+// its blocks, the scan first reads the few versions that LevelDB and the other extents have among
+// the block's keys, except the rows of files that the block overrides. Those versions decide which
+// rows of the block are visible. Everything else goes by rows.
 #include <leveldb/iterator.h>
 
 #include <algorithm>
@@ -15,7 +16,7 @@
 #include "runtime/status_macros.h"
 #include "storage/store/database.h"
 #include "storage/store/file_rows.h"
-#include "storage/store/merged_iterator.h"
+#include "storage/store/overlapping_rows.h"
 #include "storage/store/range_scan.h"
 #include "storage/store/row_files.h"
 #include "storage/store/stored_key.h"
@@ -28,6 +29,8 @@ constexpr size_t kLooseShare = 4;
 constexpr size_t kLooseAlwaysAllowed = 4;
 // Passing a block without a row costs about as much as passing this number of dead keys.
 constexpr size_t kDeadKeysPerBlock = 16;
+// Passing a dead key costs about as much as passing this number of overridden rows of a file.
+constexpr size_t kOverriddenRowsPerDeadKey = 16;
 
 // What a scan sees among the keys of one block.
 struct VisibleInBlock {
@@ -101,15 +104,19 @@ class BlockScan {
     return absl::OkStatus();
   }
 
-  // Removes the extent with the most rows from the cover, and returns it.
+  // Removes the newest extent that has at least half the rows of the largest, and returns it.
   absl::StatusOr<std::shared_ptr<const Extent>> TakeLead(Cover* cover) const {
-    size_t lead = 0;
-    uint64_t most = 0;
-    for (size_t i = 0; i < cover->extents.size() && cover->extents.size() > 1; ++i) {
-      ASSIGN_OR_RETURN(const FileShare share, opener_.Measure(*cover->extents[i], cover->keys,
-                                                              FileOpener::Precision::kRough));
-      if (share.rows > most) lead = i;
-      most = std::max(most, share.rows);
+    const Extents& extents = cover->extents;
+    std::vector<uint64_t> rows(extents.size());
+    for (size_t i = 0; i < extents.size() && extents.size() > 1; ++i) {
+      ASSIGN_OR_RETURN(const FileShare share,
+                       opener_.Measure(*extents[i], cover->keys, FileOpener::Precision::kRough));
+      rows[i] = share.rows;
+    }
+    auto lead = static_cast<size_t>(std::ranges::max_element(rows) - rows.begin());
+    const uint64_t most = rows[lead];
+    for (size_t i = 0; i < extents.size(); ++i) {
+      if (2 * rows[i] >= most && extents[i]->file->newest > extents[lead]->file->newest) lead = i;
     }
     std::swap(cover->extents[lead], cover->extents.back());
     std::shared_ptr<const Extent> extent = std::move(cover->extents.back());
@@ -123,50 +130,71 @@ class BlockScan {
     const std::vector<BlockEntry>& blocks = file->blocks();
     size_t number = file->FindBlock(cover.keys.start);
     if (number == blocks.size()) return ScanRows(cover.keys);
-    ASSIGN_OR_RETURN(leveldb::Iterator* const leveldb,
-                     view_.leveldb_iterator(View::Caching::kFill));
-    const ExtentSet other_extents(std::move(cover.extents));
-    MergedIterator others(leveldb, &other_extents, &opener_, BlockCaching::kFill);
     bool placed = false;
     for (KeyRange keys = cover.keys; !stopped_ && keys.start < cover.keys.end; ++number) {
       keys.end = cover.keys.end;
       if (number + 1 < blocks.size() && blocks[number + 1].first_key < keys.end) {
         keys.end = Key(blocks[number + 1].first_key);
       }
-      ASSIGN_OR_RETURN(placed, ScanBlock(*file, number, keys, &others, placed));
+      ASSIGN_OR_RETURN(placed, ScanBlock(*file, number, keys, cover.extents, placed));
       keys.start = keys.end;
     }
     return absl::OkStatus();
   }
 
-  // `placed` says whether `others` is at the start of `keys`. Returns whether it is at their end.
+  // Returns the versions in `keys` by key, and then newest first, or nullopt if they are too many.
+  absl::StatusOr<std::optional<std::vector<LooseVersion>>> ReadLoose(const KeyRange& keys,
+                                                                     const Extents& others,
+                                                                     bool placed, size_t count_max,
+                                                                     OverlappingRows* overlapping) {
+    Database& database = view_.database();
+    const KeyRange stored = StoredData(keys);
+    ASSIGN_OR_RETURN(leveldb::Iterator* const leveldb,
+                     view_.leveldb_iterator(View::Caching::kFill));
+    if (!placed) leveldb->Seek(stored.start);
+    auto read = ReadLooseVersions(leveldb, stored.end, count_max);
+    RETURN_IF_ERROR(view_.IteratorStatus());
+    ASSIGN_OR_RETURN(auto loose, database.Judge(std::move(read)));
+    if (!loose || others.empty()) return loose;
+    for (const auto& extent : others) {
+      ASSIGN_OR_RETURN(const auto file, database.Judge(opener_.Open(*extent->file)));
+      ASSIGN_OR_RETURN(const bool few,
+                       database.Judge(overlapping->Read(*file, keys, count_max, &*loose)));
+      if (!few) return std::nullopt;
+    }
+    std::ranges::sort(*loose, [](const LooseVersion& a, const LooseVersion& b) {
+      return a.key != b.key ? a.key < b.key : a.version.timestamp > b.version.timestamp;
+    });
+    return loose;
+  }
+
+  // `placed` says whether LevelDB's iterator is at the start of `keys`. Returns whether it is at
+  // their end.
   absl::StatusOr<bool> ScanBlock(const RowFile& file, size_t number, const KeyRange& keys,
-                                 MergedIterator* others, bool placed) {
+                                 const Extents& others, bool placed) {
     Database& database = view_.database();
     RETURN_IF_ERROR(database.Readable());
     const size_t rows = file.blocks()[number].rows;
     const size_t rows_before = rows_;
     const KeyRange stored = StoredData(keys);
-    absl::StatusOr<std::optional<std::vector<LooseVersion>>> loose = std::nullopt;
+    OverlappingRows overlapping(&file, number, request_.at);
+    std::optional<std::vector<LooseVersion>> loose;
     // Only a scan by rows skips dead stretches, and stops exactly before a damaged range.
     const bool by_rows =
         !CheckRows(database.recorded_damage(), keys).ok() ||
         database.dead_stretches().Covers(stored.start, {request_.at, view_.writes().min});
     if (!by_rows) {
-      if (!placed) others->Seek(stored.start);
-      loose = ReadLooseVersions(others, stored.end, kLooseAlwaysAllowed + (rows / kLooseShare));
-      RETURN_IF_ERROR(database.Judge(others->file_status()));
-      RETURN_IF_ERROR(view_.IteratorStatus());
-      RETURN_IF_ERROR(database.Judge(loose.status()));
+      const size_t count_max = kLooseAlwaysAllowed + (rows / kLooseShare);
+      ASSIGN_OR_RETURN(loose, ReadLoose(keys, others, placed, count_max, &overlapping));
     }
-    if (!loose->has_value()) {
+    if (!loose) {
       RETURN_IF_ERROR(ScanRows(keys));
       if (!by_rows) Pass(keys, rows - std::min(rows, rows_ - rows_before));
       return false;
     }
-    const size_t passed = (*loose)->size();
+    const size_t passed = loose->size() + (overlapping.overridden() / kOverriddenRowsPerDeadKey);
     ASSIGN_OR_RETURN(const VisibleInBlock visible,
-                     database.Judge(FindVisible(file, number, keys, **std::move(loose))));
+                     database.Judge(FindVisible(file, number, keys, *std::move(loose))));
     RETURN_IF_ERROR(database.Judge(Visit(visible, keys)));
     if (rows_ == rows_before) Pass(keys, kDeadKeysPerBlock + passed);
     runtime::GiveWay();

@@ -17,8 +17,6 @@
 namespace storage {
 namespace {
 
-constexpr size_t kLooseBytesMax = 1 << 20;
-
 class SharedBytesFile final : public leveldb::RandomAccessFile {
  public:
   explicit SharedBytesFile(std::shared_ptr<const std::string> bytes) : bytes_(std::move(bytes)) {}

@@ -31,6 +31,8 @@ struct LooseVersion {
   Key key;
   Version version;
 };
+// The limit on the size of those that one call reads.
+inline constexpr size_t kLooseBytesMax = 1 << 20;
 // Reads the versions from the iterator's position to before the stored key `end`. Returns nullopt
 // if there are more than `count_max`, or if they are large. The caller checks the iterator.
 absl::StatusOr<std::optional<std::vector<LooseVersion>>> ReadLooseVersions(leveldb::Iterator* it,

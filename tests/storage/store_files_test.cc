@@ -385,6 +385,25 @@ TEST_F(StoreFilesTest, AScanTakesWholeBlocksAroundAFewChanges) {
   }
 }
 
+TEST_F(StoreFilesTest, AScanTakesWholeBlocksOfAFileThatOverridesOthers) {
+  ASSERT_TRUE(Adopt(0, 2000, 5, 2).ok());
+  ASSERT_TRUE(Adopt(501, 504, 6).ok());
+  ASSERT_TRUE(Adopt(50, 2000, 7, 2).ok());
+  Put(420, 421, 8, "");
+  View view = rig_.NewView();
+  for (const auto& [at, visible] : {std::pair(5, 1000u), {7, 1002u}, {8, 1001u}}) {
+    CountedBlocks blocks;
+    size_t rows = 0;
+    const auto count = [&rows](absl::string_view, Timestamp, absl::string_view) {
+      return ++rows > 0;
+    };
+    const ScanRequest request{.range = {}, .at = Timestamp(at)};
+    EXPECT_FALSE(VisitBlocks(&view, request, BlockOrder::kByKey, &blocks, count).value().rest);
+    EXPECT_EQ(blocks.rows + rows, visible);
+    EXPECT_LE(rows, 2u);
+  }
+}
+
 TEST_F(StoreFilesTest, ARowInPiecesStaysInLevelDbUntilItIsGarbage) {
   ASSERT_TRUE(Adopt(0, 1000, 5).ok());
   ApplyBatch batch = rig_.NewBatch();
