@@ -4,6 +4,7 @@ add_floor(
           online_builds.cc removal_worker.cc row_job.cc schema_service.cc table_job.cc
           transaction_catalog.cc sorted_entries.cc expiry_schedules.cc
           library_watch.cc stored_keys.cc peer_job.cc new_row_notes.cc entry_sorter.cc
+          entry_list.cc table_shares.cc
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/liveness sql/jobs
   PACKAGES absl::cleanup absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -14,6 +14,7 @@
 #include "sql/exec/spill/workspace.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
+#include "sql/migration/table_shares.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/range_reader.h"
 
@@ -23,49 +24,54 @@ using runtime::Task;
 
 namespace {
 
-// The number of entries that one page of rows yields.
-constexpr size_t kPageEntries = 4000;
-// A share has one page at first, and then more, up to these limits.
-constexpr size_t kSharePagesMax = 6;
-constexpr size_t kShareBytesMax = 1 << 20;
 // The size of a step that commits with one log entry.
-constexpr size_t kSmallStepBytes = 256 << 10;
+constexpr size_t kSmallStepBytes = 128 << 10;
 constexpr size_t kParallelSteps = 2;
 // Beyond this backlog, even entries that are in order go to the sorter, which can spill.
 constexpr size_t kBacklogBytesMax = 64 << 20;
 
+// The pages that pass the sorter need not follow each other in key order.
+absl::StatusOr<std::vector<txn::SortedRows>> AscendingStretchesOf(std::vector<EntryList> lists) {
+  constexpr size_t kUncheckedMax = 256;
+  const runtime::SelfContained copying;
+  std::vector<txn::SortedRows> stretches(1);
+  for (EntryList& entries : lists) {
+    for (const ListedEntry entry : std::exchange(entries, {})) {
+      if (stretches.back().size() % kUncheckedMax == 0) RETURN_IF_ERROR(runtime::CheckInterrupt());
+      while (!stretches.back().Add(entry.key, entry.value)) stretches.emplace_back();
+    }
+  }
+  return stretches;
+}
+
 }  // namespace
 
-struct Build::Share {
-  std::vector<txn::ScannedRow> rows;
-  size_t next = 0;  // The first row whose entries are not derived.
-};
-
 struct Build::Scan {
-  txn::RangeReader table;
-  size_t share_pages = 1;
-  std::vector<Share> shares = {};
+  TableShares table;
+  std::vector<TableShare> shares = {};
 };
 
 struct Build::Backlog {
-  void Add(RowJob::Entries more) {
-    for (RowJob::Entry& entry : more) {
-      bytes += BufferBytes(entry);
-      entries.push_back({.stored = std::move(entry.stored)});  // It needs no further check.
-    }
+  void Add(EntryList more) {
+    bytes += more.bytes();
+    buffer_bytes += more.buffer_bytes();
+    if (!more.empty()) lists.push_back(std::move(more));
   }
   // Takes entries until they exceed `bytes_min`, or none is left.
-  RowJob::Entries Take(size_t bytes_min) {
-    RowJob::Entries taken;
-    for (const size_t before = bytes; before - bytes <= bytes_min && !entries.empty();) {
-      bytes -= BufferBytes(taken.emplace_back(std::move(entries.front())));
-      entries.pop_front();
+  Step Take(size_t bytes_min) {
+    Step step;
+    for (const size_t before = bytes; before - bytes <= bytes_min && !lists.empty();) {
+      const EntryList& taken = step.emplace_back(lists.front().Take(bytes_min - (before - bytes)));
+      bytes -= taken.bytes();
+      buffer_bytes -= taken.buffer_bytes();
+      if (lists.front().empty()) lists.pop_front();
     }
-    return taken;
+    return step;
   }
 
-  std::deque<RowJob::Entry> entries;
+  std::deque<EntryList> lists;
   size_t bytes = 0;
+  size_t buffer_bytes = 0;
   bool complete = false;
 };
 
@@ -75,15 +81,12 @@ Build::Build(txn::Gateway* gateway, uint64_t claim, std::unique_ptr<RowJob> job,
   job_->RunOnline(claim);
 }
 
-Task<absl::Status> Build::Copy(AttachedJob* listed) {
+Task<absl::Status> Build::Copy(AttachedJob* listed, bool scans_by_column) {
   listed_ = listed;
   snapshot_ = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   IndexProgress& progress = *job_->context().progress;
   SortedEntries sorted(job_.get(), &gateway_);
-  const size_t indexes = std::clamp<size_t>(job_->outputs().size(), 1, kPageEntries);
-  txn::ScanQuery query{.range = job_->range(), .rows_max = kPageEntries / indexes};
-  query.bytes_max /= indexes;
-  Scan scan{txn::ReadShardsAtOnce(snapshot_.get(), gateway_.map(), query)};
+  Scan scan{TableShares(job_.get(), snapshot_.get(), gateway_.map(), scans_by_column)};
   progress.Enter(IndexProgress::Phase::kScanning, 0);
   CO_RETURN_IF_ERROR(co_await Load(std::bind_front(&Build::ScanMore, this, &scan, &sorted)));
   progress.Enter(IndexProgress::Phase::kSorting, 0);
@@ -115,43 +118,36 @@ Task<absl::Status> Build::ReadShares(Scan* scan) const {
   const Workspace* const workspace = job_->context().memory.workspace;
   const size_t cores = workspace != nullptr && job_->is_self_contained() ? workspace->cores() : 1;
   while (scan->shares.size() < cores && !scan->table.done()) {
-    Share share;
-    size_t bytes = 0;
-    for (size_t pages = 0; pages < scan->share_pages; ++pages) {
-      if (scan->table.done() || bytes >= kShareBytesMax) break;
-      CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await scan->table.Next());
-      for (const txn::ScannedRow& row : page) bytes += row.key.size() + row.value.size();
-      std::ranges::move(page, std::back_inserter(share.rows));
-    }
+    CO_ASSIGN_OR_RETURN(TableShare share, co_await scan->table.Next());
     scan->shares.push_back(std::move(share));
   }
-  scan->share_pages = std::min(2 * scan->share_pages, kSharePagesMax);
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> Build::Derive(std::vector<Share> shares, SortedEntries* sorted,
+Task<absl::Status> Build::Derive(std::vector<TableShare> shares, SortedEntries* sorted,
                                  Backlog* backlog) {
   const Workspace* const workspace = job_->context().memory.workspace;
   const size_t backlog_max = workspace == nullptr
                                  ? kBacklogBytesMax
                                  : std::min(kBacklogBytesMax, workspace->bytes_max() / 4);
-  for (const Share& share : shares) job_->context().progress->done += std::ssize(share.rows);
+  for (const TableShare& share : shares)
+    job_->context().progress->done += static_cast<int64_t>(share.rows());
   while (!shares.empty()) {
     std::vector<Task<absl::StatusOr<SortedEntries::Page>>> tasks;
     tasks.reserve(shares.size());
-    for (Share& share : shares) tasks.push_back(DeriveBesideLoop(&share));
+    for (TableShare& share : shares) tasks.push_back(DeriveBesideLoop(&share));
     for (absl::StatusOr<SortedEntries::Page>& page : co_await runtime::WhenAll(std::move(tasks))) {
       CO_RETURN_IF_ERROR(page.status());
-      CO_ASSIGN_OR_RETURN(RowJob::Entries in_order,
-                          sorted->Add(*std::move(page), backlog->bytes < backlog_max));
+      const bool may_pass = backlog->bytes < backlog_max;
+      CO_ASSIGN_OR_RETURN(EntryList in_order, co_await sorted->Add(*std::move(page), may_pass));
       backlog->Add(std::move(in_order));
     }
-    std::erase_if(shares, [](const Share& share) { return share.next == share.rows.size(); });
+    std::erase_if(shares, std::mem_fn(&TableShare::done));
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::StatusOr<SortedEntries::Page>> Build::DeriveBesideLoop(Share* share) {
+Task<absl::StatusOr<SortedEntries::Page>> Build::DeriveBesideLoop(TableShare* share) {
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   if (job_->is_self_contained()) scope.MarkSelfContained();
   absl::StatusOr<SortedEntries::Page> page = co_await runtime::Under(&scope, DerivePage(share));
@@ -160,17 +156,14 @@ Task<absl::StatusOr<SortedEntries::Page>> Build::DeriveBesideLoop(Share* share) 
   co_return page;
 }
 
-Task<absl::StatusOr<SortedEntries::Page>> Build::DerivePage(Share* share) {
+Task<absl::StatusOr<SortedEntries::Page>> Build::DerivePage(TableShare* share) {
   SnapshotRows source(snapshot_.get());
-  CO_ASSIGN_OR_RETURN(RowJob::Entries entries,
-                      co_await AddSomeRows(job_.get(), &source, &share->rows, &share->next));
-  const runtime::SelfContained sorting;
-  if (entries.size() >= kPageEntries) sorting.LeaveLoop();
-  co_return SortedEntries::MakePage(std::move(entries));
+  CO_ASSIGN_OR_RETURN(EntryList entries, co_await share->Derive(job_.get(), &source));
+  co_return co_await SortedEntries::MakePage(std::move(entries));
 }
 
 Task<absl::Status> Build::TakeSorted(SortedEntries* sorted, Backlog* backlog) {
-  CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await sorted->Take());
+  CO_ASSIGN_OR_RETURN(EntryList entries, co_await sorted->Take());
   backlog->Add(std::move(entries));
   backlog->complete = sorted->remaining() == 0;
   co_return absl::OkStatus();
@@ -180,13 +173,13 @@ Task<absl::Status> Build::TakeSorted(SortedEntries* sorted, Backlog* backlog) {
 Task<absl::Status> Build::Load(Supply supply) {
   IndexProgress& progress = *job_->context().progress;
   Backlog backlog;
-  std::vector<RowJob::Entries> steps;
+  std::vector<Step> steps;
   do {
     std::vector<Task<absl::Status>> tasks;
     int64_t count = 0;
-    for (RowJob::Entries& entries : std::exchange(steps, {})) {
-      count += std::ssize(entries);
-      tasks.push_back(Write({}, std::move(entries)));
+    for (Step& step : std::exchange(steps, {})) {
+      for (const EntryList& entries : step) count += std::ssize(entries);
+      tasks.push_back(WriteChecked(std::move(step)));
     }
     tasks.push_back(CutSteps(&supply, &backlog, &steps));
     CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(tasks)));
@@ -200,16 +193,16 @@ Task<absl::Status> Build::Load(Supply supply) {
 // up other commits only briefly. So does an interleaved index, because a staged step locks whole
 // ranges.
 Task<absl::Status> Build::CutSteps(const Supply* supply, Backlog* backlog,
-                                   std::vector<RowJob::Entries>* steps) {
+                                   std::vector<Step>* steps) {
   const txn::GatewayOptions& options = gateway_.options();
   while (steps->size() < kParallelSteps) {
     while (!backlog->complete && backlog->bytes <= 2 * options.write_bytes_max) {
       CO_RETURN_IF_ERROR(co_await (*supply)(backlog));
       CO_RETURN_IF_ERROR(co_await ReportProgress());
     }
-    if (backlog->entries.empty()) break;
+    if (backlog->lists.empty()) break;
     const bool staged = options.scratch != nullptr && !job_->SharesRange() &&
-                        backlog->bytes > options.write_bytes_max;
+                        backlog->buffer_bytes > options.write_bytes_max;
     const bool is_last = backlog->bytes <= 2 * options.write_bytes_max;
     const size_t staged_bytes = is_last ? backlog->bytes : options.write_bytes_max;
     steps->push_back(backlog->Take(staged ? staged_bytes : kSmallStepBytes));
@@ -226,7 +219,34 @@ Task<absl::Status> Build::Write(std::vector<txn::Key> deleted, RowJob::Entries a
 
 Task<absl::Status> Build::TryWrite(const std::vector<txn::Key>* deleted,
                                    const RowJob::Entries* added, txn::Transaction* transaction) {
-  // SC-CLAIM: once the claim is revoked, the entries are removed, and no step may add more.
+  CO_RETURN_IF_ERROR(co_await CheckClaim(transaction));
+  TransactionRows target(transaction);
+  co_return co_await WriteTo(&target, deleted, added);
+}
+
+Task<absl::Status> Build::WriteChecked(Step step) {
+  if (job_->Excludes()) {
+    RowJob::Entries added;
+    for (const EntryList& entries : std::exchange(step, {})) {
+      for (const ListedEntry entry : entries) added.push_back({.stored = entry.Copy().stored});
+    }
+    co_return co_await Write({}, std::move(added));
+  }
+  CO_ASSIGN_OR_RETURN(const std::vector<txn::SortedRows> stretches,
+                      AscendingStretchesOf(std::move(step)));
+  co_return co_await RunExactlyOnce(&gateway_,
+                                    std::bind_front(&Build::TryPutAll, this, &stretches));
+}
+
+Task<absl::Status> Build::TryPutAll(const std::vector<txn::SortedRows>* stretches,
+                                    txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await CheckClaim(transaction));
+  for (const txn::SortedRows& rows : *stretches) CO_RETURN_IF_ERROR(transaction->PutAll(rows));
+  co_return absl::OkStatus();
+}
+
+// SC-CLAIM: once the claim is revoked, the entries are removed, and no step may add more.
+Task<absl::Status> Build::CheckClaim(txn::Transaction* transaction) const {
   const txn::Key definition = DefinitionKey(job_->inputs().front()->id);
   CO_ASSIGN_OR_RETURN(const txn::Values found,
                       co_await transaction->Get({definition}, txn::LockMode::kShared));
@@ -238,8 +258,7 @@ Task<absl::Status> Build::TryWrite(const std::vector<txn::Key>* deleted,
     co_return absl::AbortedError(
         "another node ended the schema change because this node stopped responding");
   }
-  TransactionRows target(transaction);
-  co_return co_await WriteTo(&target, deleted, added);
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> Build::WriteTo(RowAccess* target, const std::vector<txn::Key>* deleted,

@@ -18,9 +18,11 @@
 #include "sql/migration/row_job.h"
 #include "sql/migration/sorted_entries.h"
 #include "txn/gateway/gateway.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace sql {
+
+class TableShare;  // Defined in table_shares.h.
 
 class Build {
  public:
@@ -34,7 +36,8 @@ class Build {
   // Runs the job on a snapshot of the present. It writes entries in key order, so that each step
   // covers few ranges of keys, and uniqueness needs no lock for each key. Entries that come in that
   // order are written during the scan, and the others are sorted and written after it.
-  runtime::Task<absl::Status> Copy(AttachedJob* listed);
+  // `scans_by_column` is as in ExecutionContext.
+  runtime::Task<absl::Status> Copy(AttachedJob* listed, bool scans_by_column);
   // Moves to a later snapshot, whose change logs must have all rows that were written in between.
   // If `target` is set, it gets the writes in place of transactions of their own.
   runtime::Task<absl::Status> CatchUp(std::shared_ptr<txn::ReadOnly> later, RowAccess* target);
@@ -44,8 +47,8 @@ class Build {
   struct Backlog;
   // The rows of the table that are read, and wait for a core.
   struct Scan;
-  // Consecutive rows of the table, for one core.
-  struct Share;
+  // The entries that one transaction writes.
+  using Step = std::vector<EntryList>;
   // Adds to the backlog, or marks it as complete.
   using Supply = std::function<runtime::Task<absl::Status>(Backlog*)>;
 
@@ -54,20 +57,24 @@ class Build {
   runtime::Task<absl::Status> Load(Supply supply);
   // Takes the entries of the next few steps.
   runtime::Task<absl::Status> CutSteps(const Supply* supply, Backlog* backlog,
-                                       std::vector<RowJob::Entries>* steps);
+                                       std::vector<Step>* steps);
   runtime::Task<absl::Status> ScanMore(Scan* scan, SortedEntries* sorted, Backlog* backlog);
   runtime::Task<absl::Status> ReadShares(Scan* scan) const;
-  runtime::Task<absl::Status> Derive(std::vector<Share> shares, SortedEntries* sorted,
+  runtime::Task<absl::Status> Derive(std::vector<TableShare> shares, SortedEntries* sorted,
                                      Backlog* backlog);
   // These return the entries of the share's next rows.
-  runtime::Task<absl::StatusOr<SortedEntries::Page>> DeriveBesideLoop(Share* share);
-  runtime::Task<absl::StatusOr<SortedEntries::Page>> DerivePage(Share* share);
+  runtime::Task<absl::StatusOr<SortedEntries::Page>> DeriveBesideLoop(TableShare* share);
+  runtime::Task<absl::StatusOr<SortedEntries::Page>> DerivePage(TableShare* share);
   static runtime::Task<absl::Status> TakeSorted(SortedEntries* sorted, Backlog* backlog);
   // One step: a transaction that deletes some keys and stores some entries.
   runtime::Task<absl::Status> Write(std::vector<txn::Key> deleted, RowJob::Entries added);
   runtime::Task<absl::Status> TryWrite(const std::vector<txn::Key>* deleted,
                                        const RowJob::Entries* added, txn::Transaction* transaction);
-
+  // One step of Copy(), whose entries are known to have no duplicates.
+  runtime::Task<absl::Status> WriteChecked(Step step);
+  runtime::Task<absl::Status> TryPutAll(const std::vector<txn::SortedRows>* stretches,
+                                        txn::Transaction* transaction);
+  runtime::Task<absl::Status> CheckClaim(txn::Transaction* transaction) const;
   runtime::Task<absl::Status> WriteTo(RowAccess* target, const std::vector<txn::Key>* deleted,
                                       const RowJob::Entries* added);
 

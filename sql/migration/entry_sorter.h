@@ -8,15 +8,18 @@
 #define SQL_MIGRATION_ENTRY_SORTER_H_
 
 #include <cstddef>
-#include <memory>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/task.h"
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/exec/spill/row_store.h"
-#include "sql/migration/row_job.h"
+#include "sql/exec/spill/sorted_runs.h"
+#include "sql/migration/entry_list.h"
 
 namespace sql {
 
@@ -24,8 +27,10 @@ namespace sql {
 struct EntryRun {
   std::vector<std::string> blocks = {};
   size_t entries = 0;
+  std::string prefix = {};  // All keys begin with it.
 };
-EntryRun MakeEntryRun(const RowJob::Entries& entries);
+// It never waits.
+runtime::Task<absl::StatusOr<EntryRun>> MakeEntryRun(EntryList entries);
 
 class EntrySorter {
  public:
@@ -36,17 +41,36 @@ class EntrySorter {
   absl::Status Finish();
   // The number of entries that Take() has yet to return.
   size_t remaining() const { return remaining_; }
-  absl::StatusOr<RowJob::Entry> Take();
+  // Returns the next entries, until they exceed `bytes_min` or none is left.
+  absl::StatusOr<EntryList> Take(size_t bytes_min);
 
  private:
-  class Merge;
+  // A source of a RunMerge.
+  struct Source {
+    explicit Source(size_t common_bytes) : prefix_bytes(common_bytes) {}
+    absl::Status Advance();
+    int Compare(const Source& other) const {
+      if (word != other.word) return word < other.word ? -1 : 1;
+      return entry.key.compare(other.entry.key);
+    }
 
-  absl::Status MergeGroupsOf(size_t fan_in);
+    RowStorePtr run;
+    uint64_t word = 0;  // The key's first bytes after the prefix. They decide most comparisons.
+    ListedEntry entry;
+    absl::string_view rest;  // The entries of `block` that follow `entry`.
+    Row block;
+    size_t next_block = 0;
+    size_t prefix_bytes;
+  };
+
+  absl::Status MergeGroup(std::vector<RowStorePtr> group);
 
   MemoryBudget memory_;
-  std::vector<RowStorePtr> runs_;  // Each of their rows is one block.
+  SortedRuns<RowStore> runs_;  // Each of their rows is one block.
+  std::string prefix_;         // All keys begin with it.
+  size_t added_bytes_ = 0;
   size_t largest_block_ = 1;
-  std::unique_ptr<Merge> merge_;
+  RunMerge<Source> merge_;
   size_t remaining_ = 0;
 };
 

@@ -19,7 +19,6 @@
 #include "sql/migration/build_keys.h"
 #include "sql/migration/new_row_notes.h"
 #include "sql/migration/peer_job.h"
-#include "sql/migration/sorted_entries.h"
 #include "sql/migration/table_shards.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/rows/row_codec.h"

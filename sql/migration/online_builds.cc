@@ -8,8 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/admission/account.h"
+#include "runtime/cluster_level.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
+#include "runtime/world.h"
 #include "sql/catalog/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
@@ -80,8 +82,9 @@ Task<absl::Status> OnlineBuilds::Start(std::unique_ptr<RowJob> job, runtime::Ran
   Build build(&service_.gateway(), claim_, std::move(job), std::move(roots));
   const std::shared_ptr<AttachedJob> listed = jobs_[started_] =
       service_.Attach(DescribeBuild(build.job()));
+  const bool by_column = service_.catalogs().world().level().Allows(runtime::feature::kColumnScans);
   const absl::Status copied =
-      co_await runtime::WithPriority(runtime::Priority::kJob, build.Copy(listed.get()));
+      co_await runtime::WithPriority(runtime::Priority::kJob, build.Copy(listed.get(), by_column));
   if (!copied.ok()) {
     EndJobs(copied, started_);
     co_return copied;

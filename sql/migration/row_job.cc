@@ -26,8 +26,41 @@ bool RowJob::SharesRange() const {
       outputs(), [&table](IndexId index) { return table.SharesRange(*table.FindIndex(index)); });
 }
 
+bool RowJob::Excludes() const {
+  const Table& table = *inputs().front();
+  return std::ranges::any_of(
+      outputs(), [&table](IndexId index) { return table.FindIndex(index)->excludes(); });
+}
+
 absl::Status RowJob::Duplicate(const Entry&) const {
   return InternalError("a duplicated entry belongs to no unique index");
+}
+
+runtime::Task<absl::Status> RowJob::AddColumns(ColumnBatch*, EntryList*) {
+  co_return InternalError("a job that names no columns was given some");
+}
+
+runtime::Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source,
+                                                           std::vector<txn::ScannedRow>* rows,
+                                                           size_t* next) {
+  constexpr size_t kRowsAtOnce = 4;
+  // A job without entries may need one read for each call.
+  const size_t step = job->outputs().empty() ? rows->size() : kRowsAtOnce;
+  RowJob::Entries entries;
+  entries.reserve(job->outputs().empty() ? 0 : rows->size() - *next);
+  for (size_t bytes = 0; bytes < kDerivedBytesMax && *next < rows->size();) {
+    std::vector<txn::ScannedRow> some;
+    some.reserve(step);
+    while (some.size() < step && *next < rows->size()) {
+      some.push_back(std::move((*rows)[(*next)++]));
+    }
+    CO_ASSIGN_OR_RETURN(RowJob::Entries more, co_await job->Add(source, std::move(some)));
+    for (RowJob::Entry& entry : more) {
+      bytes += sizeof(entry) + entry.stored.key.size() + entry.stored.value.size();
+      entries.push_back(std::move(entry));
+    }
+  }
+  co_return entries;
 }
 
 TableRows::TableRows(const Catalog& catalog, const Table& table)

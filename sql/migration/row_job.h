@@ -22,6 +22,12 @@
 
 namespace sql {
 
+class EntryList;  // Defined in entry_list.h.
+
+// The entries of some rows can be far larger than those rows, so a caller takes about this size of
+// them at once.
+inline constexpr size_t kDerivedBytesMax = 4 << 20;
+
 // The definitions before and after a statement, and the session that runs it.
 struct RowJobContext {
   std::shared_ptr<const Catalog> before;
@@ -53,6 +59,8 @@ class RowJob {
   virtual std::vector<IndexId> outputs() const { return {}; }
   // Whether one of them lies among the rows of other tables, where transactions hold locks.
   bool SharesRange() const;
+  // Whether one of them has an exclusion constraint, which only Store() checks.
+  bool Excludes() const;
   // Whether Add() depends only on its rows, so that several threads may run it at once.
   virtual bool is_self_contained() const { return false; }
   // Must precede Add() if Retract() will be called.
@@ -76,7 +84,24 @@ class RowJob {
   // Takes old versions of input rows that have changed in `source`, and returns the keys to delete.
   virtual runtime::Task<absl::StatusOr<std::vector<txn::Key>>> Retract(
       RowAccess* source, std::vector<txn::ScannedRow> rows) = 0;
+
+  // The columns from which the job can work without the stored rows, if there are such.
+  struct Columns {
+    const Catalog* catalog = nullptr;
+    const Table* table = nullptr;
+    std::vector<size_t> positions = {};
+  };
+  virtual std::optional<Columns> columns() const { return std::nullopt; }
+  // Like Add(), for committed rows with those columns. It takes rows from the front of the
+  // selection, until none is left or `entries` has kDerivedBytesMax.
+  virtual runtime::Task<absl::Status> AddColumns(ColumnBatch* rows, EntryList* entries);
 };
+
+// Gives the job the rows from `*next` on, until their entries take kDerivedBytesMax, and advances
+// `*next`.
+runtime::Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source,
+                                                           std::vector<txn::ScannedRow>* rows,
+                                                           size_t* next);
 
 // Does all of `work` but its foreign keys. Returns null if nothing is left to do.
 absl::StatusOr<std::unique_ptr<RowJob>> MakeTableJob(const RowWork& work,

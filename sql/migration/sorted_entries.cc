@@ -1,6 +1,5 @@
 #include "sql/migration/sorted_entries.h"
 
-#include <algorithm>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -12,7 +11,6 @@
 #include "runtime/status_macros.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/range_reader.h"
-#include "txn/gateway/write_buffer.h"
 
 namespace sql {
 
@@ -20,66 +18,48 @@ using runtime::Task;
 
 namespace {
 
-absl::string_view UniquePart(const RowJob::Entry& entry) {
-  return absl::string_view(entry.stored.key).substr(0, entry.unique_bytes);
-}
-
 // The keys of an entry and of its possible duplicates.
-txn::KeyRange KeysLike(const RowJob::Entry& entry) {
-  if (entry.unique_bytes == 0) return txn::PointRange(entry.stored.key);
-  return storage::PrefixRange(txn::Key(UniquePart(entry)));
+txn::KeyRange KeysLike(const ListedEntry& entry) {
+  if (entry.unique.empty()) return txn::PointRange(txn::Key(entry.key));
+  return storage::PrefixRange(txn::Key(entry.unique));
 }
 
-bool IsOutOfOrder(const RowJob::Entry& first, const RowJob::Entry& second) {
-  return second.stored.key <= first.stored.key ||
-         (first.unique_bytes > 0 && absl::StartsWith(second.stored.key, UniquePart(first)));
+bool RepeatsUniquePart(absl::string_view unique, absl::string_view key) {
+  return !unique.empty() && absl::StartsWith(key, unique);
+}
+
+// Returns SortedEntries::Page::keys, if there are entries and they ascend without duplicates.
+std::optional<txn::KeyRange> KeysIfAscending(const EntryList& entries) {
+  if (entries.empty()) return std::nullopt;
+  ListedEntry last;
+  for (const ListedEntry entry : entries) {
+    if (entry.key <= last.key || RepeatsUniquePart(last.unique, entry.key)) return std::nullopt;
+    last = entry;
+  }
+  return txn::KeyRange{KeysLike(*entries.begin()).start, KeysLike(last).end};
 }
 
 }  // namespace
 
-size_t BufferBytes(const RowJob::Entry& entry) {
-  return txn::WriteBuffer::kWriteOverhead + entry.stored.key.size() + entry.stored.value.size();
-}
-
-Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source,
-                                                  std::vector<txn::ScannedRow>* rows,
-                                                  size_t* next) {
-  constexpr size_t kEntryBytesMax = 4 << 20;
-  constexpr size_t kRowsAtOnce = 4;
-  // A job without entries may need one read for each call.
-  const size_t step = job->outputs().empty() ? rows->size() : kRowsAtOnce;
-  RowJob::Entries entries;
-  entries.reserve(job->outputs().empty() ? 0 : rows->size() - *next);
-  for (size_t bytes = 0; bytes < kEntryBytesMax && *next < rows->size();) {
-    std::vector<txn::ScannedRow> some;
-    some.reserve(step);
-    while (some.size() < step && *next < rows->size()) {
-      some.push_back(std::move((*rows)[(*next)++]));
-    }
-    CO_ASSIGN_OR_RETURN(RowJob::Entries more, co_await job->Add(source, std::move(some)));
-    for (RowJob::Entry& entry : more) bytes += BufferBytes(entries.emplace_back(std::move(entry)));
-  }
-  co_return entries;
-}
-
 SortedEntries::SortedEntries(const RowJob* job, txn::Gateway* gateway)
     : job_(*job), gateway_(*gateway), sorter_(job->context().memory) {}
 
-SortedEntries::Page SortedEntries::MakePage(RowJob::Entries entries) {
-  if (std::ranges::adjacent_find(entries, IsOutOfOrder) == entries.end()) {
-    return {.ascending = std::move(entries)};
+Task<absl::StatusOr<SortedEntries::Page>> SortedEntries::MakePage(EntryList entries) {
+  if (std::optional<txn::KeyRange> keys = KeysIfAscending(entries)) {
+    co_return Page{.ascending = std::move(entries), .keys = *std::move(keys)};
   }
-  return {.sorted = MakeEntryRun(entries)};
+  CO_ASSIGN_OR_RETURN(EntryRun sorted, co_await MakeEntryRun(std::move(entries)));
+  co_return Page{.sorted = std::move(sorted)};
 }
 
-absl::StatusOr<RowJob::Entries> SortedEntries::Add(Page page, bool may_pass) {
-  const runtime::SelfContained storing;
+Task<absl::StatusOr<EntryList>> SortedEntries::Add(Page page, bool may_pass) {
   if (!page.ascending.empty()) {
-    if (may_pass && Passes(page.ascending)) return std::move(page.ascending);
-    page.sorted = MakeEntryRun(page.ascending);
+    if (may_pass && Passes(std::move(page.keys))) co_return std::move(page.ascending);
+    CO_ASSIGN_OR_RETURN(page.sorted, co_await MakeEntryRun(std::move(page.ascending)));
   }
-  RETURN_IF_ERROR(sorter_.Add(std::move(page.sorted)));
-  return RowJob::Entries();
+  const runtime::SelfContained storing;
+  CO_RETURN_IF_ERROR(sorter_.Add(std::move(page.sorted)));
+  co_return EntryList();
 }
 
 absl::Status SortedEntries::Finish() {
@@ -87,31 +67,32 @@ absl::Status SortedEntries::Finish() {
   return sorter_.Finish();
 }
 
-bool SortedEntries::Passes(const RowJob::Entries& ascending) {
-  txn::KeyRange page{KeysLike(ascending.front()).start, KeysLike(ascending.back()).end};
-  const auto after = passed_.lower_bound(page.end);
-  if (after != passed_.begin() && std::prev(after)->second > page.start) return false;
-  passed_.emplace_hint(after, std::move(page.start), std::move(page.end));
+bool SortedEntries::Passes(txn::KeyRange keys) {
+  const auto after = passed_.lower_bound(keys.end);
+  if (after != passed_.begin() && std::prev(after)->second > keys.start) return false;
+  passed_.emplace_hint(after, std::move(keys.start), std::move(keys.end));
   return true;
 }
 
-absl::StatusOr<bool> SortedEntries::TakeDistinct(RowJob::Entries* entries) {
-  const runtime::SelfContained merging;
-  for (size_t bytes = 0; bytes <= gateway_.options().write_bytes_max && remaining() > 0;) {
-    ASSIGN_OR_RETURN(RowJob::Entry taken, sorter_.Take());
-    const RowJob::Entry& entry = entries->emplace_back(std::move(taken));
-    if (!taken_prefix_.empty() && entry.stored.key.starts_with(taken_prefix_)) return false;
-    taken_prefix_.assign(entry.stored.key, 0, entry.unique_bytes);
-    bytes += BufferBytes(entry);
+std::optional<ListedEntry> SortedEntries::FindDuplicate(const EntryList& entries) {
+  absl::string_view unique = taken_prefix_;
+  for (const ListedEntry entry : entries) {
+    if (RepeatsUniquePart(std::exchange(unique, entry.unique), entry.key)) return entry;
   }
-  return true;
+  taken_prefix_ = std::string(unique);
+  return std::nullopt;
 }
 
-Task<absl::StatusOr<RowJob::Entries>> SortedEntries::Take() {
-  RowJob::Entries entries;
-  CO_ASSIGN_OR_RETURN(const bool distinct, TakeDistinct(&entries));
-  if (!distinct) {
-    co_return job_.Duplicate(entries.back());
+Task<absl::StatusOr<EntryList>> SortedEntries::Take() {
+  EntryList entries;
+  std::optional<ListedEntry> duplicate;
+  {
+    const runtime::SelfContained merging;
+    CO_ASSIGN_OR_RETURN(entries, sorter_.Take(gateway_.options().write_bytes_max));
+    duplicate = FindDuplicate(entries);
+  }
+  if (duplicate) {
+    co_return job_.Duplicate(duplicate->Copy());
   }
   if (!passed_.empty()) CO_RETURN_IF_ERROR(co_await CheckAgainstWritten(&entries));
   co_return entries;
@@ -119,21 +100,21 @@ Task<absl::StatusOr<RowJob::Entries>> SortedEntries::Take() {
 
 // Only this build writes the index, so a snapshot serves. The ranges of successive calls do not
 // overlap, so each written entry is read at most once.
-Task<absl::Status> SortedEntries::CheckAgainstWritten(const RowJob::Entries* entries) const {
-  std::vector<const RowJob::Entry*> unique;
-  for (const RowJob::Entry& entry : *entries) {
-    if (entry.unique_bytes > 0) unique.push_back(&entry);
+Task<absl::Status> SortedEntries::CheckAgainstWritten(const EntryList* entries) const {
+  std::vector<ListedEntry> unique;
+  for (const ListedEntry entry : *entries) {
+    if (!entry.unique.empty()) unique.push_back(entry);
   }
   if (unique.empty()) co_return absl::OkStatus();
   const std::unique_ptr<txn::ReadOnly> written = gateway_.BeginReadOnly(txn::ReadBound::Strong());
   txn::RangeReader rows(written.get(),
-                        {.range = {KeysLike(*unique.front()).start, KeysLike(*unique.back()).end}});
+                        {.range = {KeysLike(unique.front()).start, KeysLike(unique.back()).end}});
   auto next = unique.begin();
   while (!rows.done()) {
     CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await rows.Next());
     for (const txn::ScannedRow& row : page) {
-      for (; next != unique.end() && UniquePart(**next) <= row.key; ++next) {
-        if (absl::StartsWith(row.key, UniquePart(**next))) co_return job_.Duplicate(**next);
+      for (; next != unique.end() && next->unique <= row.key; ++next) {
+        if (absl::StartsWith(row.key, next->unique)) co_return job_.Duplicate(next->Copy());
       }
     }
   }

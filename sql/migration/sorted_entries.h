@@ -7,8 +7,8 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -24,28 +24,29 @@ class SortedEntries {
   // The arguments must outlive this object.
   SortedEntries(const RowJob* job, txn::Gateway* gateway);
 
-  // Some entries that are ready for Add(). Either member is empty.
+  // Some entries that are ready for Add(). Either `ascending` or `sorted` is empty.
   struct Page {
-    RowJob::Entries ascending = {};
+    EntryList ascending = {};
+    txn::KeyRange keys = {};  // Those of `ascending`, and of their possible duplicates.
     EntryRun sorted = {};
   };
-  // Sorts the entries unless they ascend. Any thread may call this.
-  static Page MakePage(RowJob::Entries entries);
+  // Sorts the entries unless they ascend. It never waits, and any thread may run it.
+  static runtime::Task<absl::StatusOr<Page>> MakePage(EntryList entries);
   // Returns the entries if they pass through, and otherwise none. They then ascend, have no
   // duplicates, and lie apart from all that passed before. None passes without `may_pass`.
-  absl::StatusOr<RowJob::Entries> Add(Page page, bool may_pass);
+  runtime::Task<absl::StatusOr<EntryList>> Add(Page page, bool may_pass);
   absl::Status Finish();
   size_t remaining() const { return sorter_.remaining(); }
   // Returns the next entries, about a write buffer of them, or 23505 for a duplicate. All entries
   // that passed through must have been written by then.
-  runtime::Task<absl::StatusOr<RowJob::Entries>> Take();
+  runtime::Task<absl::StatusOr<EntryList>> Take();
 
  private:
-  bool Passes(const RowJob::Entries& ascending);
-  // Stops after an entry that is a duplicate of the one before it, and then returns false.
-  absl::StatusOr<bool> TakeDistinct(RowJob::Entries* entries);
+  bool Passes(txn::KeyRange keys);
+  // Returns the first entry that is a duplicate of the one before it.
+  std::optional<ListedEntry> FindDuplicate(const EntryList& entries);
   // Compares sorted entries with the written ones in their range (SC-UNIQUE).
-  runtime::Task<absl::Status> CheckAgainstWritten(const RowJob::Entries* entries) const;
+  runtime::Task<absl::Status> CheckAgainstWritten(const EntryList* entries) const;
 
   const RowJob& job_;
   txn::Gateway& gateway_;
@@ -53,15 +54,6 @@ class SortedEntries {
   std::map<txn::Key, txn::Key> passed_;  // The start and end of each page that passed through.
   std::string taken_prefix_;             // The unique part of the previous key, if it has one.
 };
-
-// The room that an entry takes in a transaction's buffer.
-size_t BufferBytes(const RowJob::Entry& entry);
-
-// Gives the job the rows from `*next` on, until their entries take some megabytes, and advances
-// `*next`. The entries of a page can be far larger than its rows.
-runtime::Task<absl::StatusOr<RowJob::Entries>> AddSomeRows(RowJob* job, RowAccess* source,
-                                                           std::vector<txn::ScannedRow>* rows,
-                                                           size_t* next);
 
 }  // namespace sql
 

@@ -1,5 +1,7 @@
 // The RowJob that needs only one row at a time: rewrites, NOT NULL, CHECK and new indexes.
 #include <algorithm>
+#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,11 +13,13 @@
 #include "sql/exec/scan/program_coding.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/index_rows.h"
+#include "sql/expression/batches/column_batch.h"
 #include "sql/expression/evaluator.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/terms/inverted_index.h"
 #include "sql/migration/build_keys.h"
+#include "sql/migration/entry_list.h"
 #include "sql/migration/row_job.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/definition_binder.h"
@@ -64,8 +68,18 @@ class TableJob final : public RowJob {
   absl::Status Duplicate(const Entry& entry) const override;
   Task<absl::StatusOr<std::vector<txn::Key>>> Retract(RowAccess* source,
                                                       std::vector<txn::ScannedRow> rows) override;
+  std::optional<Columns> columns() const override;
+  Task<absl::Status> AddColumns(ColumnBatch* rows, EntryList* entries) override;
 
  private:
+  struct SourceRow {
+    Row values;
+    txn::Key key;  // It is empty if the row comes by column.
+  };
+  // Overwrites the previous row with the next one, or returns false.
+  using NextRow = std::function<absl::StatusOr<bool>(SourceRow*)>;
+  using EntrySink = std::function<void(Entry&&)>;
+
   struct Computed {
     size_t column;
     ExpressionPtr value;
@@ -80,7 +94,10 @@ class TableJob final : public RowJob {
     IndexCodec codec;
   };
 
-  Task<absl::StatusOr<Row>> Rewrite(const Row* old) const;
+  Task<absl::Status> Derive(NextRow next, EntrySink sink);
+  // These two make the row of a rewrite. The first moves from `old` if the second will not read it.
+  void KeepValues(Row* old, Row* row) const;
+  Task<absl::Status> ComputeValues(const Row* old, Row* row) const;
   bool DependsOnlyOnRows() const;
   bool NeedsColumn(size_t column) const;
   Evaluation On(const Row* row) const {
@@ -88,7 +105,7 @@ class TableJob final : public RowJob {
   }
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status CheckBound(const Row& row) const;
-  absl::Status AddEntries(const txn::Key& source, Row* row, Entries* entries) const;
+  absl::Status AddEntries(const txn::Key& source, Row* row, const EntrySink& sink) const;
   Task<absl::Status> CheckExclusions(RowAccess* target, const Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
                                                          std::vector<txn::ScannedRow> rows) const;
@@ -101,6 +118,7 @@ class TableJob final : public RowJob {
   const Catalog& source_catalog_;
   const Table& source_;
   TableRows rows_;
+  std::vector<size_t> read_;  // The stored columns of `source_` that the job uses.
 
   std::vector<std::optional<size_t>> old_positions_;  // For each new column.
   std::vector<Computed> new_values_;                  // On the old row.
@@ -191,12 +209,24 @@ void TableJob::FinishBinding() {
   if (self_contained_) {
     for (Output& output : outputs_) output.rows.BeginRun(/*session=*/nullptr);
   }
-  if (rewrite_ || bound_ || !conditions_.empty() || !domain_checks_.empty()) return;
+  const bool reads_all = rewrite_ || bound_ || !conditions_.empty() || !domain_checks_.empty();
   std::vector<size_t> unused;
-  for (size_t column = 0; column < table_.columns.size(); ++column) {
-    if (!NeedsColumn(column)) unused.push_back(column);
+  for (size_t column = 0; column < source_.columns.size(); ++column) {
+    if (!reads_all && !NeedsColumn(column)) {
+      unused.push_back(column);
+    } else if (!source_.columns[column].is_index_expression()) {
+      read_.push_back(column);
+    }
   }
   rows_.Omit(unused);
+}
+
+// A ledger and the entries of an inverted index contain the stored keys of the rows.
+std::optional<RowJob::Columns> TableJob::columns() const {
+  const auto is_inverted = [](const Output& output) { return output.index->inverted; };
+  if (!ledger_.empty() || (!rewrite_ && std::ranges::any_of(outputs_, is_inverted)))
+    return std::nullopt;
+  return Columns{&source_catalog_, &source_, read_};
 }
 
 bool TableJob::DependsOnlyOnRows() const {
@@ -238,21 +268,57 @@ std::vector<IndexId> TableJob::outputs() const {
 Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn::ScannedRow> rows) {
   Entries entries;
   entries.reserve(rows.size() * outputs_.size());
-  for (const txn::ScannedRow& stored : rows) {
-    CO_ASSIGN_OR_RETURN(std::optional<Row> row, rows_.Decode(stored));
-    if (!row) continue;
-    if (rewrite_) {
-      CO_ASSIGN_OR_RETURN(row, co_await Rewrite(&*row));
+  size_t taken = 0;
+  const auto next = [&](SourceRow* row) -> absl::StatusOr<bool> {
+    while (taken < rows.size()) {
+      txn::ScannedRow& stored = rows[taken++];
+      ASSIGN_OR_RETURN(std::optional<Row> values, rows_.Decode(stored));
+      if (!values) continue;
+      *row = {*std::move(values), std::move(stored.key)};
+      return true;
     }
+    return false;
+  };
+  const auto keep = [&entries](Entry&& entry) { entries.push_back(std::move(entry)); };
+  CO_RETURN_IF_ERROR(co_await Derive(std::ref(next), keep));
+  co_return entries;
+}
+
+Task<absl::Status> TableJob::AddColumns(ColumnBatch* rows, EntryList* entries) {
+  auto taken = rows->selected.begin();
+  const auto next = [&](SourceRow* row) -> absl::StatusOr<bool> {
+    if (taken == rows->selected.end() || entries->bytes() >= kDerivedBytesMax) return false;
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    row->values.resize(source_.columns.size());
+    for (size_t i = 0; i < read_.size(); ++i) row->values[read_[i]] = rows->columns[i]->At(*taken);
+    ++taken;
+    return true;
+  };
+  const auto keep = [entries](const Entry& entry) { entries->Add(entry); };
+  CO_RETURN_IF_ERROR(co_await Derive(std::ref(next), keep));
+  rows->selected.erase(rows->selected.begin(), taken);
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableJob::Derive(NextRow next, EntrySink sink) {
+  SourceRow old;
+  Row rewritten(rewrite_ ? table_.columns.size() : 0);
+  Row* const row = rewrite_ ? &rewritten : &old.values;
+  while (true) {
+    CO_ASSIGN_OR_RETURN(const bool found, next(&old));
+    if (!found) co_return absl::OkStatus();
+    if (rewrite_) KeepValues(&old.values, row);
+    if (!new_values_.empty() || !generated_.empty())
+      CO_RETURN_IF_ERROR(co_await ComputeValues(&old.values, row));
     CO_RETURN_IF_ERROR(CheckNotNull(*row));
     if (bound_) CO_RETURN_IF_ERROR(Guarded([&] { return CheckBound(*row); }));
     for (const ExpressionPtr& checked : domain_checks_) {
-      Evaluator check(*checked, On(&*row));
+      Evaluator check(*checked, On(row));
       if (!check.Run()) co_await check.Finish();
       CO_RETURN_IF_ERROR(check.TakeValue().status());
     }
     for (const Condition& condition : conditions_) {
-      Evaluator check(*condition.expression, On(&*row));
+      Evaluator check(*condition.expression, On(row));
       if (!check.Run()) co_await check.Finish();
       CO_ASSIGN_OR_RETURN(const Datum satisfied, check.TakeValue());
       if (!satisfied.is_null() && !satisfied.boolean()) co_return SqlError(condition.violation);
@@ -260,29 +326,36 @@ Task<absl::StatusOr<RowJob::Entries>> TableJob::Add(RowAccess*, std::vector<txn:
     for (Output& output : outputs_) {
       if (!output.rows.waits()) continue;
       CO_RETURN_IF_ERROR(
-          co_await output.rows.Learn(IndexRows::kToWrite, std::vector<const Row*>(1, &*row)));
+          co_await output.rows.Learn(IndexRows::kToWrite, std::vector<const Row*>(1, row)));
     }
-    CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(stored.key, &*row, &entries); }));
+    CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(old.key, row, sink); }));
   }
-  co_return entries;
 }
 
-Task<absl::StatusOr<Row>> TableJob::Rewrite(const Row* old) const {
-  Row row(table_.columns.size());
-  for (size_t i = 0; i < row.size(); ++i) {
-    row[i] = old_positions_[i] ? (*old)[*old_positions_[i]] : table_.columns[i].missing;
+void TableJob::KeepValues(Row* old, Row* row) const {
+  for (size_t i = 0; i < row->size(); ++i) {
+    if (!old_positions_[i]) {
+      (*row)[i] = table_.columns[i].missing;
+    } else if (new_values_.empty()) {
+      (*row)[i] = std::move((*old)[*old_positions_[i]]);
+    } else {
+      (*row)[i] = (*old)[*old_positions_[i]];
+    }
   }
+}
+
+Task<absl::Status> TableJob::ComputeValues(const Row* old, Row* row) const {
   for (const Computed& computed : new_values_) {
     Evaluator value(*computed.value, On(old));
     if (!value.Run()) co_await value.Finish();
-    CO_ASSIGN_OR_RETURN(row[computed.column], value.TakeValue());
+    CO_ASSIGN_OR_RETURN((*row)[computed.column], value.TakeValue());
   }
   for (const Computed& computed : generated_) {
-    Evaluator value(*computed.value, On(&row));
+    Evaluator value(*computed.value, On(row));
     if (!value.Run()) co_await value.Finish();
-    CO_ASSIGN_OR_RETURN(row[computed.column], value.TakeValue());
+    CO_ASSIGN_OR_RETURN((*row)[computed.column], value.TakeValue());
   }
-  co_return row;
+  co_return absl::OkStatus();
 }
 
 absl::Status TableJob::CheckNotNull(const Row& row) const {
@@ -309,7 +382,18 @@ absl::Status TableJob::CheckBound(const Row& row) const {
                                           "\" is violated by some row")));
 }
 
-absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* entries) const {
+// Returns RowJob::Entry::unique_bytes for the index of a primary key or a unique constraint.
+size_t UniqueBytesOf(const Index& index, const IndexCodec& codec, const Row& row,
+                     const txn::Key& key) {
+  const auto is_null = [&row](const IndexColumn& one) { return row[one.column].is_null(); };
+  if (!index.nulls_not_distinct && std::ranges::any_of(index.columns, is_null)) return 0;
+  if (index.unique) return key.size();
+  Row values;
+  for (const IndexColumn& one : index.columns) values.push_back(row[one.column]);
+  return codec.WithPrefix(values).start.size();
+}
+
+absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, const EntrySink& sink) const {
   std::string listed;
   for (const auto& [index, index_rows, codec] : outputs_) {
     ASSIGN_OR_RETURN(const bool included, index_rows.Complete(row));
@@ -319,21 +403,17 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entries* ent
       const txn::Key row_key = rewrite_ ? outputs_.front().codec.KeyOf(*row) : source;
       for (txn::Key& key : InvertedIndex(table_, *index).KeysOf(*row, row_key)) {
         if (!ledger_.empty()) storage::AppendBytes(key, &listed);
-        entries->push_back({.stored = {std::move(key), ""}});
+        sink({.stored = {std::move(key), ""}});
       }
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       continue;
     }
-    Entry& entry = entries->emplace_back(Entry{.stored = codec.Encode(*row)});
+    Entry entry{.stored = codec.Encode(*row)};
     if (!ledger_.empty()) storage::AppendBytes(entry.stored.key, &listed);
-    if (!index->is_key()) continue;
-    Row values;
-    for (const IndexColumn& key : index->columns) values.push_back((*row)[key.column]);
-    if (!index->nulls_not_distinct && std::ranges::any_of(values, &Datum::is_null)) continue;
-    entry.unique_bytes =
-        index->unique ? entry.stored.key.size() : codec.WithPrefix(values).start.size();
+    if (index->is_key()) entry.unique_bytes = UniqueBytesOf(*index, codec, *row, entry.stored.key);
+    sink(std::move(entry));
   }
-  if (!ledger_.empty()) entries->push_back({.stored = {ledger_ + source, std::move(listed)}});
+  if (!ledger_.empty()) sink({.stored = {ledger_ + source, std::move(listed)}});
   return absl::OkStatus();
 }
 

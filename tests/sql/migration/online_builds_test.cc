@@ -6,7 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
+#include "runtime/simulated/trace.h"
 #include "runtime/sleep.h"
 #include "sql/expression/functions/object_text.h"
 #include "tests/sql/migration/schema_cluster.h"
@@ -81,8 +83,8 @@ class OnlineBuildsTest : public testing::TestWithParam<const char*> {
 
   // Runs a text, again after each serialization failure.
   std::string Migrate(const std::string& text) {
-    std::string result = "40001";
-    for (int attempt = 0; attempt < 20 && result.starts_with("40001"); ++attempt) {
+    std::string result = "40961";
+    for (int attempt = 0; attempt < 20 && result.starts_with("40961"); ++attempt) {
       result = sql_.Run(4, absl::StrCat("begin;", kOnline, text, "; commit"));
     }
     return result;
@@ -197,20 +199,20 @@ TEST_P(ChangeDuringBuildTest, LeavesIndexAndTableConsistent) {
   }
 }
 
-// SC-UNIQUE. A scan's page has 4000 rows. Those of the first are in order, so their entries are
+// SC-UNIQUE. A build's first share has 4096 rows. They are in order, so their entries are
 // written at once. The last rows are in order too, or not, and repeat a value, or not.
 TEST(BuildInOrderTest, FindsDuplicatesOfTheEntriesThatAreAlreadyWritten) {
   SchemaCluster sql(1);
   sql.Run(1,
           "create table t (id int primary key, a int);"
-          "insert into t select i, 2 * i from generate_series(1, 4000) i");
+          "insert into t select i, 2 * i from generate_series(1, 4096) i");
   const auto end_with = [&sql](const char* values) {
-    sql.Run(1, absl::StrCat("delete from t where id > 4000; insert into t select 4000 + n, a from"
+    sql.Run(1, absl::StrCat("delete from t where id > 4096; insert into t select 4096 + n, a from"
                             " unnest(array[",
                             values, "]) with ordinality as u (a, n)"));
   };
   for (const auto& [values, change] :
-       {std::pair("8000, 8001", "alter table t add unique (a) deferrable"),
+       {std::pair("8192, 8193", "alter table t add unique (a) deferrable"),
         {"1, 2", "create unique index on t (a)"},
         {"9000, 4444, 3", "alter table t drop constraint t_pkey, add primary key (a)"},
         {"9000, 9000", "create unique index on t (a)"}}) {
@@ -221,7 +223,36 @@ TEST(BuildInOrderTest, FindsDuplicatesOfTheEntriesThatAreAlreadyWritten) {
   EXPECT_EQ(sql.Run(1, "create unique index on t (a)"), "CREATE INDEX");
   EXPECT_EQ(sql.Run(1, "select count(*) from t where a between 4440 and 4444"), "4");
   sql.cluster().RunFor(3s);
-  EXPECT_EQ(sql.StoredRows(), 2 * 4005u);
+  EXPECT_EQ(sql.StoredRows(), 2 * 4101u);
+}
+
+struct ReplyBytes final : simulated::TraceSink {
+  void Line(absl::string_view) override {}
+  void Departed(const simulated::Traffic& traffic) override {
+    if (traffic.kind == simulated::Traffic::Kind::kReply) sum += traffic.bytes.size();
+  }
+
+  size_t sum = 0;
+};
+
+// Node 4 has no replica. Below level 3, the shards send whole rows.
+TEST(BuildByColumnTest, ReadsOnlyTheColumnsOfTheIndex) {
+  for (const runtime::Level level : {runtime::Level::k2, runtime::Level::k3}) {
+    ReplyBytes replies;
+    SchemaCluster sql(1);
+    for (int node = 1; node <= CatalogCluster::kNodes; ++node)
+      sql.cluster().world(node).level().Set(level);
+    sql.Run(1,
+            "create table t (id int primary key, a int, b int, note text); insert into t "
+            "select i, i * 7 % 500, i % 2, repeat('n', 1000) from generate_series(1, 500) i");
+    sql.cluster().universe().SetTrace(&replies);
+    EXPECT_EQ(sql.Run(4, absl::StrCat(kOnline, "create unique index on t ((-a)) where b = 1")),
+              "CREATE INDEX");
+    EXPECT_EQ(replies.sum < 100'000, level == runtime::Level::k3) << replies.sum;
+    EXPECT_EQ(sql.Run(1, "select id from t where -a = -21 and b = 1"), "3");
+    sql.cluster().RunFor(3s);
+    EXPECT_EQ(sql.StoredRows(), 750u);
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Changes, ChangeDuringBuildTest,
