@@ -223,7 +223,9 @@ class FoldPlanner {
     for (const auto& extent : extents) {
       ASSIGN_OR_RETURN(const FileShare share,
                        opener_.Measure(*extent, plan_.keys, FileOpener::Precision::kExact));
-      if (share.rows == 0) plan_.empty_extents.push_back({plan_.keys, extent->file->number});
+      // The same file may have other extents among the plan's keys, and those may have rows.
+      if (share.rows == 0)
+        plan_.empty_extents.push_back({extent->Within(plan_.keys), extent->file->number});
       if (share.rows > 0) sized.emplace_back(share.rows, extent.get());
       file_rows_ += share.rows;
     }

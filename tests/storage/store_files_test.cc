@@ -349,6 +349,18 @@ TEST_F(StoreFilesTest, SurveysAndEstimatesReadFewBlocks) {
   EXPECT_EQ(EstimateRows(rig_.NewView(), {KeyOf(50), KeyOf(350)}).value(), 297u);
 }
 
+TEST_F(StoreFilesTest, DroppingAnEmptyExtentKeepsTheOtherExtentsOfItsFile) {
+  ASSERT_TRUE(Adopt(0, 1000, 5, 10).ok());
+  ApplyBatch batch = rig_.NewBatch();
+  batch.file_edit().cuts = {{{KeyOf(501), KeyOf(503)}}, {{KeyOf(505), KeyOf(507)}}};
+  ASSERT_TRUE(rig_.Write(std::move(batch)).ok());
+  ASSERT_EQ(rig_.NewView().extents().all().size(), 3u);
+  rig_.store().SetShortOfSpace(true);  // The fold then rewrites nothing.
+  EXPECT_EQ(CollectAndFold(1), 0u);
+  EXPECT_EQ(rig_.NewView().extents().all().size(), 2u);
+  EXPECT_EQ(Rows(), 100u);
+}
+
 class CountedBlocks final : public BlockVisitor {
  public:
   bool Wants(const BlockOutline&) override { return wants; }
@@ -397,7 +409,7 @@ TEST_F(StoreFilesTest, AScanTakesWholeBlocksOfAFileThatOverridesOthers) {
     const auto count = [&rows](absl::string_view, Timestamp, absl::string_view) {
       return ++rows > 0;
     };
-    const ScanRequest request{.range = {}, .at = Timestamp(at)};
+    const ScanRequest request{.range = {}, .at = Timestamp(at), .rows_max = 2000};
     EXPECT_FALSE(VisitBlocks(&view, request, BlockOrder::kByKey, &blocks, count).value().rest);
     EXPECT_EQ(blocks.rows + rows, visible);
     EXPECT_LE(rows, 2u);
