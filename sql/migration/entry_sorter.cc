@@ -68,15 +68,14 @@ runtime::Task<absl::StatusOr<EntryRun>> MakeEntryRun(EntryList entries) {
   }
   for (absl::string_view& key : keys) key.remove_prefix(prefix.size());
   const ColumnBatch batch = ColumnBatch::Of(
-      {ShareColumn(ColumnValues::OfTexts(std::move(keys), /*owner=*/nullptr))}, entries.size());
+      {ShareColumn(ColumnValues::OfTexts(keys, /*owner=*/nullptr))}, entries.size());
   const ColumnOrder order({SortColumn{.type = {.id = TypeId::kBytea}}});
   CO_ASSIGN_OR_RETURN(const std::vector<uint32_t> sorted,
                       co_await order.Sort(&batch, entries.size(), /*cores=*/1));
-  const TextColumnView rests = batch.columns.front()->texts();
   const size_t bytes_before_rest = sizeof(ListedEntry::Sizes) + prefix.size();
   EntryRun run{.prefix = std::string(prefix)};
   for (const uint32_t row : sorted) {
-    AppendToRun(ListedEntry::At(rests[row].data() - bytes_before_rest), &run);
+    AppendToRun(ListedEntry::At(keys[row].data() - bytes_before_rest), &run);
   }
   run.blocks.back().shrink_to_fit();
   co_return run;

@@ -212,9 +212,11 @@ void TableJob::FinishBinding() {
   const bool reads_all = rewrite_ || bound_ || !conditions_.empty() || !domain_checks_.empty();
   std::vector<size_t> unused;
   for (size_t column = 0; column < source_.columns.size(); ++column) {
+    const bool is_dropped =
+        rewrite_ && new_values_.empty() && !table_.FindColumn(source_.columns[column].id);
     if (!reads_all && !NeedsColumn(column)) {
       unused.push_back(column);
-    } else if (!source_.columns[column].is_index_expression()) {
+    } else if (!is_dropped && !source_.columns[column].is_index_expression()) {
       read_.push_back(column);
     }
   }

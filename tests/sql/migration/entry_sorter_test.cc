@@ -30,6 +30,7 @@ RowJob::Entry DrawEntry(runtime::Random* random) {
   std::string key(NumberBelow(random, 2) * 20, 'p');
   for (uint64_t left = NumberBelow(random, 12); left > 0; --left)
     key += "\0a\xff"[NumberBelow(random, 3)];
+  if (NumberBelow(random, 2000) == 0) key.append(5000, 'k');  // Too long for a column of texts.
   const size_t value_bytes = NumberBelow(random, 500) == 0 ? 40'000 : NumberBelow(random, 20);
   return {.stored = {key, std::string(value_bytes, 'v')},
           .unique_bytes = NumberBelow(random, key.size() + 1)};
