@@ -41,7 +41,7 @@ Task<absl::Status> ColumnSorter::MakeRoom() {
       co_return absl::OkStatus();
     }
   }
-  ColumnStore& run = *runs_.emplace_back(std::make_unique<ColumnStore>(kept_.budget()));
+  ColumnStore& run = runs_.Add(std::make_unique<ColumnStore>(kept_.budget()));
   CO_RETURN_IF_ERROR(WriteSorted(&run));
   co_return run.Flush();
 }
@@ -63,35 +63,31 @@ Task<absl::Status> ColumnSorter::Finish() {
   }
   if (kept_.size() > 0) {
     CO_RETURN_IF_ERROR(co_await SortKept());
-    ColumnStore& run = *runs_.emplace_back(std::make_unique<ColumnStore>(kept_.budget()));
+    ColumnStore& run = runs_.Add(std::make_unique<ColumnStore>(kept_.budget()));
     CO_RETURN_IF_ERROR(WriteSorted(&run));
     CO_RETURN_IF_ERROR(run.Flush());
   }
   // A merge keeps a piece of each run in memory twice, so wide rows allow fewer runs at once.
   size_t piece_bytes = BlockFile::kBlockBytes;
-  for (const auto& run : runs_) piece_bytes = std::max(piece_bytes, run->piece_bytes_max());
+  for (const auto& run : runs_.all()) piece_bytes = std::max(piece_bytes, run->piece_bytes_max());
   const size_t merge_bytes = std::max<size_t>(kept_.budget()->limits().work_mem, 256 << 10);
   const size_t fan_in = std::clamp<size_t>(merge_bytes / (2 * piece_bytes), 4, 128);
-  while (runs_.size() > fan_in) CO_RETURN_IF_ERROR(co_await MergeGroupsOf(fan_in));
-  BeginMerge(absl::MakeSpan(runs_));
+  while (runs_.size() > fan_in) CO_RETURN_IF_ERROR(co_await MergeGroup(runs_.TakeGroup(fan_in)));
+  BeginMerge(runs_.TakeAll());
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> ColumnSorter::MergeGroupsOf(size_t fan_in) {
-  std::vector<std::unique_ptr<ColumnStore>> runs = std::exchange(runs_, {});
-  for (size_t first = 0; first < runs.size(); first += fan_in) {
-    BeginMerge(absl::MakeSpan(runs).subspan(first, fan_in));
-    ColumnStore& run = *runs_.emplace_back(std::make_unique<ColumnStore>(kept_.budget()));
-    while (run.size() < remaining_) {
-      CO_RETURN_IF_ERROR(co_await MergeMore());
-      CO_RETURN_IF_ERROR(WriteSorted(&run));
-    }
-    CO_RETURN_IF_ERROR(run.Flush());
+Task<absl::Status> ColumnSorter::MergeGroup(SortedRuns<ColumnStore>::Group group) {
+  BeginMerge(std::move(group));
+  ColumnStore& run = runs_.Add(std::make_unique<ColumnStore>(kept_.budget()));
+  while (run.size() < remaining_) {
+    CO_RETURN_IF_ERROR(co_await MergeMore());
+    CO_RETURN_IF_ERROR(WriteSorted(&run));
   }
-  co_return absl::OkStatus();
+  co_return run.Flush();
 }
 
-void ColumnSorter::BeginMerge(absl::Span<std::unique_ptr<ColumnStore>> runs) {
+void ColumnSorter::BeginMerge(SortedRuns<ColumnStore>::Group runs) {
   sources_.clear();
   remaining_ = 0;
   for (std::unique_ptr<ColumnStore>& run : runs) {

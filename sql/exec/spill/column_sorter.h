@@ -18,6 +18,7 @@
 #include "sql/exec/spill/column_store.h"
 #include "sql/exec/spill/kept_columns.h"
 #include "sql/exec/spill/sort_columns.h"
+#include "sql/exec/spill/sorted_runs.h"
 
 namespace sql {
 
@@ -52,8 +53,8 @@ class ColumnSorter {
   // Frees memory: drops the rows beyond the limit, or writes a run.
   runtime::Task<absl::Status> MakeRoom();
   absl::Status WriteSorted(ColumnStore* run);
-  runtime::Task<absl::Status> MergeGroupsOf(size_t fan_in);
-  void BeginMerge(absl::Span<std::unique_ptr<ColumnStore>> runs);
+  runtime::Task<absl::Status> MergeGroup(SortedRuns<ColumnStore>::Group group);
+  void BeginMerge(SortedRuns<ColumnStore>::Group runs);
   // Puts the next rows of the merge into `sorted_`.
   runtime::Task<absl::Status> MergeMore();
   // Moves rows that precede all others from the sources to `kept_`. That empties at least one head.
@@ -65,7 +66,7 @@ class ColumnSorter {
   ColumnBatch sorted_;  // Its memory counts in `kept_`.
   std::vector<uint32_t> sorted_rows_;
   size_t next_ = 0;  // In `sorted_rows_`.
-  std::vector<std::unique_ptr<ColumnStore>> runs_;
+  SortedRuns<ColumnStore> runs_;
   std::vector<Source> sources_;
   size_t remaining_ = 0;
 };

@@ -11,57 +11,24 @@
 
 namespace sql {
 
-// Merges runs through a heap of their first rows. Of equal rows, the earlier run's comes first.
-class RowSorter::Merge {
- public:
-  explicit Merge(absl::Span<const SortColumn> columns) : later_{columns} {}
+// A source of a RunMerge.
+struct RowSorter::Source {
+  explicit Source(absl::Span<const SortColumn> order) : columns(order) {}
 
-  // Moves from `runs`, none of which may be empty.
-  absl::Status Open(absl::Span<RowStorePtr> runs) {
-    sources_.reserve(runs.size());
-    for (RowStorePtr& run : runs) {
-      rows_ += run->size();
-      ASSIGN_OR_RETURN(Row first, run->Take(0));
-      sources_.push_back({.run = std::move(run), .head = std::move(first)});
-      heap_.push_back(&sources_.back());
+  absl::Status Advance() {
+    if (next == run->size()) {
+      run.reset();
+    } else {
+      ASSIGN_OR_RETURN(head, run->Take(next++));
     }
-    std::ranges::make_heap(heap_, later_);
     return absl::OkStatus();
   }
-  size_t rows() const { return rows_; }
+  int Compare(const Source& other) const { return CompareRows(columns, head, other.head); }
 
-  absl::StatusOr<Row> Take() {
-    std::ranges::pop_heap(heap_, later_);
-    Source& source = *heap_.back();
-    Row row = std::move(source.head);
-    if (source.next == source.run->size()) {
-      source.run.reset();
-      heap_.pop_back();
-    } else {
-      ASSIGN_OR_RETURN(source.head, source.run->Take(source.next++));
-      std::ranges::push_heap(heap_, later_);
-    }
-    return row;
-  }
-
- private:
-  struct Source {
-    RowStorePtr run;
-    Row head;
-    size_t next = 1;
-  };
-  struct Later {
-    absl::Span<const SortColumn> columns;
-    bool operator()(const Source* a, const Source* b) const {
-      const int compared = CompareRows(columns, a->head, b->head);
-      return compared != 0 ? compared > 0 : a > b;
-    }
-  };
-
-  const Later later_;
-  std::vector<Source> sources_;
-  std::vector<Source*> heap_;
-  size_t rows_ = 0;
+  absl::Span<const SortColumn> columns;
+  RowStorePtr run;
+  Row head;
+  size_t next = 0;
 };
 
 RowSorter::RowSorter(std::vector<SortColumn> columns, MemoryBudget* budget)
@@ -71,7 +38,7 @@ RowSorter::~RowSorter() = default;
 void RowSorter::Rewind() {
   merge_.reset();
   open_run_.reset();
-  ClearBuffer(&runs_);
+  runs_ = {};
   ClearBuffer(&rows_);
   memory_.GiveAll();
   limit_ = std::numeric_limits<size_t>::max();
@@ -115,7 +82,7 @@ absl::Status RowSorter::AddToRun(Row row) {
 
 absl::Status RowSorter::EndRun() {
   if (open_run_ == nullptr) return absl::OkStatus();
-  return runs_.emplace_back(std::move(open_run_))->Flush();
+  return runs_.Add(std::move(open_run_)).Flush();
 }
 
 absl::Status RowSorter::Finish() {
@@ -127,31 +94,31 @@ absl::Status RowSorter::Finish() {
   RETURN_IF_ERROR(WriteRun());
   // A merge keeps a page and a row of each run in memory, so wide rows allow fewer runs at once.
   const size_t fan_in = std::clamp<size_t>(kBatchBytes / widest_row_, 4, 128);
-  while (runs_.size() > fan_in) RETURN_IF_ERROR(MergeGroupsOf(fan_in));
-  merge_ = std::make_unique<Merge>(columns_);
-  RETURN_IF_ERROR(merge_->Open(absl::MakeSpan(runs_)));
-  remaining_ = std::min(limit_, merge_->rows());
-  return absl::OkStatus();
+  while (runs_.size() > fan_in) RETURN_IF_ERROR(MergeGroup(runs_.TakeGroup(fan_in)));
+  for (const RowStorePtr& run : runs_.all())
+    remaining_ = std::min(limit_, remaining_ + run->size());
+  merge_ = std::make_unique<RunMerge<Source>>();
+  return merge_->Open(runs_.TakeAll(), columns_);
 }
 
-absl::Status RowSorter::MergeGroupsOf(size_t fan_in) {
-  std::vector<RowStorePtr> runs = std::exchange(runs_, {});
-  for (size_t first = 0; first < runs.size(); first += fan_in) {
-    Merge merge(columns_);
-    RETURN_IF_ERROR(merge.Open(absl::MakeSpan(runs).subspan(first, fan_in)));
-    for (size_t left = std::min(limit_, merge.rows()); left > 0; --left) {
-      ASSIGN_OR_RETURN(Row row, merge.Take());
-      RETURN_IF_ERROR(AddToRun(std::move(row)));
-    }
-    RETURN_IF_ERROR(EndRun());
+absl::Status RowSorter::MergeGroup(std::vector<RowStorePtr> group) {
+  RunMerge<Source> merge;
+  RETURN_IF_ERROR(merge.Open(std::move(group), columns_));
+  for (size_t left = limit_; left > 0 && !merge.done(); --left) {
+    RETURN_IF_ERROR(AddToRun(std::move(merge.first().head)));
+    RETURN_IF_ERROR(merge.Pop());
   }
-  return absl::OkStatus();
+  return EndRun();
 }
 
 absl::StatusOr<Row> RowSorter::Take() {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   --remaining_;
-  if (merge_ != nullptr) return merge_->Take();
+  if (merge_ != nullptr) {
+    Row first = std::move(merge_->first().head);
+    RETURN_IF_ERROR(merge_->Pop());
+    return first;
+  }
   Row& row = rows_[rows_.size() - remaining_ - 1];
   memory_.Give(memory_.budget()->OwnBytesOf(row));
   return std::move(row);

@@ -15,6 +15,7 @@
 #include "sql/exec/spill/memory_budget.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/spill/sort_rows.h"
+#include "sql/exec/spill/sorted_runs.h"
 
 namespace sql {
 
@@ -46,11 +47,11 @@ class RowSorter {
   void Rewind();
 
  private:
-  class Merge;
+  struct Source;
 
   absl::Status SortAndTrim();
   absl::Status WriteRun();
-  absl::Status MergeGroupsOf(size_t fan_in);
+  absl::Status MergeGroup(std::vector<RowStorePtr> group);
 
   const std::vector<SortColumn> columns_;
   MemoryShare memory_;
@@ -58,9 +59,9 @@ class RowSorter {
   std::vector<Row> rows_;
   size_t sorted_ = 0;  // The length of the sorted prefix of `rows_`.
   RowStorePtr open_run_;
-  std::vector<RowStorePtr> runs_;
+  SortedRuns<RowStore> runs_;
   size_t widest_row_ = 1;  // In bytes.
-  std::unique_ptr<Merge> merge_;
+  std::unique_ptr<RunMerge<Source>> merge_;
   size_t remaining_ = 0;
 };
 
