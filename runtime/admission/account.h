@@ -137,13 +137,16 @@ Task<T> KeepingPriority(Task<T> task) {
   return WithPriority(account->priority(), std::move(task), Account::Kind::kCall);
 }
 
-// Serves a call of this class, and returns its result and its bill.
+// Serves a call of this class, and returns its result and its bill. `earlier` is the work that the
+// caller has done so far.
 template <typename T>
-Task<std::pair<T, Bill>> Billed(Priority priority, Account::Kind kind, Task<T> task) {
+Task<std::pair<T, Bill>> Billed(Priority priority, Account::Kind kind, Task<T> task,
+                                Duration earlier = {}) {
   Account account(priority, kind);
+  account.AddWork(earlier);
   T result = co_await OnAccount(&account, std::move(task));
   const Duration rest = std::max(account.rests_until() - Now(), Duration(0));
-  co_return std::pair<T, Bill>(std::move(result), {account.work(), rest});
+  co_return std::pair<T, Bill>(std::move(result), {account.work() - earlier, rest});
 }
 
 }  // namespace runtime

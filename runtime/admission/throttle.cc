@@ -1,5 +1,6 @@
 #include "runtime/admission/throttle.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
@@ -14,24 +15,34 @@ Throttle::InBacklog::InBacklog(Throttle* throttle, Account* account)
       account_(*account),
       part_(account),
       weight_(part_.is_first() && account->kind() != Account::Kind::kCall ? 1 : 0),
-      priority_(account->priority()) {
-  throttle_.backlog_[priority_] += weight_;
+      priority_(account->priority()),
+      is_long_(account->work() >= kLongWorkMin) {
+  Count(weight_);
 }
 
-Throttle::InBacklog::~InBacklog() { throttle_.backlog_[priority_] -= weight_; }
+Throttle::InBacklog::~InBacklog() { Count(-weight_); }
 
 void Throttle::InBacklog::Update() {
-  throttle_.backlog_[priority_] -= weight_;
+  Count(-weight_);
   priority_ = account_.priority();
-  throttle_.backlog_[priority_] += weight_;
+  is_long_ = account_.work() >= kLongWorkMin;
+  Count(weight_);
+}
+
+void Throttle::InBacklog::Count(int change) {
+  (is_long_ ? throttle_.long_backlog_ : throttle_.backlog_)[priority_] += change;
 }
 
 bool Throttle::HasRoom(Priority priority) const {
   int backlog = 0;
+  int long_backlog = 0;
   for (const Priority other : kPriorities) {
-    if (other <= priority) backlog += backlog_[other].load(std::memory_order_relaxed);
+    if (other > priority) break;
+    backlog += backlog_[other].load(std::memory_order_relaxed);
+    long_backlog += long_backlog_[other].load(std::memory_order_relaxed);
   }
-  return backlog < kBacklogPerCore[priority] * cores_;
+  const int places = kBacklogPerCore[priority] * cores_;
+  return backlog + std::min(long_backlog, places - cores_) < places;
 }
 
 void Throttle::Charge(Account* account, Duration work, MonotonicTime now) {

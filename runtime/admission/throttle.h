@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <chrono>
 #include <cstdint>
 
 #include "absl/status/status.h"
@@ -28,6 +29,9 @@ class Throttle {
  public:
   // A class has room while it and the higher ones have a smaller backlog than this for each core.
   static constexpr ByPriority<int> kBacklogPerCore{{8, 4, 2}};
+  // Work that has used this much processor time may not end soon, so waiting for it is useless.
+  // Such work never fills the last place of each core.
+  static constexpr Duration kLongWorkMin = std::chrono::milliseconds(250);
 
   // Keeps an account in the backlog while it lives. Parts of the same work count once.
   class InBacklog {
@@ -37,15 +41,18 @@ class Throttle {
     InBacklog(const InBacklog&) = delete;
     InBacklog& operator=(const InBacklog&) = delete;
 
-    // Moves the account to its present class.
+    // Counts the account by its present class and work.
     void Update();
 
    private:
+    void Count(int change);
+
     Throttle& throttle_;
     const Account& account_;
     const Account::Part part_;
     const int weight_;  // 0 or 1.
     Priority priority_;
+    bool is_long_;
   };
 
   // A node with one core gets the backlog of two, because work also waits for the disk.
@@ -77,8 +84,9 @@ class Throttle {
 
  private:
   const int cores_;
-  ByPriority<std::atomic<int>> backlog_;
+  ByPriority<std::atomic<int>> backlog_;  // Without long work.
   std::atomic<uint64_t> short_work_ = 0;
+  ByPriority<std::atomic<int>> long_backlog_;
 };
 
 // The Blocking of a world. One that only wraps another, as in a test, needs no throttle.

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <string>
@@ -246,6 +247,29 @@ TEST(Throttle, CountsEachAccountOnceAndInItsPresentClass) {
   backlog.back().Update();
   EXPECT_TRUE(throttle.HasRoom(Priority::kShort));
   EXPECT_FALSE(throttle.HasRoom(Priority::kReport));
+}
+
+TEST(Throttle, LongWorkLeavesAPlaceForEachCore) {
+  Throttle throttle(2);
+  std::deque<Account> accounts;
+  std::deque<Throttle::InBacklog> backlog;
+  const auto start = [&] {
+    backlog.emplace_back(&throttle, &accounts.emplace_back(Priority::kReport));
+  };
+  for (int i = 0; i < 20; ++i) {
+    start();
+    accounts.back().AddWork(Throttle::kLongWorkMin);
+    backlog.back().Update();
+  }
+  start();
+  EXPECT_TRUE(throttle.HasRoom(Priority::kReport));
+  start();
+  EXPECT_FALSE(throttle.HasRoom(Priority::kReport));
+  EXPECT_FALSE(throttle.HasRoom(Priority::kJob));
+  EXPECT_TRUE(throttle.HasRoom(Priority::kShort));
+  backlog.clear();
+  while (throttle.HasRoom(Priority::kReport)) start();
+  EXPECT_EQ(backlog.size(), 8U);
 }
 
 }  // namespace

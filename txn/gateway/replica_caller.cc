@@ -90,8 +90,8 @@ Task<T> RunBilledOn(Executor* loop, runtime::Account* account, Task<T> task) {
   using Kind = runtime::Account::Kind;
   const runtime::Account::Part part(account);
   const Kind kind = part.is_first() ? Kind::kCallInBacklog : Kind::kCall;
-  std::pair<T, runtime::Bill> billed =
-      co_await runtime::RunOn(loop, runtime::Billed(account->priority(), kind, std::move(task)));
+  std::pair<T, runtime::Bill> billed = co_await runtime::RunOn(
+      loop, runtime::Billed(account->priority(), kind, std::move(task), account->work()));
   account->Pay(billed.second);
   co_return std::move(billed.first);
 }
