@@ -51,6 +51,7 @@ Scenario SqlLevelsScenario();
 Scenario SqlLoadScenario();
 Scenario SqlForwardScenario();
 Scenario SqlSerialScenario();
+Scenario SqlOverloadScenario();
 void RunSqlMigrateScenario(simulated::Universe* universe);
 void RunSqlHistoryScenario(simulated::Universe* universe);
 void RunSqlJobsScenario(simulated::Universe* universe);

@@ -200,6 +200,7 @@ std::vector<Scenario> SqlServiceScenarios() {
        {"sql.incarnation_expired", "sql.lease_lost"}},
       SqlForwardScenario(),
       SqlSerialScenario(),
+      SqlOverloadScenario(),
       {"sql-bulk",
        "commit timestamp columns, bulk DML and expiry stay exact under faults",
        RunSqlBulkScenario,

@@ -20,7 +20,7 @@ ROOMS = {
     "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
     "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered",
-                   "serial", "backup", "application"],
+                   "serial", "backup", "overload", "application"],
 }
 
 # Each key may be included only by the listed floors, and by tests.
