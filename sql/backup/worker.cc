@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "runtime/admission/account.h"
+#include "runtime/admission/throttle.h"
 #include "runtime/blocking.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
@@ -128,20 +129,32 @@ absl::StatusOr<std::vector<StoredRow>> FinishMerge(const pb::Load& load, Version
   return rows;
 }
 
-Task<absl::Status> PutRows(const std::vector<StoredRow>* rows, txn::Transaction* transaction) {
+// This work needs the loop and makes no interrupt checks, so it charges its account itself.
+Task<absl::Status> PutRows(runtime::World* world, const std::vector<StoredRow>* rows,
+                           txn::Transaction* transaction) {
   constexpr size_t kRowsPerTurn = 1000;
+  runtime::Throttle& throttle = runtime::ThrottleOf(&world->blocking());
+  runtime::Account* const account = runtime::CurrentAccount();
+  runtime::Duration began = throttle.ThreadTime();
   size_t count = 0;
   for (const StoredRow& row : *rows) {
     CO_RETURN_IF_ERROR(transaction->Put(row.key, row.value));
-    if (++count % kRowsPerTurn == 0) CO_RETURN_IF_ERROR(co_await runtime::Yield());
+    if (++count % kRowsPerTurn != 0) continue;
+    if (account != nullptr) {
+      throttle.Charge(account, throttle.ThreadTime() - began, runtime::Now());
+      CO_RETURN_IF_ERROR(co_await throttle.Rest(account));
+    }
+    CO_RETURN_IF_ERROR(co_await runtime::Yield());
+    began = throttle.ThreadTime();
   }
   co_return absl::OkStatus();
 }
 
-Task<absl::Status> PutBehindFence(uint64_t job, const std::vector<StoredRow>* rows,
+Task<absl::Status> PutBehindFence(runtime::World* world, uint64_t job,
+                                  const std::vector<StoredRow>* rows,
                                   txn::Transaction* transaction) {
   CO_RETURN_IF_ERROR(co_await PassFence(transaction, job));
-  co_return co_await PutRows(rows, transaction);
+  co_return co_await PutRows(world, rows, transaction);
 }
 
 }  // namespace
@@ -213,9 +226,10 @@ Task<absl::StatusOr<pb::StepResult>> LoadPiece(const pb::Load* load, Archive* ar
     const auto finish = [&] { return FinishMerge(*load, &merge, &result); };
     CO_ASSIGN_OR_RETURN(const std::vector<StoredRow> rows, co_await off_loop(finish));
     if (target.transaction != nullptr) {
-      CO_RETURN_IF_ERROR(co_await PutRows(&rows, target.transaction));
+      CO_RETURN_IF_ERROR(co_await PutRows(target.world, &rows, target.transaction));
     } else if (!rows.empty()) {
-      const txn::Gateway::Body put = std::bind_front(PutBehindFence, load->job(), &rows);
+      const txn::Gateway::Body put =
+          std::bind_front(PutBehindFence, target.world, load->job(), &rows);
       CO_RETURN_IF_ERROR((co_await target.gateway->Run(put)).status());
     }
   }
