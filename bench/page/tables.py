@@ -144,6 +144,23 @@ def tpch(lines: Lines) -> str:
     ])
 
 
+def tenfold(lines: Lines) -> str:
+    few, many = sorted({line["rows"] for line in lines})
+
+    def row(statement: str) -> list[str]:
+        cells = [statement]
+        for key, unit in (("seconds", "s"), ("peak_megabytes", "MB")):
+            small, large = (find(lines, statement=statement, rows=n)[key] for n in (few, many))
+            cells += [amount(small, unit), amount(large, unit), times(large / small)]
+        return cells
+
+    return table(
+        ["statement", f"{few:,} rows", f"{many:,} rows", "ratio", f"memory at {few:,}",
+         f"at {many:,}", "ratio"],
+        map(row, dict.fromkeys(line["statement"] for line in lines)),
+    )
+
+
 def catalogs(lines: Lines) -> str:
     sizes = sorted({line["tables"] for line in lines})
     cells = {(line["work"], line["tables"]): amount(line["ms"], "ms") for line in lines}

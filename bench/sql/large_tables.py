@@ -33,6 +33,12 @@ WORK = {
 }
 
 
+def big_rows(rows: int) -> str:
+    """Returns the input of COPY for the table `big`."""
+    return "".join(f"{i}\t{i * 7919 % rows}\t{i % 1000}\t{i % 9973}.{i % 90 + 10}\trow {i}\n"
+                   for i in range(rows))
+
+
 def timed(server: Server, statement: str, data: str = "") -> tuple[float, str]:
     """Returns the seconds that psql measures for the statement, and its output."""
     # servers.py turns sequential scans off, which suits only small transactions.
@@ -90,8 +96,7 @@ def compare_pgbench_load(servers: Sequence[Server], rows: int) -> dict[str, str 
 
 def report_large(servers: Sequence[Server], rows: int) -> list[dict[str, str | float]]:
     print_heading(f"seconds for one run over {rows:,} rows", servers)
-    data = "".join(f"{i}\t{i * 7919 % rows}\t{i % 1000}\t{i % 9973}.{i % 90 + 10}\trow {i}\n"
-                   for i in range(rows))
+    data = big_rows(rows)
     for server in servers:
         timed(server, SETUP)
     with DuckDb.loaded(SETUP, {"big": data}) as duck_db:
