@@ -125,6 +125,10 @@ Task<void> Recovery::Close() {
 
 // --- Reading ---
 
+absl::Status CannotRecoverFrom(const std::string& path, const absl::Status& error) {
+  return {error.code(), absl::StrCat("cannot recover from ", path, ": ", error.message())};
+}
+
 Task<absl::Status> Recovery::OpenNode(std::string path) {
   leveldb::Env* const files = &world_.files();
   CO_ASSIGN_OR_RETURN(const std::optional<Identity> identity, DataDirectory::Read(files, path));
@@ -142,8 +146,7 @@ Task<absl::Status> Recovery::OpenNode(std::string path) {
 Task<absl::Status> Recovery::OpenSurvivors() {
   for (const std::string& path : options_.from) {
     if (const absl::Status opened = co_await OpenNode(path); !opened.ok()) {
-      co_return absl::Status(opened.code(),
-                             absl::StrCat("cannot recover from ", path, ": ", opened.message()));
+      co_return CannotRecoverFrom(path, opened);
     }
     if (survivors_.back()->data().identity().cluster !=
         survivors_.front()->data().identity().cluster) {
@@ -171,7 +174,7 @@ absl::StatusOr<std::vector<storage::Row>> Recovery::NextPage(const Piece& piece,
         "the surviving replicas are too far apart in time for a consistent state; "
         "--keep-partial takes the newest rows of each");
   }
-  RETURN_IF_ERROR(page.status());
+  if (!page.ok()) return CannotRecoverFrom(piece.replica->node->data().path(), page.status());
   rest->start = page->rest ? page->rest->start : rest->end;
   return std::move(page->rows);
 }

@@ -86,7 +86,7 @@ class Troubles(Case):
             self.assertEqual("", psql(node, "COPY t FROM STDIN", rows))
         scrape_when(node, "isochron_log_live_bytes", lambda live: live < 20e6)
         node.stop()
-        for table in Path(node.data).rglob("*.ldb"):
+        for table in files_with_rows(node):
             if size_of(table) > 0:  # The stop may have cut a compaction off.
                 flip_bit(table)
         node.start()
@@ -185,8 +185,11 @@ class FullDisk(Case):
         node.sql("ALTER DATABASE isochron SET isochron.history_retention = '1s'")
         until("writes again", lambda: psql(node, "INSERT INTO small VALUES (2)") == "", every=0.5)
         self.assertEqual(200, readyz(node)[0])
-        tables = Path(node.data).rglob
-        until("the space", lambda: sum(map(size_of, tables("*.ldb"))) < written * 1e6 / 10)
+        until("the space", lambda: sum(map(size_of, files_with_rows(node))) < written * 1e6 / 10)
+
+
+def files_with_rows(node):
+    return [*Path(node.data).rglob("*.ldb"), *Path(node.data).rglob("*.rows")]
 
 
 def size_of(path):

@@ -5,6 +5,7 @@ Usage: disks_test.py ISOCHRON
 
 import contextlib
 import glob
+import hashlib
 import os
 import random
 import re
@@ -25,6 +26,7 @@ ISOCHRON = sys.argv.pop(1)
 # The rows take 24 MB and a shard's log keeps 16 MB, so the log cannot restore the table.
 ROWS = 2400
 SHARDS_OF_JOINED = "SELECT unnest(shards) FROM isochron.tables WHERE name IN ('small', 'wide')"
+DIGESTS = "SELECT id, md5(pad) FROM wide WHERE id >= 0 ORDER BY id"
 RANGES = "SELECT shard, tables FROM isochron.ranges WHERE tables <> ''"
 
 
@@ -70,6 +72,11 @@ def wide_rows():
     return [f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(ROWS)]
 
 
+def digests(rows):
+    """Returns what DIGESTS shows for these rows."""
+    return [f"{key}|{hashlib.md5(pad.encode()).hexdigest()}" for key, pad in map(str.split, rows)]
+
+
 def wait_for_log_cut(node):
     """Waits until the log has dropped some rows. Its first cut may end before the first row."""
 
@@ -79,12 +86,20 @@ def wait_for_log_cut(node):
     until("a log without the first rows", lambda: log_bytes() < 20e6)
 
 
-def load(node, rows):
-    # The tests damage rows. One large transaction would also leave files of staged parts.
+def load(node, rows, table="wide"):
+    # These transactions are too small to write row files.
     for first in range(0, ROWS, 150):
-        said = psql(node, "COPY wide FROM STDIN", "".join(rows[first : first + 150]))
+        said = psql(node, f"COPY {table} FROM STDIN", "".join(rows[first : first + 150]))
         assert said == "", said
     wait_for_log_cut(node)
+
+
+def load_row_files(node, rows):
+    said = psql(node, "COPY wide FROM STDIN", "".join(rows))
+    assert said == "", said
+    # The files are compressed, so more writes must push them out of the log.
+    node.sql("CREATE TABLE ballast (id int PRIMARY KEY, pad text)")
+    load(node, rows, "ballast")
 
 
 def store_files(node, pattern):
@@ -99,7 +114,12 @@ def flip_bit(path, offset=None):
         file.write(bytes([byte ^ 1]))
 
 
-class NodeAlone(unittest.TestCase):
+class LoadedNode(unittest.TestCase):
+    """Each test gets a stopped node, and the largest of its files with rows."""
+
+    LOAD = load
+    FILES = "000001/*.ldb"
+
     @classmethod
     def setUpClass(cls):
         cls.sound = Node(ISOCHRON, cls.enterClassContext(tempfile.TemporaryDirectory()), 1)
@@ -109,7 +129,7 @@ class NodeAlone(unittest.TestCase):
         cls.sound.stop()
         cls.empty_store = shutil.copytree(f"{cls.sound.data}/store", f"{cls.sound.data}.store")
         cls.sound.start()
-        load(cls.sound, rows)
+        cls.LOAD(cls.sound, rows)
         cls.sound.stop()
         # This also finishes a flush that the stop cut off, so every table file is in use.
         assert repair(cls.sound) == (0, "Nothing has to be given up. Start the node.\n")
@@ -118,7 +138,7 @@ class NodeAlone(unittest.TestCase):
         self.node = Node(ISOCHRON, self.enterContext(tempfile.TemporaryDirectory()), 1)
         self.addCleanup(self.node.end)
         shutil.copytree(self.sound.data, self.node.data)
-        self.file = store_files(self.node, "000001/*.ldb")[-1]
+        self.file = store_files(self.node, self.FILES)[-1]
 
     def expect_refusal(self):
         until("the refusal", lambda: "XX001" in psql(self.node, "SELECT count(pad) FROM wide"))
@@ -143,6 +163,8 @@ class NodeAlone(unittest.TestCase):
         self.assertTrue(os.path.exists(self.file))
         return plan
 
+
+class NodeAlone(LoadedNode):
     def test_a_flipped_bit_costs_only_the_rows_that_are_named(self):
         flip_bit(self.file)
         self.node.start()
@@ -199,6 +221,69 @@ class NodeAlone(unittest.TestCase):
         self.node.start()
         self.assertEqual(str(ROWS), psql(self.node, "SELECT count(pad) FROM wide"))
         until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
+
+
+class RowFiles(LoadedNode):
+    LOAD = load_row_files
+    FILES = "000001/*.rows"
+
+    def expect_named_loss(self):
+        """Repairs the node. Returns the number of lost rows, all of which the error must name."""
+        said = self.expect_refusal()
+        first, last = map(int, re.search(r"wide from \((\d+)\) to .*?\((\d+)\)", said).groups())
+        self.assertIn("XX001", psql(self.node, f"SELECT pad FROM wide WHERE id = {last}"))
+        self.assertIn("XX001", psql(self.node, f"INSERT INTO wide VALUES ({first}, '')"))
+        others = f"SELECT count(pad) FROM wide WHERE id < {first}"
+        self.assertEqual(str(first), psql(self.node, others))
+        self.assertIn(f"wide from ({first})", self.repair_and_start())
+        loaded, left = digests(wide_rows()), self.node.sql(DIGESTS)
+        # LevelDB has a copy of a file's first and last row.
+        ends = {loaded[first], loaded[last]}
+        self.assertEqual(loaded[:first] + loaded[last + 1 :], [r for r in left if r not in ends])
+        return ROWS - len(left)
+
+    def test_a_flipped_bit_costs_only_its_block(self):
+        flip_bit(self.file)
+        self.node.start()
+        self.assertLess(self.expect_named_loss() * 5000, os.path.getsize(self.file))
+
+    def test_a_file_cut_short_under_the_node(self):
+        self.node.start()
+        os.truncate(self.file, os.path.getsize(self.file) // 2)
+        self.assertLess(self.expect_named_loss(), ROWS / 4)
+
+    def test_another_intact_file_in_its_place(self):
+        shutil.copy(store_files(self.node, self.FILES)[-2], self.file)
+        self.node.start()
+        self.assertLess(self.expect_named_loss(), ROWS / 4)
+
+    def test_a_missing_file_is_named(self):
+        os.remove(self.file)
+        self.node.start()
+        self.expect_refusal()
+
+    def test_a_stray_file_and_a_damaged_manifest_cost_no_row(self):
+        shutil.copy(self.file, f"{self.node.data}/store/000001/000999.rows")
+        flip_bit(store_files(self.node, "000001/MANIFEST-0*")[-1])
+        self.node.start()
+        self.assertEqual(digests(wide_rows()), self.node.sql(DIGESTS))
+        until("the damaged files are removed", lambda: not store_files(self.node, "000001*"))
+
+    def test_a_recovery_names_the_damaged_survivor_and_works_after_its_repair(self):
+        flip_bit(self.file)
+        recovered = Node(ISOCHRON, os.path.dirname(self.node.data), 2)
+        self.addCleanup(recovered.end)
+        command = [ISOCHRON, "recover", "--from", self.node.data, "--to", recovered.data,
+                   "--accept-data-loss"]
+        done = subprocess.run(command, capture_output=True, text=True, timeout=LIMIT, check=False)
+        self.assertIn(f"cannot recover from {self.node.data}: ", done.stderr)
+        shutil.rmtree(recovered.data)
+        self.assertEqual(0, repair(self.node, "--accept-data-loss")[0])
+        subprocess.run(command, check=True, timeout=LIMIT, stdout=subprocess.DEVNULL)
+        recovered.start()
+        left = set(recovered.sql(DIGESTS))
+        self.assertLess(left, set(digests(wide_rows())))
+        self.assertGreater(len(left), ROWS * 3 / 4)
 
 
 class JoinedShard(unittest.TestCase):

@@ -47,7 +47,7 @@ class LargeData(unittest.TestCase):
 
     def table_megabytes(self):
         total = 0
-        for table in Path(self.node.data).rglob("*.ldb"):
+        for table in [*Path(self.node.data).rglob("*.ldb"), *Path(self.node.data).rglob("*.rows")]:
             with contextlib.suppress(FileNotFoundError):
                 total += table.stat().st_size
         return total / 1e6

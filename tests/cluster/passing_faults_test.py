@@ -49,12 +49,12 @@ def psql(node, statement, rows=None, timeout="30s"):
     return (done.stdout + done.stderr).strip()
 
 
-def load(nodes):
-    nodes[0].sql("CREATE TABLE wide (id int PRIMARY KEY, pad text)")
+def load(nodes, table, per_commit, files):
+    nodes[0].sql(f"CREATE TABLE {table} (id int PRIMARY KEY, pad text)")
     draw = random.Random(1)
-    for first in range(0, ROWS, 150):
-        rows = "".join(f"{i}\t{draw.randbytes(5000).hex()}\n" for i in range(first, first + 150))
-        said = psql(nodes[0], "COPY wide FROM STDIN", rows)
+    for first in range(0, ROWS, per_commit):
+        rows = "".join(f"{first + i}\t{draw.randbytes(5000).hex()}\n" for i in range(per_commit))
+        said = psql(nodes[0], f"COPY {table} FROM STDIN", rows)
         assert said == "", said
 
     def log_bytes(node):
@@ -64,7 +64,7 @@ def load(nodes):
 
     def has_flushed(node):
         store = pathlib.Path(node.data, "store")
-        return any(store.glob("*/*.ldb")) and len(list(store.glob("*/*.log"))) == 1
+        return any(store.glob(f"*/{files}")) and len(list(store.glob("*/*.log"))) == 1
 
     # The faults strike table files, and a node that stops abandons the flush that writes the first.
     until("a table file on each node", lambda: all(map(has_flushed, nodes)))
@@ -84,6 +84,9 @@ class LoadedNodes(unittest.TestCase):
     """Each test gets stopped nodes with a fresh copy of the table."""
 
     COUNT_OF_NODES = 0
+    # Tables, and the rows of each commit. Only large commits write row files.
+    LOADS = [("wide", 150)]
+    FILES = "*.ldb"
 
     @classmethod
     def setUpClass(cls):
@@ -102,7 +105,8 @@ class LoadedNodes(unittest.TestCase):
             start_cluster(cls.nodes, "--shards", "1")
             plan = "SELECT isochron.plan_rebalance()"
             until("three voters", lambda: "copied" not in psql(cls.nodes[0], plan))
-        load(cls.nodes)
+        for table, per_commit in cls.LOADS:
+            load(cls.nodes, table, per_commit, cls.FILES)
         for node in cls.nodes:
             node.stop()
             shutil.copytree(node.data, f"{node.data}.loaded")
@@ -157,14 +161,14 @@ class ThreeNodes(LoadedNodes):
 
     def test_read_errors_on_all_nodes_pass(self):
         self.start()
-        with self.fault("read", "*.ldb"):
+        with self.fault("read", self.FILES):
             self.read_until_readyz("Input/output error")
         self.expect_all_rows("000001")
 
     def test_nodes_that_all_lack_state_say_so_and_fall_back(self):
         for node in self.nodes:
             set_aside(node)
-        with self.fault("read", "*/000001/*.ldb"):
+        with self.fault("read", f"*/000001/{self.FILES}"):
             status, said = self.run_command("repair", "--data", self.nodes[0].data)
             self.assertEqual(0, status, said)
             self.assertIn("need one from another node", said)
@@ -257,17 +261,39 @@ class BadSector(LoadedNodes):
     """A node waits for a quarter of a minute before it takes a read error for damage."""
 
     COUNT_OF_NODES = 3
+    OFFSET = 1_000_000
 
     def test_a_bad_sector_heals_from_peers(self):
         self.start()
         until("a leader", lambda: psql(self.nodes[0], "SELECT 1 FROM wide LIMIT 1") == "1")
         leader = "SELECT leader FROM isochron.shards ORDER BY shard DESC LIMIT 1"
         node = self.nodes[int(self.nodes[0].sql(leader)[0]) - 1]
-        with self.fault("read", f"{node.data}/store/000001/*.ldb", offset=1_000_000):
+        with self.fault("read", f"{node.data}/store/000001/{self.FILES}", offset=self.OFFSET):
             self.read_until_readyz("Input/output error", [node])
             until("the other nodes serve", lambda: psql(node, COUNT) == str(ROWS))
             until("a new generation", lambda: generations(node) == ["000002"])
             until("ready", lambda: get(node, "readyz").strip() == "ok")
+
+
+class RowFiles(ThreeNodes, BadSector):
+    # The files are compressed, so more writes must push them out of the log.
+    LOADS = [("wide", ROWS), ("ballast", 150)]
+    FILES = "*.rows"
+    OFFSET = 100_000
+
+    def test_files_that_are_cut_short_or_missing_heal_from_peers(self):
+        for node, harm in zip(self.nodes, [lambda path: os.truncate(path, 1000), os.remove]):
+            harm(max(glob.glob(f"{node.data}/store/000001/*.rows"), key=os.path.getsize))
+        self.start()
+        for node in self.nodes[:2]:
+
+            def has_healed(node=node):
+                self.assertEqual(str(ROWS), psql(node, COUNT))
+                return generations(node) == ["000002"]
+
+            until("a new generation", has_healed)
+        self.nodes[2].stop()
+        self.assertEqual(str(ROWS), psql(self.nodes[0], COUNT))
 
 
 if __name__ == "__main__":
