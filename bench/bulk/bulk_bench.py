@@ -104,7 +104,7 @@ def measure_beside(options: argparse.Namespace, report: Report) -> None:
                 report.say(f"TPC-B: {before:.0f}, beside {name} {rate:.0f}, then {after:.0f}")
                 rounds.append((rate, (before + after) / 2, took))
                 before = after
-            rate, usual, took = map(statistics.mean, zip(*rounds))
+            rate, usual, took = (statistics.fmean(column) for column in zip(*rounds))
             report.record(f"TPC-B beside {name}", rate, "1/s", at_least=round(0.8 * usual),
                           against=("alone", usual))
             report.record(f"{name} beside TPC-B", took, "s", against=("alone", idle[name]))

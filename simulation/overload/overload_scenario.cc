@@ -76,7 +76,7 @@ class OverloadRun {
   struct Crowd {
     int clients;
     WatchedSession::Options session;
-    Duration work;         // Of each query. Without any, the clients write blocks instead.
+    Duration work;         // Each query takes this long. With 0, the clients write blocks.
     Duration pause = 1ms;  // The mean time between a client's transactions.
   };
   // The outcomes of one role's transactions.

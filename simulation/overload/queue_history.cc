@@ -24,7 +24,7 @@ bool ShareFlow(const GatePassage& a, const GatePassage& b) {
 // `others` have left the gate while `waiter` was in the queue.
 std::string JudgeQueueOrder(const GatePassage& waiter, GatePassages others) {
   runtime::ByPriority<int64_t> starts;
-  std::map<std::string, int64_t> turns;  // Of the other roles in the waiter's class.
+  std::map<std::string, int64_t> turns;  // It counts the other roles in the same class.
   int64_t own_turns = 0;
   for (const GatePassage& other : others) {
     if (other.started) ++starts[other.priority];

@@ -1,4 +1,4 @@
-// QueueHistory: what became of each statement at the gate of one loop, and the invariants on that.
+// QueueHistory: the outcome of each statement at the gate of one loop, and the invariants on that.
 //
 // The invariants use only what an operator could see, and share no code with the gate. They compare
 // times, so they hold only while the node neither stands still nor crashes.
