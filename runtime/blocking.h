@@ -21,6 +21,8 @@
 
 namespace runtime {
 
+class Throttle;  // Defined in admission/throttle.h.
+
 class Blocking {
  public:
   virtual ~Blocking() = default;
@@ -40,6 +42,9 @@ class Blocking {
 
   // Like RunForClient(), for background work such as garbage collection. It runs at low priority.
   virtual Task<void> RunLong(absl::AnyInvocable<void()> work) { return Run(std::move(work)); }
+
+  // The throttle that the node's work for clients is charged to.
+  virtual Throttle& throttle() = 0;
 };
 
 // Yields the CPU to other runnable threads. Costs about a microsecond.

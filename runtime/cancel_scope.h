@@ -12,7 +12,6 @@
 #define RUNTIME_CANCEL_SCOPE_H_
 
 #include <coroutine>
-#include <cstdint>
 
 #include "absl/status/status.h"
 #include "runtime/executor.h"
@@ -97,28 +96,21 @@ class CancelScope : public boost::intrusive::list_base_hook<AutoUnlink> {
 
   // Declares that the tasks directly under this scope share no state with other tasks, so they may
   // compute beside the loop (interrupt.h). Child scopes do not inherit this.
-  void MarkSelfContained() { marked_account_ |= kSelfContained; }
-  bool self_contained() const { return (marked_account_ & kSelfContained) != 0; }
+  void MarkSelfContained() { self_contained_ = true; }
+  bool self_contained() const { return self_contained_; }
 
   // The account that the tasks' work is charged to (admission/account.h), or null. A scope starts
   // with that of its parent. Set it before the scope has tasks or children.
-  void set_account(Account* account) {
-    marked_account_ = reinterpret_cast<uintptr_t>(account) | (marked_account_ & kSelfContained);
-  }
-  Account* account() const {
-    // NOLINTNEXTLINE(performance-no-int-to-ptr)
-    return reinterpret_cast<Account*>(marked_account_ & ~kSelfContained);
-  }
+  void set_account(Account* account) { account_ = account; }
+  Account* account() const { return account_; }
 
  private:
   friend class Waiter;
   using CancelHook = boost::intrusive::member_hook<Waiter, ListHook, &Waiter::cancel_hook>;
 
-  static constexpr uintptr_t kSelfContained = 1;
-
   absl::Status reason_;
-  // The account's address, with the mark in its lowest bit. A scope thus has 64 bytes.
-  uintptr_t marked_account_ = 0;
+  Account* account_ = nullptr;
+  bool self_contained_ = false;
   boost::intrusive::list<Waiter, CancelHook, boost::intrusive::constant_time_size<false>> waiters_;
   boost::intrusive::list<CancelScope, boost::intrusive::constant_time_size<false>> children_;
 };

@@ -67,18 +67,11 @@ Task<absl::Status> Throttle::RestUntil(Account* account, MonotonicTime end) {
   co_return co_await SleepUntil(end);
 }
 
-Throttle& ThrottleOf(Blocking* blocking) {
-  if (auto* const throttled = dynamic_cast<ThrottledBlocking*>(blocking))
-    return throttled->throttle();
-  static auto* const idle = new Throttle();
-  return *idle;
-}
-
 namespace {
 
 Task<void> RunAndCharge(Blocking* blocking, Account* account, absl::AnyInvocable<void()> work) {
   ReturnToLoop();  // Work beside the loop is in the backlog until then.
-  Throttle& throttle = ThrottleOf(blocking);
+  Throttle& throttle = blocking->throttle();
   Duration used{};
   // The helper has ended before this frame can, so it may refer to the frame.
   const auto measured = [&throttle, &work, &used] {

@@ -89,14 +89,7 @@ class Throttle {
   ByPriority<std::atomic<int>> long_backlog_;
 };
 
-// The Blocking of a world. One that only wraps another, as in a test, needs no throttle.
-class ThrottledBlocking : public Blocking {
- public:
-  virtual Throttle& throttle() = 0;
-};
-
-// Returns the throttle of `blocking`, or else one that never asks for a rest.
-Throttle& ThrottleOf(Blocking* blocking);
+inline Throttle& ThrottleOf(Blocking* blocking) { return blocking->throttle(); }
 
 }  // namespace runtime
 

@@ -18,7 +18,7 @@
 
 namespace simulated {
 
-class SimulatedBlocking final : public runtime::ThrottledBlocking {
+class SimulatedBlocking final : public runtime::Blocking {
  public:
   SimulatedBlocking(Scheduler* scheduler, SimulatedDisk* disk, int threads, uint64_t seed);
 

@@ -39,11 +39,6 @@ EXEMPTIONS: List[Exemption] = [
         {"randomness"},
         "users ask for secrets, which no seed may predict; no scenario calls these functions",
     ),
-    Exemption(
-        "runtime/cancel_scope.h",
-        {"printed-pointer"},
-        "keeps a mark in the lowest bit of an address, which nothing prints or orders",
-    ),
     Exemption("runtime/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
     Exemption(
         "tests/cluster/failing_disk.cc",

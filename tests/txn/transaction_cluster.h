@@ -63,7 +63,7 @@ class ScriptedThrottle final : public runtime::Throttle {
 };
 
 // A world that counts the long work for clients, such as scans, and can slow it down.
-class ClientWork final : public runtime::ForwardingWorld, public runtime::ThrottledBlocking {
+class ClientWork final : public runtime::ForwardingWorld, public runtime::Blocking {
  public:
   using ForwardingWorld::ForwardingWorld;
   runtime::Blocking& blocking() override { return *this; }

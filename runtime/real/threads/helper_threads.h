@@ -25,7 +25,7 @@
 
 namespace real {
 
-class HelperThreads final : public runtime::ThrottledBlocking {
+class HelperThreads final : public runtime::Blocking {
  public:
   // Starts `count` threads, and half as many for each kind of long work. CHECKs that count > 0.
   // `throttle` must outlive this object.
