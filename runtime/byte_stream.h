@@ -70,6 +70,8 @@ class ByteStream {
 
   // Only a TCP connection has probes.
   virtual void SetKeepalive(const Keepalive& /*keepalive*/) {}
+  // The address of this end, in the form of peer(). Only a TCP connection has one.
+  virtual std::string OwnAddress() const { return ""; }
 };
 
 class StreamListener {

@@ -125,9 +125,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 });
 
 // Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.
-constexpr auto kSettingsOfLevel3 =
-    std::to_array<const char*>({"isochron.defer_locks", "isochron.disabled_rewrites",
-                                "isochron.priority", "isochron.queue_timeout"});
+constexpr auto kSettingsOfLevel3 = std::to_array<const char*>(
+    {"isochron.defer_locks", "isochron.disabled_rewrites", "isochron.postgres_fdw", "track_counts",
+     "isochron.priority", "isochron.queue_timeout"});
 
 void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* need) {
   if (std::ranges::count(kSettingsOfLevel3, setting.name()) > 0)

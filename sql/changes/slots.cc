@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
@@ -77,6 +78,32 @@ Task<absl::Status> CheckSlotHasHistory(txn::Gateway* gateway, Timestamp confirme
   co_return ExplainLostHistory((co_await ReadVersion(reads.get())).status(), confirmed);
 }
 
+// Without a position, the slot starts at the end of the stream.
+Task<absl::StatusOr<Timestamp>> CreateSlotAt(Frame* frame, std::string name, std::string plugin,
+                                             bool temporary, std::optional<Timestamp> position) {
+  CO_RETURN_IF_ERROR(CheckSlotName(name));
+  if (plugin == kStandbyPlugin) {
+    CO_RETURN_IF_ERROR(co_await PrepareToFeedStandby(frame, "CREATE_REPLICATION_SLOT"));
+  } else {
+    CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
+  }
+  LoopShared& database = frame->session().database;
+  const SlotUsers users = co_await SlotUsers::Find(&database);
+  Slot made{name, plugin, frame->session().scope.database(), temporary, {}};
+  if (temporary) made.user = UserOf(*frame);
+  const SlotEdit create = [&](std::optional<Slot>* slot) -> absl::Status {
+    users.ForgetIfGone(slot);
+    if (*slot) return SlotError(sqlstate::kDuplicateObject, name, "already exists");
+    ASSIGN_OR_RETURN(made.confirmed, EndOfStream(*frame));
+    made.lease_end = made.confirmed + LeaseLengthOf(made);
+    made.confirmed = position.value_or(made.confirmed);
+    *slot = made;
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await EditSlot(&database.gateway(), name, create));
+  co_return made.confirmed;
+}
+
 }  // namespace
 
 Task<absl::Status> CheckMayReplicate(Frame* frame) {
@@ -101,26 +128,31 @@ absl::StatusOr<Timestamp> EndOfStream(const Frame& frame) {
 
 Task<absl::StatusOr<Timestamp>> CreateSlot(Frame* frame, std::string name, std::string plugin,
                                            bool temporary) {
-  CO_RETURN_IF_ERROR(CheckSlotName(name));
-  if (plugin == kStandbyPlugin) {
-    CO_RETURN_IF_ERROR(co_await PrepareToFeedStandby(frame, "CREATE_REPLICATION_SLOT"));
-  } else {
-    CO_RETURN_IF_ERROR(MakePlugin(plugin, frame).status());
-  }
+  return CreateSlotAt(frame, std::move(name), std::move(plugin), temporary, std::nullopt);
+}
+
+// If the source moves on meanwhile and its history is collected, AcquireSlot() refuses the copy.
+Task<absl::StatusOr<Timestamp>> CopySlot(Frame* frame, std::string source, std::string name,
+                                         std::optional<std::string> plugin,
+                                         std::optional<bool> temporary) {
   LoopShared& database = frame->session().database;
   const SlotUsers users = co_await SlotUsers::Find(&database);
-  Slot made{name, plugin, frame->session().scope.database(), temporary, {}};
-  if (temporary) made.user = UserOf(*frame);
-  const SlotEdit create = [&](std::optional<Slot>* slot) -> absl::Status {
-    users.ForgetIfGone(slot);
-    if (*slot) return SlotError(sqlstate::kDuplicateObject, name, "already exists");
-    ASSIGN_OR_RETURN(made.confirmed, EndOfStream(*frame));
-    made.lease_end = made.confirmed + LeaseLengthOf(made);
-    *slot = made;
-    return absl::OkStatus();
-  };
-  CO_RETURN_IF_ERROR(co_await EditSlot(&database.gateway(), name, create));
-  co_return made.confirmed;
+  CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots,
+                      co_await ReadSlots(&database.gateway(), txn::ReadBound::Strong()));
+  std::optional<Slot> slot;
+  for (const Slot& each : slots) {
+    if (each.name == source) slot = each;
+  }
+  users.ForgetIfGone(&slot);
+  if (!slot) co_return SlotError(sqlstate::kUndefinedObject, source, "does not exist");
+  if (slot->database != frame->session().scope.database())
+    co_return SlotError(sqlstate::kNotInPrerequisiteState, source,
+                        "was not created in this database");
+  if (slot->plugin == kStandbyPlugin || plugin == kStandbyPlugin)
+    co_return NotSupported("copying the slot of a standby");
+  CO_RETURN_IF_ERROR(co_await CheckSlotHasHistory(&database.gateway(), slot->confirmed));
+  co_return co_await CreateSlotAt(frame, std::move(name), plugin.value_or(slot->plugin),
+                                  temporary.value_or(slot->temporary), slot->confirmed);
 }
 
 Task<absl::Status> DropSlot(Frame* frame, std::string name) {

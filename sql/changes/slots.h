@@ -24,6 +24,11 @@ absl::StatusOr<runtime::Timestamp> EndOfStream(const Frame& frame);
 // Returns the slot's position. A snapshot at that timestamp has all that the stream lacks.
 runtime::Task<absl::StatusOr<runtime::Timestamp>> CreateSlot(Frame* frame, std::string name,
                                                              std::string plugin, bool temporary);
+// Creates a slot at the position of `source`, which also supplies the arguments that are not set.
+runtime::Task<absl::StatusOr<runtime::Timestamp>> CopySlot(Frame* frame, std::string source,
+                                                           std::string name,
+                                                           std::optional<std::string> plugin,
+                                                           std::optional<bool> temporary);
 // These two fail with 55006 while another session uses the slot.
 runtime::Task<absl::Status> DropSlot(Frame* frame, std::string name);
 runtime::Task<absl::StatusOr<Slot>> AcquireSlot(Frame* frame, std::string name);

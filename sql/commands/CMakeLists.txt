@@ -16,6 +16,7 @@ add_floor(
     cursors/prepared_statements.cc
     discard.cc
     explain.cc
+    remote_estimate.cc
     interpreter/conversion.cc
     interpreter/interpreter.cc
     interpreter/loops.cc

@@ -12,6 +12,8 @@
 #include "absl/strings/str_format.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/commands/remote_estimate.h"
+#include "sql/expression/row_addresses.h"
 #include "sql/frame/cursor_row.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
@@ -80,11 +82,12 @@ std::vector<std::string> ExplainedLines(const syntax::Explain& explain,
                                         const PlannedStatement& plan,
                                         const std::vector<StepFigures>* figures,
                                         runtime::Duration execution, const Evaluation& in,
-                                        const std::string& forwarded = "") {
+                                        TableSizes* sizes, const std::string& forwarded = "") {
   const StepNote note = [&](const ExplainedStep& step) {
     StepNumbers numbers;
     if (explain.costs && (step.plan != nullptr || figures != nullptr)) {
-      numbers.note = EstimateNote(step);
+      numbers.note =
+          ServesPostgresFdw(in.session) ? RemoteEstimateNote(step, sizes) : EstimateNote(step);
       numbers.members.emplace_back("Plan Rows",
                                    absl::StrFormat("%.0f", std::floor(step.rows + 1e-6)));
     }
@@ -123,7 +126,7 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
   }
   CO_RETURN_IF_ERROR(CheckRightsOf(*plan, *frame));
   result->lines = ExplainedLines(explain, *plan, nullptr, {},
-                                 {.parameters = &query.parameters, .session = frame});
+                                 {.parameters = &query.parameters, .session = frame}, &sizes);
   co_return absl::OkStatus();
 }
 
@@ -140,9 +143,10 @@ Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
   CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckSnapshot());
   result->execution = runtime::Now() - begun;
   const SessionState& session = frame->session();
-  result->lines = ExplainedLines(explain, run->plan(), &run->figures(), result->execution,
-                                 {.parameters = &query.parameters, .session = frame},
-                                 session.is_guest ? session.route->Describe() : "");
+  result->lines =
+      ExplainedLines(explain, run->plan(), &run->figures(), result->execution,
+                     {.parameters = &query.parameters, .session = frame}, &session.database.sizes(),
+                     session.is_guest ? session.route->Describe() : "");
   co_return absl::OkStatus();
 }
 

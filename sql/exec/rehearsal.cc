@@ -56,6 +56,7 @@ class Rehearsal::StandIn final : public SessionFacts, public RowAccess {
   Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery, RowLock) override { co_return Stop(); }
   absl::Status Put(txn::Key, std::string) override { return Stop(); }
   absl::Status Delete(txn::Key) override { return Stop(); }
+  absl::StatusOr<RowAddresses*> UseRowAddresses() const override { return Stop(); }
 
  private:
   const SessionFacts& real_;

@@ -3,7 +3,7 @@ find_package(ICU REQUIRED COMPONENTS uc)
 add_floor(
   sql/expression
   SOURCES array_search.cc evaluator.cc expression.cc expression_text.cc fold.cc function.cc
-          letters.cc literals.cc program.cc shared_operands.cc
+          letters.cc literals.cc program.cc row_addresses.cc shared_operands.cc
           function_library.cc function_text.cc registered.cc routine_function.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
@@ -20,6 +20,7 @@ add_floor(
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc
           functions/functions_unicode.cc
+          functions/functions_degrees.cc functions/functions_unquote.cc
           functions/functions_window.cc functions/identifier.cc
           functions/moment_format.cc functions/number_format.cc functions/object_lookup.cc
           functions/object_text.cc

@@ -25,6 +25,7 @@ namespace sql {
 
 class ArrayCache;  // Defined in array_search.h.
 class Catalog;
+class RowAddresses;  // Defined in row_addresses.h.
 struct Table;
 struct Trigger;
 struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
@@ -79,6 +80,10 @@ class SessionFacts {
   // Fails with 0A000 outside a client's session.
   virtual absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
                                  bool local) const;
+  // Returns the next value of random(), which follows setseed().
+  virtual absl::StatusOr<Datum> DrawFraction() const;
+  // Fails with 0A000 outside a client's session.
+  virtual absl::StatusOr<RowAddresses*> UseRowAddresses() const;
 };
 
 struct Evaluation {

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "runtime/interrupt.h"
+#include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
 #include "sql/types/calendar.h"
@@ -477,6 +478,14 @@ absl::StatusOr<Row> RowEvaluator::TakeRow() {
 
 absl::StatusOr<Datum> SessionFacts::KeyOfCurrentRow(const Table&, size_t) const {
   return NotSupported("WHERE CURRENT OF in this place");
+}
+
+absl::StatusOr<Datum> SessionFacts::DrawFraction() const {
+  return Datum(this->random().Fraction());
+}
+
+absl::StatusOr<RowAddresses*> SessionFacts::UseRowAddresses() const {
+  return NotSupported("ctid in this place");
 }
 
 absl::Status SessionFacts::SetConfig(const std::string&, const std::optional<std::string>&,

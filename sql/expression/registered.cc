@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
@@ -24,6 +25,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/routine_text.h"
 #include "sql/print/names.h"
+#include "sql/types/absent_types.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -127,6 +129,9 @@ absl::StatusOr<int64_t> FindFunction(const Catalog& catalog, absl::string_view t
   for (const KnownFunction& function : kKnownFunctions) {
     if (function.name == name) return function.oid;
   }
+  for (const AbsentType& absent : AbsentTypes()) {
+    if (absent.input_name == name) return absent.input;
+  }
   return FindFunctionOid(catalog, text);
 }
 
@@ -201,6 +206,14 @@ const SignatureType* FindSignatureType(int64_t oid) {
   return found == std::end(kSignatureTypes) ? nullptr : found;
 }
 
+std::optional<std::string> NameOfTypeWithoutValues(const Catalog& catalog, int64_t oid) {
+  if (const SignatureType* const known = FindSignatureType(oid)) return std::string(known->name);
+  if (oid >= int64_t{kFirstTableId} || TypeOfOid(static_cast<uint32_t>(oid))) return std::nullopt;
+  if (std::optional<std::string> name = NameOfAbsentType(oid)) return name;
+  if (catalog.FindTable(TableId(static_cast<uint64_t>(oid))) == nullptr) return std::nullopt;
+  return RelationName(catalog, oid);
+}
+
 absl::StatusOr<int64_t> ReadSearchName(TypeId type, absl::string_view text,
                                        const Catalog* catalog) {
   uint32_t number = 0;
@@ -215,8 +228,8 @@ absl::StatusOr<int64_t> ReadSearchName(TypeId type, absl::string_view text,
 }
 
 absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text) {
-  const absl::StatusOr<Type> type = ParseTypeName(text, &catalog);
-  if (type.ok()) return OidOf(*type);
+  const absl::StatusOr<uint32_t> type = ParseTypeOid(text, catalog);
+  if (type.ok()) return *type;
   const auto name = SplitIdentifiers(text).value_or(std::vector<std::string>());
   if (name.size() == 1 || (name.size() == 2 && name.front() == "pg_catalog")) {
     for (const SignatureType& known : kSignatureTypes) {
@@ -251,7 +264,7 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
   if (IsSearchName(type)) return SearchObjectName(catalog, oid);
   if (type == TypeId::kRegoperator) return OperatorSignature(oid);
   if (type == TypeId::kRegtype) {
-    if (const SignatureType* const known = FindSignatureType(oid)) return std::string(known->name);
+    if (const auto name = NameOfTypeWithoutValues(catalog, oid)) return *name;
     const std::optional<Type> named = TypeOfOid(catalog, static_cast<uint32_t>(oid));
     return named ? ShownName(catalog, *named) : absl::StrCat(oid);
   }
@@ -267,6 +280,9 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
                      [&](const KnownFunction& function) { return function.oid == oid; });
     if (found != std::end(kKnownFunctions)) {
       return type == TypeId::kRegproc ? std::string(found->name) : SignatureOf(*found);
+    }
+    for (const AbsentType& absent : AbsentTypes()) {
+      if (type == TypeId::kRegproc && absent.input == oid) return std::string(absent.input_name);
     }
     if (const Routine* const routine = catalog.FindRoutine(ObjectId(static_cast<uint64_t>(oid)))) {
       if (type == TypeId::kRegprocedure) return SignatureText(catalog, *routine);

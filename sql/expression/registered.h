@@ -3,6 +3,7 @@
 #define SQL_EXPRESSION_REGISTERED_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -39,6 +40,8 @@ inline constexpr SignatureType kSignatureTypes[] = {{269, "table_am_handler"},
                                                     {5080, "anycompatiblerange", -1}};
 // Returns null if the OID is not one of them.
 const SignatureType* FindSignatureType(int64_t oid);
+// Names such a type, an absent type (absent_types.h), or the row type of a system view.
+std::optional<std::string> NameOfTypeWithoutValues(const Catalog& catalog, int64_t oid);
 
 // Parses the name of a type or a pseudo-type.
 absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view text);

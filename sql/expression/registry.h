@@ -82,6 +82,8 @@ FunctionEntries PartitionFunctions();
 FunctionEntries RoutineFunctions();
 FunctionEntries PrivilegeFunctions();
 FunctionEntries UnicodeFunctions();
+FunctionEntries UnquoteFunctions();
+FunctionEntries DegreeFunctions();
 FunctionEntries RowIdFunctions();
 FunctionEntries ComparisonFunctions();
 FunctionEntries NumberOperators();

@@ -77,6 +77,7 @@ forward::Reply ReplyWithError(const absl::Status& error) {
 }
 
 absl::StatusOr<forward::Request> Errand::MakeRequest(const BoundStatement& statement) {
+  if (session_.seeded) return absl::FailedPreconditionError("only this node has the seed");
   size_t bytes = std::max(statement.parsed->statement().text.size(), statement.Text().size());
   for (const Datum& value : statement.parameters) bytes += value.bytes();
   if (bytes > forward::kBytesMax) return absl::ResourceExhaustedError("the statement is too large");

@@ -253,6 +253,23 @@ absl::Status Frame::SetConfig(const std::string& name, const std::optional<std::
   return absl::OkStatus();
 }
 
+// No rollback puts a seeded value back, so a later attempt gets the recorded one (TX-REPLAY).
+absl::StatusOr<Datum> Frame::DrawFraction() const {
+  if (!session_.seeded) return SessionFacts::DrawFraction();
+  StepInputs::Call call{.text = "random", .lasting = true};
+  if (auto old = session_.inputs.Recall(call)) return *std::move(old);
+  call.result = Datum(session_.seeded->Fraction());
+  return session_.inputs.Note(std::move(call));
+}
+
+absl::StatusOr<RowAddresses*> Frame::UseRowAddresses() const {
+  if (session_.route != nullptr) {
+    const runtime::OnLoop on_loop;
+    RETURN_IF_ERROR(session_.StayHome());
+  }
+  return &session_.row_addresses;
+}
+
 int64_t Frame::statement_start() const {
   session_.inputs.NoteUseOfStatementStart();
   return session_.request.statement_start;

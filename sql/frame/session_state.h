@@ -17,8 +17,10 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "sql/coordination/held_locks.h"
+#include "sql/expression/row_addresses.h"
 #include "sql/frame/command_runner.h"
 #include "sql/frame/replayer.h"
+#include "sql/frame/seeded_random.h"
 #include "sql/frame/session_sequences.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/settings/settings.h"
@@ -154,6 +156,10 @@ struct SessionState {
 
   // The Session sets this before the first statement.
   CommandRunner* commands = nullptr;
+
+  std::string server_address;  // Where the client has connected. Empty without a TCP connection.
+  std::optional<SeededRandom> seeded;  // Only random() uses it, so UUIDs stay unique.
+  RowAddresses row_addresses;
 };
 
 }  // namespace sql

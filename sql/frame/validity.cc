@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "sql/expression/row_addresses.h"
 #include "sql/frame/frame.h"
 #include "sql/plan/rewrites.h"
 
@@ -38,7 +39,8 @@ uint64_t Validity::Renew(const Frame& frame) {
   const std::shared_ptr<const Catalog>& catalog = frame.stored_catalog();
   SessionState& session = frame.session();
   if (!MayHaveStamp(frame) || catalog->is_draft() || catalog->snapshot_rights() != nullptr ||
-      session.ReadOptions().time.is_past() || !DisabledRewrites(&frame).empty()) {
+      session.ReadOptions().time.is_past() || !DisabledRewrites(&frame).empty() ||
+      ServesPostgresFdw(&frame)) {
     return 0;
   }
   catalog_ = catalog;

@@ -413,6 +413,7 @@ void RequestRunner::BeginStatement(absl::string_view text, size_t shown_bytes) {
     session_.format.now = session_.request.statement_start;
     session_.record.began = session_.record.since;
     session_.tally.transaction.Clear();
+    session_.row_addresses.Clear();
     session_.tally.wants_timeline = false;
     session_.audited.reads.clear();
     account_.BeginTransaction();

@@ -166,6 +166,10 @@ Task<absl::Status> Session::Sync() { return parts_->requests.Sync(); }
 
 bool Session::SyncAtOnce() { return parts_->requests.SyncAtOnce(); }
 
+void Session::set_server_address(std::string address) {
+  parts_->state.server_address = std::move(address);
+}
+
 Task<void> Session::Failed() {
   parts_->requests.Fail();
   co_await parts_->state.ReleaseLocks();

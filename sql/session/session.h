@@ -84,6 +84,8 @@ class Session {
 
   // Returns an error if a startup setting was invalid. The session must not be used in that case.
   const absl::Status& opened() const;
+  // Sets what inet_server_addr() and inet_server_port() show.
+  void set_server_address(std::string address);
 
   // Runs the statements in `text`, stopping at the first error and returning it. They form one
   // transaction unless they include transaction control statements.

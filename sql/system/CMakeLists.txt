@@ -1,3 +1,5 @@
+find_package(ZLIB REQUIRED)
+
 add_floor(
   sql/system
   SOURCES
@@ -17,6 +19,10 @@ add_floor(
     session_facts.cc
     session_views.cc
     sizes.cc
+    statistics_functions.cc
+    cipher_functions.cc
+    ciphers.cc
+    pgp_message.cc
     trigger_functions.cc
     search_functions.cc
     check_functions.cc
@@ -28,4 +34,4 @@ add_floor(
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
          sql/subscriptions sql/standby
          sql/migration
-  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt)
+  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt ZLIB::ZLIB)

@@ -1,5 +1,6 @@
 // The views that monitoring tools read: the sessions of this node, and their progress.
 #include <algorithm>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -44,6 +45,9 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
          {"state", Datum()},
          {"backend_type", Datum()},
          {"query", Datum("<insufficient privilege>")}});
+    ForEachDatabase(*frame, [&](const Object& database, const std::string& name) {
+      if (name == session.database) rows->Amend({{"datid", Number(OidOf(database))}});
+    });
     if (!IsShown(*frame, session)) continue;
     const bool is_running = session.state != "idle";
     const bool has_transaction = is_running && session.began != runtime::Timestamp::Min();

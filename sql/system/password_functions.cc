@@ -1,6 +1,5 @@
 // The functions of pgcrypto that make secrets and hash passwords. libxcrypt does the hashing.
 #include <crypt.h>
-#include <openssl/rand.h>
 
 #include <algorithm>
 #include <cstdint>
@@ -14,6 +13,7 @@
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/frame.h"
+#include "sql/system/ciphers.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 
@@ -34,13 +34,6 @@ struct HashMethod {
 constexpr HashMethod kBlowfish = {"bf", "$2a$", 6, 4, 16};
 constexpr HashMethod kHashMethods[] = {
     kBlowfish, {"des", "", 0, 0, 0}, {"md5", "$1$", 0, 0, 0}, {"xdes", "_", 725, 1, 0xFFFFFF}};
-
-absl::StatusOr<std::string> SecretBytes(int64_t count) {
-  std::string bytes(static_cast<size_t>(count), '\0');
-  if (RAND_bytes(reinterpret_cast<unsigned char*>(bytes.data()), static_cast<int>(count)) != 1)
-    return SqlError("39000", "could not generate a random number");
-  return bytes;
-}
 
 Task<absl::StatusOr<Datum>> GenerateRandomBytes(const Function*, Row arguments, Frame*) {
   const int64_t count = arguments[0].integer();

@@ -21,6 +21,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/migration/commits.h"
 #include "sql/system/system_tables.h"
+#include "sql/types/format.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 
@@ -47,6 +48,17 @@ absl::StatusOr<Timestamp> LimitOf(const Datum& position, const Frame& frame) {
   if (position.is_null()) return end;
   ASSIGN_OR_RETURN(const Lsn lsn, ParseLsn(position.text()));
   return std::min(end, TimestampAt(lsn));
+}
+
+// Implements pg_control_system(). There is no control file, so all but the identifier is null.
+Task<absl::StatusOr<Datum>> IdentityOfCluster(const Function* self, Row, Frame* frame) {
+  LoopShared& database = frame->session().database;
+  CO_RETURN_IF_ERROR(co_await database.world().level().Require(runtime::feature::kChangeStreams));
+  CO_ASSIGN_OR_RETURN(
+      const std::string text,
+      co_await SystemIdentifier(&database.gateway(), database.world().random().Next()));
+  CO_ASSIGN_OR_RETURN(const Datum identifier, FromText(kBigintType, text, {}));
+  co_return Datum(Record{self->result, {Datum(), Datum(), identifier, Datum()}});
 }
 
 // --- Messages ---
@@ -95,6 +107,18 @@ Task<absl::StatusOr<Datum>> CreateLogicalSlot(const Function* self, Row argument
       const Timestamp start,
       co_await CreateSlot(frame, arguments[0].text(), arguments[1].text(), arguments[2].boolean()));
   co_return Datum(Record{self->result, {arguments[0], LsnDatum(start)}});
+}
+
+Task<absl::StatusOr<Datum>> CopyLogicalSlot(const Function* self, Row arguments, Frame* frame) {
+  CO_RETURN_IF_ERROR(co_await CheckMayReplicate(frame));
+  std::optional<bool> temporary;
+  std::optional<std::string> plugin;
+  if (arguments.size() > 2) temporary = arguments[2].boolean();
+  if (arguments.size() > 3) plugin = arguments[3].text();
+  CO_ASSIGN_OR_RETURN(
+      const Timestamp start,
+      co_await CopySlot(frame, arguments[0].text(), arguments[1].text(), plugin, temporary));
+  co_return Datum(Record{self->result, {arguments[1], LsnDatum(start)}});
 }
 
 Task<absl::StatusOr<Datum>> DropNamedSlot(const Function*, Row arguments, Frame* frame) {
@@ -266,6 +290,11 @@ constexpr FunctionEntry kReplicationFunctions[] = {
     {"pg_create_logical_replication_slot(slot_name name, plugin name, temporary bool = false, "
      "twophase bool = false) slot_name name, lsn pg_lsn",
      CreateLogicalSlot, kChangesSlot},
+    {"pg_copy_logical_replication_slot(name, name, bool?, name?) slot_name name, lsn pg_lsn",
+     CopyLogicalSlot, kChangesSlot, runtime::Level::k3},
+    {"pg_control_system() pg_control_version int4, catalog_version_no int4, "
+     "system_identifier int8, pg_control_last_modified timestamptz",
+     IdentityOfCluster, 0, runtime::Level::k3},
     {"pg_drop_replication_slot(name) void", DropNamedSlot, kChangesSlot},
     {"pg_replication_slot_advance(name, text) slot_name name, end_lsn pg_lsn", AdvanceSlot,
      kChangesSlot},

@@ -1,4 +1,5 @@
 // The functions that describe the session, its transaction and its node.
+#include <cmath>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -65,17 +66,31 @@ Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
                                     : frame->session().record.query);
 }
 
-// The address is "host:port" or "[host]:port". Over a Unix socket, both functions return null.
-Task<absl::StatusOr<Datum>> HostOfClient(const Function* self, Row, Frame* frame) {
-  absl::string_view host = frame->session().record.client_address;
-  host = absl::StripSuffix(absl::StripPrefix(host.substr(0, host.rfind(':')), "["), "]");
-  co_return FromText(self->result, host, {}).value_or(Datum());
+// Returns the host or the port of "host:port" or "[host]:port". Both are null for a Unix socket.
+Datum PartOfAddress(const Type& wanted, absl::string_view address) {
+  const size_t colon = address.rfind(':');
+  if (int64_t port = 0; wanted == kIntegerType)
+    return absl::SimpleAtoi(address.substr(colon + 1), &port) ? Datum(port) : Datum();
+  address = absl::StripSuffix(absl::StripPrefix(address.substr(0, colon), "["), "]");
+  return FromText(wanted, address, {}).value_or(Datum());
 }
 
-Task<absl::StatusOr<Datum>> PortOfClient(const Function*, Row, Frame* frame) {
-  const std::string& address = frame->session().record.client_address;
-  int64_t port = 0;
-  co_return absl::SimpleAtoi(address.substr(address.rfind(':') + 1), &port) ? Datum(port) : Datum();
+Task<absl::StatusOr<Datum>> AddressOfClient(const Function* self, Row, Frame* frame) {
+  co_return PartOfAddress(self->result, frame->session().record.client_address);
+}
+
+Task<absl::StatusOr<Datum>> AddressOfServer(const Function* self, Row, Frame* frame) {
+  co_return PartOfAddress(self->result, frame->session().server_address);
+}
+
+Task<absl::StatusOr<Datum>> SeedRandomNumbers(const Function*, Row arguments, Frame* frame) {
+  const double seed = arguments[0].real();
+  if (std::isnan(seed) || std::abs(seed) > 1) {
+    co_return SqlError(sqlstate::kInvalidParameter,
+                       absl::StrCat("setseed parameter ", seed, " is out of allowed range [-1,1]"));
+  }
+  frame->session().seeded.emplace(seed);
+  co_return VoidValue();
 }
 
 Task<absl::StatusOr<Datum>> StartOfNode(const Function*, Row, Frame* frame) {
@@ -97,10 +112,14 @@ constexpr FunctionEntry kSessionFactFunctions[] = {
     {"pg_current_xact_id_if_assigned() xid8", AsXid8<NumberIfAssigned>, kInTransaction},
     {"pg_export_snapshot() text", NameOfSnapshot, kInTransaction | kReadsRows},
     {"current_query() text", TextOfClient},
-    {"inet_client_addr() inet", HostOfClient},
-    {"inet_client_port() int4", PortOfClient},
+    {"inet_client_addr() inet", AddressOfClient},
+    {"inet_client_port() int4", AddressOfClient},
     {"pg_listening_channels() setof text", ChannelsOfSession},
     {"pg_postmaster_start_time() timestamptz", StartOfNode},
+    {"pg_conf_load_time() timestamptz", StartOfNode, 0, runtime::Level::k3},
+    {"inet_server_addr() inet", AddressOfServer, 0, runtime::Level::k3},
+    {"inet_server_port() int4", AddressOfServer, 0, runtime::Level::k3},
+    {"setseed(float8) void", SeedRandomNumbers, kLastingEffect | kRecorded, runtime::Level::k3},
 };
 
 }  // namespace

@@ -25,6 +25,8 @@ FunctionEntries AuditFunctions();
 FunctionEntries StandbyFunctions();
 FunctionEntries RecoveryFunctions();
 FunctionEntries UsageFunctions();
+FunctionEntries StatisticsFunctions();
+FunctionEntries CipherFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();

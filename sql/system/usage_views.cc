@@ -13,6 +13,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/stored_statistics.h"
 #include "sql/frame/shared/usage_counts.h"
 #include "sql/rows/row_codec.h"
 #include "sql/system/system_tables.h"
@@ -45,6 +46,12 @@ Task<UsageReport> UsageOfCluster(Frame* frame, UsageRequest::Kind kind, uint32_t
 // A query that only lists the relations asks no other node.
 bool WantsAnyOf(const ViewRows& rows, std::initializer_list<std::string_view> columns) {
   return std::ranges::any_of(columns, [&rows](std::string_view one) { return rows.Wants(one); });
+}
+
+// Returns 0 unless the query wants a single table. The nodes then send only the counts of that one.
+uint32_t OnlyListedTable(const ViewRows& rows) {
+  const std::vector<const Table*> tables = rows.ListedObjects();
+  return tables.size() == 1 ? OidOf(*tables.front()) : 0;
 }
 
 Usage UsageIn(const UsageReport& report, const UsageKey& key) {
@@ -96,15 +103,27 @@ Task<absl::StatusOr<std::vector<uint64_t>>> CountLiveRows(Frame* frame, const Vi
   co_return co_await counter->Count(std::move(ranges));
 }
 
+// Returns the planner's statistics, or nothing if the query does not want their times.
+Task<absl::StatusOr<StatisticsByTable>> LastAnalyses(Frame* frame, const ViewRows* rows,
+                                                     std::vector<const Table*> tables) {
+  StatisticsByTable known;
+  if (!WantsAnyOf(*rows, {"last_analyze", "last_autoanalyze"})) co_return known;
+  LoopShared& database = frame->session().database;
+  for (const Table* const table : tables)
+    known[table->id] = database.sizes().StatisticsOf(table->id);
+  co_return co_await LoadStatistics(&database.gateway(), {}, &frame->catalog(), std::move(known));
+}
+
 Task<absl::Status> FillTableUsage(Frame* frame, ViewRows* rows) {
   std::vector<const Table*> tables = rows->ListedObjects();
   std::erase_if(tables, [](const Table* table) { return table->kind != Table::Kind::kStored; });
+  CO_ASSIGN_OR_RETURN(StatisticsByTable analyses, co_await LastAnalyses(frame, rows, tables));
   CO_ASSIGN_OR_RETURN(const std::vector<uint64_t> live,
                       co_await CountLiveRows(frame, rows, tables));
   UsageReport report;
   if (WantsAnyOf(*rows, {"seq_scan", "seq_tup_read", "idx_scan", "idx_tup_fetch", "n_tup_ins",
                          "n_tup_upd", "n_tup_del", "n_tup_hot_upd"})) {
-    report = co_await UsageOfCluster(frame, UsageRequest::Kind::kRelations);
+    report = co_await UsageOfCluster(frame, UsageRequest::Kind::kRelations, OnlyListedTable(*rows));
   }
   // As in PostgreSQL, only the present indexes count, and a table without any has nulls.
   std::map<uint32_t, Usage> by_indexes;
@@ -126,6 +145,10 @@ Task<absl::Status> FillTableUsage(Frame* frame, ViewRows* rows) {
                  {"n_tup_del", UseCount(usage, Use::kDeletes)},
                  {"n_tup_hot_upd", UseCount(usage, Use::kUpdatesInPlace)},
                  {"n_live_tup", live.empty() ? Datum() : Number(static_cast<int64_t>(live[i]))}});
+    if (const StatisticsPtr& last = analyses[tables[i]->id]; last != nullptr) {
+      rows->Amend({{last->automatic ? "last_autoanalyze" : "last_analyze",
+                    Datum(ToTimestamptz(last->gathered))}});
+    }
     if (const auto indexed = by_indexes.find(oid); indexed != by_indexes.end()) {
       rows->Amend({{"idx_scan", UseCount(indexed->second, Use::kScans)},
                    {"idx_tup_fetch", UseCount(indexed->second, Use::kRowsFetched)}});
@@ -137,7 +160,7 @@ Task<absl::Status> FillTableUsage(Frame* frame, ViewRows* rows) {
 Task<absl::Status> FillIndexUsage(Frame* frame, ViewRows* rows) {
   UsageReport report;
   if (WantsAnyOf(*rows, {"idx_scan", "idx_tup_read", "idx_tup_fetch"}))
-    report = co_await UsageOfCluster(frame, UsageRequest::Kind::kRelations);
+    report = co_await UsageOfCluster(frame, UsageRequest::Kind::kRelations, OnlyListedTable(*rows));
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     // Scans count for the partitions' indexes, so that of their parent would always look unused.
     if (table.partitioning) return;
@@ -203,10 +226,12 @@ constexpr SystemView kUsageViews[] = {
      FillTableUsage, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
     {12056, "pg_catalog", "pg_stat_all_indexes",
      kIndexUsageColumns,
-     FillIndexUsage, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+     FillIndexUsage, 0,
+     {{"indexrelid", ObjectWithOid}, {"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
     {12057, "pg_catalog", "pg_stat_user_indexes",
      kIndexUsageColumns,
-     FillIndexUsage, 0, {{"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
+     FillIndexUsage, 0,
+     {{"indexrelid", ObjectWithOid}, {"relid", ObjectWithOid}, {"relname", ObjectsNamed}}},
 };
 // clang-format on
 

@@ -8,7 +8,7 @@ add_floor(
           type.cc utf8.cc internal_error.cc datetime_tokens.cc posix_zone.cc value_limit.cc
           zone_names.cc type_definition.cc enum_value.cc value_coding.cc json/jsonb.cc
           json/json_text.cc array_shape.cc range.cc tuple_text.cc network.cc interval_style.cc
-          json/jsonpath.cc search/tsquery.cc search/tsvector.cc
+          absent_types.cc json/jsonpath.cc search/tsquery.cc search/tsvector.cc
           zone_list.cc altered_types.cc citext.cc collation.cc hstore.cc partition_hash.cc
           unsigned_value.cc
   FLOORS runtime storage

@@ -15,6 +15,10 @@ add_floor(
     trigger_views.cc
     type_views.cc
     updatable.cc
+    object_description.cc
+    rule_tree.cc
+    standard_functions.cc
+    type_measures.cc
     view_rows.cc
     comment_views.cc
     constraint_views.cc

@@ -82,13 +82,16 @@ Builtins ExtendBuiltins(Builtins base, const std::vector<FunctionTable>& functio
 }
 
 const Builtins& CatalogBuiltins() {
-  static const auto* const builtins = new Builtins(
-      ExtendBuiltins({.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
-                     {{"Catalog", UpdatableFunctions()}, {"Catalog", PublicationFunctions()}},
-                     {RelationViews(), TypeViews(), RoutineViews(), ServerViews(),
-                      ConstraintViews(), TriggerViews(), PartitionViews(), DependencyViews(),
-                      StatisticsViews(), InformationSchema(), RoleViews(), PrivilegeViews(),
-                      CommentViews(), SearchViews(), PublicationViews(), EmptyViews()}));
+  static const auto* const builtins = new Builtins(ExtendBuiltins(
+      {.functions = &CoreFunctions(), .take_over_texts = TakeOverTexts},
+      {{"Catalog", UpdatableFunctions()},
+       {"Catalog", PublicationFunctions()},
+       {.subject = "Catalog", .entries = StandardFunctions(), .since = runtime::Level::k3},
+       {.subject = "Catalog", .entries = DescriptionFunctions(), .since = runtime::Level::k3}},
+      {RelationViews(), TypeViews(), RoutineViews(), ServerViews(), ConstraintViews(),
+       TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
+       RoleViews(), PrivilegeViews(), CommentViews(), SearchViews(), PublicationViews(),
+       EmptyViews()}));
   return *builtins;
 }
 

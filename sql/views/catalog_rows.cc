@@ -68,6 +68,17 @@ void ForEachDefault(const SessionFacts& session, const ViewRows& rows,
   }
 }
 
+std::pair<const Table*, const Column*> FindDefault(const Catalog& catalog, uint32_t oid) {
+  for (const Table* const table : catalog.database_objects()) {
+    for (uint32_t number = 0; const Column& column : table->columns) {
+      if (table->is_relation() && ShowsDefault(column) &&
+          OidOfDefault(catalog, *table, column, number++) == oid)
+        return {table, &column};
+    }
+  }
+  return {};
+}
+
 Datum SchemaOidOf(const SessionFacts& session, const Object& object) {
   const Object* const schema = session.catalog().FindSchema(object.schema);
   return Number(schema != nullptr ? OidOf(*schema) : 0);

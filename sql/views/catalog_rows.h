@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "sql/catalog/oids.h"
@@ -34,6 +35,8 @@ SystemViews PublicationViews();
 SystemViews EmptyViews();
 FunctionEntries UpdatableFunctions();
 FunctionEntries PublicationFunctions();
+FunctionEntries StandardFunctions();
+FunctionEntries DescriptionFunctions();
 
 // PostgreSQL's OIDs of the access methods, as in pg_am.
 inline constexpr int64_t kHeap = 2;
@@ -53,6 +56,8 @@ void ForEachIndex(const ViewRows& rows,
 // Visits the rows of pg_attrdef.
 void ForEachDefault(const SessionFacts& session, const ViewRows& rows,
                     const std::function<void(const Table&, const Column&, uint32_t oid)>& visit);
+// Finds a row of pg_attrdef among all tables. Both pointers are null if there is none.
+std::pair<const Table*, const Column*> FindDefault(const Catalog& catalog, uint32_t oid);
 
 // A constraint of a table or a domain.
 struct ListedConstraint {

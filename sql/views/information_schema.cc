@@ -15,9 +15,9 @@
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
 #include "sql/types/collation.h"
-#include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
+#include "sql/views/type_measures.h"
 #include "sql/views/updatable.h"
 
 namespace sql {
@@ -85,64 +85,6 @@ void FillSchemaViews(const SessionFacts& session, ViewRows* rows) {
   });
 }
 
-// A type's lengths and precisions. Those that do not apply are null.
-struct Measures {
-  Datum characters = {};
-  Datum bytes = {};
-  Datum precision = {};
-  Datum radix = {};
-  Datum scale = {};
-  Datum second_digits = {};
-};
-
-Measures BinaryNumber(int64_t bits, Datum scale) {
-  return {.precision = Number(bits), .radix = Number(2), .scale = std::move(scale)};
-}
-
-Measures MeasuresOf(const Type& type) {
-  if (type.array) return {};
-  constexpr int64_t kCharacterBytes = 4, kTextBytes = int64_t{1} << 30;
-  switch (type.id) {
-    case TypeId::kSmallint:
-      return BinaryNumber(16, Number(0));
-    case TypeId::kInteger:
-      return BinaryNumber(32, Number(0));
-    case TypeId::kBigint:
-      return BinaryNumber(64, Number(0));
-    case TypeId::kReal:
-      return BinaryNumber(24, Datum());
-    case TypeId::kDouble:
-      return BinaryNumber(53, Datum());
-    case TypeId::kNumeric: {
-      const NumericBounds bounds = BoundsOf(type);
-      if (bounds.precision == 0) return {.radix = Number(10)};
-      return {.precision = Number(bounds.precision),
-              .radix = Number(10),
-              .scale = Number(bounds.scale)};
-    }
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kBpchar: {
-      const int64_t length = LengthMax(type);
-      if (length < 0) return {.bytes = Number(kTextBytes)};
-      return {.characters = Number(length), .bytes = Number(length * kCharacterBytes)};
-    }
-    case TypeId::kBit:
-    case TypeId::kVarbit:
-      return {.characters = type.modifier < 0 ? Datum() : Number(type.modifier)};
-    case TypeId::kDate:
-      return {.second_digits = Number(0)};
-    case TypeId::kTime:
-    case TypeId::kTimetz:
-    case TypeId::kTimestamp:
-    case TypeId::kTimestamptz:
-    case TypeId::kInterval:
-      return {.second_digits = Number(SecondDigits(type))};
-    default:
-      return {};
-  }
-}
-
 Datum IdentityGeneration(const Column& column) {
   if (column.identity == Column::Identity::kNone) return Datum();
   return Datum(column.identity == Column::Identity::kAlways ? "ALWAYS" : "BY DEFAULT");
@@ -164,6 +106,7 @@ void AmendWithType(const SessionFacts& session, const Type& type, ViewRows* rows
                {"numeric_precision_radix", measures.radix},
                {"numeric_scale", measures.scale},
                {"datetime_precision", measures.second_digits},
+               {"interval_type", measures.interval_fields},
                {prefix + "catalog", Text(session.database())},
                {prefix + "schema", Text(schema)},
                {prefix + "name", Text(InternalNameOf(type))}});

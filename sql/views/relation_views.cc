@@ -15,6 +15,7 @@
 #include "sql/types/interval.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
+#include "sql/views/rule_tree.h"
 
 namespace sql {
 namespace {
@@ -299,7 +300,9 @@ void FillRewrite(const SessionFacts& session, ViewRows* rows) {
                {"ev_type", Datum("1")},
                {"ev_enabled", Datum("O")},
                {"is_instead", Datum(true)},
-               {"ev_action", Text(ShownText(DisplayFor(session), &table, table.view->query))}});
+               {"ev_qual", Datum("<>")}});
+    if (rows->Wants("ev_action"))
+      rows->Amend({{"ev_action", Text(RuleTreeOf(session.catalog(), table))}});
   });
 }
 

@@ -15,6 +15,7 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/absent_types.h"
 #include "sql/types/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
@@ -167,6 +168,31 @@ void AddRowOfSystemView(const SessionFacts& session, const Table& view, ViewRows
                {"typarray", Number(0)}});
 }
 
+void AddAbsentType(const AbsentType& type, bool array, ViewRows* rows) {
+  const auto code = [](char letter) { return Datum(std::string(1, letter)); };
+  const std::string name(type.name);
+  if (array) {
+    AddType({TypeId::kBytea, /*array=*/true}, "_" + name, {"A", false, kArrayInput}, rows);
+    rows->Amend({{"oid", Number(type.array_oid)},
+                 {"typelem", Number(type.oid)},
+                 {"typalign", code(type.alignment == 'd' ? 'd' : 'i')}});
+  } else {
+    // The types for internal use have a collation, like text.
+    AddType({type.category == 'Z' ? TypeId::kText : TypeId::kBytea}, name, {"", false, type.input},
+            rows);
+    rows->Amend({{"oid", Number(type.oid)},
+                 {"typlen", Number(type.length)},
+                 {"typbyval", Datum(type.length == (type.alignment == 'd' ? 8 : 4))},
+                 {"typtype", code(type.kind)},
+                 {"typcategory", code(type.category)},
+                 {"typelem", Number(type.element)},
+                 {"typarray", Number(type.array_oid)},
+                 {"typalign", code(type.alignment)},
+                 {"typstorage", code(type.storage)}});
+  }
+  if (name == "box") rows->Amend({{"typdelim", Datum(";")}});
+}
+
 // Adds the type that `object` defines, and its array type.
 void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* rows) {
   constexpr int64_t kDomainInput = 2597, kEnumInput = 3506;
@@ -242,10 +268,12 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
     add({row.id}, name, row.use);
     add({row.id, /*array=*/true}, "_" + name, {IsPseudo(row.id) ? "P" : "A", false, kArrayInput});
   }
-  if (wanted(OidOf(kInt2VectorType), "int2vector"))
-    AddType(kInt2VectorType, "int2vector", {"A", false, 40}, rows);
-  if (wanted(OidOf(kOidVectorType), "oidvector"))
-    AddType(kOidVectorType, "oidvector", {"A", false, 54}, rows);
+  for (const AbsentType& type : AbsentTypes()) {
+    const std::string name(type.name);
+    if (wanted(type.oid, name)) AddAbsentType(type, /*array=*/false, rows);
+    if (type.array_oid != 0 && wanted(type.array_oid, "_" + name))
+      AddAbsentType(type, /*array=*/true, rows);
+  }
   for (const SignatureType& type : kSignatureTypes) {
     const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});
     if (!wanted(type.oid, name)) continue;
@@ -282,8 +310,11 @@ void FillRange(const SessionFacts&, ViewRows* rows) {
       {TypeId::kNumRange, TypeId::kNumeric},  {TypeId::kDateRange, TypeId::kDate},
       {TypeId::kTsRange, TypeId::kTimestamp}, {TypeId::kTstzRange, TypeId::kTimestamptz}};
   for (const auto& [range, bound] : kRanges) {
+    const AbsentType* const multirange =
+        FindAbsentType(absl::StrReplaceAll(ShortTypeName(range), {{"range", "multirange"}}));
     rows->Add({{"rngtypid", Number(OidOf(Type{range}))},
                {"rngsubtype", Number(OidOf(Type{bound}))},
+               {"rngmultitypid", Number(multirange->oid)},
                {"rngsubopc", Number(OperatorClassOf(IndexMethod::kBtree, "", {bound}))}});
   }
 }

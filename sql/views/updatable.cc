@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sql/expression/functions/identifier.h"
@@ -31,8 +32,12 @@ bool IsUpdatable(const Catalog& catalog, const Table& relation, const Column* co
     bare->triggers.clear();
     without_triggers[relation.id] = bare;
   }
-  const absl::StatusOr<PlannedStatement> plan =
-      PlanStatement(write->front(), catalog.With(catalog.version(), without_triggers), {});
+  // The answer does not depend on the user's rights. The plan never runs.
+  NameScope scope = catalog.scope();
+  scope.user.clear();
+  const auto unguarded = std::make_shared<const Catalog>(
+      *catalog.With(catalog.version(), without_triggers), std::move(scope));
+  const absl::StatusOr<PlannedStatement> plan = PlanStatement(write->front(), unguarded, {});
   return plan.ok() && catalog.FindTable(plan->targets.front())->kind == Table::Kind::kStored;
 }
 

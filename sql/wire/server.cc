@@ -248,6 +248,7 @@ Task<absl::Status> ClientServer::Converse(SessionLoop* loop, ClientChannel* chan
   };
   CO_RETURN_IF_ERROR(channel->JoinLoop(&connection));
   Session session(loop->database, options);
+  session.set_server_address(channel->stream().OwnAddress());
   const int32_t process_id = session.process_id();
   AuditLogin(*loop->database, options, process_id, session.opened());
   CO_RETURN_IF_ERROR(session.opened());

@@ -44,7 +44,7 @@ LIBRARY_HOMES = [
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
     ("xlsxwriter.h", {"cli"}),
-    ("zlib.h", {"cli"}),
+    ("zlib.h", {"cli", "sql/system"}),
 ]
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.

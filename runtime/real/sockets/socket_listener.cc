@@ -4,7 +4,6 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -18,23 +17,6 @@ namespace real {
 namespace {
 
 using runtime::Task;
-
-// Formats a peer's address. An IPv4-mapped address from a dual-stack socket is shown as IPv4.
-SocketPeer Describe(const sockaddr_storage& address) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const auto& six = reinterpret_cast<const sockaddr_in6&>(address);
-  in_addr four = reinterpret_cast<const sockaddr_in&>(address).sin_addr;
-  const bool mapped = address.ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
-  if (mapped) std::memcpy(&four, &six.sin6_addr.s6_addr[12], sizeof(four));
-  if (address.ss_family == AF_INET6 && !mapped) {
-    inet_ntop(AF_INET6, &six.sin6_addr, text.data(), text.size());
-    return {absl::StrCat("[", text.data(), "]:", ntohs(six.sin6_port)),
-            IN6_IS_ADDR_LOOPBACK(&six.sin6_addr) != 0};
-  }
-  // The port has the same offset in sockaddr_in and sockaddr_in6.
-  inet_ntop(AF_INET, &four, text.data(), text.size());
-  return {absl::StrCat(text.data(), ":", ntohs(six.sin6_port)), (ntohl(four.s_addr) >> 24) == 127};
-}
 
 absl::StatusOr<int> PortOf(const FileDescriptor& socket) {
   sockaddr_storage address{};
@@ -57,7 +39,7 @@ bool SocketListener::loopback() const {
   sockaddr_storage address{};
   socklen_t length = sizeof(address);
   return getsockname(socket_.number(), reinterpret_cast<sockaddr*>(&address), &length) == 0 &&
-         Describe(address).local;
+         DescribeAddress(address).local;
 }
 
 Task<absl::StatusOr<SocketListener::Accepted>> SocketListener::Accept() {
@@ -75,7 +57,7 @@ absl::StatusOr<std::optional<SocketListener::Accepted>> SocketListener::TryAccep
   socklen_t length = sizeof(address);
   FileDescriptor accepted(accept4(socket_.number(), reinterpret_cast<sockaddr*>(&address), &length,
                                   SOCK_CLOEXEC | SOCK_NONBLOCK));
-  if (accepted.open()) return Accepted{std::move(accepted), Describe(address)};
+  if (accepted.open()) return Accepted{std::move(accepted), DescribeAddress(address)};
   switch (errno) {
     case EAGAIN:
       watch_->Drained();

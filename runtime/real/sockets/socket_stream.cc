@@ -1,5 +1,6 @@
 #include "runtime/real/sockets/socket_stream.h"
 
+#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -38,6 +39,22 @@ absl::Status Broken(const std::string& peer, absl::string_view why) {
 
 }  // namespace
 
+SocketPeer DescribeAddress(const sockaddr_storage& address) {
+  std::array<char, INET6_ADDRSTRLEN> text{};
+  const auto& six = reinterpret_cast<const sockaddr_in6&>(address);
+  in_addr four = reinterpret_cast<const sockaddr_in&>(address).sin_addr;
+  const bool mapped = address.ss_family == AF_INET6 && IN6_IS_ADDR_V4MAPPED(&six.sin6_addr);
+  if (mapped) std::memcpy(&four, &six.sin6_addr.s6_addr[12], sizeof(four));
+  if (address.ss_family == AF_INET6 && !mapped) {
+    inet_ntop(AF_INET6, &six.sin6_addr, text.data(), text.size());
+    return {absl::StrCat("[", text.data(), "]:", ntohs(six.sin6_port)),
+            IN6_IS_ADDR_LOOPBACK(&six.sin6_addr) != 0};
+  }
+  // The port has the same offset in sockaddr_in and sockaddr_in6.
+  inet_ntop(AF_INET, &four, text.data(), text.size());
+  return {absl::StrCat(text.data(), ":", ntohs(six.sin6_port)), (ntohl(four.s_addr) >> 24) == 127};
+}
+
 void PrepareConnection(const FileDescriptor& socket, SilenceLimits limits) {
   const int fd = socket.number();
   SetOption(fd, IPPROTO_TCP, TCP_NODELAY, 1);
@@ -55,6 +72,13 @@ SocketStream::SocketStream(FileDescriptor socket, SocketPeer peer, SocketTls tls
       peer_(std::move(peer)),
       tls_(std::move(tls)),
       watch_(std::in_place, &Loop::Current(), socket_.number()) {}
+
+std::string SocketStream::OwnAddress() const {
+  sockaddr_storage address{};
+  socklen_t length = sizeof(address);
+  if (getsockname(socket_.number(), reinterpret_cast<sockaddr*>(&address), &length) != 0) return "";
+  return address.ss_family == AF_UNIX ? "" : DescribeAddress(address).text;
+}
 
 void SocketStream::SetKeepalive(const runtime::Keepalive& keepalive) {
   // The kernel refuses larger values.

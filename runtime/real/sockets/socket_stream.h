@@ -6,6 +6,8 @@
 #ifndef RUNTIME_REAL_SOCKETS_SOCKET_STREAM_H_
 #define RUNTIME_REAL_SOCKETS_SOCKET_STREAM_H_
 
+#include <sys/socket.h>
+
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -26,6 +28,8 @@ struct SocketPeer {
   std::string text;  // The address as text, such as "127.0.0.1:50312".
   bool local = false;
 };
+// An IPv4-mapped address from a dual-stack socket is shown as IPv4.
+SocketPeer DescribeAddress(const sockaddr_storage& address);
 
 // The settings that StartTls() uses.
 struct SocketTls {
@@ -85,6 +89,7 @@ class SocketStream final : public runtime::ByteStream {
   const std::string& peer() const override { return peer_.text; }
   bool local() const override { return peer_.local; }
   void SetKeepalive(const runtime::Keepalive& keepalive) override;
+  std::string OwnAddress() const override;
 
  private:
   // Raw socket I/O, below TLS.

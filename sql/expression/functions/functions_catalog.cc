@@ -38,9 +38,7 @@ CatalogObject ObjectOf(const Evaluation& in, int64_t oid) {
 Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) {
   if (oid.is_null()) return Datum();
   if (oid.integer() == 0) return Datum("-");
-  if (const SignatureType* const known = FindSignatureType(oid.integer())) {
-    return Datum(std::string(known->name));
-  }
+  if (const auto name = NameOfTypeWithoutValues(*in.catalog(), oid.integer())) return Datum(*name);
   std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
   if (type->definition || !ExtensionOf(type->id).empty())
@@ -143,7 +141,8 @@ std::optional<bool> TableIsVisible(const Evaluation& in, int64_t oid) {
 }
 
 std::optional<bool> TypeIsVisible(const Evaluation& in, int64_t oid) {
-  if (FindSignatureType(oid) != nullptr) return true;
+  if (const auto name = NameOfTypeWithoutValues(*in.catalog(), oid))
+    return !absl::StrContains(*name, '.');
   const std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid));
   if (!type) return std::nullopt;
   return IsOnSearchPath(in.session->catalog(), *type);
@@ -379,6 +378,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
     {"to_regrole(text) regrole", Wrap<ToRegistered>, kStable | kReadsRoles, runtime::Level::k2},
+    {"to_regoperator(text) regoperator", Wrap<ToRegistered>, kStable, runtime::Level::k3},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable | kReadsRoles},
     {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable | kReadsRoles},
     {"aclexplode(text[]) setof grantor oid, grantee oid, privilege_type text, is_grantable bool",

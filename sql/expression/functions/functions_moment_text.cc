@@ -263,10 +263,15 @@ absl::StatusOr<Datum> IntervalToChar(const Interval& interval, const std::string
   return Written(FieldsOf(interval), format);
 }
 
+absl::StatusOr<Datum> ClockAsText(const Evaluation& in) {
+  return TimestamptzToChar(in, in.session->clock(), "Dy Mon DD HH24:MI:SS.US YYYY TZ");
+}
+
 constexpr FunctionEntry kMomentTextFunctions[] = {
     {"to_char(timestamp, text) text", Wrap<TimestampToChar>, kStable},
     {"to_char(timestamptz, text) text", Wrap<TimestamptzToChar>, kStable},
     {"to_char(interval, text) text", Wrap<IntervalToChar>, kStable},
+    {"timeofday() text", Wrap<ClockAsText>, kVolatile, runtime::Level::k3},
 };
 
 }  // namespace

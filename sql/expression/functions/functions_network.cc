@@ -3,10 +3,12 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/types/span.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
@@ -25,6 +27,31 @@ int64_t FamilyOf(const Datum& value) { return Inet::Of(value).width == 32 ? 4 : 
 bool SameFamily(const Datum& a, const Datum& b) { return FamilyOf(a) == FamilyOf(b); }
 int64_t PrefixOf(const Datum& value) { return Inet::Of(value).prefix; }
 Datum NetworkOf(const Datum& value) { return Inet::Of(value).network().ToDatum(); }
+
+std::string AbbreviatedAddress(const Datum& value) {
+  return InetText(TypeId::kInet, Inet::Of(value));
+}
+
+// Leaves out the bytes, or for IPv6 the groups, that lie behind the prefix.
+std::string AbbreviatedNetwork(const Datum& value) {
+  const Inet inet = Inet::Of(value);
+  const bool six = inet.width == 128;
+  const int bits = six ? 16 : 8;
+  const int count = std::max((inet.prefix + bits - 1) / bits, six ? 2 : 1);
+  std::vector<std::string> parts;
+  int zeros = 0, longest = 0, end = 0;  // The longest run of zeros ends before part `end`.
+  for (int i = 1; i <= count; ++i) {
+    const auto part = static_cast<uint32_t>(inet.address >> (inet.width - i * bits)) % (1U << bits);
+    parts.push_back(six ? absl::StrCat(absl::Hex(part)) : absl::StrCat(part));
+    zeros = six && part == 0 ? zeros + 1 : 0;
+    if (zeros > longest) end = i;
+    longest = std::max(longest, zeros);
+  }
+  if (longest == 0) return absl::StrCat(absl::StrJoin(parts, six ? ":" : "."), "/", inet.prefix);
+  if (inet.prefix == inet.width && longest > 1) return TextWithPrefix(value);
+  return absl::StrCat(absl::StrJoin(parts.begin(), parts.begin() + end - longest, ":"),
+                      "::", absl::StrJoin(parts.begin() + end, parts.end(), ":"), "/", inet.prefix);
+}
 
 Datum BroadcastOf(const Datum& value) {
   const Inet inet = Inet::Of(value);
@@ -104,6 +131,8 @@ absl::StatusOr<int64_t> AddressDistance(const Datum& a, const Datum& b) {
 
 constexpr FunctionEntry kNetworkFunctions[] = {
     {"host(inet) text", Wrap<HostOf>},
+    {"abbrev(inet) text", Wrap<AbbreviatedAddress>, 0, runtime::Level::k3},
+    {"abbrev(cidr) text", Wrap<AbbreviatedNetwork>, 0, runtime::Level::k3},
     {"family(inet) int4", Wrap<FamilyOf>},
     {"masklen(inet) int4", Wrap<PrefixOf>},
     {"network(inet) cidr", Wrap<NetworkOf>},

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "runtime/interrupt.h"
-#include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/registry.h"
@@ -59,7 +58,7 @@ constexpr double kDegree = M_PI / 180;
 double Degrees(double radians) { return radians / kDegree; }
 double Radians(double degrees) { return degrees * kDegree; }
 double Pi() { return M_PI; }
-double Random(const Evaluation& in) { return in.session->random().Fraction(); }
+absl::StatusOr<Datum> Random(const Evaluation& in) { return in.session->DrawFraction(); }
 
 // --- Integers ---
 

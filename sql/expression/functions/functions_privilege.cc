@@ -166,6 +166,8 @@ absl::StatusOr<Securables> OfObjectGiven(Inquired kind, NameOrNumber object, con
   }
   const Object* found = catalog.Find(ObjectId(object.number));
   if (kind == Inquired::kType) {
+    if (NameOfTypeWithoutValues(catalog, object.number))
+      return Securables{BuiltInSecurable(catalog, AclKind::kType, "")};
     const std::optional<Type> type =
         object.number != 0 ? TypeOfOid(catalog, object.number) : std::nullopt;
     if (!type) return Securables();

@@ -1,8 +1,10 @@
 // The constructors, functions and operators of ranges.
+#include <memory>
 #include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
@@ -111,6 +113,28 @@ absl::StatusOr<Datum> IntersectRanges(const Function& self, const Datum& a, cons
                                     BoundAt(kEndsNoLater(self, a, b) ? a : b, kUpperSide)});
 }
 
+class RangeIntersection final : public Accumulator {
+ public:
+  explicit RangeIntersection(const Function* self) : self_(*self) {}
+
+  absl::Status Add(absl::Span<const Datum> values) override {
+    const Datum& range = values[0];
+    if (range.is_null()) return absl::OkStatus();
+    ASSIGN_OR_RETURN(common_, IntersectRanges(self_, common_.is_null() ? range : common_, range));
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Finish() override { return common_; }
+  size_t bytes() const override { return sizeof(*this) + common_.bytes(); }
+
+ private:
+  const Function& self_;
+  Datum common_;
+};
+
+std::unique_ptr<Accumulator> IntersectAllRanges(const Function& self) {
+  return std::make_unique<RangeIntersection>(&self);
+}
+
 absl::StatusOr<Datum> SubtractRanges(const Function& self, const Datum& a, const Datum& b) {
   if (!RangesOverlap(self, a, b)) return a;
   const bool keeps_left = !kStartsNoEarlier(self, a, b), keeps_right = !kEndsNoLater(self, a, b);
@@ -153,6 +177,7 @@ constexpr FunctionEntry kRangeFunctions[] = {
     {"+(R, R) R", Wrap<UniteRanges>},
     {"*(R, R) R", Wrap<IntersectRanges>},
     {"-(R, R) R", Wrap<SubtractRanges>},
+    {"range_intersect_agg(R) R", IntersectAllRanges, 0, runtime::Level::k3},
 };
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "sql/syntax/keywords.h"
 #include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
 namespace {
@@ -92,6 +93,28 @@ absl::StatusOr<std::string> SetConfig(const Evaluation& in, const Datum& name, c
 
 // Implements pg_typeof().
 int64_t PgTypeOf(const Function& self, const Datum&) { return OidOf(self.arguments[0]); }
+
+// Implements pg_column_size(). As in PostgreSQL, a value of variable length counts 4 more bytes.
+int64_t BytesOfColumnValue(const Function& self, const Datum& value) {
+  constexpr int64_t kLengthBytes = 4;
+  const Type& type = self.arguments[0];
+  if (LengthOf(type) > 0) return LengthOf(type);
+  if (value.kind() == Datum::Kind::kText) return kLengthBytes + std::ssize(value.text());
+  std::string bytes;
+  if (value.kind() == Datum::Kind::kRecord) {
+    for (const Datum& field : value.record().fields) AppendDatum(field, &bytes);
+  } else {
+    AppendDatum(value, &bytes);
+  }
+  return kLengthBytes + std::ssize(bytes);
+}
+
+// Transaction ids never wrap around, so no row waits to be frozen. The catalog shows that as the
+// id 0, in datfrozenxid and similar columns. Other ids do not count transactions.
+absl::StatusOr<int64_t> AgeOfTransactionId(int64_t id) {
+  if (id != 0) return NotSupported("the age of a transaction id that is not from the catalog");
+  return 0;
+}
 
 constexpr std::array<const char*, 6> kSizeUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
 
@@ -187,6 +210,10 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
     {"pg_typeof(T[]) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},
+    {"pg_column_size(T) int4", Wrap<BytesOfColumnValue>, kStable, runtime::Level::k3},
+    {"pg_column_size(T[]) int4", Wrap<BytesOfColumnValue>, kStable, runtime::Level::k3},
+    {"age(int8) int4", Wrap<AgeOfTransactionId>, kStable, runtime::Level::k3},
+    {"mxid_age(int8) int4", Wrap<AgeOfTransactionId>, kStable, runtime::Level::k3},
     {"pg_size_bytes(text) int8", Wrap<BytesOfSize>, 0, runtime::Level::k2},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},

@@ -288,7 +288,7 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"age(timestamp, timestamp) interval", Wrap<AgeBetween>},
     {"age(timestamptz, timestamptz) interval", Wrap<AgeBetweenMoments>, kStable},
     {"age(timestamp) interval", Wrap<AgeNow>, kStable},
-    {"age(timestamptz) interval", Wrap<AgeOfMoment>, kStable},
+    {"age(timestamptz) interval", Wrap<AgeOfMoment>, kStable | kPreferred},
 
     {"make_date(year int4, month int4, day int4) date", Wrap<DateOfParts>},
     {"make_time(hour int4, min int4, sec float8) time", Wrap<TimeOfParts>},

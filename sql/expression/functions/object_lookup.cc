@@ -3,7 +3,6 @@
 #include <optional>
 #include <variant>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -15,6 +14,7 @@
 #include "sql/catalog/text_search.h"
 #include "sql/expression/functions/job_login.h"
 #include "sql/syntax/parse.h"
+#include "sql/types/absent_types.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
@@ -22,36 +22,6 @@
 
 namespace sql {
 namespace {
-
-// Built-in types of PostgreSQL 15, by pg_type.typname.
-constexpr absl::string_view kUnsupportedTypes[] = {
-    "aclitem",
-    "box",
-    "cid",
-    "circle",
-    "cstring",
-    "datemultirange",
-    "int4multirange",
-    "int8multirange",
-    "line",
-    "lseg",
-    "macaddr8",
-    "money",
-    "nummultirange",
-    "path",
-    "pg_node_tree",
-    "pg_snapshot",
-    "point",
-    "polygon",
-    "regcollation",
-    "regoper",
-    "tid",
-    "tsmultirange",
-    "tstzmultirange",
-    "txid_snapshot",
-    "xid",
-    "xml",
-};
 
 absl::Status NoSuchObject(absl::string_view state, absl::string_view kind, absl::string_view name) {
   return SqlError(state, absl::StrCat(kind, " \"", name, "\" does not exist"));
@@ -65,6 +35,19 @@ std::string SchemaPart(const syntax::Name& name) {
 absl::Status RequireUsage(const std::string& schema, const Catalog& catalog) {
   if (schema.empty() || schema == "pg_catalog") return absl::OkStatus();
   return Rights(catalog).RequireOnSchema(schema, privilege::kUsage);
+}
+
+// Finds an absent type or the row type of a system view. Returns 0 if there is none.
+uint32_t OidOfTypeWithoutValues(const syntax::TypeName& type, const Catalog& catalog) {
+  const std::string schema = SchemaPart(type.name);
+  absl::string_view name = type.name.back();
+  const bool array = type.array || absl::ConsumePrefix(&name, "_");
+  const AbsentType* const absent = FindAbsentType(name);
+  if (absent != nullptr && (schema.empty() || schema == "pg_catalog"))
+    return array ? absent->array_oid : absent->oid;
+  if (array || !RequireUsage(schema, catalog).ok()) return 0;
+  const Table* const view = catalog.FindTable(schema, type.name.back());
+  return view != nullptr && view->kind == Table::Kind::kSystemView ? OidOf(*view) : 0;
 }
 
 }  // namespace
@@ -166,7 +149,7 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
   if (absl::ConsumePrefix(&element, "_")) {
     if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);
   }
-  if (may_be_built_in && absl::c_linear_search(kUnsupportedTypes, element)) {
+  if (may_be_built_in && FindAbsentType(element) != nullptr) {
     return NotSupported(absl::StrCat("type ", element));
   }
   if (catalog != nullptr && !schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, *catalog));
@@ -229,16 +212,23 @@ std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid) {
   return std::nullopt;
 }
 
-absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalog) {
+absl::StatusOr<uint32_t> ParseTypeOid(absl::string_view text, const Catalog& catalog) {
   const absl::StatusOr<syntax::ExpressionPtr> parsed =
       syntax::ParseExpression(absl::StrCat("CAST(NULL AS ", text, "\n)"));
   const auto* const cast = parsed.ok() ? std::get_if<syntax::Cast>(&(*parsed)->node) : nullptr;
   if (cast == nullptr || !std::holds_alternative<syntax::Literal>(cast->operand->node)) {
     return SqlError(sqlstate::kSyntaxError, absl::StrCat("invalid type name \"", text, "\""));
   }
-  ASSIGN_OR_RETURN(const Type type, RequireType(cast->type, catalog));
-  RETURN_IF_ERROR(MakeModifier(type.id, cast->type.modifiers).status());
-  return type;
+  const absl::StatusOr<Type> type = RequireType(cast->type, &catalog);
+  if (type.ok()) {
+    RETURN_IF_ERROR(MakeModifier(type->id, cast->type.modifiers).status());
+    return OidOf(*type);
+  }
+  const uint32_t oid = OidOfTypeWithoutValues(cast->type, catalog);
+  if (oid == 0) return type.status();
+  if (cast->type.modifiers.empty()) return oid;
+  return SqlError(sqlstate::kSyntaxError, absl::StrCat("type modifier is not allowed for type \"",
+                                                       cast->type.name.back(), "\""));
 }
 
 }  // namespace sql

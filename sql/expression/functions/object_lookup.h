@@ -40,9 +40,9 @@ absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const synta
 // Returns the type without its modifier. Fails with 0A000 for a PostgreSQL type that Isochron
 // lacks, and with 42704 for an unknown type. Without a catalog, it finds only built-in types.
 absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* catalog = nullptr);
-// Like RequireType(), but parses text such as "character varying(10)[]". Bad syntax fails with
-// 42601.
-absl::StatusOr<Type> ParseTypeName(absl::string_view text, const Catalog* catalog = nullptr);
+// Parses text such as "character varying(10)[]". It also finds the types that Isochron lacks. Bad
+// syntax fails with 42601.
+absl::StatusOr<uint32_t> ParseTypeOid(absl::string_view text, const Catalog& catalog);
 // Whether the object is a user-defined type, or a table or view, which has a row type.
 bool DefinesType(const Table& object);
 // Requires DefinesType(object).

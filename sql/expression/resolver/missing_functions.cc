@@ -7,27 +7,29 @@ namespace sql {
 namespace {
 
 constexpr char kMissingFunctions[] =
-    // XML.
+    // These need the type xml.
     "query_to_xml table_to_xml xml_is_well_formed xmlagg xmlcomment xpath xpath_exists "
-    // Geometry and multiranges.
+    // These need a geometric type or a multirange.
     "area box center circle line lseg point polygon radius datemultirange int4multirange "
-    "int8multirange multirange nummultirange range_agg range_intersect_agg tsmultirange "
-    "tstzmultirange "
-    // Numbers and strings.
-    "acosd asind atan2d atand cosd cotd setseed sind tand abbrev "
-    "parse_ident timeofday to_ascii unistr "
-    // The extension pgcrypto.
-    "decrypt encrypt pgp_sym_decrypt pgp_sym_encrypt "
-    // Transaction ids, the write-ahead log and replication.
-    "pg_current_snapshot pg_xact_status "
-    "txid_current_snapshot txid_status "
-    "pg_switch_wal "
-    "pg_copy_logical_replication_slot pg_create_physical_replication_slot pg_backup_start "
-    // The server and its sessions.
-    "inet_server_addr inet_server_port "
-    "pg_column_size pg_conf_load_time pg_describe_object pg_ls_dir pg_notification_queue_usage "
-    "pg_read_file pg_control_system "
-    "pg_relation_filepath pg_reload_conf to_regcollation to_regoper to_regoperator";
+    "int8multirange multirange nummultirange range_agg tsmultirange tstzmultirange "
+    // These need the type of their name.
+    "pg_current_snapshot txid_current_snapshot to_regcollation to_regoper "
+    // PostgreSQL also refuses this one in a database whose encoding is UTF8.
+    "to_ascii "
+    // The extension fuzzystrmatch has these in PostgreSQL.
+    "dmetaphone dmetaphone_alt metaphone "
+    // No outcome is stored under the number of a transaction.
+    "pg_xact_status txid_status "
+    // The log of notifications drops its oldest entries, so it never fills.
+    "pg_notification_queue_usage "
+    // These concern the files, the log and the caches of a single PostgreSQL server.
+    "pg_backup_start pg_create_physical_replication_slot pg_ls_dir pg_read_file "
+    "pg_relation_filepath pg_reload_conf pg_switch_wal pg_stat_get_recovery_prefetch "
+    "pg_stat_get_slru pg_stat_get_wal "
+    // Only the statistics views show these.
+    "pg_stat_get_activity pg_stat_get_archiver pg_stat_get_backend_client_addr "
+    "pg_stat_get_backend_client_port pg_stat_get_progress_info pg_stat_get_subscription "
+    "pg_stat_get_wal_receiver pg_stat_get_wal_senders";
 
 }  // namespace
 

@@ -10,6 +10,7 @@
 #include "runtime/heap_limit.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/row_addresses.h"
 #include "sql/plan/rewrites.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
@@ -164,8 +165,9 @@ absl::StatusOr<PlannedPtr> ParsedStatement::Plan(const std::shared_ptr<const Cat
                                : PlanStatement(planned(), std::move(objects), parameters, estimates,
                                                isolation, run);
   };
-  // The cache holds only plans that were made with all rewrites.
-  if (!DisabledRewrites(run.session).empty() || !sizes->AllowsSecondaryIndexes()) {
+  // The cache holds only plans that were made with all rewrites, and with the usual ctid.
+  if (!DisabledRewrites(run.session).empty() || !sizes->AllowsSecondaryIndexes() ||
+      ServesPostgresFdw(run.session)) {
     ASSIGN_OR_RETURN(PlannedStatement planned, plan_with(catalog, sizes));
     return std::make_shared<const PlannedStatement>(std::move(planned));
   }

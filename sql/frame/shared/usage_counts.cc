@@ -61,7 +61,8 @@ UsageReport UsageCounts::Answer(const UsageRequest& request) {
   for (const auto& [key, usage] : all_.counts) {
     const bool wanted = request.kind == UsageRequest::Kind::kDatabases
                             ? key.table == 0
-                            : key.table != 0 && key.database == request.database;
+                            : key.table != 0 && key.database == request.database &&
+                                  (request.relation == 0 || request.relation == key.table);
     if (wanted) report.counts.emplace_hint(report.counts.end(), key, usage);
   }
   return report;

@@ -32,7 +32,7 @@ struct UsageKey {
 struct UsageRequest {
   enum class Kind : uint8_t {
     kDatabases,  // Reads the totals of all databases.
-    kRelations,  // Reads the tables and indexes of `database`.
+    kRelations,  // Reads the tables and indexes of `database`, or only of the table `relation`.
     kReset,      // Forgets the counts of `relation`, or all of `database` if that is 0.
   };
   Kind kind = Kind::kDatabases;

@@ -15,6 +15,7 @@
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/resolution.h"
+#include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/collation.h"
 #include "sql/types/error.h"
@@ -535,8 +536,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator&
   if (!IsRow(*node.left) && !IsRow(*node.right)) {
     ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
     ASSIGN_OR_RETURN(ExpressionPtr right, Bind(*node.right));
-    return binding_.resolver().MakeOperator(node.name, {std::move(left), std::move(right)},
-                                            position);
+    const Bound call = binding_.resolver().MakeOperator(node.name, {left, right}, position);
+    return call.ok() ? WithKeyOfAddress(&binding_, *call) : call;
   }
   std::vector<ExpressionPtr> left;
   std::vector<ExpressionPtr> right;

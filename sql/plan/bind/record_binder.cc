@@ -10,10 +10,12 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/row_addresses.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_identity.h"
+#include "sql/plan/estimates.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -179,6 +181,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSystemColumn(const syntax::N
   }
   if (name.back() != "ctid") return nullptr;
   scope_.ColumnsOf(*range);  // The user needs SELECT on the whole table.
+  if (ServesPostgresFdw(binding_.estimator().run().session))
+    return NullIfMissing(binding_, *range, AddressOfRow(binding_, *range));
   std::vector<ExpressionPtr> key = IdentityOfRow(binding_, *range);
   if (key.size() == 1) return key.front();
   ASSIGN_OR_RETURN(const ExpressionPtr row,

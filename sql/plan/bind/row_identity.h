@@ -15,6 +15,10 @@ namespace sql {
 bool HasStoredRows(const Scope::TableEntry& range);
 // Returns the identifying columns of such an item.
 std::vector<ExpressionPtr> IdentityOfRow(const Binding& binding, const Scope::TableEntry& range);
+// Returns the ctid that postgres_fdw sees (row_addresses.h).
+ExpressionPtr AddressOfRow(const Binding& binding, const Scope::TableEntry& range);
+// If the condition is `ctid = $1` for such a ctid, adds the tests by which an index finds the row.
+absl::StatusOr<ExpressionPtr> WithKeyOfAddress(Binding* binding, ExpressionPtr condition);
 // Returns the conditions of WHERE CURRENT OF on the table that a statement changes.
 absl::StatusOr<std::vector<ExpressionPtr>> BindCurrentOf(Binding* binding,
                                                          const Scope::TableEntry& target);

@@ -21,6 +21,8 @@ VALUES: Entries = [
     "nullif(x.k, {number})",
     "x.id % 4",
     "length(x.s)",
+    Entry("(2 * {sind | cosd}(30 * x.k))::int", 0.2),
+    Entry("length((parse_ident('a' || unistr(x.s), false))[1])", 0.2),
     "CASE WHEN {plain} THEN x.v ELSE {number} END",
     "twice(x.k)",
     Entry("v_of(x.k)", 0.5, unless="large"),

@@ -101,6 +101,8 @@ LOCK {k}.v
 SELECT setval('s.q', 5)
 SELECT last_value FROM s.q
 SELECT pg_sequence_last_value('s.q')
+SELECT pg_stat_get_tuples_inserted('{k}.t'::regclass)
+SELECT pg_describe_object(1259, '{k}.t'::regclass, 1)
 SET LOCAL session_replication_role = replica
 REFRESH MATERIALIZED VIEW s.m
 ANALYZE {k}.o""") + _each(OTHER, """

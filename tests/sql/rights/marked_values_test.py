@@ -124,6 +124,8 @@ BULK_WRITES = ["UPDATE {t} SET tenant = NULL", "DELETE FROM {t} WHERE note::int 
 OTHER_PROBES = """\
 SELECT last_value FROM counter
 SELECT pg_sequence_last_value('counter')
+SELECT pg_stat_get_backend_activity(id) FROM pg_stat_get_backend_idset() id
+SELECT pg_describe_object(classid, objid, objsubid) FROM pg_depend
 SELECT convert_from(lo_get(7000), 'UTF8')
 SELECT data FROM pg_logical_slot_peek_changes('changes', NULL, NULL)
 SELECT * FROM isochron.table_history('closed_plain')

@@ -1,0 +1,70 @@
+#include "sql/types/absent_types.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include "absl/strings/str_cat.h"
+
+namespace sql {
+namespace {
+
+constexpr AbsentType kAbsentTypes[] = {
+    {"aclitem", 1033, 1034, 12, 'b', 'U', 'i', 'p', 1031, "aclitemin"},
+    {"anycompatiblemultirange", 4538, 0, -1, 'p', 'P', 'd', 'x', 4226,
+     "anycompatiblemultirange_in"},
+    {"anymultirange", 4537, 0, -1, 'p', 'P', 'd', 'x', 4229, "anymultirange_in"},
+    {"box", 603, 1020, 32, 'b', 'G', 'd', 'p', 123, "box_in", 600},
+    {"cid", 29, 1012, 4, 'b', 'U', 'i', 'p', 52, "cidin"},
+    {"circle", 718, 719, 24, 'b', 'G', 'd', 'p', 1450, "circle_in"},
+    {"cstring", 2275, 1263, -2, 'p', 'P', 'c', 'p', 2292, "cstring_in"},
+    {"datemultirange", 4535, 6155, -1, 'm', 'R', 'i', 'x', 4231, "multirange_in"},
+    {"gtsvector", 3642, 3644, -1, 'b', 'U', 'i', 'p', 3646, "gtsvectorin"},
+    {"int2vector", 22, 1006, -1, 'b', 'A', 'i', 'p', 40, "int2vectorin", 21},
+    {"int4multirange", 4451, 6150, -1, 'm', 'R', 'i', 'x', 4231, "multirange_in"},
+    {"int8multirange", 4536, 6157, -1, 'm', 'R', 'd', 'x', 4231, "multirange_in"},
+    {"line", 628, 629, 24, 'b', 'G', 'd', 'p', 1490, "line_in", 701},
+    {"lseg", 601, 1018, 32, 'b', 'G', 'd', 'p', 119, "lseg_in", 600},
+    {"macaddr8", 774, 775, 8, 'b', 'U', 'i', 'p', 4110, "macaddr8_in"},
+    {"money", 790, 791, 8, 'b', 'N', 'd', 'p', 886, "cash_in"},
+    {"nummultirange", 4532, 6151, -1, 'm', 'R', 'i', 'x', 4231, "multirange_in"},
+    {"oidvector", 30, 1013, -1, 'b', 'A', 'i', 'p', 54, "oidvectorin", 26},
+    {"path", 602, 1019, -1, 'b', 'G', 'd', 'x', 121, "path_in"},
+    {"pg_brin_bloom_summary", 4600, 0, -1, 'b', 'Z', 'i', 'x', 4596, "brin_bloom_summary_in"},
+    {"pg_brin_minmax_multi_summary", 4601, 0, -1, 'b', 'Z', 'i', 'x', 4638,
+     "brin_minmax_multi_summary_in"},
+    {"pg_ddl_command", 32, 0, 8, 'p', 'P', 'd', 'p', 86, "pg_ddl_command_in"},
+    {"pg_dependencies", 3402, 0, -1, 'b', 'Z', 'i', 'x', 3404, "pg_dependencies_in"},
+    {"pg_mcv_list", 5017, 0, -1, 'b', 'Z', 'i', 'x', 5018, "pg_mcv_list_in"},
+    {"pg_ndistinct", 3361, 0, -1, 'b', 'Z', 'i', 'x', 3355, "pg_ndistinct_in"},
+    {"pg_node_tree", 194, 0, -1, 'b', 'Z', 'i', 'x', 195, "pg_node_tree_in"},
+    {"pg_snapshot", 5038, 5039, -1, 'b', 'U', 'd', 'x', 5055, "pg_snapshot_in"},
+    {"point", 600, 1017, 16, 'b', 'G', 'd', 'p', 117, "point_in", 701},
+    {"polygon", 604, 1027, -1, 'b', 'G', 'd', 'x', 347, "poly_in"},
+    {"regcollation", 4191, 4192, 4, 'b', 'N', 'i', 'p', 4193, "regcollationin"},
+    {"regoper", 2203, 2208, 4, 'b', 'N', 'i', 'p', 2214, "regoperin"},
+    {"tid", 27, 1010, 6, 'b', 'U', 's', 'p', 48, "tidin"},
+    {"tsmultirange", 4533, 6152, -1, 'm', 'R', 'd', 'x', 4231, "multirange_in"},
+    {"tstzmultirange", 4534, 6153, -1, 'm', 'R', 'd', 'x', 4231, "multirange_in"},
+    {"txid_snapshot", 2970, 2949, -1, 'b', 'U', 'd', 'x', 2939, "txid_snapshot_in"},
+    {"xid", 28, 1011, 4, 'b', 'U', 'i', 'p', 50, "xidin"},
+    {"xml", 142, 143, -1, 'b', 'U', 'i', 'x', 2893, "xml_in"},
+};
+
+}  // namespace
+
+absl::Span<const AbsentType> AbsentTypes() { return kAbsentTypes; }
+
+const AbsentType* FindAbsentType(absl::string_view name) {
+  const AbsentType* const found = std::ranges::find(kAbsentTypes, name, &AbsentType::name);
+  return found != std::end(kAbsentTypes) ? found : nullptr;
+}
+
+std::optional<std::string> NameOfAbsentType(int64_t oid) {
+  for (const AbsentType& type : kAbsentTypes) {
+    if (oid == type.oid) return std::string(type.name);
+    if (oid == type.array_oid && oid != 0) return absl::StrCat(type.name, "[]");
+  }
+  return std::nullopt;
+}
+
+}  // namespace sql
