@@ -7,6 +7,7 @@
 #include "runtime/recycled.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/row_addresses.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 
@@ -162,6 +163,10 @@ std::vector<Type> PresentTypes(const Catalog& catalog, std::vector<Type> types) 
   const TypeFinder find = [&catalog](uint32_t oid) { return TypeOfOid(catalog, oid); };
   for (Type& type : types) type = PresentType(type, find);
   return types;
+}
+
+const SessionFacts* SessionForTypes(const SessionFacts* session) {
+  return ServesPostgresFdw(session) ? session : nullptr;
 }
 
 }  // namespace sql

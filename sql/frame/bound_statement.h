@@ -70,6 +70,10 @@ bool HasDefinedType(const std::vector<Type>& types);
 // Returns the types with their definitions in `catalog`.
 std::vector<Type> PresentTypes(const Catalog& catalog, std::vector<Type> types);
 
+// Returns the session for a plan that only describes its statement. It is null unless the session
+// affects the statement's types, as that of postgres_fdw does for ctid.
+const SessionFacts* SessionForTypes(const SessionFacts* session);
+
 }  // namespace sql
 
 #endif  // SQL_FRAME_BOUND_STATEMENT_H_

@@ -130,8 +130,8 @@ Task<absl::StatusOr<StatementDescription>> DescribeStatement(Frame* caller,
   if (plan == nullptr) {
     ++session.database.statements().counts().checks;
     CO_RETURN_IF_ERROR(co_await LoadCatalog(&frame, statement));
-    CO_ASSIGN_OR_RETURN(
-        plan, statement->Plan(frame.visible_catalog(), &session.database.sizes(), isolation));
+    CO_ASSIGN_OR_RETURN(plan, statement->Plan(frame.visible_catalog(), &session.database.sizes(),
+                                              isolation, SessionForTypes(&frame)));
   }
   StatementDescription description{.parameters = plan->parameters, .columns = std::nullopt};
   if (QueryRun::HasColumns(*plan)) description.columns = plan->ColumnsWithoutKeys();

@@ -73,8 +73,10 @@ Task<absl::Status> RevalidatePrepared(Frame* frame, PreparedPtr statement) {
     co_return absl::OkStatus();
   }
   if (bound.IsQuery()) {
-    CO_RETURN_IF_ERROR(
-        bound.Plan(catalog, &session.database.sizes(), Served(session.isolation())).status());
+    CO_RETURN_IF_ERROR(bound
+                           .Plan(catalog, &session.database.sizes(), Served(session.isolation()),
+                                 SessionForTypes(frame))
+                           .status());
   }
   if (has_defined_types) {
     bound.described = std::make_shared<const StatementDescription>(

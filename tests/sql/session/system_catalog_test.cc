@@ -89,7 +89,7 @@ TEST_F(SystemCatalogTest, Types) {
   EXPECT_THAT(type("uuid"), ElementsAre("2950|16|f|b|U|f|0|2951|2952|c|p|0"));
   EXPECT_THAT(type("name"), ElementsAre("19|64|f|b|S|f|18|1003|34|c|p|950"));
   EXPECT_THAT(type("char"), ElementsAre("18|1|t|b|Z|f|0|1002|1245|c|p|0"));
-  EXPECT_THAT(type("int2vector"), ElementsAre("22|-1|f|b|A|f|21|0|40|i|p|0"));
+  EXPECT_THAT(type("int2vector"), ElementsAre("22|-1|f|b|A|f|21|1006|40|i|p|0"));
   EXPECT_THAT(type("hstore"), IsEmpty());
 }
 
