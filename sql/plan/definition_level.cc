@@ -43,8 +43,14 @@ class NeedFinder final : public syntax::TreeVisitor {
   void Visit(syntax::Select* query) override {
     if (!query->grouping.empty()) need_.Add(Level::k2, "GROUPING SETS");
     if (query->with_ties) need_.Add(Level::k2, "WITH TIES");
+    for (const syntax::CommonTable& table : query->with) {
+      if (table.search || table.cycle) need_.Add(Level::k3, "SEARCH or CYCLE");
+    }
   }
   void Visit(syntax::FromItem* item) override {
+    if (item->sample != nullptr) need_.Add(Level::k3, "TABLESAMPLE");
+    const auto* const function = std::get_if<syntax::FunctionTable>(&item->node);
+    if (function != nullptr && !function->rows_from.empty()) need_.Add(Level::k3, "ROWS FROM");
     if (const auto* const join = std::get_if<syntax::Join>(&item->node)) {
       used_.insert(join->left_keys.begin(), join->left_keys.end());
       used_.insert(join->right_keys.begin(), join->right_keys.end());

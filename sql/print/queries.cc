@@ -27,10 +27,14 @@ bool IsBareSetOperation(const Select& query) {
   return query.operation != Select::SetOperation::kNone && !HasOuterClauses(query);
 }
 
-std::string NameList(const std::vector<std::string>& names) {
-  return Parenthesized(absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) {
+std::string BareNameList(const std::vector<std::string>& names) {
+  return absl::StrJoin(names, ", ", [](std::string* out, const std::string& name) {
     out->append(QuoteIdentifier(name));
-  }));
+  });
+}
+
+std::string NameList(const std::vector<std::string>& names) {
+  return Parenthesized(BareNameList(names));
 }
 
 size_t LastBreak(const std::string& text) { return text.find_last_of({'\n', kBreak}); }
@@ -56,6 +60,61 @@ std::string GroupByList(Printer* printer, const Select& query) {
   for (const syntax::GroupingElement& element : query.grouping)
     elements.push_back(GroupingText(printer, query, element, /*within_sets=*/false));
   return (query.distinct_sets ? "DISTINCT " : "") + absl::StrJoin(elements, ", ");
+}
+
+// The grammar allows no cast in CYCLE, so 'a'::text becomes text 'a'.
+std::string CycleMarkText(Printer* printer, const syntax::Expression& mark) {
+  if (const auto* const cast = std::get_if<syntax::Cast>(&mark.node))
+    return CycleMarkText(printer, *cast->operand);
+  const std::string text = WithoutCast(printer, mark);
+  const size_t cast = text.rfind("'::");
+  if (cast == std::string::npos) return text.substr(0, text.find("::"));
+  return absl::StrCat(text.substr(cast + 3), " ", text.substr(0, cast + 1));
+}
+
+std::string SearchAndCycleText(Printer* printer, const syntax::CommonTable& table) {
+  std::string text;
+  if (const auto& search = table.search) {
+    text = absl::StrCat(" SEARCH ", search->breadth_first ? "BREADTH" : "DEPTH", " FIRST BY ",
+                        BareNameList(search->columns), " SET ", QuoteIdentifier(search->sequence));
+  }
+  if (const auto& cycle = table.cycle) {
+    const std::string marks = absl::StrCat(" TO ", CycleMarkText(printer, *cycle->in_cycle),
+                                           " DEFAULT ", CycleMarkText(printer, *cycle->otherwise));
+    absl::StrAppend(&text, " CYCLE ", BareNameList(cycle->columns), " SET ",
+                    QuoteIdentifier(cycle->mark), marks == " TO true DEFAULT false" ? "" : marks,
+                    " USING ", QuoteIdentifier(cycle->path));
+  }
+  return text;
+}
+
+std::string SampleText(Printer* printer, const syntax::SampleClause* sample) {
+  if (sample == nullptr) return "";
+  std::string text = absl::StrCat(" TABLESAMPLE ", sample->method, " ",
+                                  Parenthesized(WithoutCast(printer, *sample->percent)));
+  if (sample->seed != nullptr)
+    text += " REPEATABLE " + Parenthesized(WithoutCast(printer, *sample->seed));
+  return text;
+}
+
+// Prints a function of FROM, or ROWS FROM with its functions.
+std::string TableCallText(Printer* printer, const syntax::FunctionTable& function) {
+  if (function.rows_from.empty()) {
+    std::string text = WithCast(printer, *function.call);
+    const auto& call = std::get<syntax::FunctionCall>(function.call->node);
+    if (text.starts_with("unnest(") && call.arguments.size() > 1) text.replace(0, 6, "UNNEST");
+    return text;
+  }
+  std::string calls;
+  for (const syntax::FunctionTable& each : function.rows_from) {
+    absl::StrAppend(&calls, calls.empty() ? "" : ", ", TableCallText(printer, each));
+    for (size_t i = 0; i < each.column_types.size(); ++i) {
+      absl::StrAppend(&calls, i == 0 ? " AS (" : ", ", QuoteIdentifier(each.column_aliases[i]), " ",
+                      CastName(*printer->options.catalog, each.column_types[i].resolved));
+    }
+    if (!each.column_types.empty()) calls += ")";
+  }
+  return "ROWS FROM" + Parenthesized(calls);
 }
 
 // Prints one query. While it lives, it is the printer's innermost level.
@@ -146,7 +205,7 @@ std::string QueryPrinter::With() {
                     table.not_materialized ? "NOT " : "",
                     table.materialized || table.not_materialized ? "MATERIALIZED (" : "(",
                     printer_->Line(), PrintQuery(printer_, *table.select, {}), printer_->Line(),
-                    ")");
+                    ")", SearchAndCycleText(printer_, table));
   }
   printer_->indent -= kStep;
   return text + printer_->Line();
@@ -409,7 +468,7 @@ std::string QueryPrinter::FromItem(const syntax::FromItem& item) {
     text = Join(std::get<syntax::Join>(item.node), range);
   }
   Expose(item, range);
-  return text + Alias(item, range);
+  return absl::StrCat(text, Alias(item, range), SampleText(printer_, item.sample.get()));
 }
 
 std::string QueryPrinter::RelationName(const Table& relation) const {
@@ -422,9 +481,7 @@ std::string QueryPrinter::RelationName(const Table& relation) const {
 
 std::string QueryPrinter::Function(const syntax::FunctionTable& function) {
   const size_t columns_read = level_.columns_read;
-  std::string text = WithCast(printer_, *function.call);
-  const auto& call = std::get<syntax::FunctionCall>(function.call->node);
-  if (text.starts_with("unnest(") && call.arguments.size() > 1) text.replace(0, 6, "UNNEST");
+  const std::string text = TableCallText(printer_, function);
   const bool lateral = function.lateral || level_.columns_read != columns_read;
   return absl::StrCat(lateral ? "LATERAL " : "", text,
                       function.with_ordinality ? " WITH ORDINALITY" : "");

@@ -6,6 +6,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
+#include "absl/types/span.h"
+#include "sql/syntax/resolved.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::print {
@@ -34,25 +36,44 @@ bool HasComputedUsing(const syntax::FromItemPtr& item) {
          HasComputedUsing(join->left) || HasComputedUsing(join->right);
 }
 
+// Returns the functions of ROWS FROM, or else the only function.
+absl::Span<const syntax::FunctionTable> FunctionsIn(const syntax::FunctionTable& table) {
+  return table.rows_from.empty() ? absl::MakeConstSpan(&table, 1) : table.rows_from;
+}
+
 std::string WrittenName(const syntax::FromItem& item, const Table* relation) {
   std::string alias = std::visit([](const auto& node) { return node.alias; }, item.node);
   if (!alias.empty()) return alias;
   if (relation != nullptr) return relation->name;
   if (const auto* const with = std::get_if<syntax::TableName>(&item.node)) return with->name.back();
   const auto* const function = std::get_if<syntax::FunctionTable>(&item.node);
-  return function == nullptr ? ""
-                             : std::get<syntax::FunctionCall>(function->call->node).name.back();
+  return function == nullptr
+             ? ""
+             : std::get<syntax::FunctionCall>(FunctionsIn(*function)[0].call->node).name.back();
 }
 
 // A function that returns a composite type has the present attributes of that type as its columns.
 std::vector<syntax::RangeColumn> PresentColumnsOf(const syntax::FromItem& item) {
   const auto* const function = std::get_if<syntax::FunctionTable>(&item.node);
   if (function == nullptr) return item.columns;
-  const Type& type = function->call->type;
-  if (type.id != TypeId::kRecord || type.array || IdentityOf(type) == 0) return item.columns;
+  const auto stored =
+      absl::MakeSpan(item.columns).first(item.columns.size() - (function->with_ordinality ? 1 : 0));
   std::vector<syntax::RangeColumn> columns;
-  for (const RecordField& field : FieldsOf(type))
-    columns.push_back({{item.range, field.id}, field.name});
+  uint32_t first = 0;
+  for (const syntax::FunctionTable& each : FunctionsIn(*function)) {
+    const Type& type = each.call->type;
+    if (type.id == TypeId::kRecord && !type.array && IdentityOf(type) != 0) {
+      for (const RecordField& field : FieldsOf(type))
+        columns.push_back({{item.range, first + field.id}, field.name});
+    } else if (function->rows_from.empty()) {
+      return item.columns;
+    } else {
+      for (const syntax::RangeColumn& column : stored) {
+        if (column.key.column - first < syntax::kColumnsPerFunction) columns.push_back(column);
+      }
+    }
+    first += syntax::kColumnsPerFunction;
+  }
   if (function->with_ordinality) columns.push_back(item.columns.back());
   return columns;
 }

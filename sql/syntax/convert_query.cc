@@ -5,6 +5,7 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
 #include "sql/types/error.h"
@@ -28,32 +29,72 @@ FromItemPtr MakeFromItem(auto node, int position) {
   return item;
 }
 
+absl::Status ReadColumnDefinitions(PgNodes columns, FunctionTable* function,
+                                   Conversion* conversion) {
+  for (const PgQuery__Node* node : columns) {
+    function->column_aliases.emplace_back(node->column_def->colname);
+    ASSIGN_OR_RETURN(function->column_types.emplace_back(),
+                     ToTypeName(*node->column_def->type_name, conversion));
+  }
+  return absl::OkStatus();
+}
+
 absl::StatusOr<FromItemPtr> FromFunction(const PgQuery__RangeFunction& written,
                                          Conversion* conversion) {
-  // Each function is a list of two items: the call and its column definitions.
-  const PgQuery__List& first = *written.functions[0]->list;
-  ASSIGN_OR_RETURN(ExpressionPtr call, ToExpression(first.items[0], conversion));
-  const int position = call->position;
-  if (written.n_functions > 1) return NotSupported("ROWS FROM", position);
-  if (first.n_items > 1 && first.items[1]->node_case == PG_QUERY__NODE__NODE_LIST) {
-    return NotSupported("ROWS FROM", position);
+  std::vector<FunctionTable> functions;
+  for (const PgQuery__Node* node : List(written.n_functions, written.functions)) {
+    // Each function is a list of two items: the call and its column definitions.
+    const PgNodes parts = List(node->list->n_items, node->list->items);
+    ASSIGN_OR_RETURN(functions.emplace_back().call, ToExpression(parts[0], conversion));
+    if (parts.size() < 2 || parts[1]->node_case != PG_QUERY__NODE__NODE_LIST) continue;
+    RETURN_IF_ERROR(ReadColumnDefinitions(List(parts[1]->list->n_items, parts[1]->list->items),
+                                          &functions.back(), conversion));
   }
+  const int position = functions[0].call->position;
   Alias alias = ToAlias(written.alias);
-  std::vector<TypeName> types;
-  for (const PgQuery__Node* node : List(written.n_coldeflist, written.coldeflist)) {
-    alias.columns.emplace_back(node->column_def->colname);
-    ASSIGN_OR_RETURN(types.emplace_back(), ToTypeName(*node->column_def->type_name, conversion));
+  FunctionTable table{.call = nullptr,
+                      .lateral = written.lateral != 0,
+                      .with_ordinality = written.ordinality != 0,
+                      .alias = std::move(alias.name),
+                      .column_aliases = std::move(alias.columns)};
+  if (functions.size() == 1 && functions[0].column_types.empty()) {
+    table.call = std::move(functions[0].call);
+  } else if (written.n_coldeflist == 0) {
+    table.rows_from = std::move(functions);
+  } else {
+    return SqlError(sqlstate::kSyntaxError,
+                    "each column definition list must follow its function inside ROWS FROM()",
+                    position);
   }
-  return MakeFromItem(FunctionTable{.call = std::move(call),
-                                    .lateral = written.lateral != 0,
-                                    .with_ordinality = written.ordinality != 0,
-                                    .alias = std::move(alias.name),
-                                    .column_aliases = std::move(alias.columns),
-                                    .column_types = std::move(types)},
-                      position);
+  RETURN_IF_ERROR(
+      ReadColumnDefinitions(List(written.n_coldeflist, written.coldeflist), &table, conversion));
+  return MakeFromItem(std::move(table), position);
 }
 
 absl::StatusOr<FromItemPtr> ToFromItem(const PgQuery__Node& node, Conversion* conversion);
+
+absl::StatusOr<FromItemPtr> FromSample(const PgQuery__RangeTableSample& written,
+                                       Conversion* conversion) {
+  Name name = ToStrings(List(written.n_method, written.method));
+  if (name.size() == 2 && name[0] == "pg_catalog") name.erase(name.begin());
+  const std::string method = absl::StrJoin(name, ".");
+  const int position = conversion->At(written.location);
+  if (method != "bernoulli" && method != "system") {
+    return SqlError(sqlstate::kUndefinedObject,
+                    absl::StrCat("tablesample method ", method, " does not exist"), position);
+  }
+  if (written.n_args != 1) {
+    return SqlError(
+        "2202H",
+        absl::StrCat("tablesample method ", method, " requires 1 argument, not ", written.n_args),
+        position);
+  }
+  ASSIGN_OR_RETURN(FromItemPtr item, ToFromItem(*written.relation, conversion));
+  item->sample = std::make_unique<SampleClause>(SampleClause{method});
+  ASSIGN_OR_RETURN(item->sample->percent, ToExpression(written.args[0], conversion));
+  ASSIGN_OR_RETURN(item->sample->seed, ToExpression(written.repeatable, conversion));
+  return item;
+}
 
 absl::StatusOr<FromItemPtr> FromJoin(const PgQuery__JoinExpr& written, Conversion* conversion) {
   Join join;
@@ -108,7 +149,7 @@ absl::StatusOr<FromItemPtr> ToFromItem(const PgQuery__Node& node, Conversion* co
     case PG_QUERY__NODE__NODE_JOIN_EXPR:
       return FromJoin(*node.join_expr, conversion);
     case PG_QUERY__NODE__NODE_RANGE_TABLE_SAMPLE:
-      return NotSupported("TABLESAMPLE", conversion->At(node.range_table_sample->location));
+      return FromSample(*node.range_table_sample, conversion);
     case PG_QUERY__NODE__NODE_RANGE_TABLE_FUNC:
       return NotSupported("XMLTABLE", conversion->At(node.range_table_func->location));
     default:
@@ -302,6 +343,26 @@ absl::StatusOr<std::unique_ptr<Statement>> ToWithChange(const PgQuery__Node& nod
   return change;
 }
 
+absl::Status ReadSearchAndCycle(const PgQuery__CommonTableExpr& written, CommonTable* table,
+                                Conversion* conversion) {
+  if (const auto* const search = written.search_clause) {
+    table->search = std::make_unique<SearchClause>(
+        SearchClause{ToStrings(List(search->n_search_col_list, search->search_col_list)),
+                     search->search_breadth_first != 0, search->search_seq_column});
+  }
+  if (const auto* const cycle = written.cycle_clause) {
+    table->cycle = std::make_unique<CycleClause>(
+        CycleClause{ToStrings(List(cycle->n_cycle_col_list, cycle->cycle_col_list)),
+                    cycle->cycle_mark_column, cycle->cycle_path_column});
+    ASSIGN_OR_RETURN(table->cycle->in_cycle, ToExpression(cycle->cycle_mark_value, conversion));
+    ASSIGN_OR_RETURN(table->cycle->otherwise, ToExpression(cycle->cycle_mark_default, conversion));
+  }
+  if ((table->search == nullptr && table->cycle == nullptr) ||
+      (table->refers_to_itself && table->select != nullptr))
+    return absl::OkStatus();
+  return SqlError(sqlstate::kSyntaxError, "WITH query is not recursive", table->position);
+}
+
 bool IsOnlySetOperation(const PgQuery__SelectStmt& written) {
   return written.op > PG_QUERY__SET_OPERATION__SETOP_NONE && written.with_clause == nullptr &&
          written.n_sort_clause == 0 && written.limit_count == nullptr &&
@@ -390,12 +451,6 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
   result.reserve(with->n_ctes);  // Conversion::with points to the elements.
   for (const PgQuery__Node* node : List(with->n_ctes, with->ctes)) {
     const PgQuery__CommonTableExpr& written = *node->common_table_expr;
-    if (written.search_clause != nullptr) {
-      return NotSupported("the SEARCH clause", conversion->At(written.search_clause->location));
-    }
-    if (written.cycle_clause != nullptr) {
-      return NotSupported("the CYCLE clause", conversion->At(written.cycle_clause->location));
-    }
     CommonTable& table = result.emplace_back();
     table.name = written.ctename;
     table.column_aliases = ToStrings(List(written.n_aliascolnames, written.aliascolnames));
@@ -412,6 +467,7 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
       if (!select.ok()) return At(table.position, std::move(select).status());
       table.select = *std::move(select);
     }
+    RETURN_IF_ERROR(ReadSearchAndCycle(written, &table, conversion));
     conversion->with.back().complete = true;
   }
   return result;

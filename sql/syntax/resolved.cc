@@ -63,18 +63,24 @@ auto Members(DefaultValue&) { return std::tie(); }
 auto Members(TableName& n) { return std::tie(n.name, n.alias, n.column_aliases, n.id, n.only); }
 auto Members(SubqueryTable& n) { return std::tie(n.select, n.lateral, n.alias, n.column_aliases); }
 auto Members(FunctionTable& n) {
-  return std::tie(n.call, n.lateral, n.with_ordinality, n.alias, n.column_aliases, n.column_types);
+  return std::tie(n.call, n.lateral, n.with_ordinality, n.alias, n.column_aliases, n.column_types,
+                  n.rows_from);
 }
 auto Members(Join& n) {
   return std::tie(n.kind, n.left, n.right, n.on, n.using_columns, n.natural, n.alias,
                   n.column_aliases, n.left_keys, n.right_keys);
 }
 auto Members(RangeColumn& n) { return std::tie(n.key, n.name); }
-auto Members(FromItem& n) { return std::tie(n.node, n.range, n.columns); }
+auto Members(SampleClause& n) { return std::tie(n.method, n.percent, n.seed); }
+auto Members(FromItem& n) { return std::tie(n.node, n.range, n.columns, n.sample); }
 auto Members(SelectItem& n) { return std::tie(n.expression, n.alias); }
+auto Members(SearchClause& n) { return std::tie(n.columns, n.breadth_first, n.sequence); }
+auto Members(CycleClause& n) {
+  return std::tie(n.columns, n.mark, n.path, n.in_cycle, n.otherwise);
+}
 auto Members(CommonTable& n) {
   return std::tie(n.name, n.column_aliases, n.select, n.recursive, n.materialized,
-                  n.not_materialized, n.refers_to_itself, n.used_twice);
+                  n.not_materialized, n.refers_to_itself, n.used_twice, n.search, n.cycle);
 }
 auto Members(GroupingElement& n) { return std::tie(n.kind, n.keys, n.parts); }
 auto Members(Select& n) {
@@ -94,7 +100,8 @@ static_assert(
                Operator, ArrayComparison, And, Or, Not, IsTest, DistinctFrom, InList, Case::When,
                Case, Between, Special, CurrentValue, Cast, Collate, Subquery, ArrayOf, RowOf,
                Subscript, Field, DefaultValue, TableName, SubqueryTable, FunctionTable, Join,
-               RangeColumn, FromItem, SelectItem, CommonTable, GroupingElement, Select> == 171);
+               RangeColumn, FromItem, SelectItem, CommonTable, GroupingElement, Select,
+               SampleClause, SearchClause, CycleClause> == 186);
 static_assert(std::variant_size_v<Expression::Node> == 27);
 static_assert(std::variant_size_v<decltype(FromItem::node)> == 4);
 

@@ -34,6 +34,8 @@
 namespace sql::syntax {
 
 inline constexpr uint32_t kOwnRange = 1;
+// In ROWS FROM, the ColumnKey::column of each function starts this much above that of the last.
+inline constexpr uint32_t kColumnsPerFunction = 1 << 16;
 
 // An INSERT, UPDATE or DELETE in the body of a routine. It names its table's columns by id.
 struct ResolvedChange {

@@ -43,6 +43,8 @@ struct FunctionTable {
   std::vector<std::string> column_aliases = {};
   // The types of a column definition list, `AS t(a int, b text)`. Parallel to `column_aliases`.
   std::vector<TypeName> column_types = {};
+  // The functions of ROWS FROM, each with its column definition list. They replace `call`.
+  std::vector<FunctionTable> rows_from = {};
 };
 
 struct Join {
@@ -66,6 +68,13 @@ struct RangeColumn {
   std::string name;
 };
 
+// TABLESAMPLE method (percent) REPEATABLE (seed).
+struct SampleClause {
+  std::string method;
+  ExpressionPtr percent = {};
+  ExpressionPtr seed = {};  // Null without REPEATABLE.
+};
+
 struct FromItem {
   std::variant<TableName, SubqueryTable, FunctionTable, Join> node;
   int position = -1;
@@ -74,11 +83,28 @@ struct FromItem {
   // In a resolved tree, the item's columns. A relation of the catalog lists only those with an
   // alias. A join lists those of its inputs by their own keys, after the merged ones.
   std::vector<RangeColumn> columns = {};
+  std::unique_ptr<SampleClause> sample = {};
 };
 
 struct SelectItem {
   ExpressionPtr expression;
   std::string alias = {};  // Empty if there is no alias.
+};
+
+// SEARCH DEPTH FIRST BY columns SET sequence.
+struct SearchClause {
+  std::vector<std::string> columns;
+  bool breadth_first = false;
+  std::string sequence;
+};
+
+// CYCLE columns SET mark TO in_cycle DEFAULT otherwise USING path.
+struct CycleClause {
+  std::vector<std::string> columns;
+  std::string mark;
+  std::string path;
+  ExpressionPtr in_cycle = {};
+  ExpressionPtr otherwise = {};
 };
 
 struct CommonTable {
@@ -92,6 +118,8 @@ struct CommonTable {
   bool not_materialized = false;
   bool refers_to_itself = false;
   bool used_twice = false;  // The rest of the statement names it more than once.
+  std::unique_ptr<SearchClause> search = {};
+  std::unique_ptr<CycleClause> cycle = {};
 };
 
 // An element of a GROUP BY that has grouping sets.

@@ -39,6 +39,7 @@ const char* ClauseAgainstWrites(const syntax::Select& select) {
   if (select.having != nullptr) return "HAVING";
   if (select.left != nullptr) return "UNION, INTERSECT, or EXCEPT";
   if (!select.with.empty()) return "WITH";
+  if (select.from.size() == 1 && select.from[0]->sample != nullptr) return "TABLESAMPLE";
   return select.limit != nullptr || select.offset != nullptr ? "LIMIT or OFFSET" : nullptr;
 }
 

@@ -9,6 +9,7 @@
 #include "sql/plan/bind/function_table.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/resolution.h"
+#include "sql/plan/bind/table_sample.h"
 #include "sql/plan/system_view.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -131,6 +132,8 @@ absl::StatusOr<From> FromBinder::Bind(const syntax::FromItem& item, const Scope*
                                       const Scope* beside) {
   absl::StatusOr<From> from = std::visit(
       [&](const auto& node) { return BindNode(node, item.position, outer, beside); }, item.node);
+  if (from.ok() && item.sample != nullptr)
+    RETURN_IF_ERROR(KeepSample(&binding_, item, Scope(outer, with_), &*from));
   if (item.range == 0 || !from.ok()) return from;
   from->scope.SetRange(item.range);
   const auto* const join = std::get_if<syntax::Join>(&item.node);
@@ -218,7 +221,8 @@ absl::StatusOr<From> FromBinder::BindWorkingTable(WorkingTable* working,
                                       ? std::string_view(node.column_aliases[i])
                                       : working->columns[i].name;
     rows.columns.push_back(binding_.Add(name, working->columns[i].type));
-    from.scope.AddColumn(name, rows.columns.back());
+    from.scope.AddColumn(name, rows.columns.back(), working->columns[i].in_star);
+    working->columns[i].attribute = rows.columns.back();
   }
   NameOwnColumns(&binding_, from.scope);
   from.relation = logical::Make(std::move(rows));

@@ -11,8 +11,10 @@
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/inlined_table.h"
+#include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_function.h"
 #include "sql/plan/bind/type_name.h"
+#include "sql/syntax/resolved.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -122,27 +124,30 @@ absl::StatusOr<std::optional<InlinedTable>> InlineCall(Binding* binding,
                                                        const RowFunction& function) {
   const bool has_rows = function.function != nullptr && function.arguments.size() == 1;
   const Call* const call = has_rows ? As<Call>(function.arguments[0]) : nullptr;
-  if (call == nullptr || node.with_ordinality) return std::nullopt;
+  if (call == nullptr) return std::nullopt;
   return InlineTable(binding, *call, node.call->position);
 }
 
-}  // namespace
-
-absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
-                                        const syntax::FunctionTable& node,
-                                        Scope::TableEntry* range) {
+absl::StatusOr<Query> BindOneFunction(Binding* binding, const Scope& scope,
+                                      const syntax::FunctionTable& node, bool with_ordinality,
+                                      Scope::TableEntry* range) {
   Found found;
   ExpressionBinder binder(binding, &scope, {.name = "functions in FROM"}, &found);
   ASSIGN_OR_RETURN(RowFunction function, BindTableCall(binding, &binder, *node.call));
   RETURN_IF_ERROR(DefineRecord(binding, node, &function));
+  // The printer needs the composite type, which may gain fields after a view is defined.
+  if (const Type& row = function.columns[0].type; binding->resolution() != nullptr &&
+                                                  function.columns.size() == 1 &&
+                                                  row.id == TypeId::kRecord && IdentityOf(row) != 0)
+    binding->resolution()->NoteValue(*node.call, scope, MakeConstant(row, Datum()));
   if (range->name.empty()) range->name = ColumnNameOf(*node.call);
   if (function.columns.size() == 1 && !function.named_columns)
     function.columns[0].name = range->name;
-  if (node.with_ordinality) {
+  if (with_ordinality) {
     function.columns.push_back({.name = "ordinality", .type = kBigintType});
   }
   std::optional<InlinedTable> inlined;
-  if (found.subqueries.empty()) {
+  if (found.subqueries.empty() && !with_ordinality) {
     ASSIGN_OR_RETURN(inlined, InlineCall(binding, node, function));
   }
   const bool has_fields = inlined && !inlined->fields.empty();
@@ -173,11 +178,60 @@ absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
                                {.column = composite ? field.id : 0}});
     }
   }
-  query.relation = inlined ? std::move(inlined->rows)
-                           : JoinSubqueries(RowsOfCall(std::move(function), node.with_ordinality,
-                                                       std::move(columns)),
-                                            std::move(found.subqueries));
+  query.relation =
+      inlined ? std::move(inlined->rows)
+              : JoinSubqueries(RowsOfCall(std::move(function), with_ordinality, std::move(columns)),
+                               std::move(found.subqueries));
   return query;
+}
+
+// Puts the rows of the functions side by side, with a full join on their numbers.
+absl::StatusOr<Query> BindRowsFrom(Binding* binding, const Scope& scope,
+                                   const syntax::FunctionTable& node) {
+  constexpr size_t kFunctionsMax = 100;  // Each adds a level to the plan.
+  if (node.rows_from.size() > kFunctionsMax) {
+    return SqlError(sqlstate::kStatementTooComplex,
+                    absl::StrCat("ROWS FROM can have at most ", kFunctionsMax, " functions"));
+  }
+  Query all;
+  std::vector<ExpressionPtr> numbers;
+  ExpressionPtr number;
+  for (const syntax::FunctionTable& function : node.rows_from) {
+    Scope::TableEntry unnamed{.name = {}};
+    ASSIGN_OR_RETURN(Query one,
+                     BindOneFunction(binding, scope, function, /*with_ordinality=*/true, &unnamed));
+    const uint32_t first_key = static_cast<uint32_t>(numbers.size()) * syntax::kColumnsPerFunction;
+    for (uint32_t i = 0; i + 1 < one.columns.size(); ++i) {
+      uint32_t& key = all.columns.emplace_back(one.columns[i]).key.column;
+      key = first_key + (key != 0 && key != UINT32_MAX ? key : i + 1);
+    }
+    numbers.push_back(one.columns.back().value);
+    if (number != nullptr) {
+      ASSIGN_OR_RETURN(const ExpressionPtr equal,
+                       binding->resolver().MakeOperator("=", {number, numbers.back()}, -1));
+      one.relation = logical::Make(logical::PairJoin{.kind = JoinKind::kFull,
+                                                     .left = std::move(all.relation),
+                                                     .right = std::move(one.relation),
+                                                     .conditions = {equal}});
+    }
+    all.relation = std::move(one.relation);
+    ASSIGN_OR_RETURN(number, binding->resolver().MakeCoalesce(numbers, -1));
+  }
+  all.relation = logical::Make(logical::Sort{.input = std::move(all.relation),
+                                             .keys = {{.expression = number, .order = {}}}});
+  if (node.with_ordinality) all.columns.push_back({"ordinality", number, {.column = UINT32_MAX}});
+  return all;
+}
+
+}  // namespace
+
+absl::StatusOr<Query> BindFunctionTable(Binding* binding, const Scope& scope,
+                                        const syntax::FunctionTable& node,
+                                        Scope::TableEntry* range) {
+  if (node.rows_from.empty())
+    return BindOneFunction(binding, scope, node, node.with_ordinality, range);
+  if (range->name.empty()) range->name = ColumnNameOf(*node.rows_from.front().call);
+  return BindRowsFrom(binding, scope, node);
 }
 
 }  // namespace sql

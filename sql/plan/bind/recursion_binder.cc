@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/query_binder.h"
+#include "sql/plan/bind/search_and_cycle.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -101,6 +102,7 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   std::exchange(dependent, {}).Enclose(&first);
   working.number = binding->AddWorkingTable();
   around.working = &working;
+  Query start;  // The first term with the columns of SEARCH and CYCLE.
   Query next;
   for (bool retyped = true; retyped;) {
     working.uses = 0;
@@ -111,6 +113,7 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
           i < table.column_aliases.size() ? std::string_view(table.column_aliases[i]) : column.name;
       working.columns.push_back({.name = name, .type = column.value->type});
     }
+    ASSIGN_OR_RETURN(start, StartSearchAndCycle(binding, table, first, &working));
     ASSIGN_OR_RETURN(next, BindQuery(binding, *select.right, scope, &own));
     std::exchange(dependent, {}).Enclose(&next);
     ASSIGN_OR_RETURN(retyped, UseFormerTypesOfFirst(&binding->resolver(), next, &first));
@@ -124,14 +127,15 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
   }
   RETURN_IF_ERROR(CheckClauses(select));
   RETURN_IF_ERROR(Unify(binding, table, first, &next));
+  ASSIGN_OR_RETURN(next, ContinueSearchAndCycle(binding, table, std::move(next), working));
 
   logical::Recursion recursion{.distinct = !select.all, .table = working.number, .columns = {}};
   Query query;
-  for (const Query::Column& column : first.columns) {
+  for (const Query::Column& column : start.columns) {
     recursion.columns.push_back(binding->Add(column.name, column.value->type));
     query.columns.push_back({.name = column.name, .value = binding->Ref(recursion.columns.back())});
   }
-  recursion.first = InputOf(std::move(first));
+  recursion.first = InputOf(std::move(start));
   recursion.next = InputOf(std::move(next));
   query.relation = logical::Make(std::move(recursion));
   return query;

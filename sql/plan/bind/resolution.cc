@@ -420,8 +420,10 @@ void Resolution::NoteRange(const syntax::FromItem& item, const Scope& scope) {
   RangeNote& note = ranges_[item.range];
   note.relation = scope.tables().front().relation;
   note.columns.clear();
+  // A recursive term can name the columns of SEARCH and CYCLE, which its stars leave out.
+  const bool all = scope.tables().size() == 1 && scope.tables().front().working_table;
   for (const Scope::Column& column : scope.columns()) {
-    if (column.in_star) note.columns.push_back({column.key, std::string(column.name)});
+    if (column.in_star || all) note.columns.push_back({column.key, std::string(column.name)});
   }
 }
 

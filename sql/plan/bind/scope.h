@@ -26,6 +26,8 @@ struct WorkingTable {
   struct Column {
     std::string_view name;
     Type type;
+    bool in_star = true;      // False for the columns of SEARCH and CYCLE.
+    Attribute attribute = 0;  // Set by the reference to the table.
   };
   std::string_view name;
   std::vector<Column> columns = {};

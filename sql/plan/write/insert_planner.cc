@@ -297,13 +297,23 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
                                                const std::vector<syntax::Expressions>& rows) {
   const Scope scope(nullptr, &with_);
   Found found;
-  ExpressionBinder binder(&binding_, &scope, {.name = "VALUES"}, &found);
+  ExpressionBinder binder(&binding_, &scope, {.name = "VALUES", .row_functions = rows.size() == 1},
+                          &found);
   const Layout layout = RowLayout(table(), first_);
   logical::Values values{.rows = {}, .columns = layout};
   values.rows.reserve(rows.size());
   std::vector<size_t> columns;
   for (const syntax::Expressions& written : rows) {
     ASSIGN_OR_RETURN(values.rows.emplace_back(), BindNewRow(insert, written, &binder, &columns));
+  }
+  if (!found.row_functions.empty()) {
+    // The values are computed for each row of the set-returning functions, as in a select list.
+    ASSIGN_OR_RETURN(
+        logical::RelationPtr sets,
+        PlaceRowFunctions(&binding_, logical::OneRow(), RowFunctionColumns(found), &found));
+    Query query{ApplySubqueries(std::move(sets), std::move(found.subqueries)),
+                Named(values.rows.front())};
+    return planner_.Build(Simplify(std::move(query), &binding_.estimator()));
   }
   if (rows.size() > 1) {
     if (const std::vector<size_t> order = OrderOfEffects(columns, values.rows); !order.empty()) {

@@ -159,6 +159,19 @@ ROWS: Entries = [
         f"SELECT {_Y} FROM r x JOIN {{target}} y ON y.id = x.v) TABLE r",
         0.4,
     ),
+    Entry(
+        f"WITH RECURSIVE r AS (SELECT {_X} FROM {{target}} x WHERE {{plain}} UNION ALL "
+        f"SELECT {_Y} FROM r x JOIN {{target}} y ON y.id = x.v) "
+        "SEARCH {DEPTH | BREADTH} FIRST BY id SET o CYCLE {id | k, v} SET c USING p "
+        "SELECT id, k, cardinality(p) AS v, s FROM r WHERE {true | c | NOT c}",
+        0.4, needs="keyed", unless="large",
+    ),
+    Entry(
+        "SELECT x.id, f.k, f.v, x.s FROM {source} x, "
+        "ROWS FROM (generate_series(1, x.k % 3), {unnest(ARRAY[x.v, 1]) | abs(x.v)}) f (k, v)",
+        0.4,
+    ),
+    Entry(f"SELECT {_X} FROM t x TABLESAMPLE bernoulli ({{100 | 0}}) WHERE {{condition}}", 0.4),
     Entry("SELECT x.id, x.k, generate_series(1, x.k % 3) AS v, x.s FROM {source} x", 0.4),
     f"SELECT {_X} FROM ({{view}}) x ORDER BY {{order}} LIMIT {{id}}",
     f"SELECT {_X} FROM (SELECT {_X}, {{row_number | rank}}() OVER ({{ | PARTITION BY x.k}} "

@@ -22,6 +22,7 @@ _OPEN = "several unordered"
 NEW_ROWS: Entries = [
     Entry("VALUES ({fresh}, {kind}, {new_v}, {new_s})", 2),
     Entry("VALUES ({id}, {kind}, {new_v}, {new_s})", needs="keyed"),
+    Entry("VALUES ({fresh} + generate_series(0, 2), {kind}, {new_v}, NULL)", marks="several"),
     Entry(
         "VALUES ({fresh} + 2, {kind}, {new_v}, 'c{n}'), ({fresh}, {kind}, {new_v}, {new_s}), "
         "({fresh} + 1, {kind}, {new_v}, NULL)",
