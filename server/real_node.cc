@@ -519,6 +519,7 @@ Task<absl::Status> RealNode::OpenNode(RealNode* node, cluster::Directory news) {
   options.front.database.experiments = node->options_.experiments;
   options.front.database.spread_tables = node->options_.spread_tables;
   options.front.database.enforce_rights = node->options_.enforce_rights;
+  options.front.database.extension_folder = node->options_.extension_folder;
   options.front.clients.access = node->options_.access;
   options.front.clients.database_names = node->options_.database_names;
   options.front.clients.connections_max = node->budget_.sessions;

@@ -73,7 +73,8 @@ struct RealNodeOptions {
   sql::wire::AccessRules access;
   // See ClientServerOptions. If empty, the default of the cluster's edition applies.
   std::vector<std::string> database_names;
-  bool enforce_rights = false;  // See sql::DatabaseOptions.
+  bool enforce_rights = false;   // See sql::DatabaseOptions.
+  std::string extension_folder;  // Likewise.
   int max_connections = 1000;
   SizeFlags sizes;
   bool console = true;

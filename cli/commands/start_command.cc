@@ -211,14 +211,17 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
                      "Other names of the database isochron; '*' accepts any name");
   start_->add_flag("--enforce-rights", options_.enforce_rights,
                    "Make the cluster enforce privileges for good, as the first GRANT would");
+  add("--extensions", &options_.extension_folder, "Directory with the scripts of extensions");
+  start_->get_option("--extensions")->check(CLI::ExistingDirectory.description(""));
   add("--log", &options_.log_file, "Log file (default: standard error)");
   DescribeModes();
   DescribeSecurity();
   start_->add_option(
       "--config", config_path_,
       "TOML file with these settings, such as data = \"/var/lib/isochron\"; flags override it");
-  for (const char* const flag : {"--data", "--temporary", "--log", "--join-secret-file", "--ca",
-                                 "--certificate", "--key", "--config"}) {
+  for (const char* const flag :
+       {"--data", "--temporary", "--extensions", "--log", "--join-secret-file", "--ca",
+        "--certificate", "--key", "--config"}) {
     start_->get_option(flag)->type_name("PATH");
   }
   start_->get_option("--join-secret")->type_name("SECRET");

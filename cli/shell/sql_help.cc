@@ -78,8 +78,8 @@ option:
      "CREATE DATABASE name [OWNER role] [CONNECTION LIMIT n]"},
     {"CREATE DOMAIN", "creates a type with constraints",
      "CREATE DOMAIN name AS type [DEFAULT expression] [NOT NULL] [CHECK (condition on VALUE)]"},
-    {"CREATE EXTENSION", "records a built-in extension",
-     R"(CREATE EXTENSION [IF NOT EXISTS] {"uuid-ossp" | pgcrypto | plpgsql})"},
+    {"CREATE EXTENSION", "installs an extension",
+     "CREATE EXTENSION [IF NOT EXISTS] name [SCHEMA schema] [VERSION version] [CASCADE]"},
     {"CREATE INDEX,CREATE UNIQUE INDEX", "builds an index while the table stays in use",
      R"(CREATE [UNIQUE] INDEX [[IF NOT EXISTS] name] ON table [USING {btree | gin}]
     ({column | (expression)} [ASC | DESC], ...) [INCLUDE (column, ...)] [WHERE condition])"},

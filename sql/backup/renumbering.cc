@@ -44,6 +44,21 @@ class TreeRenumberer final : public syntax::TreeVisitor {
   const Renumbering& ids_;
 };
 
+void RenumberExtension(const Renumbering& ids, ExtensionDefinition* extension) {
+  for (ObjectId& required : extension->required) required = ids.Map(required);
+  for (auto& [id, acls] : std::exchange(extension->members, {})) {
+    for (auto& [key, acl] : acls) {
+      for (Grant& grant : acl) {
+        grant.grantee = ids.Map(grant.grantee);
+        grant.grantor = ids.Map(grant.grantor);
+      }
+    }
+    extension->members[ids.Map(id)] = std::move(acls);
+  }
+  for (ExtensionDefinition::Dumped& dumped : extension->dumped)
+    dumped.table = ids.Map(dumped.table);
+}
+
 }  // namespace
 
 bool HoldsOids(const Type& type) {
@@ -142,6 +157,8 @@ void Renumbering::Apply(Object* object) const {
   ApplyToHead(object);
   if (auto* const table = object->As<Table>()) ApplyToTable(table);
   if (auto* const routine = object->As<Routine>()) ApplyToRoutine(routine);
+  if (auto* const extension = object->As<ExtensionDefinition>())
+    RenumberExtension(*this, extension);
   if (auto* const role = object->As<Role>()) {
     for (Role::Membership& membership : role->memberships)
       membership = {Map(membership.role), Map(membership.grantor), membership.admin};

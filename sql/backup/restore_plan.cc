@@ -217,6 +217,9 @@ absl::Status RestorePlan::AddObject(const Object& original) {
     // A copy is made to rescue rows, and these may have expired.
     if (!request_.into_schema().empty()) table->expiry.reset();
   }
+  auto* const extension = object->As<ExtensionDefinition>();
+  // Tables bring only built-in extensions along, and not the objects that were added to those.
+  if (extension != nullptr && only_tables()) extension->members.clear();
   if (auto* const subscription = object->As<Subscription>()) {
     // The slot has moved on since the backup, and the original may still use it.
     subscription->enabled = false;
@@ -244,7 +247,7 @@ absl::Status RestorePlan::AddObject(const Object& original) {
     AddExisting(object, objects_.reused.Map(object->database));
     return absl::OkStatus();
   }
-  if (object->kind == Object::Kind::kExtension || (only_tables() && only_used))
+  if ((extension != nullptr && extension->members.empty()) || (only_tables() && only_used))
     return Reuse(*object, *existing);
   return SqlError(object->is_relation() ? sqlstate::kDuplicateTable : sqlstate::kDuplicateObject,
                   absl::StrCat("\"", object->schema, ".", name, "\" already exists in database \"",

@@ -1,8 +1,8 @@
 // RestorePlan: what a restore adds to the catalog. It never changes an existing table.
 //
-// A database, schema or extension whose name is taken stands for the existing one. When tables are
-// restored, so does any other thing that they only use, also a table that a policy reads. Other
-// taken names are errors. rights/ decides about roles, owners and privileges.
+// A database, a schema, or an extension without members stands for an existing one of its name.
+// When tables are restored, so does any other thing that they only use, also a table that a policy
+// reads. Other taken names are errors. rights/ decides about roles, owners and privileges.
 //
 // Nothing here waits. The catalogs and `dropped` outlive the plan.
 #ifndef SQL_BACKUP_RESTORE_PLAN_H_

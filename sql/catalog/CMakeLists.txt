@@ -29,7 +29,7 @@ add_floor(
     table_ids.cc
     trigger_records.cc
     versioned_catalog.cc
-    comments.cc extensions.cc
+    comments.cc extension_records.cc extensions.cc
     change_announcer.cc
     loop_lease.cc
     homes.cc

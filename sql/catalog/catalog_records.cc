@@ -10,6 +10,7 @@
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/definition_records.h"
 #include "sql/catalog/expiry_records.h"
+#include "sql/catalog/extension_records.h"
 #include "sql/catalog/index_records.h"
 #include "sql/catalog/partition_records.h"
 #include "sql/catalog/placement_records.h"
@@ -204,12 +205,12 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   if (object.database != kInitialDatabase) out->set_database(object.database.value());
   out->set_owner(object.owner.name);
   out->set_owner_id(object.owner.id.value());
-  EncodeAcls(object.acls, out);
+  EncodeAcls(object.acls, out->mutable_acls());
   out->set_revision(object.revision);
   if (const auto* const table = object.As<Table>()) {
     EncodeBody(*table, out);
   } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
-    out->set_extension_version(extension->version);
+    EncodeExtension(*extension, out);
   } else if (const auto* const collation = object.As<CollationDefinition>()) {
     out->mutable_collation()->set_locale(collation->locale);
     out->mutable_collation()->set_icu(collation->icu);
@@ -463,7 +464,7 @@ absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
               .database = in.has_database() ? ObjectId(in.database()) : kInitialDatabase,
               .owner = {ObjectId(in.owner_id()), in.owner()},
               .revision = in.revision()};
-  head.acls = DecodeAcls(in);
+  head.acls = DecodeAcls(in.acls());
   for (const proto::Comment& comment : in.comments()) head.comments[comment.key()] = comment.text();
   return head;
 }
@@ -508,7 +509,7 @@ absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
   }
   std::shared_ptr<Object> object = NewObject(std::move(head));
   if (auto* const extension = object->As<ExtensionDefinition>()) {
-    extension->version = in.extension_version();
+    DecodeExtension(in, extension);
   } else if (auto* const collation = object->As<CollationDefinition>()) {
     collation->locale = in.collation().locale();
     collation->icu = in.collation().icu();

@@ -1,4 +1,4 @@
-// The extensions that CREATE EXTENSION knows.
+// The built-in extensions. Those that are scripts come from sql/commands/extensions.
 //
 // Their types, functions, operators and operator classes are built in, and each names its
 // extension. A database has them once it has the ExtensionDefinition, and in the schema of that.
@@ -9,6 +9,7 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
+#include "runtime/features.h"
 #include "sql/catalog/catalog.h"
 
 namespace sql {
@@ -20,6 +21,8 @@ struct Extension {
   // Its functions are in pg_catalog as well, so nothing depends on CREATE EXTENSION. Only these
   // extensions exist at level 1.
   bool always_present = false;
+  runtime::Level since = runtime::feature::kExtensions.level;  // Unless it is always present.
+  bool trusted = true;  // Otherwise only superusers may create it.
 };
 absl::Span<const Extension> KnownExtensions();
 // Returns null if there is no such extension.

@@ -131,6 +131,21 @@ struct ExtensionDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kExtension; }
 
   std::string version = {};
+  bool from_scripts = false;  // Otherwise it is built in (extensions.h).
+  bool relocatable = true;
+  std::vector<ObjectId> required = {};  // Other extensions.
+  // The objects that belong to it, each with the privileges that its scripts have set.
+  std::map<ObjectId, Acls> members = {};
+
+  // A member whose rows pg_dump saves, if they meet the condition.
+  struct Dumped {
+    ObjectId table;
+    std::string condition;
+  };
+  std::vector<Dumped> dumped = {};
+
+  // One of its scripts is running. Only that transaction sees the flag, and it is never stored.
+  bool in_script = false;
 };
 
 // The types of columns have copies of its body (sql/types/collation.h), which never changes.

@@ -122,6 +122,7 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 
     // Release 0.3.0.
     {Level::k3, "Index", 81, 81, "a key across partitions"},
+    {Level::k3, "Table", 145, 145, "an extension with scripts or members"},
 });
 
 // Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.

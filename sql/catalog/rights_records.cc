@@ -43,9 +43,9 @@ void DecodeRole(const isochron::sql::Role& in, Role* role) {
   }
 }
 
-void EncodeAcls(const Acls& acls, isochron::sql::Table* out) {
+void EncodeAcls(const Acls& acls, AclRecords* out) {
   for (const auto& [key, acl] : acls) {
-    isochron::sql::Acl* const list = out->add_acls();
+    isochron::sql::Acl* const list = out->Add();
     list->set_key(key);
     for (const Grant& grant : acl) {
       isochron::sql::Acl::Grant* const record = list->add_grants();
@@ -57,9 +57,9 @@ void EncodeAcls(const Acls& acls, isochron::sql::Table* out) {
   }
 }
 
-Acls DecodeAcls(const isochron::sql::Table& in) {
+Acls DecodeAcls(const AclRecords& in) {
   Acls acls;
-  for (const isochron::sql::Acl& list : in.acls()) {
+  for (const isochron::sql::Acl& list : in) {
     Acl& acl = acls[list.key()];
     for (const isochron::sql::Acl::Grant& record : list.grants()) {
       acl.push_back({ObjectId(record.grantee()), ObjectId(record.grantor()),

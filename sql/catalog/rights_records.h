@@ -11,8 +11,9 @@ namespace sql {
 void EncodeRole(const Role& role, isochron::sql::Role* out);
 void DecodeRole(const isochron::sql::Role& in, Role* role);
 
-void EncodeAcls(const Acls& acls, isochron::sql::Table* out);
-Acls DecodeAcls(const isochron::sql::Table& in);
+using AclRecords = google::protobuf::RepeatedPtrField<isochron::sql::Acl>;
+void EncodeAcls(const Acls& acls, AclRecords* out);
+Acls DecodeAcls(const AclRecords& in);
 void EncodeRowSecurity(const RowSecurity& security, isochron::sql::RowSecurity* out);
 RowSecurity DecodeRowSecurity(const isochron::sql::RowSecurity& in);
 

@@ -33,6 +33,7 @@ struct Trigger {
   std::vector<ColumnId> columns = {};  // Those of UPDATE OF.
   Definition condition = {};           // The WHEN clause.
   // A user's function, or else the name of a built-in one, whose OID may differ between releases.
+  // If an extension brings the built-in function, `function` is that extension.
   ObjectId function = {};
   std::string built_in_function = {};
   std::vector<std::string> arguments = {};

@@ -16,6 +16,10 @@ add_floor(
     cursors/prepared_statements.cc
     discard.cc
     explain.cc
+    extensions/control_file.cc
+    extensions/install.cc
+    extensions/package.cc
+    extensions/script.cc
     interpreter/conversion.cc
     interpreter/interpreter.cc
     interpreter/loops.cc
@@ -38,6 +42,7 @@ add_floor(
     schema/maintenance.cc
     schema/on_commit.cc
     schema/schema_change.cc
+    schema/schema_elements.cc
     schema/table_lock.cc
     set_constraints.cc
     set_show.cc

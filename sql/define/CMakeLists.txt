@@ -17,6 +17,8 @@ add_floor(
     dependencies.cc
     drop.cc
     edit_schema.cc
+    extension_members.cc
+    extensions.cc
     expiry.cc
     editor.cc
     index_methods.cc

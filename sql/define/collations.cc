@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/collations.h"
@@ -158,6 +159,10 @@ absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
                    CreationSchema(written.name, /*temporary=*/false, editor));
   ASSIGN_OR_RETURN(const CollationSpec spec, SpecOf(*editor, written));
   const absl::Status free = CheckCollationNameFree(*editor, schema, written.name.back());
+  if (written.if_not_exists) {
+    RETURN_IF_ERROR(
+        CheckScriptMayReuse(*editor, editor->catalog().FindCollation(schema, written.name.back())));
+  }
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   ASSIGN_OR_RETURN(Object* const object,
                    editor->CreateObject(Object::Kind::kCollation, schema, written.name.back()));

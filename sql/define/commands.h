@@ -24,7 +24,10 @@ absl::Status Apply(const syntax::CreateComposite& written, Editor* editor);
 absl::Status Apply(const syntax::CreateDomain& written, Editor* editor);
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor);
 absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor);
-absl::Status Apply(const syntax::CreateExtension& written, Editor* editor);
+// It only checks the statement. sql/commands/extensions then runs the steps and the scripts.
+absl::Status Apply(const syntax::InstallExtension& written, Editor* editor);
+absl::Status Apply(const syntax::ExtensionStep& written, Editor* editor);
+absl::Status Apply(const syntax::ChangeMember& written, Editor* editor);
 absl::Status Apply(const syntax::CreateCollation& written, Editor* editor);
 absl::Status Apply(const syntax::RefreshCollation& written, Editor* editor);
 absl::Status Apply(const syntax::Reindex& written, Editor* editor);

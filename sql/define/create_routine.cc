@@ -14,6 +14,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/names.h"
 #include "sql/define/routine_names.h"
 #include "sql/define/routines.h"
@@ -298,6 +299,7 @@ absl::StatusOr<Routine*> StoreRoutine(const syntax::Name& name, bool replace, Ro
     ASSIGN_OR_RETURN(object, editor->CreateObject(Object::Kind::kRoutine, schema, name.back()));
   } else if (replace) {
     RETURN_IF_ERROR(Rights(editor->original()).RequireOwner(*old));
+    RETURN_IF_ERROR(CheckScriptMayReuse(*editor, old));
     RETURN_IF_ERROR(CheckReplacement(*editor, *old, body));
     object = editor->Edit<Object>(old->id);
   } else {

@@ -10,6 +10,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/indexes.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/names.h"
@@ -31,6 +32,8 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
     }
   } else if (const Routine* const routine = object.As<Routine>()) {
     for (const ObjectId used : routine->UsedObjects()) ids.insert(used);
+  } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
+    ids.insert(extension->required.begin(), extension->required.end());
   }
   if (catalog.enforces_rights()) {
     for (const ObjectId role : RolesNamedBy(object)) ids.insert(role);
@@ -229,6 +232,12 @@ std::vector<Dependent> SearchDependents(const Editor& editor, const Object& obje
 std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& extension) {
   std::vector<Dependent> found;
   AddSearchDependents(editor, extension, &found);
+  for (const auto& [id, acls] : extension.As<ExtensionDefinition>()->members)
+    found.push_back({{Part::Kind::kObject, id}, true});
+  for (const ExtensionDefinition* other : editor.original().extensions()) {
+    if (std::ranges::count(other->required, extension.id) > 0)
+      found.push_back({{Part::Kind::kObject, other->id}});
+  }
   for (const Table* user : editor.catalog().database_objects()) {
     for (const Column& column : user->columns) {
       if (ExtensionOf(column.type) != extension.name) continue;
@@ -237,6 +246,10 @@ std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& e
     for (const Index& index : user->indexes) {
       if (std::ranges::count(index.columns, extension.name, &IndexColumn::extension) > 0)
         found.push_back({{Part::Kind::kIndex, user->id, index.name}});
+    }
+    for (const Trigger& trigger : user->triggers) {
+      if (trigger.function == extension.id)
+        found.push_back({{Part::Kind::kTrigger, user->id, trigger.name}});
     }
     AddUsingParts(*user, extension.id, AnyUse, &found);
   }
@@ -325,6 +338,8 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   std::vector<Dependent> found = OtherDependents(editor, part);
   std::ranges::move(DependentRoutines(editor, part), std::back_inserter(found));
+  if (const Object* const extension = ExtensionThatNeeds(editor, part))
+    found.push_back({{Part::Kind::kObject, extension->id}});
   return found;
 }
 

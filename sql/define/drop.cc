@@ -13,6 +13,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/dependencies.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/indexes.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/names.h"
@@ -244,6 +245,7 @@ absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
 }  // namespace
 
 absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor) {
+  RETURN_IF_ERROR(RefuseDropOfMembers(*editor, parts));
   const DropSet set(editor, parts);
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(ReportCascade(parts, set, cascade, editor));

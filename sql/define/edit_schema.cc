@@ -17,6 +17,7 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/expiry.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/grants.h"
 #include "sql/define/interleaving.h"
 #include "sql/define/partitions.h"
@@ -165,6 +166,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
     NoteNeedOfTypes(*table, &editor);
   }
   RETURN_IF_ERROR(CheckDefaultsOfChanged(&editor));
+  define::UpdateMembers(&editor);
   editor.result().changes = editor.Changes();
   define::WarnOfUnfindableRows(&editor);
   for (const auto& [id, object] : editor.result().changes) {

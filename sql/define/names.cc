@@ -14,6 +14,7 @@
 #include "sql/catalog/subscription.h"
 #include "sql/define/collations.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/expression/functions/identifier.h"
 
 namespace sql::define {
@@ -243,6 +244,9 @@ absl::StatusOr<Table*> CreateRelation(const syntax::Name& name, const NewRelatio
                                       Editor* editor) {
   ASSIGN_OR_RETURN(const std::string schema, CreationSchema(name, options.temporary, editor));
   if (const absl::Status free = CheckRelationNameFree(*editor, schema, name.back()); !free.ok()) {
+    if (options.if_not_exists)
+      RETURN_IF_ERROR(
+          CheckScriptMayReuse(*editor, editor->FindRelation(schema, name.back()).table));
     RETURN_IF_ERROR(editor->SkipIf(options.if_not_exists, free));
     return nullptr;
   }

@@ -12,11 +12,11 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
-#include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/collations.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/grants.h"
 #include "sql/define/names.h"
 #include "sql/define/publications.h"
@@ -200,8 +200,9 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   }
   ASSIGN_OR_RETURN(object->schema,
                    TargetSchema(*editor, std::get<AlterTable::SetSchema>(action), *object));
-  if (object->kind != Object::Kind::kCollation || object->schema == (*found)->schema)
-    return absl::OkStatus();
+  if (object->schema == (*found)->schema) return absl::OkStatus();
+  if (const auto* const extension = (*found)->As<ExtensionDefinition>())
+    return MoveMembers(*extension, object->schema, editor);
   return CheckCollationNameFree(*editor, object->schema, object->name);
 }
 
@@ -209,6 +210,8 @@ absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {
   const std::string name = written.name.empty() ? editor->NameOf(written.owner) : written.name;
   RETURN_IF_ERROR(RequireCreateOnDatabase(*editor));
   if (const absl::Status free = CheckSchemaNameFree(*editor, name); !free.ok()) {
+    if (written.if_not_exists)
+      RETURN_IF_ERROR(CheckScriptMayReuse(*editor, editor->catalog().FindSchema(name)));
     return editor->SkipIf(written.if_not_exists && HasState(free, sqlstate::kDuplicateSchema),
                           free);
   }
@@ -268,48 +271,6 @@ absl::Status DropDatabase(const Object& database, Editor* editor) {
   for (const Object* object : editor->original().objects().Listed()) {
     if (object->database == database.id) editor->Remove(object->id);
   }
-  return absl::OkStatus();
-}
-
-absl::Status Apply(const syntax::CreateExtension& written, Editor* editor) {
-  // pg_extension lists the built-in schema isochron too, so schema dumps may ask for it.
-  if (written.name == "isochron" || editor->catalog().FindExtension(written.name) != nullptr) {
-    return editor->SkipIf(written.if_not_exists, Error(sqlstate::kDuplicateObject, "extension ",
-                                                       Quoted(written.name), " already exists"));
-  }
-  const Extension* const known = FindKnownExtension(written.name);
-  if (known == nullptr) {
-    return Error(sqlstate::kFeatureNotSupported, "extension ", Quoted(written.name),
-                 " is not available");
-  }
-  if (!written.version.empty() && written.version != known->version) {
-    return Error(sqlstate::kInvalidParameter, "extension ", Quoted(written.name),
-                 " has no installation script nor update path for version ",
-                 Quoted(written.version));
-  }
-  if (!RequireCreateOnDatabase(*editor).ok()) {
-    return SqlError(
-        {.sqlstate = sqlstate::kInsufficientPrivilege,
-         .message = absl::StrCat("permission denied to create extension ", Quoted(written.name)),
-         .hint = "Must have CREATE privilege on current database to create this extension."});
-  }
-  std::string schema = written.schema;
-  if (written.name == "plpgsql") {
-    schema = "pg_catalog";
-  } else if (schema.empty()) {
-    ASSIGN_OR_RETURN(
-        schema, CreationSchema({written.name}, /*temporary=*/false, editor, /*checked=*/false));
-  }
-  ASSIGN_OR_RETURN(const Object* const home,
-                   ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));
-  if (!known->always_present)
-    editor->result().need.Add(runtime::feature::kExtensions.level, "the extension " + written.name);
-  // An extension that brings a type gives it its own name.
-  if (FindExtensionType(written.name))
-    RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, written.name));
-  ASSIGN_OR_RETURN(Object* const extension,
-                   editor->CreateObject(Object::Kind::kExtension, home->name, written.name));
-  extension->As<ExtensionDefinition>()->version = known->version;
   return absl::OkStatus();
 }
 

@@ -1,4 +1,4 @@
-// Databases, schemas and extensions.
+// Databases and schemas.
 //
 // The schema public that a database starts with has no record. A flag of the database says whether
 // it still exists.

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/routine.h"
 #include "sql/define/columns.h"
@@ -128,6 +129,17 @@ absl::Status DefineTriggerCondition(const Editor& editor, const Table& table,
   return absl::OkStatus();
 }
 
+// Whether a name in `schema`, or on the path if that is empty, means the built-in function.
+// `routine` is the user's function that it would mean otherwise, or null.
+bool NamesBuiltInTrigger(const Catalog& catalog, const std::string& schema,
+                         const Function& built_in, const Routine* routine) {
+  const std::string home(SchemaOfMember(catalog, built_in.extension));
+  if (!schema.empty()) return schema == home;
+  const std::vector<std::string>& path = catalog.lookup_path();
+  const auto rival = routine != nullptr ? std::ranges::find(path, routine->schema) : path.end();
+  return home == "pg_catalog" || std::find(path.begin(), rival, home) != rival;
+}
+
 absl::Status DefineTriggerFunction(const Editor& editor, const syntax::Name& name,
                                    Trigger* trigger) {
   const Catalog& catalog = editor.original();
@@ -140,12 +152,12 @@ absl::Status DefineTriggerFunction(const Editor& editor, const syntax::Name& nam
     RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(schema, privilege::kUsage));
   }
   const std::string written = absl::StrJoin(name, ".");
-  const Function* const built_in = schema.empty() || schema == "pg_catalog"
-                                       ? FindBuiltInWithoutInputs(catalog, name.back())
-                                       : nullptr;
+  const Function* const built_in = FindBuiltInWithoutInputs(catalog, name.back());
   const Routine* const routine = FindRoutineWithoutInputs(catalog, schema, name.back());
-  if (built_in != nullptr) {
+  if (built_in != nullptr && NamesBuiltInTrigger(catalog, schema, *built_in, routine)) {
     trigger->built_in_function = built_in->name;
+    if (const Object* const extension = CreatedExtension(catalog, built_in->extension))
+      trigger->function = extension->id;
     if (built_in->returns_trigger) return absl::OkStatus();
   } else if (routine != nullptr) {
     RETURN_IF_ERROR(Rights(catalog).Require(*routine, privilege::kExecute));

@@ -16,6 +16,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/indexes.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/stored_tree.h"
@@ -167,6 +168,7 @@ absl::Status Apply(const syntax::CreateView& written, Editor* editor) {
   if (written.replace && existing.table != nullptr) {
     RETURN_IF_ERROR(CheckKind(existing, syntax::ObjectKind::kView));
     RETURN_IF_ERROR(editor->rights().RequireOwner(*existing.table));
+    RETURN_IF_ERROR(CheckScriptMayReuse(*editor, existing.table));
     if (NeedsFormerTypes(*editor, *existing.table, query)) {
       DefinitionSource source = SourceOf(*editor);
       source.former_types = DefinitionSource::FormerTypes::kIfPossible;

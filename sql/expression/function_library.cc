@@ -54,6 +54,9 @@ std::vector<FunctionTable> CoreTables() {
       {.subject = "Text search", .entries = RankFunctions(), .since = runtime::Level::k2},
       {.subject = "Extension pg_trgm", .entries = TrigramFunctions(), .extension = "pg_trgm"},
       {.subject = "Extension unaccent", .entries = UnaccentFunctions(), .extension = "unaccent"},
+      {.subject = "Extension fuzzystrmatch",
+       .entries = FuzzyFunctions(),
+       .extension = "fuzzystrmatch"},
       {"Regular expressions", RegexFunctions()},
       {"Numbers", NumberFunctions()},
       {"Dates and times", TimeFunctions()},
@@ -143,7 +146,7 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
         function.extension = table.extension;
         function.since = std::max(function.since, table.since);
         if (NeedsItsExtension(function))
-          function.since = std::max(function.since, runtime::feature::kExtensions.level);
+          function.since = std::max(function.since, FindKnownExtension(table.extension)->since);
         own_.push_back(std::move(function));
       }
     }

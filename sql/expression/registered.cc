@@ -14,6 +14,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
@@ -114,7 +115,9 @@ std::string RegisteredName(const Catalog& catalog, TypeId type, const Function& 
   std::string name = QuoteIdentifier(function.name);
   if (function.schema != "pg_catalog") name = absl::StrCat(function.schema, ".", name);
   if (type == TypeId::kRegproc) {
-    return FindFunctionOid(catalog, name).ok() ? name : absl::StrCat("pg_catalog.", name);
+    if (FindFunctionOid(catalog, name).ok()) return name;
+    const std::string schema(SchemaOfMember(catalog, function.extension));
+    return absl::StrCat(schema.empty() ? "pg_catalog" : QuoteIdentifier(schema), ".", name);
   }
   return absl::StrCat(
       name, "(", absl::StrReplaceAll(ArgumentsText(function), {{", ", ","}, {"VARIADIC ", ""}}),

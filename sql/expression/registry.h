@@ -63,6 +63,7 @@ FunctionEntries DocumentFunctions();
 FunctionEntries RankFunctions();
 FunctionEntries TrigramFunctions();
 FunctionEntries UnaccentFunctions();
+FunctionEntries FuzzyFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();
 FunctionEntries BitFunctions();

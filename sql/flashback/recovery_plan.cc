@@ -91,6 +91,7 @@ absl::Status RecoveryPlan::Create(const Object& old) {
     }
     if (table->sequence) sequences_.insert(old.id);
   }
+  if (auto* const extension = object->As<ExtensionDefinition>()) extension->members.clear();
   const Object* const schema = then_.FindSchema(old.schema);
   if (!into_schema_.empty()) {
     if (schema != nullptr) object->schema = into_schema_;

@@ -37,18 +37,18 @@ runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call)
   if (frame.transaction() != nullptr) frame.transaction()->Use(routine.id);
   frame.EnterRoutine(routine);
   const Containment containment(&frame);
-  RoutineSettings settings(&frame, &routine);
+  RoutineSettings settings(&frame, &routine.settings);
   CO_RETURN_IF_ERROR(settings.Apply());
   co_return co_await frame.session().commands->RunBody(&frame, &call);
 }
 
-RoutineSettings::RoutineSettings(const Frame* frame, const Routine* routine)
-    : frame_(*frame), session_(frame->session()), routine_(*routine) {}
+RoutineSettings::RoutineSettings(const Frame* frame, const std::vector<Routine::Setting>* settings)
+    : frame_(*frame), session_(frame->session()), settings_(*settings) {}
 
 absl::Status RoutineSettings::Apply() {
-  if (routine_.settings.empty()) return absl::OkStatus();
+  if (settings_.empty()) return absl::OkStatus();
   before_ = session_.settings.Save();
-  for (const auto& [name, value] : routine_.settings) {
+  for (const auto& [name, value] : settings_) {
     const std::optional<std::vector<std::string>> values = std::vector{value};
     if (frame_.stored_catalog()->enforces_rights())
       RETURN_IF_ERROR(CheckRightToSet(frame_, name, values));

@@ -36,7 +36,7 @@ runtime::Task<absl::StatusOr<Datum>> RunRoutine(Frame* caller, RoutineCall call)
 class RoutineSettings {
  public:
   // Both arguments must outlive this object.
-  RoutineSettings(const Frame* frame, const Routine* routine);
+  RoutineSettings(const Frame* frame, const std::vector<Routine::Setting>* settings);
   ~RoutineSettings();
   RoutineSettings(const RoutineSettings&) = delete;
   RoutineSettings& operator=(const RoutineSettings&) = delete;
@@ -46,7 +46,7 @@ class RoutineSettings {
  private:
   const Frame& frame_;
   SessionState& session_;
-  const Routine& routine_;
+  const std::vector<Routine::Setting>& settings_;
   Settings::Mark before_;
   std::vector<std::string> applied_;
 };

@@ -4,6 +4,8 @@ add_floor(
     convert_alter.cc
     convert_changes.cc
     convert_expression.cc
+    convert_create_schema.cc
+    convert_extension.cc
     convert_function.cc
     convert_query.cc
     convert_schema.cc

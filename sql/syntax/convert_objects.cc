@@ -95,11 +95,6 @@ absl::StatusOr<CreateDomain> ToCreateDomain(const PgQuery__CreateDomainStmt& wri
   return create;
 }
 
-absl::StatusOr<CreateSchema> ToCreateSchema(const PgQuery__CreateSchemaStmt& written) {
-  if (written.n_schema_elts > 0) return NotSupported("CREATE SCHEMA with embedded statements");
-  return CreateSchema{written.schemaname, ToRoleName(written.authrole), written.if_not_exists != 0};
-}
-
 absl::StatusOr<CreateDatabase> ToCreateDatabase(const PgQuery__CreatedbStmt& written,
                                                 Conversion* conversion) {
   const PgNodes options = List(written.n_options, written.options);
@@ -148,18 +143,6 @@ absl::StatusOr<AlterDefaults> ToDefaults(const PgQuery__AlterRoleSetStmt& writte
 
 absl::StatusOr<RenameRole> ToRenameRole(const PgQuery__RenameStmt& written) {
   return RenameRole{written.subname, written.newname};
-}
-
-absl::StatusOr<CreateExtension> ToCreateExtension(const PgQuery__CreateExtensionStmt& written,
-                                                  Conversion* conversion) {
-  CreateExtension create{.name = written.extname, .if_not_exists = written.if_not_exists != 0};
-  ASSIGN_OR_RETURN(const std::vector<StorageParameter> options,
-                   ToStorage(List(written.n_options, written.options), conversion));
-  for (const StorageParameter& option : options) {
-    if (option.name == "schema") create.schema = option.value;
-    if (option.name == "new_version") create.version = option.value;
-  }
-  return create;
 }
 
 absl::StatusOr<CreateCollation> ToCreateCollation(const PgQuery__DefineStmt& written,
@@ -214,9 +197,11 @@ absl::StatusOr<Statement::Node> ToChangeByKind(const PgQuery__Node& node, absl::
     case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:
       return Tagged("CREATE DOMAIN", ToCreateDomain(*node.create_domain_stmt, conversion));
     case PG_QUERY__NODE__NODE_CREATE_SCHEMA_STMT:
-      return Tagged("CREATE SCHEMA", ToCreateSchema(*node.create_schema_stmt));
+      return Tagged("CREATE SCHEMA", ToCreateSchema(*node.create_schema_stmt, text, conversion));
     case PG_QUERY__NODE__NODE_CREATE_EXTENSION_STMT:
       return Tagged("CREATE EXTENSION", ToCreateExtension(*node.create_extension_stmt, conversion));
+    case PG_QUERY__NODE__NODE_ALTER_EXTENSION_STMT:
+      return Tagged("ALTER EXTENSION", ToUpdateExtension(*node.alter_extension_stmt, conversion));
     case PG_QUERY__NODE__NODE_ALTER_COLLATION_STMT:
       return Tagged("ALTER COLLATION", ToRefreshCollation(*node.alter_collation_stmt));
     case PG_QUERY__NODE__NODE_CREATEDB_STMT:
@@ -284,6 +269,10 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
   }
   if (node.node_case == PG_QUERY__NODE__NODE_ALTER_DATABASE_STMT)
     return Tagged("ALTER", ToAlterDatabase(*node.alter_database_stmt, conversion));
+  if (node.node_case == PG_QUERY__NODE__NODE_ALTER_EXTENSION_CONTENTS_STMT) {
+    return Tagged("ALTER EXTENSION",
+                  ToChangeMember(*node.alter_extension_contents_stmt, conversion));
+  }
   if (IsPrivilegeStatement(node)) return ToPrivilegeStatement(node, conversion);
   return ToChangeByKind(node, text, conversion);
 }

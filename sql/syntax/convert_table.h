@@ -30,6 +30,14 @@ absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& 
                                               absl::string_view text, Conversion* conversion);
 absl::StatusOr<CreateTableAs> ToSelectInto(PgQuery__SelectStmt* written, absl::string_view text,
                                            Conversion* conversion);
+absl::StatusOr<CreateSchema> ToCreateSchema(const PgQuery__CreateSchemaStmt& written,
+                                            absl::string_view text, Conversion* conversion);
+absl::StatusOr<InstallExtension> ToCreateExtension(const PgQuery__CreateExtensionStmt& written,
+                                                   Conversion* conversion);
+absl::StatusOr<InstallExtension> ToUpdateExtension(const PgQuery__AlterExtensionStmt& written,
+                                                   Conversion* conversion);
+absl::StatusOr<ChangeMember> ToChangeMember(const PgQuery__AlterExtensionContentsStmt& written,
+                                            Conversion* conversion);
 bool IsSubscriptionStatement(const PgQuery__Node& node);
 absl::StatusOr<Statement::Node> ToSubscriptionStatement(const PgQuery__Node& node,
                                                         Conversion* conversion);

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include "sql/syntax/extension_statement.h"
 #include "sql/syntax/privilege_statement.h"
 #include "sql/syntax/role_statement.h"
 #include "sql/syntax/routine_statement.h"
@@ -218,6 +219,14 @@ struct CreateSchema {
   std::string name;  // If empty, the owner's name.
   RoleName owner = {};
   bool if_not_exists = false;
+
+  // An embedded statement.
+  struct Element {
+    std::string text;
+    std::optional<size_t> name_at = {};  // Where `text` names its relation. GRANT has none.
+    std::string schema = {};             // The schema in that name, if it has one.
+  };
+  std::vector<Element> elements = {};  // In the order in which they run.
 };
 
 struct CreateDatabase {
@@ -239,13 +248,6 @@ struct AlterDefaults {
 struct RenameRole {
   std::string from;
   std::string to;
-};
-
-struct CreateExtension {
-  std::string name;
-  std::string schema = {};
-  std::string version = {};
-  bool if_not_exists = false;
 };
 
 struct CreateCollation {
@@ -524,14 +526,14 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node =
-      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
-                   CreateTrigger, RenameTrigger, DropTrigger, CreateView, CreateSequence,
-                   CreateEnum, CreateComposite, CreateDomain, CreateSchema, CreateDatabase,
-                   CreateExtension, CreateCollation, RefreshCollation, AlterDefaults, ChangeRole,
-                   RenameRole, DropRole, PrivilegeStatement, Comment, CreateRoutine,
-                   CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine, SearchCommand,
-                   ChangePublication, ChangeSubscription, AlterLargeObject, Reindex>;
+  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
+                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
+                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
+                            CreateDatabase, InstallExtension, CreateCollation, RefreshCollation,
+                            AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
+                            Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
+                            CommentOnRoutine, SearchCommand, ChangePublication, ChangeSubscription,
+                            AlterLargeObject, Reindex, ExtensionStep, ChangeMember>;
   Node node;
 };
 

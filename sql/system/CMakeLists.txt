@@ -6,6 +6,7 @@ add_floor(
     backends.cc
     bulk_job.cc
     column_statistics.cc
+    extension_views.cc
     history_holds.cc
     job_control.cc
     large_objects.cc

@@ -26,7 +26,10 @@ const Builtins& SessionBuiltins() {
         .since = runtime::Level::k2},
        {"Standby clusters", StandbyFunctions(), "isochron", {}, 0, runtime::Level::k3},
        {"Standby clusters", RecoveryFunctions()},
+       {"Session and server", ExtensionFunctions()},
        {"Triggers", TriggerFunctions()},
+       {"Extension moddatetime", ModdatetimeFunctions(), "pg_catalog", "moddatetime"},
+       {"Extension insert_username", UsernameFunctions(), "pg_catalog", "insert_username"},
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = UsageFunctions(), .since = runtime::Level::k3},
        {.subject = "Session and server",
@@ -35,7 +38,7 @@ const Builtins& SessionBuiltins() {
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews()}));
+       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews(), ExtensionViews()}));
   return *builtins;
 }
 

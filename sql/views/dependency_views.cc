@@ -77,6 +77,14 @@ class DependencyRows {
       AddMember({ObjectClass::kOperator, oid++}, each->extension);
   }
 
+  void AddExtension(const ExtensionDefinition& extension) {
+    const ObjectAddress self = AddressOf(extension);
+    AddSchemaOf(extension);
+    for (const ObjectId id : extension.required) Add(self, AddressOf(*catalog_.Find(id)), kNormal);
+    for (const auto& [id, acls] : extension.members)
+      Add(AddressOf(*catalog_.Find(id)), self, kMember);
+  }
+
   void AddObject(const Table& object) {
     const ObjectAddress self = AddressOf(object);
     AddSchemaOf(object);
@@ -225,7 +233,7 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   dependencies.AddSearchObjects();
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Routine* routine : catalog.routines()) dependencies.AddRoutine(*routine);
-  for (const Object* extension : catalog.extensions()) dependencies.AddSchemaOf(*extension);
+  for (const auto* extension : catalog.extensions()) dependencies.AddExtension(*extension);
   for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);
   ForEachIndex(*rows, std::bind_front(&DependencyRows::AddIndex, &dependencies));

@@ -44,9 +44,6 @@ constexpr SystemView kEmptyViews[] = {
      "oid oid, amprocfamily oid, amproclefttype oid, amprocrighttype oid, amprocnum int2, "
      "amproc regproc",
      kAlwaysEmpty},
-    {3394, "pg_catalog", "pg_init_privs",
-     "objoid oid, classoid oid, objsubid int4, privtype char, initprivs text[]",
-     kAlwaysEmpty},
     {3576, "pg_catalog", "pg_transform",
      "oid oid, trftype oid, trflang oid, trffromsql regproc, trftosql regproc",
      kAlwaysEmpty},

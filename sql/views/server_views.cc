@@ -2,7 +2,6 @@
 #include <optional>
 #include <string>
 
-#include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
 #include "sql/types/zone_list.h"
 #include "sql/views/catalog_rows.h"
@@ -51,30 +50,51 @@ void FillExtension(const SessionFacts& session, ViewRows* rows) {
                {"extname", Text(object->name)},
                {"extowner", OwnerOidOf(session, *object)},
                {"extnamespace", SchemaOidOf(session, *object)},
-               {"extrelocatable", Datum(object->name != "plpgsql")},
+               {"extrelocatable", Datum(object->relocatable && object->name != "plpgsql")},
                {"extversion", Text(object->version)}});
+    if (object->dumped.empty()) continue;
+    Array tables;
+    Array conditions;
+    for (const auto& [table, condition] : object->dumped) {
+      tables.elements.push_back(Number(static_cast<uint32_t>(table.value())));
+      conditions.elements.push_back(Text(condition));
+    }
+    rows->Amend(
+        {{"extconfig", Datum(std::move(tables))}, {"extcondition", Datum(std::move(conditions))}});
   }
 }
 
-void FillAvailableExtensions(const SessionFacts& session, ViewRows* rows) {
-  for (const Extension& known : KnownExtensions()) {
-    const ExtensionDefinition* const installed = CreatedExtension(session.catalog(), known.name);
-    rows->Add({{"name", Text(known.name)},
-               {"default_version", Datum(known.version)},
-               {"installed_version", installed != nullptr ? Text(installed->version) : Datum()},
-               {"comment", Datum(known.comment)}});
+void AddInitialPrivileges(const SessionFacts& session, const Object& member, const Acls& initial,
+                          ViewRows* rows) {
+  const Catalog& catalog = session.catalog();
+  const auto names_dropped_role = [&catalog](const Grant& grant) {
+    return catalog.Find(grant.grantor) == nullptr ||
+           (grant.grantee != ObjectId() && catalog.Find(grant.grantee) == nullptr);
+  };
+  const auto add = [&](const Securable& securable, uint32_t column) {
+    if (!initial.contains(securable.key)) return;
+    Acl acl = initial.at(securable.key);
+    std::erase_if(acl, names_dropped_role);
+    rows->Add({{"objoid", Number(OidOf(member))},
+               {"classoid", Number(static_cast<int64_t>(ListingOf(member)))},
+               {"objsubid", Number(column)},
+               {"privtype", Datum("e")},
+               {"initprivs", AclItems(session, acl)}});
+  };
+  add(SecurableOf(catalog, member), 0);
+  if (const Table* const table = member.As<Table>()) {
+    for (const Column& column : table->columns)
+      add(SecurableOf(catalog, *table, column), column.id.value());
   }
 }
 
-void FillExtensionVersions(const SessionFacts& session, ViewRows* rows) {
-  for (const Extension& known : KnownExtensions()) {
-    rows->Add({{"name", Text(known.name)},
-               {"version", Datum(known.version)},
-               {"installed", Datum(CreatedExtension(session.catalog(), known.name) != nullptr)},
-               {"trusted", Datum(true)},
-               {"relocatable", Datum(known.name != "plpgsql")},
-               {"schema", Datum()},
-               {"comment", Datum(known.comment)}});
+// pg_dump saves only how the privileges on the members of an extension differ from these.
+void FillInitialPrivileges(const SessionFacts& session, ViewRows* rows) {
+  for (const ExtensionDefinition* extension : session.catalog().extensions()) {
+    for (const auto& [id, initial] : extension->members) {
+      if (!initial.empty())
+        AddInitialPrivileges(session, *session.catalog().Find(id), initial, rows);
+    }
   }
 }
 
@@ -112,16 +132,12 @@ constexpr SystemView kServerViews[] = {
      "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, "
      "extversion text, extconfig oid[], extcondition text[]",
      FillExtension, kReadsOwners},
-    {12028, "pg_catalog", "pg_available_extensions",
-     "name name, default_version text, installed_version text, comment text",
-     FillAvailableExtensions},
+    {3394, "pg_catalog", "pg_init_privs",
+     "objoid oid, classoid oid, objsubid int4, privtype char, initprivs text[]",
+     FillInitialPrivileges},
     {12059, "pg_catalog", "pg_timezone_names",
      "name text, abbrev text, utc_offset interval, is_dst bool",
      FillTimeZoneNames},
-    {12433, "pg_catalog", "pg_available_extension_versions",
-     "name name, version text, installed bool, superuser bool, trusted bool, relocatable bool, "
-     "schema name, requires name[], comment text",
-     FillExtensionVersions, 0, {}, runtime::Level::k2},
 };
 // clang-format on
 

@@ -49,7 +49,7 @@ LIBRARY_HOMES = [
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.
 HEADER_HOMES = {
-    "leveldb/env.h": {"runtime", "truetime", "sql/audit"},
+    "leveldb/env.h": {"runtime", "truetime", "sql/audit", "sql/commands"},
     "leveldb/status.h": {"truetime"},
 }
 

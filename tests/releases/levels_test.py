@@ -199,6 +199,29 @@ class Levels(unittest.TestCase):
         self.assertEqual((0, f"the cluster is now {AT_NEWEST}\n"), finalize(node))
         self.assertIn(f"\nlevel: {NEWEST}\n", identity(node))
 
+    def test_new_extensions_and_stored_clauses_wait_for_level_3(self):
+        nodes = self.old_nodes(3, "0.2.0")
+        node = nodes[0]
+        Path("empty.control").write_text("default_version = 1")
+        Path("empty--1.sql").touch()
+        for each in nodes:
+            each.launch("--extensions", self.folder, "--region", f"region{each.number}",
+                        "--shard-loops", "2", *([] if each is node else ["--join", node.address]))
+        until("all nodes confirm", lambda: self.ask(node, LEVEL) == [f"2|0.2.0|{NEWEST}|{{}}"])
+        node.sql("CREATE TABLE t (n int); CREATE EXTENSION IF NOT EXISTS hstore")
+        queries = ["SELECT n FROM t TABLESAMPLE system (1)",
+                   "SELECT 1 FROM ROWS FROM (abs(1), abs(2))",
+                   "WITH RECURSIVE r AS (TABLE t UNION TABLE r) CYCLE n SET c USING p TABLE t"]
+        node.sql(";".join(queries))
+        changes = ["CREATE EXTENSION empty", "CREATE EXTENSION moddatetime",
+                   "ALTER EXTENSION hstore ADD TABLE t",
+                   *(f"CREATE VIEW v{n} AS {query}" for n, query in enumerate(queries))]
+        for change in changes:
+            with self.assertRaisesRegex(RuntimeError, "needs level 3", msg=change):
+                node.sql(change)
+        self.assertEqual(0, finalize(node)[0])
+        node.sql(";".join(changes))
+
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)

@@ -5,6 +5,7 @@ target_link_libraries(
 
 add_subdirectory(backup)
 add_subdirectory(crossings)
+add_subdirectory(extensions)
 add_subdirectory(logic)
 add_subdirectory(properties)
 add_subdirectory(rights)

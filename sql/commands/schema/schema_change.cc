@@ -23,9 +23,11 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
+#include "sql/commands/extensions/install.h"
 #include "sql/commands/interpreter/interpreter.h"
 #include "sql/commands/routines/sql_routine.h"
 #include "sql/commands/schema/large_object_heads.h"
+#include "sql/commands/schema/schema_elements.h"
 #include "sql/commands/schema/table_lock.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/expression/routine_function.h"
@@ -384,7 +386,7 @@ absl::Status CheckNewBody(Frame* frame, ObjectId id) {
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const Routine& routine = *catalog->FindRoutine(id);
   ASSIGN_OR_RETURN(const Function* const function, DeclaredFunction(*catalog, routine));
-  RoutineSettings settings(frame, &routine);
+  RoutineSettings settings(frame, &routine.settings);
   RETURN_IF_ERROR(settings.Apply());
   return routine.language == Routine::Language::kSql
              ? CheckSqlRoutine(frame, *function)
@@ -434,6 +436,15 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
         co_await FireTruncateTriggers(frame, step.edit.truncated, Trigger::Timing::kAfter));
   }
   CO_RETURN_IF_ERROR(AuditSchemaChange(*frame, step));
+  if (const auto* const schema = syntax::CommandAs<syntax::CreateSchema>(*statement);
+      schema != nullptr && !schema->elements.empty()) {
+    CO_RETURN_IF_ERROR(
+        co_await RunSchemaElements(frame, schema, step.changes.begin()->second.get()));
+  }
+  if (const auto* const install = syntax::CommandAs<syntax::InstallExtension>(*statement);
+      install != nullptr && !step.edit.skips) {
+    CO_RETURN_IF_ERROR(co_await RunInstallExtension(frame, install));
+  }
   co_return co_await sink->Complete(std::move(tag));
 }
 

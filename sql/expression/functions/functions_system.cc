@@ -15,7 +15,6 @@
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
-#include "sql/catalog/extensions.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/random_uuid.h"
 #include "sql/expression/registry.h"
@@ -154,15 +153,6 @@ Array KeywordRows(const Function& self) {
   return rows;
 }
 
-Array ExtensionRows(const Function& self) {
-  Array rows;
-  for (const Extension& known : KnownExtensions()) {
-    rows.elements.emplace_back(Record{
-        self.result, {Datum(std::string(known.name)), Datum(known.version), Datum(known.comment)}});
-  }
-  return rows;
-}
-
 bool IsInRecovery(const Evaluation& in) { return in.session->Setting("in_hot_standby") == "on"; }
 
 constexpr FunctionEntry kSystemFunctions[] = {
@@ -181,8 +171,6 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_is_in_recovery() bool", Wrap<IsInRecovery>, kStable},
     {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
      Wrap<KeywordRows>, kStable},
-    {"pg_available_extensions() setof name name, default_version text, comment text",
-     Wrap<ExtensionRows>, kStable, runtime::Level::k2},
 
     {"gen_random_uuid() uuid", Wrap<RandomUuid>, kVolatile},
     {"pg_typeof(T) regtype", Wrap<PgTypeOf>, kTakesNulls | kNamesType},

@@ -5,8 +5,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "sql/catalog/extensions.h"
 #include "sql/catalog/routine.h"
 #include "sql/expression/function_library.h"
+#include "sql/print/names.h"
 
 namespace sql {
 namespace {
@@ -42,6 +44,10 @@ const Routine* FindRoutineWithoutInputs(const Catalog& catalog, const std::strin
 const Function* FindBuiltInWithoutInputs(const Catalog& catalog, const std::string& name) {
   for (const Function* const function : LibraryOf(&catalog).Named("pg_catalog", name)) {
     if (function->arguments.empty()) return function;
+  }
+  // CREATE TRIGGER checks that the database has the extension.
+  for (const Function* const function : LibraryOf(&catalog).OfExtensions(name)) {
+    if (function->returns_trigger) return function;
   }
   return nullptr;
 }
@@ -80,9 +86,12 @@ std::string ShownTriggerCondition(Display display, const Table& table, const Tri
 
 std::string ShownTriggerAction(const Catalog& catalog, const Trigger& trigger) {
   std::string name = trigger.built_in_function;
+  if (const Function* const built_in = FindBuiltInWithoutInputs(catalog, name))
+    name.insert(0, SchemaPrefix(catalog, built_in->extension));
   if (const Routine* const routine = catalog.FindRoutine(trigger.function)) {
+    const Function* const rival = FindBuiltInWithoutInputs(catalog, routine->name);
     const bool visible = FindRoutineWithoutInputs(catalog, "", routine->name) == routine &&
-                         FindBuiltInWithoutInputs(catalog, routine->name) == nullptr;
+                         (rival == nullptr || SchemaOfMember(catalog, rival->extension).empty());
     name =
         visible ? QuoteIdentifier(routine->name) : QuoteQualified(routine->schema, routine->name);
   }

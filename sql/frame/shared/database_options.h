@@ -87,6 +87,8 @@ struct DatabaseOptions {
   AuditTrail* audit = nullptr;
   // Connects subscriptions to their publishers. If it is null, none can be reached.
   runtime::Dialer dial = nullptr;
+  // The folder with the control files and scripts of extensions. Empty if there is none.
+  std::string extension_folder = {};
 };
 
 }  // namespace sql

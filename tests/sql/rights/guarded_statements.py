@@ -44,6 +44,8 @@ WITH w AS (SELECT a FROM {k}.c) SELECT 1 FROM w
 SELECT * FROM {k}.v
 SELECT * FROM {k}.i
 SELECT s.f(1)
+SELECT * FROM ROWS FROM (s.f(1), json_to_record('{}') AS (m s.mood))
+WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT id FROM {k}.t, r) CYCLE n SET c USING p TABLE r
 SELECT inlined()
 SELECT {k}.g()
 SELECT s.last(a) FROM {k}.t
@@ -56,7 +58,9 @@ SELECT 's.f'::regproc
 SELECT 'a' COLLATE s.bytes
 EXPLAIN SELECT * FROM {k}.t
 CALL s.idle(s.f(1))
-DO 'BEGIN PERFORM FROM {k}.t; END'""") + [
+DO 'BEGIN PERFORM FROM {k}.t; END'""") + _each(READ, """
+SELECT id FROM {k}.c TABLESAMPLE system (100)
+SELECT * FROM {k}.t TABLESAMPLE bernoulli (100) REPEATABLE (s.f(1))""", VIEWED) + [
     Statement("SELECT * FROM {k}.c", READ, never=True),
     Statement("SELECT s.as_heir()", READ, ("definer",)),
     Statement("SELECT count(*) FROM isochron.jobs", READ,
@@ -74,6 +78,7 @@ INSERT INTO {k}.t VALUES (1) ON CONFLICT DO NOTHING
 INSERT INTO {k}.t VALUES (1) ON CONFLICT (id) DO NOTHING
 INSERT INTO {k}.t VALUES (1) ON CONFLICT (id) DO UPDATE SET a = 5
 INSERT INTO {k}.c VALUES (1, 1)
+INSERT INTO {k}.c VALUES (unnest(ARRAY[1, 2]), 1)
 INSERT INTO {k}.c (id) SELECT id + 1 FROM {k}.t
 INSERT INTO {k}.c VALUES (11, 1) ON CONFLICT (id) DO UPDATE SET a = excluded.a
 UPDATE {k}.t SET a = 2
@@ -136,6 +141,7 @@ CREATE OR REPLACE FUNCTION s.of() RETURNS int RETURN 2
 CREATE AGGREGATE own.n(int) (SFUNC = s.step, STYPE = int)
 CREATE SCHEMA n
 CREATE SCHEMA n AUTHORIZATION heir
+CREATE SCHEMA n CREATE TABLE n (LIKE {k}.t)
 CREATE EXTENSION pgcrypto SCHEMA own
 CREATE ROLE newcomer
 ALTER TABLE {k}.o RENAME TO n
@@ -174,6 +180,7 @@ CREATE VIEW own.n AS SELECT * FROM {k}.t
 ALTER TABLE {k}.o SET SCHEMA own
 ALTER TABLE {k}.o OWNER TO heir""", TEMPORARY) + _each(OTHER, """
 CREATE FUNCTION own.n() RETURNS int SET role = heir RETURN 1""", "definer") + [
+    Statement("CREATE EXTENSION moddatetime SCHEMA own", OTHER, never=True),
     Statement("ALTER TABLE {k}.t ADD n int", OTHER, (VIEWED,), never=True),
     Statement("ALTER TABLE {k}.o SET (replicas = 1)", OTHER, (VIEWED, "partitioned", "interleaved"),
               stand_in="ALTER TABLE {k}.o SET (fillfactor = 50)", places=True),

@@ -1,0 +1,34 @@
+#include "sql/commands/schema/schema_elements.h"
+
+#include <string>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "sql/commands/extensions/script.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/types/error.h"
+
+namespace sql {
+
+runtime::Task<absl::Status> RunSchemaElements(Frame* frame, const syntax::CreateSchema* written,
+                                              const Object* schema) {
+  const std::string name = QuoteIdentifier(schema->name);
+  const std::string path = frame->Setting("search_path").value_or("");
+  SqlScript script{
+      .settings = {{"search_path", path.empty() ? name : absl::StrCat(name, ", ", path)}},
+      .as_owner_of = schema};
+  for (syntax::CreateSchema::Element element : written->elements) {
+    if (!element.schema.empty() && element.schema != schema->name) {
+      co_return SqlError(
+          sqlstate::kInvalidSchemaDefinition,
+          absl::StrCat("CREATE specifies a schema (", element.schema,
+                       ") different from the one being created (", schema->name, ")"));
+    }
+    if (element.name_at && element.schema.empty())
+      element.text.insert(*element.name_at, absl::StrCat(" ", name, "."));
+    absl::StrAppend(&script.text, element.text, "\n;");
+  }
+  co_return co_await RunSqlScript(frame, std::move(script));
+}
+
+}  // namespace sql

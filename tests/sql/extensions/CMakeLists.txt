@@ -1,0 +1,6 @@
+add_node_test(sql.extensions extensions_test.py)
+set_property(
+  TEST sql.extensions APPEND
+  PROPERTY ENVIRONMENT_MODIFICATION
+           PYTHONPATH=path_list_append:${CMAKE_SOURCE_DIR}/tests/applications
+           PYTHONPATH=path_list_append:${CMAKE_SOURCE_DIR}/tests/sql/logic)
