@@ -14,6 +14,7 @@
 #include "sql/plan/rewrites.h"
 #include "sql/plan/sql_body.h"
 #include "sql/types/error.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -51,6 +52,16 @@ absl::StatusOr<InlinedTable> BindTableBody(Binding* binding, const Function& fun
   return table;
 }
 
+// The caller compares the results by their declared types, and not by collations within the body.
+bool HasDeclaredCollations(const InlinedTable& table, const Type& result) {
+  const auto fits = [](const ExpressionPtr& value, const Type& type) {
+    return !value->written_collation && value->type.collation == type.collation;
+  };
+  return table.fields.empty()
+             ? fits(table.value, result)
+             : std::ranges::equal(table.fields, FieldsOf(result), fits, {}, &RecordField::type);
+}
+
 // Binds the body on its own. One that fails, locks rows or writes is left to the call, which
 // reports that only if it runs. A function cannot see the transition tables of its caller.
 // With its arguments in place, a value could look like the key of a grouping set, and become null.
@@ -60,7 +71,8 @@ bool IsPlainQuery(const Catalog& catalog, const Function& function, const syntax
   disabled.Add(PlanRewrite::kInlineTables);
   trial.estimator().set_disabled(disabled);
   trial.access().of_statement = !function.routine->statements.has_value();
-  return BindTableBody(&trial, function, body).ok() && !trial.locks_rows() &&
+  const absl::StatusOr<InlinedTable> table = BindTableBody(&trial, function, body);
+  return table.ok() && HasDeclaredCollations(*table, function.result) && !trial.locks_rows() &&
          (function.arguments.empty() || !trial.has_grouping_sets()) &&
          trial.transition_tables().empty() && trial.parameters().types == function.arguments;
 }
