@@ -54,7 +54,7 @@ absl::StatusOr<const Object*> ResolveMember(const Editor& editor,
       editor.original());
 }
 
-absl::Status AddMember(const Object& object, ExtensionDefinition* extension, Editor* editor) {
+absl::Status AddToExtension(const Object& object, ExtensionDefinition* extension, Editor* editor) {
   if (const Object* const other = ExtensionWithMember(*editor, object.id)) {
     return Error(sqlstate::kNotInPrerequisiteState, DescribeMember(*editor, object),
                  " is already a member of extension ", Quoted(other->name));
@@ -180,7 +180,7 @@ absl::Status Apply(const syntax::ChangeMember& written, Editor* editor) {
     return NotSupported("a temporary or built-in object in an extension");
   RETURN_IF_ERROR(editor->rights().RequireOwner(*object));
   auto* const extension = editor->Edit<ExtensionDefinition>(found->id);
-  if (written.add) return AddMember(*object, extension, editor);
+  if (written.add) return AddToExtension(*object, extension, editor);
   if (!extension->members.contains(object->id)) {
     return Error(sqlstate::kNotInPrerequisiteState, DescribeMember(*editor, *object),
                  " is not a member of extension ", Quoted(extension->name));
