@@ -18,6 +18,10 @@ add_floor(
     discard.cc
     explain.cc
     remote_estimate.cc
+    extensions/control_file.cc
+    extensions/install.cc
+    extensions/package.cc
+    extensions/script.cc
     interpreter/conversion.cc
     interpreter/interpreter.cc
     interpreter/loops.cc
@@ -40,6 +44,7 @@ add_floor(
     schema/maintenance.cc
     schema/on_commit.cc
     schema/schema_change.cc
+    schema/schema_elements.cc
     schema/table_lock.cc
     set_constraints.cc
     set_show.cc

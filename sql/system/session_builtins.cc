@@ -31,7 +31,10 @@ const Builtins& SessionBuiltins() {
         .entries = CipherFunctions(),
         .extension = "pgcrypto",
         .since = runtime::Level::k3},
+       {"Session and server", ExtensionFunctions()},
        {"Triggers", TriggerFunctions()},
+       {"Extension moddatetime", ModdatetimeFunctions(), "pg_catalog", "moddatetime"},
+       {"Extension insert_username", UsernameFunctions(), "pg_catalog", "insert_username"},
        {"Session and server", BackendFunctions()},
        {.subject = "Session and server", .entries = UsageFunctions(), .since = runtime::Level::k3},
        {.subject = "Session and server",
@@ -40,7 +43,7 @@ const Builtins& SessionBuiltins() {
        {.subject = "UUIDs and digests", .entries = PasswordFunctions(), .extension = "pgcrypto"}},
       {SequenceViews(), AdvisoryLockViews(), LargeObjectViews(), SessionViews(), ActivityViews(),
        ColumnStatisticsViews(), ReplicationViews(), HoldViews(), JobViews(), ExpiryViews(),
-       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews()}));
+       AuditViews(), StandbyViews(), SubscriptionViews(), UsageViews(), ExtensionViews()}));
   return *builtins;
 }
 
