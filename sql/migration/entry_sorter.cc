@@ -93,7 +93,7 @@ absl::Status EntrySorter::Source::Advance() {
     rest = block.front().text();
   }
   const bool has_sizes = rest.size() >= sizeof(ListedEntry::Sizes);
-  if (has_sizes) entry = ListedEntry::At(rest.data());
+  if (has_sizes) entry = ListedEntry::At(&rest.front());
   if (!has_sizes || entry.encoded().size() > rest.size() || entry.unique.size() > entry.key.size())
     return absl::DataLossError("a sorted run of a build is malformed");
   rest.remove_prefix(entry.encoded().size());

@@ -159,6 +159,13 @@ class LittleMemory(unittest.TestCase):
             "SELECT k FROM t "
             "WHERE md5(k::text) || repeat('x', 60000) = md5('7') || repeat('x', 60000)"))
 
+    def test_an_index_and_a_rewrite_may_exceed_the_memory(self):
+        self.node.sql("CREATE TABLE t AS SELECT k, repeat(md5(k::text), 8) AS s "
+                      "FROM generate_series(1, 100000) k")
+        self.node.sql("ALTER TABLE t ADD PRIMARY KEY (k)")
+        self.node.sql("CREATE UNIQUE INDEX ON t (s)")
+        self.assertEqual(["7"], self.node.sql("SELECT k FROM t WHERE s = repeat(md5('7'), 8)"))
+
     def test_only_distinct_trigrams_take_memory(self):
         self.node.sql("CREATE EXTENSION pg_trgm; CREATE TABLE t (s text)")
         self.node.sql("CREATE INDEX ON t USING gin (s gin_trgm_ops)")
