@@ -174,7 +174,10 @@ absl::Status TableWriter::WritePacked(const PackedParts& packed) {
     bytes += rows.buffer_bytes();
   }
   const bool all_packed = bytes > 0 && std::ranges::none_of(packed, &txn::SortedRows::empty);
-  const size_t wanted = all_packed ? kLoadStepBytesMax * packed.front().size() / bytes : 0;
+  // A generated value may be large although the batch that brings its row is small.
+  const bool may_grow = std::ranges::any_of(table_.columns, &Column::generated);
+  const size_t wanted =
+      all_packed && !may_grow ? kLoadStepBytesMax * packed.front().size() / bytes : 0;
   rows_wanted_ = static_cast<uint32_t>(std::min(kLoadStepRowsMax, wanted));
   return absl::OkStatus();
 }
