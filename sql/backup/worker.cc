@@ -129,7 +129,8 @@ absl::StatusOr<std::vector<StoredRow>> FinishMerge(const pb::Load& load, Version
   return rows;
 }
 
-// This work needs the loop and makes no interrupt checks, so it charges its account itself.
+// This work needs the loop and makes no interrupt checks, so it charges its account itself. The
+// account rests after its next work on a helper, because this transaction holds the fence.
 Task<absl::Status> PutRows(runtime::World* world, const std::vector<StoredRow>* rows,
                            txn::Transaction* transaction) {
   constexpr size_t kRowsPerTurn = 1000;
@@ -140,10 +141,7 @@ Task<absl::Status> PutRows(runtime::World* world, const std::vector<StoredRow>* 
   for (const StoredRow& row : *rows) {
     CO_RETURN_IF_ERROR(transaction->Put(row.key, row.value));
     if (++count % kRowsPerTurn != 0) continue;
-    if (account != nullptr) {
-      throttle.Charge(account, throttle.ThreadTime() - began, runtime::Now());
-      CO_RETURN_IF_ERROR(co_await throttle.Rest(account));
-    }
+    if (account != nullptr) throttle.Charge(account, throttle.ThreadTime() - began, runtime::Now());
     CO_RETURN_IF_ERROR(co_await runtime::Yield());
     began = throttle.ThreadTime();
   }
