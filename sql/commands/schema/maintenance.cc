@@ -69,7 +69,8 @@ Task<absl::Status> AnalyzeTables(Frame* frame) {
   for (const Table* const table : tables) {
     CO_ASSIGN_OR_RETURN(
         TableStatistics statistics,
-        co_await GatherStatistics(&database.world(), frame->visible_catalog(), table, snapshot));
+        co_await GatherStatistics(&database.world(), frame->visible_catalog(), table, snapshot,
+                                  database.sizes().KnownRowsOf(table->id)));
     gathered[table->id] = std::make_shared<const TableStatistics>(std::move(statistics));
     if (gathered.size() == kStoredAtOnce || table == tables.back())
       CO_RETURN_IF_ERROR(co_await database.sizes().Adopt(std::exchange(gathered, {})));

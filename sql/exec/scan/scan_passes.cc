@@ -282,15 +282,19 @@ class SamplingPass final : public txn::RowProgram::Pass {
   }
 
   void Add(absl::string_view key, absl::string_view value) override {
-    if (Draws(key)) Sample(key, value);
+    if (IsOwn(key) && Draws(key)) Sample(key, value);
   }
   void AddBlock(const std::shared_ptr<const storage::RowBlock>& block,
                 absl::Span<const uint16_t> rows) override {
+    const auto is_own = [this](const storage::SectionOutline& section) {
+      return layout_.blocks.ShareOf(section) == BlockDecoder::Share::kAll;
+    };
+    const bool all_own = std::ranges::all_of(block->outline().sections(), is_own);
     const uint64_t before = count_;
     for (const uint16_t row : rows) {
       const absl::StatusOr<absl::string_view> key = block->ReadKey(row, &key_);
       if (!key.ok()) return Fail(key.status());
-      if (!Draws(*key)) continue;
+      if ((!all_own && !IsOwn(*key)) || !Draws(*key)) continue;
       const absl::StatusOr<absl::string_view> value = block->ReadValue(row, &value_);
       if (!value.ok()) return Fail(value.status());
       Sample(*key, *value);
@@ -304,10 +308,10 @@ class SamplingPass final : public txn::RowProgram::Pass {
   }
 
  private:
-  // Counts a row of the table, and returns whether it belongs to the sample. A row that cannot be
-  // decoded is left to the queries that read it.
+  // A row that cannot be decoded is left to the queries that read it.
+  bool IsOwn(absl::string_view key) { return layout_.keys.Decode(key, {}, &row_).value_or(false); }
+  // Counts a row of the table, and returns whether it belongs to the sample.
   bool Draws(absl::string_view key) {
-    if (!layout_.keys.Decode(key, {}, &row_).value_or(false)) return false;
     ++count_;
     return SampleHashOf(key) <= hash_max_;
   }

@@ -43,6 +43,11 @@ StatisticsPtr CountedTables::StatisticsOf(TableId table) {
   return found != tables_.end() ? found->second.facts.statistics : nullptr;
 }
 
+double CountedTables::KnownRowsOf(TableId table) const {
+  const auto found = tables_.find(table);
+  return found != tables_.end() ? found->second.facts.rows.value_or(0) : 0;
+}
+
 uint64_t CountedTables::version() {
   if (!asked_.is_set()) asked_.Set();
   return version_;

@@ -30,6 +30,8 @@ class CountedTables final : public TableSizes {
   std::optional<double> RowsOf(TableId table) override;
   StatisticsPtr StatisticsOf(TableId table) override;
   uint64_t version() override;
+  // Like RowsOf(), but it does not count as a use, and returns 0 for a table that is not counted.
+  double KnownRowsOf(TableId table) const;
 
   // Whether a plan on these tables has nothing to wait for.
   bool AreSettled(const std::vector<TableId>& tables) const;

@@ -262,8 +262,8 @@ Task<absl::Status> StatisticsKeeper::Load(const Catalog* catalog, std::vector<Ta
 Task<void> StatisticsKeeper::Gather(std::shared_ptr<const Catalog> catalog, TableId table) {
   const runtime::MonotonicTime began = runtime::Now();
   const SnapshotMaker snapshot = [this] { return gateway_.BeginReadOnly({}); };
-  absl::StatusOr<TableStatistics> gathered =
-      co_await GatherStatistics(&catalogs_.world(), catalog, catalog->FindTable(table), snapshot);
+  absl::StatusOr<TableStatistics> gathered = co_await GatherStatistics(
+      &catalogs_.world(), catalog, catalog->FindTable(table), snapshot, entries_[table].count);
   Entry& entry = entries_[table];
   StatisticsByTable fresh;
   if (gathered.ok()) {

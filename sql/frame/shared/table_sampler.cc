@@ -1,6 +1,7 @@
 #include "sql/frame/shared/table_sampler.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -29,9 +30,14 @@ namespace {
 // The rows with the lowest hashes among those seen so far, in key order and still encoded.
 class MergedSample {
  public:
-  explicit MergedSample(size_t size) : size_(size) {}
+  MergedSample(size_t size, double guessed_rows) : size_(size) {
+    const double share = 1.5 * static_cast<double>(size) / std::max(1.0, guessed_rows);
+    if (share < 1) hash_max_ = static_cast<uint64_t>(std::ldexp(share, 64));
+  }
 
   uint64_t hash_max() const { return hash_max_; }
+  // Whether the guess was so high that the shards have left out rows of the sample.
+  bool is_short() const { return hash_max_ < UINT64_MAX && rows_.size() < size_; }
 
   // Adds the output of the sampling program.
   void Add(std::vector<txn::ScannedRow> output) {
@@ -80,7 +86,7 @@ class MergedSample {
     std::erase_if(rows_, [this](const auto& row) { return row.first > hash_max_; });
   }
 
-  const size_t size_;
+  size_t size_;
   uint64_t hash_max_ = UINT64_MAX;
   uint64_t count_ = 0;
   uint64_t in_blocks_ = 0;
@@ -100,7 +106,8 @@ Task<absl::StatusOr<txn::ScanPage>> SamplePage(std::unique_ptr<txn::ReadOnly> re
 
 Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
                                                        std::shared_ptr<const Catalog> catalog,
-                                                       const Table* table, SnapshotMaker snapshot) {
+                                                       const Table* table, SnapshotMaker snapshot,
+                                                       double guessed_rows) {
   constexpr size_t kSampledPageRows = 8192;
   std::vector<ComputedColumn> expressions;
   if (std::ranges::any_of(table->columns, &Column::is_index_expression)) {
@@ -108,17 +115,22 @@ Task<absl::StatusOr<TableStatistics>> GatherStatistics(runtime::World* world,
     for (const IndexRules& index : rules->indexes)
       expressions.insert(expressions.end(), index.expressions.begin(), index.expressions.end());
   }
-  MergedSample sample(SampleSizeFor(*table));
+  MergedSample sample(SampleSizeFor(*table), guessed_rows);
   const auto read_page = [&](txn::ScanQuery query) {
     return SamplePage(snapshot(), std::move(query),
                       ScanProgram::MakeSampling(*catalog, *table, sample.hash_max()),
                       world->level().Allows(runtime::feature::kScanOutputs));
   };
-  txn::RangeReader pages(read_page, {.range = IndexCodec(*catalog, *table, table->primary()).All(),
-                                     .rows_max = kSampledPageRows});
-  while (!pages.done()) {
-    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await pages.Next());
-    sample.Add(std::move(page));
+  for (;;) {
+    txn::RangeReader pages(read_page,
+                           {.range = IndexCodec(*catalog, *table, table->primary()).All(),
+                            .rows_max = kSampledPageRows});
+    while (!pages.done()) {
+      CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await pages.Next());
+      sample.Add(std::move(page));
+    }
+    if (!sample.is_short()) break;
+    sample = MergedSample(SampleSizeFor(*table), 0);
   }
   const auto summarize = [&] {
     return Guarded([&] { return sample.Finish(*table, expressions); });

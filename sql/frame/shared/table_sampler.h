@@ -19,10 +19,11 @@ namespace sql {
 
 using SnapshotMaker = std::function<std::unique_ptr<txn::ReadOnly>()>;
 
-// `table` is a stored table of the catalog.
+// `table` is a stored table of the catalog. With a good guess of its rows, the shards send fewer
+// that the sample does not keep. The result does not depend on the guess.
 runtime::Task<absl::StatusOr<TableStatistics>> GatherStatistics(
     runtime::World* world, std::shared_ptr<const Catalog> catalog, const Table* table,
-    SnapshotMaker snapshot);
+    SnapshotMaker snapshot, double guessed_rows);
 
 }  // namespace sql
 

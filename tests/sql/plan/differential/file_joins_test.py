@@ -77,6 +77,11 @@ def check(ours, theirs):
     assert actual / 3 < estimated < actual * 3, plan
     # The shards cannot filter a range that the transaction has written.
     run("UPDATE items SET n = -n WHERE id % 50 = 0; " + SUBQUERY.format("i.part = alike", 4000))
+    # The sample is complete although the table has far fewer rows than the node expects.
+    ours.execute("BEGIN; DELETE FROM items WHERE id >= 97; ANALYZE items")
+    ours.execute("SELECT array_length(histogram_bounds::text::int[], 1) FROM pg_stats"
+                 " WHERE tablename = 'items' AND attname = 'n'")
+    assert (found := ours.fetchall()) == [(97,)], found
 
 
 def main(isochron):
