@@ -118,6 +118,8 @@ absl::StatusOr<std::optional<Query>> BindRecursion(Binding* binding,
     std::exchange(dependent, {}).Enclose(&next);
     ASSIGN_OR_RETURN(retyped, UseFormerTypesOfFirst(&binding->resolver(), next, &first));
   }
+  if (working.uses == 0 && (table.search != nullptr || table.cycle != nullptr))
+    return NotSupported("SEARCH or CYCLE with an unused recursive reference", table.position);
   if (working.uses == 0) return std::nullopt;  // The query does not refer to itself.
   if (working.uses > 1) {
     return SqlError(kInvalidRecursion,
