@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/extension_members.h"
 #include "sql/define/roles.h"
 #include "sql/expression/functions/object_lookup.h"
 
@@ -81,6 +82,15 @@ absl::StatusOr<ObjectId> MakeSuperuser(const std::string& name, Editor* editor) 
 
 absl::Status EnforceRights(Editor* editor) {
   if (editor->FindObject(kDatabaseOwnerRole) != nullptr) return absl::OkStatus();
+  // The change can lock applications out for good, so a script must not make it for the user.
+  if (const Object* const extension = ExtensionInScript(*editor)) {
+    return SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("extension ", Quoted(extension->name),
+                                 " sets privileges, but this cluster does not enforce them yet"),
+         .hint = "Grant your roles what they need, and try again. The first GRANT turns "
+                 "privileges on for the whole cluster."});
+  }
   editor->result().need.Add(runtime::feature::kRights);
   const Catalog& catalog = editor->original();
   // Nobody may lock themselves out, nor the trusted users who own something and have no role.

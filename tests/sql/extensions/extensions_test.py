@@ -41,7 +41,7 @@ class ExtensionsTest(unittest.TestCase):
             (cls.folder / name).write_text(text)
         cls.node = Node(ISOCHRON, str(cls.root), 1, clock="fixed:100us")
         cls.addClassCleanup(cls.node.end)
-        cls.node.start("--extensions", str(cls.folder))
+        cls.node.start("--extensions", str(cls.folder), "--enforce-rights")
         cls.node.sql("CREATE ROLE postgres LOGIN SUPERUSER")
         cls.ours = databases.Database(cls.node.sql_port)
         cls.servers = {"Isochron": cls.ours}
@@ -103,6 +103,17 @@ class ExtensionsTest(unittest.TestCase):
         session.ask("SELECT isochron.recover_table('books')")
         session.ask("DROP TABLE books")
         databases.Database(self.ours.port, "part").psql("DROP TABLE books")
+
+    def test_a_script_does_not_turn_rights_on(self):
+        node = Node(ISOCHRON, str(self.root), 2, clock="fixed:100us")
+        self.addCleanup(node.end)
+        node.start("--extensions", str(self.folder))
+        node.sql("CREATE ROLE app LOGIN; CREATE TABLE orders (); CREATE EXTENSION shelf")
+        with self.assertRaisesRegex(RuntimeError, 'extension "desk" sets privileges'):
+            node.sql("CREATE EXTENSION desk CASCADE")
+        with contextlib.closing(Session(node.sql_port, "app", "isochron")) as app:
+            self.assertEqual(app.ask("SELECT count(*) FROM orders"), ["0"])
+        node.sql("GRANT SELECT ON orders TO app; CREATE EXTENSION desk CASCADE")
 
     def test_two_sessions_install_it_once(self):
         database = self.ours.create("raced")
