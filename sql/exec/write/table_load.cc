@@ -101,9 +101,9 @@ absl::StatusOr<bool> TableWriter::MayPack(const Part& part, const Changes& chang
     return false;
   }
   // A few keys mostly show that there is no order.
-  constexpr size_t kSamples = 8;
+  constexpr size_t kRowsTried = 8;
   txn::Key previous;
-  for (size_t i = 0; i < changes.size(); i += changes.size() / kSamples) {
+  for (size_t i = 0; i < changes.size(); i += changes.size() / kRowsTried) {
     txn::Key key = part.codec.KeyOf(*changes[i].after);
     if (key <= previous) return false;
     previous = std::move(key);
