@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/match.h"
+#include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/pacing.h"
@@ -21,6 +21,13 @@ namespace sql {
 using runtime::Task;
 
 namespace {
+
+// Whether a built-in function can raise this error for a bad or large argument, or for the name of
+// an object that does not exist.
+bool MayComeFromValue(absl::string_view state) {
+  constexpr absl::string_view kClasses[] = {"0A", "22", "23", "3F", "42", "54"};
+  return std::ranges::count(kClasses, state.substr(0, 2)) > 0;
+}
 
 class CommonTableCursor final : public Cursor {
  public:
@@ -221,9 +228,9 @@ Task<absl::StatusOr<bool>> HashedRows::BeginRun(ExecutionContext* context) {
   if (loaded_) co_return Guarded([&]() -> absl::StatusOr<bool> { return Answers(*context); });
   failed_ = true;
   Clear();
-  // Single scans need little memory, and may never read the row that raised a data exception.
+  // Single scans need little memory, and may never read the row that raised the error.
   const std::string state = ReportOf(status).sqlstate;
-  if (state == sqlstate::kOutOfMemory || absl::StartsWith(state, "22")) co_return false;
+  if (state == sqlstate::kOutOfMemory || MayComeFromValue(state)) co_return false;
   co_return status;
 }
 

@@ -6,7 +6,6 @@
 #include "sql/expression/function.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/estimates.h"
-#include "sql/plan/optimize/term_order.h"
 #include "sql/plan/rewrites.h"
 
 namespace sql {
@@ -64,8 +63,6 @@ size_t RunsWorthOneScan(const logical::Scan& scan, const AccessPath& all, const 
         std::max(values, scan.table.estimator->GroupsOf({hashed.keys[i]}, all.entries).value_or(0));
   }
   if (values == 0 || ShareByColumn(scan, all) == 0) return SIZE_MAX;
-  // The scan also tests some rows that no run wants.
-  if (!std::ranges::all_of(all.filter, IsHarmless)) return SIZE_MAX;
   const double saved = kSharedTripCost + each - (kKeepCost * all.rows / values);
   if (saved < 1) return SIZE_MAX;
   const double cost = CostForJoin(scan, all) + (kKeepCost * kFalseMatchShare * all.rows);

@@ -46,6 +46,7 @@ READS = {
     # No run wants the row on which the filter fails.
     SUBQUERY.format("i.code = p.code AND repeat(note, (id = 900)::int * 2000000000) = ''", 600):
         FEW,
+    SUBQUERY.format("i.code = p.code AND n + 1 > 50", 600): ONE_SCAN,
     "UPDATE items SET n = 0 FROM parts p WHERE id = alike * 5 AND p.part < 3000": FEW,
     SUBQUERY.format("i.code = p.code", 100): FEW,
     SUBQUERY.format("i.code = p.code", 600): ONE_SCAN,
