@@ -95,7 +95,7 @@ TEST(CopyBinary, AppliesModifiersAndEndsAtItsTrailer) {
   CopyRecords records;
   ASSERT_TRUE(CopySplitter(options, 2).Add(data, &records).ok());
   const CopyParser parser(options, {{"a", kIntegerType}, {"b", varchar3}}, &kFormat);
-  EXPECT_TRUE(HasState(parser.Parse(records).status(), sqlstate::kStringTooLong));
+  EXPECT_TRUE(HasState(parser.Parse(records, [](const Row&) {}), sqlstate::kStringTooLong));
   EXPECT_EQ(Refusal(options, data + "x"), "received copy data after EOF marker");
 }
 
