@@ -13,6 +13,7 @@
 namespace sql {
 
 // The members are the columns of pg_type.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by meaning.
 struct AbsentType {
   absl::string_view name;
   uint32_t oid;

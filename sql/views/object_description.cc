@@ -104,21 +104,21 @@ Description DescribeCollation(const Catalog& catalog, uint32_t oid) {
 
 // An object of these classes has the name that its OID type shows, or else its plain name.
 struct NamedClass {
-  ObjectClass kind;
   const char* noun;
+  ObjectClass kind;
   std::optional<TypeId> type = {};
 };
 constexpr NamedClass kNamedClasses[] = {
-    {ObjectClass::kType, "type ", TypeId::kRegtype},
-    {ObjectClass::kFunction, "function ", TypeId::kRegprocedure},
-    {ObjectClass::kOperator, "operator ", TypeId::kRegoperator},
-    {ObjectClass::kSearchDictionary, "text search dictionary ", TypeId::kRegdictionary},
-    {ObjectClass::kSearchConfiguration, "text search configuration ", TypeId::kRegconfig},
-    {ObjectClass::kSchema, "schema "},
-    {ObjectClass::kDatabase, "database "},
-    {ObjectClass::kExtension, "extension "},
-    {ObjectClass::kPublication, "publication "},
-    {ObjectClass::kSubscription, "subscription "},
+    {"type ", ObjectClass::kType, TypeId::kRegtype},
+    {"function ", ObjectClass::kFunction, TypeId::kRegprocedure},
+    {"operator ", ObjectClass::kOperator, TypeId::kRegoperator},
+    {"text search dictionary ", ObjectClass::kSearchDictionary, TypeId::kRegdictionary},
+    {"text search configuration ", ObjectClass::kSearchConfiguration, TypeId::kRegconfig},
+    {"schema ", ObjectClass::kSchema},
+    {"database ", ObjectClass::kDatabase},
+    {"extension ", ObjectClass::kExtension},
+    {"publication ", ObjectClass::kPublication},
+    {"subscription ", ObjectClass::kSubscription},
 };
 
 Description DescribeNamed(const Catalog& catalog, const NamedClass& named, uint32_t oid) {

@@ -70,7 +70,7 @@ absl::StatusOr<std::string> WriteRun::Read(const Extent& extent) {
 
 absl::StatusOr<std::shared_ptr<const WriteRun::Block>> WriteRun::ReadBlock(size_t number) const {
   if (last_read_ != nullptr && last_read_->number == number) return last_read_;
-  const auto block = std::make_shared<Block>();
+  auto block = std::make_shared<Block>();
   block->number = number;
   ASSIGN_OR_RETURN(block->bytes, Read(blocks_[number].extent));
   if (last_read_ != nullptr) block->versions.reserve(last_read_->versions.size() + 1);

@@ -54,7 +54,8 @@ bool TableWriter::MayLockRange(const Part& part, const Change& first, const Chan
           AreConsecutive(table_, *part.index, *first.after, *last.after, count));
 }
 
-Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, txn::Key first, txn::Key last) {
+Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, txn::Key first,
+                                                    txn::Key last) const {
   const txn::ScanQuery query{.range = {std::move(first), storage::KeyAfter(last)}, .rows_max = 1};
   CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
                       co_await context_.writes->Scan(query, RowLock::kExclusive));

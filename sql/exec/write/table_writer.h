@@ -172,7 +172,7 @@ class TableWriter {
   // Whether `count` such keys, from that of `first` to that of `last`, may be locked as a range.
   bool MayLockRange(const Part& part, const Change& first, const Change& last, size_t count) const;
   // Locks the keys from `first` through `last`, unless it finds a row there.
-  runtime::Task<absl::StatusOr<bool>> LockIfEmpty(Part* part, txn::Key first, txn::Key last);
+  runtime::Task<absl::StatusOr<bool>> LockIfEmpty(Part* part, txn::Key first, txn::Key last) const;
   // Clears `is_checked` for the part's entries if one range read proves that their keys are free.
   runtime::Task<absl::Status> CheckAsRange(Part* part, Entries* entries);
   // Whether the changes are many inserts.
