@@ -84,6 +84,7 @@ SECTIONS = {
     "statement-cost": Section("sessions", "--only cost"),
     "large-tables": Section("sql", "--only large --rows 2000000", tables.statements, (POSTGRESQL,)),
     "tpch": Section("sql", "--only tpch --scale 0.1", tables.tpch, (POSTGRESQL,)),
+    "tpch-large": Section("sql", "--only tpch --scale 1", tables.tpch, (POSTGRESQL,)),
     "tenfold": Section("bulk", "--only tenfold --rows 400000", tables.tenfold),
     "beside": Section("bulk", "--only beside --rows 300000 --scale 4 --seconds 3 --rounds 2"),
     "catalogs": Section("sql", "--only catalog --tables 2000", tables.catalogs),
