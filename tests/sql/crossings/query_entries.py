@@ -164,8 +164,8 @@ ROWS: Entries = [
     Entry(
         f"WITH RECURSIVE r AS (SELECT {_X} FROM {{target}} x WHERE {{plain}} UNION ALL "
         f"SELECT {_Y} FROM r x JOIN {{target}} y ON y.id = x.v) "
-        "SEARCH {DEPTH | BREADTH} FIRST BY id SET o CYCLE {id | k, v} SET c USING p "
-        "SELECT id, k, cardinality(p) AS v, s FROM r WHERE {true | c | NOT c}",
+        "SEARCH {DEPTH | BREADTH} FIRST BY id SET o CYCLE {id | k, v} SET looped USING p "
+        "SELECT id, k, cardinality(p) AS v, s FROM r WHERE {true | looped | NOT looped}",
         0.4, needs="keyed", unless="large",
     ),
     Entry(
