@@ -63,7 +63,7 @@ class ColumnKeys {
   std::vector<ValueOrder> orders_;
   std::vector<ColumnBuilder> keys_;
   size_t size_ = 0;
-  // With linear probing. The size is a power of two.
+  // The hash table uses linear probing. Its size is a power of two.
   std::vector<Slot> slots_ = std::vector<Slot>(kSlotsMin);
 };
 

@@ -91,7 +91,7 @@ std::string TreeToken(const std::string& name) {
 }  // namespace
 
 std::string RuleTreeOf(const Catalog& catalog, const Table& view) {
-  // The text of an old view may no longer bind. Its outputs then have no origin.
+  // A view that is stored as text may fail to bind. The tree then names no source columns.
   const absl::StatusOr<syntax::Tree> tree = OpenQuery(catalog, view.view->query);
   OutputOrigins origins = tree.ok() ? OriginFinder(&catalog).Of(*tree->query, {}) : OutputOrigins();
   origins.resize(view.columns.size());

@@ -89,7 +89,7 @@ class WriteBuffer {
   // Find() and writes() see only the writes in memory. Find() returns null for other keys.
   const Value* Find(const Key& key) const;
   const Writes& writes() const { return writes_; }
-  // The runs, oldest first. A write in memory is newer than theirs of the same key.
+  // The spilled runs, oldest first. A write in memory is newer than any spilled write of its key.
   const std::vector<SpilledRun>& runs() const { return runs_; }
   bool empty() const { return writes_.empty() && runs_.empty(); }
   // The size of the writes in memory and of all that were spilled.

@@ -69,7 +69,7 @@ class SummingPass : public BatchPass {
   absl::Status error_;
 };
 
-// A part of that output. It has either counts or rows.
+// One item of a SummingPass's output. It holds either the row counts of the steps, or rows.
 struct PageSums {
   std::vector<StepCounts> counts = {};
   ColumnBatch rows = {};

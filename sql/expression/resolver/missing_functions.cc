@@ -12,7 +12,7 @@ constexpr char kMissingFunctions[] =
     // These need a geometric type or a multirange.
     "area box center circle line lseg point polygon radius datemultirange int4multirange "
     "int8multirange multirange nummultirange range_agg tsmultirange tstzmultirange "
-    // These need the type of their name.
+    // These functions return types that Isochron lacks, such as pg_snapshot.
     "pg_current_snapshot txid_current_snapshot to_regcollation to_regoper "
     // PostgreSQL also refuses this one in a database whose encoding is UTF8.
     "to_ascii "

@@ -31,7 +31,7 @@ class TermExtender {
   // Returns a record of the named columns, after `depth` unless that is null.
   absl::StatusOr<ExpressionPtr> RowOfKeys(const std::vector<std::string>& names, const char* clause,
                                           const ExpressionPtr& depth = nullptr) const;
-  // Returns a column of the row that the term goes on from. In the first term, it returns null.
+  // Returns a column of the previous iteration's row, or null in the non-recursive term.
   ExpressionPtr Previous(std::string_view name) const {
     const auto column = std::ranges::find(working_.columns, name, &WorkingTable::Column::name);
     return column == working_.columns.end() ? nullptr : binding_.Ref(column->attribute);
