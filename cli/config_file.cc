@@ -24,7 +24,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/types/edit_distance.h"
+#include "sql/types/text/edit_distance.h"
 #include "workload/checker/utf8.h"
 
 namespace cli {

@@ -15,7 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/command.h"
 #include "runtime/release.h"
-#include "sql/types/edit_distance.h"
+#include "sql/types/text/edit_distance.h"
 
 namespace cli {
 namespace {

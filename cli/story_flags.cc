@@ -14,7 +14,7 @@
 #include "simulation/rules.h"
 #include "simulation/story/narrator.h"
 #include "simulation/story/plays.h"
-#include "sql/types/edit_distance.h"
+#include "sql/types/text/edit_distance.h"
 
 namespace cli {
 namespace {

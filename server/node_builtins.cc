@@ -15,7 +15,7 @@
 #include "server/node_services.h"
 #include "server/placement_builtins.h"
 #include "sql/catalog/cluster_privileges.h"
-#include "sql/catalog/homes.h"
+#include "sql/catalog/leases/homes.h"
 #include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
 #include "sql/system/session_builtins.h"

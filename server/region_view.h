@@ -7,8 +7,8 @@
 #include "cluster/shard_directory.h"
 #include "cluster/shard_loops.h"
 #include "runtime/task.h"
-#include "sql/catalog/region_lease.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/region_lease.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 
 namespace server {
 

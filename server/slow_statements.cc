@@ -6,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "runtime/executor.h"
 #include "server/sql_values.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace server {
 namespace {

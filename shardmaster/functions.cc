@@ -16,7 +16,7 @@
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
 #include "sql/catalog/catalog.h"
-#include "sql/define/storage_parameters.h"
+#include "sql/define/placements/storage_parameters.h"
 #include "sql/rows/key_names.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"

@@ -10,7 +10,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
 #include "sql/catalog/placement_uses.h"
-#include "sql/define/storage_parameters.h"
+#include "sql/define/placements/storage_parameters.h"
 #include "sql/rows/row_family.h"
 
 namespace shardmaster {

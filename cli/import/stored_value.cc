@@ -13,9 +13,9 @@
 #include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
 #include "sql/types/datum.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace cli {
 

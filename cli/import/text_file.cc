@@ -17,7 +17,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/status_macros.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace cli {
 

@@ -15,7 +15,7 @@
 #include "cli/terminal/progress_line.h"
 #include "cli/terminal/stopwatch.h"
 #include "runtime/status_macros.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace cli {
 namespace {

@@ -23,7 +23,7 @@
 #include "sql/session/database.h"
 #include "sql/session/session.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace server {
 

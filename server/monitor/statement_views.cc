@@ -15,7 +15,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 #include "sql/views/view_rows.h"
 
 namespace server {

@@ -9,7 +9,7 @@
 #include "runtime/status_macros.h"
 #include "simulation/servers/server_node.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/removals.h"
+#include "sql/catalog/records/removals.h"
 #include "sql/session/database.h"
 #include "txn/gateway/range_reader.h"
 

@@ -10,7 +10,7 @@
 #include "runtime/json_text.h"
 #include "sql/syntax/lexeme.h"
 #include "sql/syntax/secret_text.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 #include "storage/coding.h"
 #include "txn/kernel/stamp.h"
 

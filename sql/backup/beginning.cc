@@ -11,8 +11,8 @@
 #include "runtime/status_macros.h"
 #include "sql/backup/inspection.h"
 #include "sql/backup/selection.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 #include "sql/catalog/standby_errors.h"
-#include "sql/catalog/versioned_catalog.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/types/error.h"
 

@@ -9,7 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
-#include "sql/define/storage_parameters.h"
+#include "sql/define/placements/storage_parameters.h"
 #include "sql/migration/table_shards.h"
 
 namespace sql::backup {

@@ -12,7 +12,7 @@
 #include "sql/catalog/text_search.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/syntax/resolved.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::backup {

@@ -7,8 +7,8 @@
 
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/expression/terms/inverted_index.h"
 #include "sql/rows/key_datum.h"
 #include "storage/coding.h"

@@ -20,7 +20,7 @@
 #include "sql/backup/pieces.h"
 #include "sql/backup/row_translator.h"
 #include "sql/backup/system_rows.h"
-#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "storage/store/version_scan.h"
 #include "txn/gateway/range_reader.h"
 

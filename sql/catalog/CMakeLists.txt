@@ -1,49 +1,51 @@
 add_floor(
   sql/catalog
   SOURCES
+    across_partitions.cc
     catalog.cc
-    catalog_records.cc
-    catalog_rows.cc
     catalog_uses.cc
+    cluster_privileges.cc
+    comments.cc
+    extensions.cc
     key_space.cc
-    legacy_rows.cc
+    local_reads.cc
+    named_placement.cc
     object.cc
     object_set.cc
     object_tree.cc
     oids.cc
-    named_placement.cc
-    placement_records.cc
+    partition_map.cc
     placement_uses.cc
     privileges.cc
     publication.cc
-    publication_records.cc
     rights.cc
-    rights_records.cc
-    definition_records.cc
-    partition_map.cc
-    partition_records.cc
-    removals.cc
     routine.cc
-    routine_records.cc
-    table.cc
-    table_ids.cc
-    trigger_records.cc
-    versioned_catalog.cc
-    comments.cc extension_records.cc extensions.cc
-    change_announcer.cc
-    loop_lease.cc
-    homes.cc
-    local_reads.cc
-    region_lease.cc
-    schema_lease.cc
-    text_search.cc
-    search_records.cc
-    record_level.cc
-    index_records.cc
-    cluster_privileges.cc
     snapshot_rights.cc
     subscription.cc
-    across_partitions.cc
+    table.cc
+    table_ids.cc
+    text_search.cc
+    leases/change_announcer.cc
+    leases/homes.cc
+    leases/loop_lease.cc
+    leases/region_lease.cc
+    leases/schema_lease.cc
+    leases/versioned_catalog.cc
+    records/catalog_records.cc
+    records/catalog_rows.cc
+    records/definition_records.cc
+    records/extension_records.cc
+    records/index_records.cc
+    records/legacy_rows.cc
+    records/partition_records.cc
+    records/placement_records.cc
+    records/publication_records.cc
+    records/record_level.cc
+    records/removals.cc
+    records/rights_records.cc
+    records/routine_records.cc
+    records/search_records.cc
+    records/trigger_records.cc
   PROTOS catalog.proto schema_lease.proto
   FLOORS runtime truetime storage txn sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -7,7 +7,7 @@
 #include "sql/catalog/subscription.h"
 #include "sql/catalog/table.h"
 #include "sql/catalog/text_search.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

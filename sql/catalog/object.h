@@ -148,7 +148,7 @@ struct ExtensionDefinition : Object {
   bool in_script = false;
 };
 
-// The types of columns have copies of its body (sql/types/collation.h), which never changes.
+// The types of columns have copies of its body (sql/types/text/collation.h), which never changes.
 struct CollationDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kCollation; }
 

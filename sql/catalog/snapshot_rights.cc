@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/routine.h"
 #include "sql/types/error.h"

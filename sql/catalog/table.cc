@@ -4,7 +4,7 @@
 #include <set>
 
 #include "runtime/check.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "storage/crc32c.h"
 

@@ -11,7 +11,7 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/types/json/json_text.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::changes {
 namespace {

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "runtime/time.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql::changes {
 

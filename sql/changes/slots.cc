@@ -8,7 +8,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/records/catalog_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/lsn.h"
 #include "sql/changes/output_plugin.h"

@@ -11,7 +11,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/type_category.h"
 #include "sql/frame/settings/exact_time.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::changes {
 namespace {

@@ -11,7 +11,7 @@
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::check {
 namespace {

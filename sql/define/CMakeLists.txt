@@ -1,57 +1,57 @@
 add_floor(
   sql/define
   SOURCES
-    acl_changes.cc
-    alter.cc
-    alter_column.cc
-    alter_hints.cc
-    collations.cc columns.cc
-         
+    collations.cc
+    columns.cc
     comment.cc
-    constraints.cc
-    create_aggregate.cc
-    create_routine.cc
-    alter_routine.cc
-    routine_names.cc
-    create_table.cc
+    definitions.cc
     dependencies.cc
     drop.cc
     edit_schema.cc
+    editor.cc
     extension_members.cc
     extensions.cc
-    expiry.cc
-    editor.cc
-    index_methods.cc
-    indexes.cc
-    local_reads.cc
-    inherited_parts.cc
-    interleaving.cc
-    partitions.cc
-    grant_targets.cc
-    grants.cc
-    memberships.cc
-    owners.cc
-    placement_request.cc
-    placements.cc
-    policies.cc
-    publications.cc
     named_objects.cc
     names.cc
     namespaces.cc
-    renames.cc
-    roles_and_defaults.cc
-    row_work.cc
-    sequences.cc
-    split_points.cc
-    storage_hints.cc
-    table_placement.cc
-    triggers.cc
-    definitions.cc
-    user_types.cc
-    views.cc
+    publications.cc
     search_objects.cc
-    rebuilds.cc
-    audited_tables.cc
     subscriptions.cc
+    user_types.cc
+    placements/local_reads.cc
+    placements/placement_request.cc
+    placements/placements.cc
+    placements/split_points.cc
+    placements/table_placement.cc
+    rights/acl_changes.cc
+    rights/grant_targets.cc
+    rights/grants.cc
+    rights/memberships.cc
+    rights/owners.cc
+    rights/policies.cc
+    rights/roles_and_defaults.cc
+    routines/alter_routine.cc
+    routines/create_aggregate.cc
+    routines/create_routine.cc
+    routines/routine_names.cc
+    tables/alter.cc
+    tables/alter_column.cc
+    tables/alter_hints.cc
+    tables/audited_tables.cc
+    tables/constraints.cc
+    tables/create_table.cc
+    tables/expiry.cc
+    tables/index_methods.cc
+    tables/indexes.cc
+    tables/inherited_parts.cc
+    tables/interleaving.cc
+    tables/partitions.cc
+    tables/rebuilds.cc
+    tables/renames.cc
+    tables/row_work.cc
+    tables/sequences.cc
+    tables/storage_hints.cc
+    tables/triggers.cc
+    tables/views.cc
   FLOORS runtime storage sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings)

@@ -14,7 +14,7 @@
 #include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/collations.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 
 namespace sql::define {
 namespace {

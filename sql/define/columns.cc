@@ -11,10 +11,10 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/define/sequences.h"
-#include "sql/define/storage_hints.h"
+#include "sql/define/tables/sequences.h"
+#include "sql/define/tables/storage_hints.h"
 #include "sql/plan/bind/type_name.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {

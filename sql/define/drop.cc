@@ -14,14 +14,14 @@
 #include "sql/define/dependencies.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
-#include "sql/define/indexes.h"
-#include "sql/define/interleaving.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
-#include "sql/define/owners.h"
-#include "sql/define/partitions.h"
 #include "sql/define/publications.h"
-#include "sql/define/sequences.h"
+#include "sql/define/rights/owners.h"
+#include "sql/define/tables/indexes.h"
+#include "sql/define/tables/interleaving.h"
+#include "sql/define/tables/partitions.h"
+#include "sql/define/tables/sequences.h"
 
 namespace sql::define {
 namespace {

@@ -1,4 +1,4 @@
-// DROP and TRUNCATE. The stored rows are deleted later (sql/catalog/removals.h).
+// DROP and TRUNCATE. The stored rows are deleted later (sql/catalog/records/removals.h).
 #ifndef SQL_DEFINE_DROP_H_
 #define SQL_DEFINE_DROP_H_
 

@@ -10,7 +10,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
-#include "sql/define/routine_names.h"
+#include "sql/define/routines/routine_names.h"
 #include "sql/expression/functions/object_lookup.h"
 
 namespace sql::define {

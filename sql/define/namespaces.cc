@@ -17,10 +17,10 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
-#include "sql/define/grants.h"
 #include "sql/define/names.h"
 #include "sql/define/publications.h"
-#include "sql/define/roles.h"
+#include "sql/define/rights/grants.h"
+#include "sql/define/rights/roles.h"
 #include "sql/define/subscriptions.h"
 
 namespace sql::define {

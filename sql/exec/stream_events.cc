@@ -8,9 +8,9 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
-#include "sql/types/calendar.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/time/calendar.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
 

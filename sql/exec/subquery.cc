@@ -20,7 +20,7 @@
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/step.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/value_coding.h"

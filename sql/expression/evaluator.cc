@@ -9,9 +9,9 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/function.h"
-#include "sql/types/calendar.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/time/calendar.h"
 
 namespace sql {
 

@@ -15,7 +15,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
-#include "sql/types/range.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -18,8 +18,8 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/library_versions.h"
-#include "sql/types/collation.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/time/time_zone.h"
 
 namespace sql {
 namespace {

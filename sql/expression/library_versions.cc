@@ -14,11 +14,11 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "sql/expression/letters.h"
-#include "sql/types/citext.h"
-#include "sql/types/collation.h"
-#include "sql/types/growing_list.h"
-#include "sql/types/utf8.h"
-#include "sql/types/zone_list.h"
+#include "sql/types/text/citext.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/text/growing_list.h"
+#include "sql/types/text/utf8.h"
+#include "sql/types/time/zone_list.h"
 #include "storage/crc32c.h"
 
 namespace sql {

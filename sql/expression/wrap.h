@@ -24,7 +24,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/types/datum.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace internal {

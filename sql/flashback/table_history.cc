@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/rows/row_codec.h"
 #include "storage/key_encoding.h"

@@ -18,7 +18,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/metrics.h"
 #include "runtime/task_scope.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 #include "sql/history/history_options.h"
 #include "sql/history/holds.h"
 #include "sql/liveness/node_lease.h"

@@ -11,7 +11,7 @@
 #include "runtime/pacer.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
-#include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/records/catalog_rows.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"

@@ -15,7 +15,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
-#include "sql/catalog/removals.h"
+#include "sql/catalog/records/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/new_row_notes.h"
 #include "sql/migration/peer_job.h"

@@ -12,7 +12,7 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
-#include "sql/catalog/removals.h"
+#include "sql/catalog/records/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
 #include "txn/gateway/range_reader.h"

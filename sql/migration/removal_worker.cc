@@ -9,7 +9,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/removals.h"
+#include "sql/catalog/records/removals.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/claims.h"

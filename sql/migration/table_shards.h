@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/catalog/table.h"
-#include "sql/define/table_placement.h"
+#include "sql/define/placements/table_placement.h"
 #include "storage/key_range.h"
 
 namespace sql {

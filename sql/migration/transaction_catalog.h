@@ -22,9 +22,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
-#include "sql/catalog/catalog_rows.h"
-#include "sql/catalog/change_announcer.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/change_announcer.h"
+#include "sql/catalog/leases/versioned_catalog.h"
+#include "sql/catalog/records/catalog_rows.h"
 #include "sql/exec/transaction_part.h"
 
 namespace sql {

@@ -4,7 +4,7 @@
 
 #include "sql/expression/literals.h"
 #include "sql/expression/shared_operands.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

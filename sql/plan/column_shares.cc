@@ -9,7 +9,7 @@
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
 #include "sql/plan/estimates.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

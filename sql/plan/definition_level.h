@@ -4,7 +4,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
-#include "sql/catalog/record_level.h"
+#include "sql/catalog/records/record_level.h"
 #include "sql/plan/definition_binder.h"
 
 namespace sql {

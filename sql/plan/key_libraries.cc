@@ -10,8 +10,8 @@
 #include "sql/expression/library_versions.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/rows/index_classes.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

@@ -10,7 +10,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/routine.h"
 #include "sql/syntax/keywords.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

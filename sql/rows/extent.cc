@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/types/decimal.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/network.h"
-#include "sql/types/range.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

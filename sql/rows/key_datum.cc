@@ -10,14 +10,14 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "sql/rows/nested_key.h"
-#include "sql/types/blanks.h"
-#include "sql/types/citext.h"
-#include "sql/types/collation.h"
-#include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/modifier.h"
-#include "sql/types/utf8.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/blanks.h"
+#include "sql/types/text/citext.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

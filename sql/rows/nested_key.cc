@@ -10,9 +10,9 @@
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
 #include "sql/rows/key_datum.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/json/jsonb.h"
-#include "sql/types/range.h"
 
 namespace sql {
 namespace {

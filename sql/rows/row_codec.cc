@@ -13,8 +13,8 @@
 #include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
 #include "sql/rows/key_datum.h"
-#include "sql/types/blanks.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/text/blanks.h"
 #include "storage/key_encoding.h"
 
 namespace sql {

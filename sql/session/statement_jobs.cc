@@ -17,7 +17,7 @@
 #include "sql/session/session.h"
 #include "sql/system/bulk_job.h"
 #include "sql/system/schema_job.h"
-#include "sql/types/interval.h"
+#include "sql/types/time/interval.h"
 
 namespace sql {
 

@@ -22,7 +22,7 @@
 #include "sql/subscriptions/subscription_rows.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql::subscriptions {
 

@@ -12,7 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert_table.h"
 #include "sql/types/error.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql::syntax {
 namespace {

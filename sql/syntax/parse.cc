@@ -13,7 +13,7 @@
 #include "sql/syntax/literal_rows.h"
 #include "sql/syntax/pg_tree.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::syntax {
 namespace {

@@ -12,7 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/syntax/tree_walk.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::syntax {
 namespace {

@@ -9,7 +9,7 @@
 #include "sql/syntax/lexeme.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::syntax {
 

@@ -18,7 +18,7 @@
 #include "sql/system/pgp_message.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 

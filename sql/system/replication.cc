@@ -11,7 +11,7 @@
 #include "runtime/features.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_rows.h"
+#include "sql/catalog/records/catalog_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/change_stream.h"
 #include "sql/changes/slot_keeper.h"

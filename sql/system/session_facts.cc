@@ -15,7 +15,7 @@
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 #include "txn/gateway/write_buffer.h"
 
 namespace sql {

@@ -15,7 +15,7 @@
 #include "sql/subscriptions/subscription_rows.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/time_values.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 #include "sql/views/catalog_rows.h"
 #include "sql/views/view_rows.h"
 

@@ -2,15 +2,54 @@ find_package(ICU REQUIRED COMPONENTS uc i18n)
 
 add_floor(
   sql/types
-  SOURCES apply_modifier.cc array_text.cc binary_format.cc bytes_text.cc calendar.cc datetime.cc
-          datetime_input.cc datetime_text.cc datum.cc decimal.cc error.cc extract.cc format.cc
-          interval.cc interval_input.cc modifier.cc number_text.cc time_field.cc time_zone.cc
-          type.cc utf8.cc internal_error.cc datetime_tokens.cc posix_zone.cc value_limit.cc
-          zone_names.cc type_definition.cc enum_value.cc value_coding.cc json/jsonb.cc
-          json/json_text.cc array_shape.cc range.cc tuple_text.cc network.cc interval_style.cc
-          absent_types.cc json/jsonpath.cc search/tsquery.cc search/tsvector.cc
-          zone_list.cc altered_types.cc citext.cc collation.cc hstore.cc partition_hash.cc
-          unsigned_value.cc
+  SOURCES
+    absent_types.cc
+    altered_types.cc
+    apply_modifier.cc
+    binary_format.cc
+    datum.cc
+    enum_value.cc
+    error.cc
+    format.cc
+    internal_error.cc
+    modifier.cc
+    network.cc
+    partition_hash.cc
+    type.cc
+    type_definition.cc
+    value_coding.cc
+    value_limit.cc
+    containers/array_shape.cc
+    containers/array_text.cc
+    containers/hstore.cc
+    containers/range.cc
+    containers/tuple_text.cc
+    json/json_text.cc
+    json/jsonb.cc
+    json/jsonpath.cc
+    numbers/decimal.cc
+    numbers/number_text.cc
+    numbers/unsigned_value.cc
+    search/tsquery.cc
+    search/tsvector.cc
+    text/bytes_text.cc
+    text/citext.cc
+    text/collation.cc
+    text/utf8.cc
+    time/calendar.cc
+    time/datetime.cc
+    time/datetime_input.cc
+    time/datetime_text.cc
+    time/datetime_tokens.cc
+    time/extract.cc
+    time/interval.cc
+    time/interval_input.cc
+    time/interval_style.cc
+    time/posix_zone.cc
+    time/time_field.cc
+    time/time_zone.cc
+    time/zone_list.cc
+    time/zone_names.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span

@@ -3,15 +3,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/types/array_shape.h"
-#include "sql/types/calendar.h"
-#include "sql/types/datetime.h"
-#include "sql/types/decimal.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/modifier.h"
-#include "sql/types/utf8.h"
-#include "sql/types/zoned_time.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/utf8.h"
+#include "sql/types/time/calendar.h"
+#include "sql/types/time/datetime.h"
+#include "sql/types/time/zoned_time.h"
 
 namespace sql {
 namespace {

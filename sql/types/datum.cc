@@ -5,18 +5,18 @@
 #include <type_traits>
 
 #include "absl/strings/string_view.h"
-#include "sql/types/array_shape.h"
-#include "sql/types/blanks.h"
-#include "sql/types/citext.h"
-#include "sql/types/collation.h"
-#include "sql/types/decimal.h"
+#include "sql/types/containers/array_shape.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/json/jsonb.h"
 #include "sql/types/large_values.h"
+#include "sql/types/numbers/decimal.h"
 #include "sql/types/plain_values.h"
-#include "sql/types/range.h"
 #include "sql/types/search/tsquery.h"
+#include "sql/types/text/blanks.h"
+#include "sql/types/text/citext.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

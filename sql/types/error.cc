@@ -14,7 +14,7 @@
 #include "absl/strings/strip.h"
 #include "absl/types/optional.h"
 #include "runtime/check.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 #include "storage/faults.h"
 
 namespace sql {

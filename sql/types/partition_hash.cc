@@ -8,12 +8,12 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "sql/types/collation.h"
-#include "sql/types/decimal.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/format.h"
 #include "sql/types/network.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/numbers/unsigned_value.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 

@@ -11,8 +11,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
-#include "sql/types/collation.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -5,9 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/large_values.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

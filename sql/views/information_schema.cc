@@ -14,7 +14,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 #include "sql/views/type_measures.h"

@@ -12,8 +12,8 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/wrap.h"
 #include "sql/rows/index_classes.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {

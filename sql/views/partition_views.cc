@@ -6,7 +6,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/partition_map.h"
 #include "sql/expression/functions/object_text.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/views/catalog_rows.h"
 #include "sql/views/view_rows.h"
 

@@ -8,7 +8,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/views/catalog_rows.h"
 

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "sql/catalog/oids.h"
-#include "sql/types/zone_list.h"
+#include "sql/types/time/zone_list.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {

@@ -16,7 +16,7 @@
 #include "sql/expression/registry.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/absent_types.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/views/catalog_rows.h"
 

@@ -5,7 +5,7 @@
 
 #include "runtime/check.h"
 #include "sql/catalog/oids.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 
 namespace sql {
 namespace {

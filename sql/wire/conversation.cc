@@ -13,7 +13,7 @@
 #include "sql/frame/transaction/timeout_scope.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 #include "sql/wire/client_messages.h"
 
 namespace sql::wire {

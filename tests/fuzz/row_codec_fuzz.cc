@@ -6,7 +6,7 @@
 
 #include "runtime/check.h"
 #include "sql/catalog/catalog.h"
-#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/rows/row_codec.h"
 
 namespace {

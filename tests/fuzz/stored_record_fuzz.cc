@@ -10,7 +10,7 @@
 #include "server/monitor/heat.h"
 #include "server/monitor/history.h"
 #include "sql/audit/audit_record.h"
-#include "sql/catalog/record_level.h"
+#include "sql/catalog/records/record_level.h"
 #include "sql/exec/stream_events.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/liveness/liveness_rows.h"

@@ -15,7 +15,7 @@
 #include "runtime/random.h"
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
-#include "sql/define/placement_request.h"
+#include "sql/define/placements/placement_request.h"
 #include "tests/shardmaster/followed_picture.h"
 #include "tests/walk_seeds.h"
 

@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "sql/catalog/schema_lease.h"
+#include "sql/catalog/leases/schema_lease.h"
 #include "sql/coordination/sequences.h"
 #include "tests/simulation/zoned_cluster.h"
 

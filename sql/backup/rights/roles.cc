@@ -13,11 +13,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/backup/rights/acls.h"
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/rights.h"
-#include "sql/define/owners.h"
+#include "sql/define/rights/owners.h"
 
 namespace sql::backup {
 namespace {

@@ -13,7 +13,7 @@
 #include "sql/frame/settings/search_path.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

@@ -15,7 +15,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/commands/interpreter/variables.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 
 namespace sql::plpgsql {
 

@@ -18,7 +18,7 @@
 #include "sql/frame/settings/search_path.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/altered_types.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/type_definition.h"

@@ -11,9 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_rows.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/records/catalog_rows.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/frame/identity.h"

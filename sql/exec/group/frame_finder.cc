@@ -7,9 +7,9 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

@@ -8,7 +8,7 @@
 #include "sql/expression/function.h"
 #include "sql/plan/conditions.h"
 #include "sql/plan/optimize/term_order.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

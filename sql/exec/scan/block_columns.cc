@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
-#include "sql/types/blanks.h"
 #include "sql/types/modifier.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/blanks.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

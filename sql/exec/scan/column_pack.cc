@@ -7,7 +7,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/expression/batches/column_builder.h"
-#include "sql/types/blanks.h"
+#include "sql/types/text/blanks.h"
 #include "sql/types/value_coding.h"
 #include "storage/files/field.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/exec/key_table.h"
 #include "sql/exec/scan/block_columns.h"
 #include "sql/exec/scan/column_pack.h"

@@ -8,7 +8,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/spill/merge_sort.h"
-#include "sql/types/blanks.h"
+#include "sql/types/text/blanks.h"
 
 namespace sql {
 

@@ -24,7 +24,7 @@
 #include "sql/expression/batches/column_view.h"
 #include "sql/expression/batches/selection.h"
 #include "sql/types/datum.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 

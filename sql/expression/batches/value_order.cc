@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "sql/types/collation.h"
 #include "sql/types/json/jsonb.h"
 #include "sql/types/plain_values.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

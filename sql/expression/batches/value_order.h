@@ -15,8 +15,8 @@
 #include "absl/types/span.h"
 #include "sql/expression/batches/column_batch.h"
 #include "sql/expression/batches/column_values.h"
-#include "sql/types/blanks.h"
 #include "sql/types/datum.h"
+#include "sql/types/text/blanks.h"
 #include "sql/types/type.h"
 
 namespace sql {

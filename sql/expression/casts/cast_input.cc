@@ -4,8 +4,8 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/type_category.h"
-#include "sql/types/calendar.h"
 #include "sql/types/format.h"
+#include "sql/types/time/calendar.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -12,7 +12,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/format.h"
 #include "sql/types/value_limit.h"
 

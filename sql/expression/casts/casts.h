@@ -13,7 +13,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/types/datum.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/time/time_zone.h"
 #include "sql/types/type.h"
 
 namespace sql {

@@ -8,8 +8,8 @@
 #include "sql/expression/batches/number_loops.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

@@ -6,8 +6,8 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/blanks.h"
 #include "sql/types/error.h"
+#include "sql/types/text/blanks.h"
 
 namespace sql {
 namespace {

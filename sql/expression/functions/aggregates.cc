@@ -19,10 +19,10 @@
 #include "sql/expression/batches/packed_states.h"
 #include "sql/expression/batches/simd_loops.h"
 #include "sql/expression/registry.h"
-#include "sql/types/array_shape.h"
-#include "sql/types/decimal.h"
-#include "sql/types/interval.h"
+#include "sql/types/containers/array_shape.h"
+#include "sql/types/numbers/decimal.h"
 #include "sql/types/plain_values.h"
+#include "sql/types/time/interval.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

@@ -12,9 +12,9 @@
 #include "absl/strings/str_format.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/aggregates.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
-#include "sql/types/interval.h"
+#include "sql/types/time/interval.h"
 
 namespace sql {
 namespace {

@@ -8,7 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/aggregates.h"
 #include "sql/expression/functions/number_functions.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

@@ -14,7 +14,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
 

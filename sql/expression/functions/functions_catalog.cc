@@ -23,8 +23,8 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {

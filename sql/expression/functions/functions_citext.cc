@@ -14,9 +14,9 @@
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/citext.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/text/citext.h"
 
 namespace sql {
 namespace {

@@ -16,8 +16,8 @@
 #include "sql/expression/functions/random_uuid.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/calendar.h"
 #include "sql/types/error.h"
+#include "sql/types/time/calendar.h"
 
 namespace sql {
 namespace {

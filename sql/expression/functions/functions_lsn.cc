@@ -9,9 +9,9 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql {
 namespace {

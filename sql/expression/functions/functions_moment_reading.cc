@@ -14,10 +14,10 @@
 #include "sql/expression/functions/moment_format.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/datetime.h"
-#include "sql/types/datetime_tokens.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
+#include "sql/types/time/datetime.h"
+#include "sql/types/time/datetime_tokens.h"
 
 namespace sql {
 namespace {

@@ -12,8 +12,8 @@
 #include "sql/expression/functions/moment_format.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/datetime.h"
 #include "sql/types/error.h"
+#include "sql/types/time/datetime.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

@@ -19,9 +19,9 @@
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

@@ -8,8 +8,8 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/error.h"
-#include "sql/types/range.h"
 
 namespace sql {
 namespace {

@@ -8,9 +8,9 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

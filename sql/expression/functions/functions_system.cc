@@ -20,8 +20,8 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/syntax/keywords.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/numbers/decimal.h"
 #include "sql/types/value_coding.h"
 
 namespace sql {

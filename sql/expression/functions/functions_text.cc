@@ -16,10 +16,10 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/blanks.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/blanks.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/text/utf8.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

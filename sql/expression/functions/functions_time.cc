@@ -13,11 +13,11 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/datetime.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
-#include "sql/types/extract.h"
-#include "sql/types/zoned_time.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/time/datetime.h"
+#include "sql/types/time/extract.h"
+#include "sql/types/time/zoned_time.h"
 
 namespace sql {
 namespace {

@@ -13,7 +13,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

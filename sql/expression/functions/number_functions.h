@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "sql/expression/arithmetic.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 

@@ -15,9 +15,9 @@
 #include "sql/expression/functions/job_login.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/absent_types.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

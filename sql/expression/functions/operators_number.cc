@@ -8,7 +8,7 @@
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

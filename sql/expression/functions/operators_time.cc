@@ -6,9 +6,9 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/datetime.h"
 #include "sql/types/error.h"
-#include "sql/types/zoned_time.h"
+#include "sql/types/time/datetime.h"
+#include "sql/types/time/zoned_time.h"
 
 namespace sql {
 namespace {

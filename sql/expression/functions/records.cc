@@ -13,9 +13,9 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/containers/tuple_text.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
-#include "sql/types/tuple_text.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/value_limit.h"
 

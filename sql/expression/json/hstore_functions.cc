@@ -14,9 +14,9 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
+#include "sql/types/containers/hstore.h"
 #include "sql/types/error.h"
-#include "sql/types/hstore.h"
 #include "sql/types/json/json_text.h"
 #include "sql/types/type_definition.h"
 

@@ -16,10 +16,10 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/patterns/regex.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/json/json_text.h"
+#include "sql/types/numbers/decimal.h"
 
 namespace sql {
 namespace {

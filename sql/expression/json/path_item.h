@@ -10,7 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "sql/types/json/jsonb.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/time/time_zone.h"
 #include "sql/types/type.h"
 
 namespace sql {

@@ -19,9 +19,9 @@
 #include "sql/expression/json/path_item.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/json/jsonpath.h"
+#include "sql/types/numbers/decimal.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

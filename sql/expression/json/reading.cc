@@ -18,7 +18,7 @@
 #include "sql/expression/json/document.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/json/json_text.h"
 #include "sql/types/type_definition.h"

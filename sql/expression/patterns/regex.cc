@@ -11,7 +11,7 @@
 #include "sql/expression/patterns/like.h"
 #include "sql/expression/patterns/regex_automaton.h"
 #include "sql/expression/patterns/regex_pattern.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace regex {

@@ -11,9 +11,9 @@
 #include "sql/catalog/catalog.h"
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
-#include "sql/types/growing_list.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/text/growing_list.h"
 
 namespace sql {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "sql/expression/type_category.h"
 #include "sql/types/format.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql {
 namespace {

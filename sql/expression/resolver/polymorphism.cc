@@ -10,8 +10,8 @@
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/error.h"
-#include "sql/types/range.h"
 
 namespace sql {
 namespace {

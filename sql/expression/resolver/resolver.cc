@@ -26,7 +26,7 @@
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/resolver/unknown_literals.h"
 #include "sql/expression/type_category.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"

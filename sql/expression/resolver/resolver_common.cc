@@ -14,7 +14,7 @@
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 
 namespace sql {

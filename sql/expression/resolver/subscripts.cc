@@ -18,7 +18,7 @@
 #include "sql/expression/json/hstore_functions.h"
 #include "sql/expression/json/jsonb_edits.h"
 #include "sql/expression/type_category.h"
-#include "sql/types/array_shape.h"
+#include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
 

@@ -14,7 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/search/matching.h"
 #include "sql/types/error.h"
-#include "sql/types/number_text.h"
+#include "sql/types/numbers/number_text.h"
 #include "sql/types/value_limit.h"
 
 namespace sql::search {

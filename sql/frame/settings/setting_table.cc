@@ -21,7 +21,7 @@
 #include "sql/plan/rewrites.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/time/time_zone.h"
 
 namespace sql {
 namespace {

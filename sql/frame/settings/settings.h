@@ -22,7 +22,7 @@
 #include "sql/plan/isolation.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/time/time_zone.h"
 
 namespace sql {
 

@@ -26,7 +26,7 @@
 #include "runtime/executor.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 #include "sql/frame/shared/stored_statistics.h"
 
 namespace sql {

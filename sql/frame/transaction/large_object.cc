@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"
 #include "storage/coding.h"

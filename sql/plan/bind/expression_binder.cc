@@ -17,11 +17,11 @@
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/type_name.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/nested_bytes.h"
 #include "sql/types/stack_depth.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -15,8 +15,8 @@
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/type_name.h"
-#include "sql/types/collation.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/types/edit_distance.h"
 #include "sql/types/error.h"
+#include "sql/types/text/edit_distance.h"
 
 namespace sql {
 namespace {

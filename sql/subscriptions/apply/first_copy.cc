@@ -19,7 +19,7 @@
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/subscription_rows.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 #include "txn/gateway/first_error.h"
 
 namespace sql::subscriptions {

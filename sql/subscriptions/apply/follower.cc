@@ -19,7 +19,7 @@
 #include "sql/exec/spill/row_store.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/stream_reader.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql::subscriptions {
 

@@ -12,7 +12,7 @@
 #include "sql/frame/run_statement.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::subscriptions {
 

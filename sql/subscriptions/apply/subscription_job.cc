@@ -27,7 +27,7 @@
 #include "sql/subscriptions/apply/subscription_metrics.h"
 #include "sql/subscriptions/apply/table_applier.h"
 #include "sql/subscriptions/stream_reader.h"
-#include "sql/types/unsigned_value.h"
+#include "sql/types/numbers/unsigned_value.h"
 
 namespace sql::subscriptions {
 

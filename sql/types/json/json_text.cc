@@ -18,9 +18,9 @@
 #include "absl/strings/strip.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/utf8.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {

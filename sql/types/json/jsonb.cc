@@ -15,9 +15,9 @@
 #include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
-#include "sql/types/collation.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/value_limit.h"
 #include "storage/coding.h"
 

@@ -18,10 +18,10 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
-#include "sql/types/decimal.h"
 #include "sql/types/error.h"
 #include "sql/types/json/json_text.h"
-#include "sql/types/utf8.h"
+#include "sql/types/numbers/decimal.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

@@ -14,7 +14,7 @@
 #include "sql/types/error.h"
 #include "sql/types/search/tsvector.h"
 #include "sql/types/stack_depth.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::search {
 namespace {

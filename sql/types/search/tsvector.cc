@@ -11,7 +11,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 
 namespace sql::search {
 namespace {

@@ -4,8 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/catalog/catalog_records.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // The level of a record follows from its fields, and an unknown field needs the newest.
-#include "sql/catalog/record_level.h"
+#include "sql/catalog/records/record_level.h"
 
 #include <gtest/gtest.h>
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "runtime/check.h"
 #include "sql/expression/batches/column_builder.h"
-#include "sql/types/calendar.h"
 #include "sql/types/format.h"
+#include "sql/types/time/calendar.h"
 
 namespace sql {
 namespace {

@@ -13,8 +13,8 @@
 #include "sql/expression/batches/column_batch.h"
 #include "sql/expression/batches/column_builder.h"
 #include "sql/expression/batches/value_order.h"
-#include "sql/types/collation.h"
 #include "sql/types/plain_values.h"
+#include "sql/types/text/collation.h"
 #include "tests/sql/expression/column_drawer.h"
 #include "tests/trials.h"
 

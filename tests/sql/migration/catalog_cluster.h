@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "runtime/check.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

@@ -19,7 +19,7 @@
 #include "sql/expression/library_versions.h"
 #include "sql/migration/commits.h"
 #include "sql/migration/transaction_catalog.h"
-#include "sql/types/collation.h"
+#include "sql/types/text/collation.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {

@@ -1,6 +1,6 @@
 // Tests that every transaction uses the definitions in force at its timestamp (SC-VERSIONED), with
 // and without a schema lease (SC-LEASE, SC-SHORT-LEASE).
-#include "sql/catalog/schema_lease.h"
+#include "sql/catalog/leases/schema_lease.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

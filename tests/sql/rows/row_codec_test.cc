@@ -11,8 +11,8 @@
 #include "sql/catalog/key_space.h"
 #include "sql/rows/column_coding.h"
 #include "sql/rows/row_family.h"
-#include "sql/types/decimal.h"
 #include "sql/types/modifier.h"
+#include "sql/types/numbers/decimal.h"
 #include "tests/sql/rows/random_rows.h"
 
 namespace sql {

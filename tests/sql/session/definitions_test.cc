@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "runtime/cluster_level.h"
-#include "sql/catalog/catalog_records.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/definition_binder.h"

@@ -14,7 +14,7 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/legacy_rows.h"
+#include "sql/catalog/records/legacy_rows.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/walk_seeds.h"

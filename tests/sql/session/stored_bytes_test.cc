@@ -9,7 +9,7 @@
 #include "absl/strings/escaping.h"
 #include "sql/audit/audit_record.h"
 #include "sql/catalog/catalog.pb.h"
-#include "sql/catalog/record_level.h"
+#include "sql/catalog/records/record_level.h"
 #include "sql/catalog/subscription.h"
 #include "sql/exec/stream_events.h"
 #include "txn/kernel/stamp.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sql/types/decimal.h"
+#include "sql/types/numbers/decimal.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

@@ -9,7 +9,7 @@
 #include "runtime/check.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
-#include "sql/types/time_zone.h"
+#include "sql/types/time/time_zone.h"
 
 namespace sql {
 

@@ -7,7 +7,7 @@
 
 #include "sql/types/error.h"
 #include "sql/types/format.h"
-#include "sql/types/utf8.h"
+#include "sql/types/text/utf8.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

@@ -14,7 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
-#include "sql/catalog/legacy_rows.h"
+#include "sql/catalog/records/legacy_rows.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/roles/passwords.h"
 #include "sql/roles/scram.h"

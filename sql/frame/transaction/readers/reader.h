@@ -23,7 +23,7 @@
 #include "runtime/recycled.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/catalog/versioned_catalog.h"
+#include "sql/catalog/leases/versioned_catalog.h"
 #include "sql/exec/row_access.h"
 #include "sql/frame/transaction/transaction_core.h"
 #include "sql/plan/planned_statement.h"

@@ -5,7 +5,7 @@
 #include "runtime/done.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/loop_lease.h"
+#include "sql/catalog/leases/loop_lease.h"
 #include "sql/frame/transaction/read_time.h"
 
 namespace sql {

@@ -1,0 +1,44 @@
+#include "sql/catalog/records/index_records.h"
+
+#include <cstdint>
+
+namespace sql {
+
+void EncodeIndexLists(const Index& index, isochron::sql::Index* out) {
+  for (const RepeatedColumn& again : index.repeated) {
+    isochron::sql::RepeatedColumn* const out_column = out->add_repetitions();
+    out_column->set_source(static_cast<uint32_t>(again.source));
+    out_column->set_included(again.included);
+    out_column->set_place(static_cast<uint32_t>(again.place));
+    out_column->set_descending(again.order.descending);
+    out_column->set_nulls_first(again.order.nulls_first);
+    out_column->set_operator_class(again.operator_class);
+  }
+  for (const KeyLibrary& library : index.libraries) {
+    isochron::sql::KeyLibrary* const out_library = out->add_libraries();
+    out_library->set_kind(static_cast<uint32_t>(library.kind));
+    out_library->set_part(library.part);
+    out_library->set_fingerprint(library.fingerprint);
+  }
+}
+
+absl::Status DecodeIndexLists(const isochron::sql::Index& in, Index* index) {
+  for (const isochron::sql::RepeatedColumn& again : in.repetitions()) {
+    if (again.source() >= index->columns.size() + (again.included() ? index->include.size() : 0))
+      return absl::DataLossError("an index repeats a column that it lacks");
+    index->repeated.push_back({again.source(),
+                               again.included(),
+                               again.place(),
+                               {again.descending(), again.nulls_first()},
+                               again.operator_class()});
+  }
+  for (const isochron::sql::KeyLibrary& library : in.libraries()) {
+    if (library.kind() > static_cast<uint32_t>(KeyLibrary::Kind::kTimeZone))
+      return absl::DataLossError("an index names an unknown library");
+    index->libraries.push_back(
+        {static_cast<KeyLibrary::Kind>(library.kind()), library.part(), library.fingerprint()});
+  }
+  return absl::OkStatus();
+}
+
+}  // namespace sql

@@ -1,0 +1,15 @@
+// The stored form of a routine's body. Only catalog_records.cc uses it.
+#ifndef SQL_CATALOG_RECORDS_ROUTINE_RECORDS_H_
+#define SQL_CATALOG_RECORDS_ROUTINE_RECORDS_H_
+
+#include "sql/catalog/catalog.pb.h"
+#include "sql/catalog/routine.h"
+
+namespace sql {
+
+void EncodeRoutine(const RoutineBody& routine, isochron::sql::Routine* out);
+RoutineBody DecodeRoutine(const isochron::sql::Routine& in);
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_RECORDS_ROUTINE_RECORDS_H_

@@ -1,0 +1,156 @@
+// CREATE AGGREGATE.
+//
+// The transition and final functions are chosen as in a call. In that trial, a sample type stands
+// for each polymorphic one.
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/rights.h"
+#include "sql/define/commands.h"
+#include "sql/define/errors.h"
+#include "sql/define/routines/routine_names.h"
+#include "sql/define/routines/routines.h"
+#include "sql/expression/functions/function_rights.h"
+#include "sql/expression/resolver/routine_choice.h"
+#include "sql/expression/routine_function.h"
+#include "sql/expression/routine_text.h"
+#include "sql/plan/bind/routine_aggregate.h"
+#include "sql/types/format.h"
+
+namespace sql::define {
+namespace {
+
+constexpr Type kSampleElement{TypeId::kDate};
+
+absl::StatusOr<Type> SampleOfType(const Catalog& catalog, uint32_t type) {
+  if (type == pseudo_type::kAnyEnum) return Type{TypeId::kEnum};
+  if (type == pseudo_type::kAnyRange || type == pseudo_type::kAnyCompatibleRange)
+    return Type{TypeId::kDateRange};
+  if (PolymorphicElementOf(type) != type) return ArrayTypeOf(kSampleElement);
+  return IsPolymorphic(type) ? kSampleElement : DeclaredType(catalog, type);
+}
+
+struct ChosenSupport {
+  Routine::Support support;
+  Type result = {};  // In the trial.
+  bool strict = false;
+};
+
+absl::StatusOr<ChosenSupport> ChooseSupport(const Editor& editor, const syntax::Name& name,
+                                            const std::vector<uint32_t>& declared) {
+  Binding binding(editor.catalog(), {});
+  CallShape shape{.types = {}, .variadic = true};
+  for (const uint32_t type : declared) {
+    ASSIGN_OR_RETURN(shape.types.emplace_back(), SampleOfType(editor.catalog(), type));
+  }
+  const Rights rights = editor.rights();
+  if (name.size() > 1 && name[name.size() - 2] != "pg_catalog")
+    RETURN_IF_ERROR(rights.RequireOnSchema(name[name.size() - 2], privilege::kUsage));
+  ASSIGN_OR_RETURN(const Overloads overloads, binding.resolver().FindFunctions(name, -1));
+  ASSIGN_OR_RETURN(const std::optional<RoutineMatch> match,
+                   ChooseRoutine(editor.catalog(), overloads, shape));
+  const std::string signature = SignatureInError(editor, overloads.name, declared);
+  absl::Status missing =
+      Error(sqlstate::kUndefinedFunction, "function ", signature, " does not exist");
+  if (match
+          ? match->routine->form != Routine::Form::kFunction
+          : overloads.functions.empty() || overloads.are_aggregates() || overloads.are_windows()) {
+    return missing;
+  }
+  if (match ? match->routine->returns_set : overloads.return_sets())
+    return Error(sqlstate::kDatatypeMismatch, "function ", signature, " returns a set");
+  for (size_t i = 0; match && i < declared.size(); ++i) {
+    const uint32_t taken = match->routine->parameters[match->parameters[i]].type;
+    ASSIGN_OR_RETURN(const Type type, DeclaredType(editor.catalog(), taken));
+    const bool is_relabelled = SameKind(type, shape.types[i]) ||
+                               (type == kTextType && shape.types[i] == Type{TypeId::kVarchar});
+    if (IsPolymorphic(taken) || is_relabelled) continue;
+    return Error(sqlstate::kDatatypeMismatch, "function ",
+                 SignatureInError(editor, overloads.name, match->routine->InputTypes()),
+                 " requires run-time type coercion");
+  }
+  ChosenSupport chosen{match ? Routine::Support{match->routine->id}
+                             : Routine::Support{.built_in = name.back()}};
+  const absl::StatusOr<ExpressionPtr> call =
+      BindSupportCall(&binding, chosen.support, shape.types, &chosen.strict);
+  if (!call.ok()) return missing;
+  if (match) RETURN_IF_ERROR(rights.Require(*match->routine, privilege::kExecute));
+  for (const Function* called : binding.resolver().called())
+    RETURN_IF_ERROR(rights.Require(SecurableOf(editor.catalog(), *called), privilege::kExecute));
+  chosen.result = (*call)->type;
+  return chosen;
+}
+
+// Returns the declared result of an aggregate whose final function gave `result` in the trial.
+uint32_t ResultOfFinal(const RoutineBody& body, const Type& result) {
+  for (const uint32_t type : body.InputTypes()) {
+    if (!IsPolymorphic(type) || result.id != kSampleElement.id) continue;
+    if (type >= pseudo_type::kAnyCompatible)
+      return result.array ? pseudo_type::kAnyCompatibleArray : pseudo_type::kAnyCompatible;
+    return result.array ? pseudo_type::kAnyArray : pseudo_type::kAnyElement;
+  }
+  return OidOf(result);
+}
+
+absl::Status DefineTransition(const syntax::CreateAggregate& written, const Editor& editor,
+                              RoutineBody* body) {
+  Routine::Aggregate& aggregate = body->aggregate;
+  std::vector<uint32_t> types = body->InputTypes();
+  types.insert(types.begin(), aggregate.state_type);
+  ASSIGN_OR_RETURN(const ChosenSupport chosen, ChooseSupport(editor, written.transition, types));
+  ASSIGN_OR_RETURN(const Type state, SampleOfType(editor.catalog(), aggregate.state_type));
+  if (!SameKind(chosen.result, state)) {
+    return Error(sqlstate::kDatatypeMismatch, "return type of transition function ",
+                 written.transition.back(), " is not ",
+                 DeclaredTypeName(editor.catalog(), aggregate.state_type));
+  }
+  if (written.initial_state) {
+    if (!IsPolymorphic(aggregate.state_type))
+      RETURN_IF_ERROR(FromText(state, *written.initial_state, {}).status());
+  } else if (chosen.strict && (types.size() < 2 || types[1] != aggregate.state_type)) {
+    return Error(
+        sqlstate::kInvalidFunctionDefinition,
+        "must not omit initial value when transition function is strict and transition type is not "
+        "compatible with input type");
+  }
+  aggregate.transition = chosen.support;
+  return absl::OkStatus();
+}
+
+}  // namespace
+
+absl::Status Apply(const syntax::CreateAggregate& written, Editor* editor) {
+  RoutineBody body{
+      .form = Routine::Form::kAggregate,
+      .language = Routine::Language::kInternal,
+      .aggregate = {.initial_state = written.initial_state, .final_extra = written.final_extra},
+      .volatility = Routine::Volatility::kImmutable,
+      .cost = 1};
+  RETURN_IF_ERROR(DefineParameters(written.parameters, editor, &body));
+  RETURN_IF_ERROR(SetRoutineOptions(written.options, *editor, &body));
+  ASSIGN_OR_RETURN(body.result, ResolveRoutineType(*editor, *written.state));
+  if (!DeclaredType(editor->catalog(), body.result).ok() || body.result == pseudo_type::kRecord) {
+    return Error(sqlstate::kInvalidFunctionDefinition, "aggregate transition data type cannot be ",
+                 DeclaredTypeName(editor->catalog(), body.result));
+  }
+  body.aggregate.state_type = body.result;
+  RETURN_IF_ERROR(CheckDetermined(*editor, body, body.result, "transition"));
+  RETURN_IF_ERROR(DefineTransition(written, *editor, &body));
+  if (!written.final.empty()) {
+    std::vector<uint32_t> types = written.final_extra ? body.InputTypes() : std::vector<uint32_t>();
+    types.insert(types.begin(), body.aggregate.state_type);
+    ASSIGN_OR_RETURN(const ChosenSupport chosen, ChooseSupport(*editor, written.final, types));
+    if (chosen.strict && written.final_extra) {
+      return Error(sqlstate::kInvalidFunctionDefinition,
+                   "final function with extra arguments must not be declared STRICT");
+    }
+    body.aggregate.final = chosen.support;
+    body.result = ResultOfFinal(body, chosen.result);
+  }
+  return StoreRoutine(written.name, written.replace, std::move(body), editor).status();
+}
+
+}  // namespace sql::define

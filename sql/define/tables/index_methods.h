@@ -1,0 +1,28 @@
+// What the index methods allow, and the choice of operator classes.
+#ifndef SQL_DEFINE_TABLES_INDEX_METHODS_H_
+#define SQL_DEFINE_TABLES_INDEX_METHODS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "sql/catalog/table.h"
+#include "sql/define/editor.h"
+#include "sql/syntax/schema_statement.h"
+
+namespace sql::define {
+
+absl::StatusOr<IndexMethod> RequireMethod(const std::string& name);
+// Fails with 0A000 if the method of the index lacks something that the index has.
+absl::Status CheckMethodAllows(const Index& index);
+
+// Returns the column with its operator class as written. ChooseClasses() must follow.
+absl::StatusOr<IndexColumn> DefineIndexColumn(const Editor& editor, const Index& index,
+                                              const syntax::ColumnOrder& written, size_t column);
+// Checks the operator classes against the types of the columns, and derives the form of the entries
+// from them.
+absl::Status ChooseClasses(const Editor& editor, const Table& table, Index* index);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_TABLES_INDEX_METHODS_H_
