@@ -17,26 +17,10 @@
 #include "sql/expression/registry.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/type_definition.h"
+#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {
-
-constexpr TypeId kElementTypes[] = {
-    TypeId::kBoolean,      TypeId::kSmallint,     TypeId::kInteger,       TypeId::kBigint,
-    TypeId::kReal,         TypeId::kDouble,       TypeId::kNumeric,       TypeId::kText,
-    TypeId::kVarchar,      TypeId::kBpchar,       TypeId::kName,          TypeId::kChar,
-    TypeId::kBytea,        TypeId::kDate,         TypeId::kTime,          TypeId::kTimestamp,
-    TypeId::kTimestamptz,  TypeId::kInterval,     TypeId::kUuid,          TypeId::kJsonb,
-    TypeId::kOid,          TypeId::kRegclass,     TypeId::kRegtype,       TypeId::kRegproc,
-    TypeId::kRegnamespace, TypeId::kRegprocedure, TypeId::kJson,          TypeId::kJsonpath,
-    TypeId::kEnum,         TypeId::kRecord,       TypeId::kTimetz,        TypeId::kInet,
-    TypeId::kCidr,         TypeId::kMacaddr,      TypeId::kBit,           TypeId::kVarbit,
-    TypeId::kInt4Range,    TypeId::kInt8Range,    TypeId::kNumRange,      TypeId::kDateRange,
-    TypeId::kTsRange,      TypeId::kTstzRange,    TypeId::kRegrole,       TypeId::kTsvector,
-    TypeId::kTsquery,      TypeId::kRegconfig,    TypeId::kRegdictionary, TypeId::kCitext,
-    TypeId::kHstore,       TypeId::kRefcursor,    TypeId::kRegoperator,   TypeId::kPgLsn,
-    TypeId::kXid8,
-};
 
 // Parses a type in a signature, substituting `element` for T, V and R.
 Type TypeOf(absl::string_view written, TypeId element) {
@@ -126,7 +110,17 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
 
 }  // namespace
 
-absl::Span<const TypeId> ElementTypes() { return kElementTypes; }
+absl::Span<const TypeId> ElementTypes() {
+  static const std::vector<TypeId>& kElementTypes = *[] {
+    auto* const types = new std::vector<TypeId>;
+    for (const TypeRecord* record : AllTypeRecords()) {
+      if (record->id != TypeId::kUnknown && record->id != TypeId::kVoid)
+        types->push_back(record->id);
+    }
+    return types;
+  }();
+  return kElementTypes;
+}
 
 std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
   const absl::string_view signature = entry.signature;
@@ -149,7 +143,7 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
     }
   };
   const bool all = names('T'), no_text = names('V'), ranges = names('R');
-  for (const TypeId element : kElementTypes) {
+  for (const TypeId element : ElementTypes()) {
     const bool is_string = IsText(element) || element == TypeId::kCitext;
     if (all || (no_text && !is_string) || (ranges && IsRange(element))) add(element);
   }

@@ -2,30 +2,12 @@
 #ifndef SQL_EXPRESSION_TYPE_CATEGORY_H_
 #define SQL_EXPRESSION_TYPE_CATEGORY_H_
 
-#include <cstdint>
 #include <string>
 
 #include "sql/types/type.h"
+#include "sql/types/type_record.h"
 
 namespace sql {
-
-enum class TypeCategory : uint8_t {
-  kUnknown,
-  kArray,
-  kBoolean,
-  kNumber,
-  kString,
-  kDateTime,
-  kTimespan,
-  kUserDefined,
-  kEnum,
-  kComposite,
-  kNetwork,
-  kBitString,
-  kRange,
-  kInternal,
-  kPseudo,
-};
 
 TypeCategory CategoryOf(const Type& type);
 // Whether the type is the preferred type of its category, which wins ties between overloads.

@@ -313,6 +313,7 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     begin(kInteger);
     return storage::AppendVarint(Zigzag(value.integer()), &bytes_);
   }
+  if (IsStoredAsText(type)) return bytes(TextOf(type, value.text()));
   switch (type.id) {
     case TypeId::kBoolean:
       return begin(value.boolean() ? kTrue : kFalse);
@@ -322,26 +323,6 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
       return storage::AppendFixed64(std::bit_cast<uint64_t>(value.real()), &bytes_);
     case TypeId::kNumeric:
       return bytes(EncodeNumeric(value.decimal()));
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kBpchar:
-    case TypeId::kName:
-    case TypeId::kChar:
-    case TypeId::kBytea:
-    case TypeId::kJson:
-    case TypeId::kJsonb:
-    case TypeId::kJsonpath:
-    case TypeId::kRefcursor:
-    case TypeId::kInet:
-    case TypeId::kCidr:
-    case TypeId::kMacaddr:
-    case TypeId::kBit:
-    case TypeId::kVarbit:
-    case TypeId::kTsvector:
-    case TypeId::kTsquery:
-    case TypeId::kCitext:
-    case TypeId::kHstore:
-      return bytes(TextOf(type, value.text()));
     case TypeId::kInterval:
       return bytes(EncodeInterval(value.interval()));
     case TypeId::kUuid: {

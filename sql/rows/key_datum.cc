@@ -18,6 +18,7 @@
 #include "sql/types/text/citext.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/text/utf8.h"
+#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {
@@ -27,82 +28,10 @@ using storage::KeyReader;
 using storage::Numeric;
 using storage::Ordering;
 
-// The encoding that a type uses in keys.
-enum class KeyForm : uint8_t {
-  kBool,
-  kInteger,
-  kDouble,
-  kNumeric,
-  kText,  // This form and the next three are texts in the key.
-  kBlankPadded,
-  kFolded,
-  kCollated,
-  kUuid,
-  kInterval,
-  kEnum,
-  kNested,
-  kNone
-};
-
 KeyForm FormOf(const Type& type) {
   if (type.array) return FormOf({type.id}) == KeyForm::kNone ? KeyForm::kNone : KeyForm::kNested;
   if (!type.collation.compares_bytes()) return KeyForm::kCollated;
-  switch (type.id) {
-    case TypeId::kBoolean:
-      return KeyForm::kBool;
-    case TypeId::kSmallint:
-    case TypeId::kInteger:
-    case TypeId::kBigint:
-    case TypeId::kDate:
-    case TypeId::kTime:
-    case TypeId::kTimetz:
-    case TypeId::kTimestamp:
-    case TypeId::kTimestamptz:
-    case TypeId::kOid:
-    case TypeId::kRegclass:
-    case TypeId::kRegtype:
-    case TypeId::kRegproc:
-    case TypeId::kRegprocedure:
-    case TypeId::kRegnamespace:
-    case TypeId::kRegrole:
-    case TypeId::kRegoperator:
-    case TypeId::kRegconfig:
-    case TypeId::kRegdictionary:
-    case TypeId::kPgLsn:
-    case TypeId::kXid8:
-      return KeyForm::kInteger;
-    case TypeId::kReal:
-    case TypeId::kDouble:
-      return KeyForm::kDouble;
-    case TypeId::kNumeric:
-      return KeyForm::kNumeric;
-    case TypeId::kText:
-    case TypeId::kVarchar:
-    case TypeId::kName:
-    case TypeId::kChar:
-    case TypeId::kBytea:
-    case TypeId::kInet:
-    case TypeId::kCidr:
-    case TypeId::kMacaddr:
-    case TypeId::kBit:
-    case TypeId::kVarbit:
-    case TypeId::kTsvector:
-      return KeyForm::kText;
-    case TypeId::kBpchar:
-      return KeyForm::kBlankPadded;
-    case TypeId::kCitext:
-      return KeyForm::kFolded;
-    case TypeId::kHstore:
-      return KeyForm::kNested;
-    case TypeId::kUuid:
-      return KeyForm::kUuid;
-    case TypeId::kInterval:
-      return KeyForm::kInterval;
-    case TypeId::kEnum:
-      return KeyForm::kEnum;
-    default:
-      return type.id == TypeId::kJsonb || IsRange(type.id) ? KeyForm::kNested : KeyForm::kNone;
-  }
+  return RecordOf(type.id).order.key;
 }
 
 // --- numeric ---
@@ -242,6 +171,9 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
     case KeyForm::kNested:
       key->AppendText(EncodeNestedKey(type, value), ordering);
       return;
+    case KeyForm::kOwn:
+      key->AppendText(RecordOf(type.id).order.to_key(type, value), ordering);
+      return;
     case KeyForm::kNone:
       break;
   }
@@ -279,9 +211,11 @@ absl::StatusOr<Datum> TakeFromKey(const Type& type, SortOrder order, KeyReader* 
     case KeyForm::kInterval:
       return TakeInterval(ordering, key);
     case KeyForm::kEnum:
+    case KeyForm::kOwn:
     case KeyForm::kNested: {
       ASSIGN_OR_RETURN(const std::optional<std::string> bytes, key->ReadText(ordering));
       if (!bytes) return Datum();
+      if (FormOf(type) == KeyForm::kOwn) return RecordOf(type.id).order.from_key(type, *bytes);
       return FormOf(type) == KeyForm::kEnum ? EnumOfKey(type, *bytes)
                                             : DecodeNestedKey(type, *bytes);
     }
@@ -332,6 +266,7 @@ bool KeyHasAll(const Type& type, const Datum& value) {
     case KeyForm::kCollated:
       return type.collation->spec().deterministic && FormOf({type.id}) == KeyForm::kText;
     case KeyForm::kNested:
+    case KeyForm::kOwn:
       return false;
     default:
       return true;

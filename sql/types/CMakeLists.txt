@@ -5,7 +5,6 @@ add_floor(
   SOURCES
     absent_types.cc
     altered_types.cc
-    apply_modifier.cc
     binary_format.cc
     datum.cc
     enum_value.cc
@@ -14,27 +13,34 @@ add_floor(
     internal_error.cc
     modifier.cc
     network.cc
+    network_types.cc
     partition_hash.cc
     type.cc
     type_definition.cc
+    type_record.cc
     value_coding.cc
     value_limit.cc
     containers/array_shape.cc
     containers/array_text.cc
+    containers/container_types.cc
     containers/hstore.cc
     containers/range.cc
     containers/tuple_text.cc
     json/json_text.cc
+    json/json_types.cc
     json/jsonb.cc
     json/jsonpath.cc
     numbers/decimal.cc
     numbers/number_text.cc
+    numbers/number_types.cc
     numbers/unsigned_value.cc
+    search/search_types.cc
     search/tsquery.cc
     search/tsvector.cc
     text/bytes_text.cc
     text/citext.cc
     text/collation.cc
+    text/string_types.cc
     text/utf8.cc
     time/calendar.cc
     time/datetime.cc
@@ -47,6 +53,7 @@ add_floor(
     time/interval_style.cc
     time/posix_zone.cc
     time/time_field.cc
+    time/time_types.cc
     time/time_zone.cc
     time/zone_list.cc
     time/zone_names.cc

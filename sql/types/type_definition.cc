@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/types/error.h"
 #include "sql/types/nested_bytes.h"
+#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {
@@ -150,8 +151,7 @@ bool HasDomainChecks(const Type& type) {
 }
 
 bool IsComparable(const Type& type) {
-  return type.id != TypeId::kJson && type.id != TypeId::kJsonpath &&
-         type.id != TypeId::kRefcursor &&
+  return RecordOf(type.id).order.is_public &&
          absl::c_all_of(FieldsOf(type),
                         [](const RecordField& field) { return IsComparable(field.type); });
 }

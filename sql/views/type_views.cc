@@ -14,10 +14,12 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/type_category.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/absent_types.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
+#include "sql/types/type_record.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -28,93 +30,17 @@ constexpr int64_t kArrayInput = 750;
 
 // A type's typcategory, typispreferred and typinput in pg_type.
 struct TypeUse {
-  const char* category;
+  char category;
   bool preferred;
   int64_t input;  // pg_proc.oid of its input function.
 };
 
-struct TypeRow {
-  TypeId id;
-  TypeUse use;
-};
-
-constexpr TypeRow kTypes[] = {
-    {TypeId::kUnknown, {"X", false, 109}},
-    {TypeId::kBoolean, {"B", true, 1242}},
-    {TypeId::kSmallint, {"N", false, 38}},
-    {TypeId::kInteger, {"N", false, 42}},
-    {TypeId::kBigint, {"N", false, 460}},
-    {TypeId::kReal, {"N", false, 200}},
-    {TypeId::kDouble, {"N", true, 214}},
-    {TypeId::kNumeric, {"N", false, 1701}},
-    {TypeId::kText, {"S", true, 46}},
-    {TypeId::kVarchar, {"S", false, 1046}},
-    {TypeId::kBpchar, {"S", false, 1044}},
-    {TypeId::kName, {"S", false, 34}},
-    {TypeId::kChar, {"Z", false, 1245}},
-    {TypeId::kBytea, {"U", false, 1244}},
-    {TypeId::kDate, {"D", false, 1084}},
-    {TypeId::kTime, {"D", false, 1143}},
-    {TypeId::kTimestamp, {"D", false, 1312}},
-    {TypeId::kTimestamptz, {"D", true, 1150}},
-    {TypeId::kInterval, {"T", true, 1160}},
-    {TypeId::kUuid, {"U", false, 2952}},
-    {TypeId::kOid, {"N", true, 1798}},
-    {TypeId::kRegclass, {"N", false, 2218}},
-    {TypeId::kRegtype, {"N", false, 2220}},
-    {TypeId::kRegproc, {"N", false, 44}},
-    {TypeId::kRegprocedure, {"N", false, 2212}},
-    {TypeId::kRegnamespace, {"N", false, 4084}},
-    {TypeId::kRegrole, {"N", false, 4098}},
-    {TypeId::kRegoperator, {"N", false, 2216}},
-    {TypeId::kRegconfig, {"N", false, 3736}},
-    {TypeId::kRegdictionary, {"N", false, 3771}},
-    {TypeId::kTsvector, {"U", false, 3610}},
-    {TypeId::kTsquery, {"U", false, 3612}},
-    {TypeId::kRecord, {"P", false, 2290}},
-    {TypeId::kVoid, {"P", false, 2298}},
-    {TypeId::kJson, {"U", false, 321}},
-    {TypeId::kJsonb, {"U", false, 3806}},
-    {TypeId::kJsonpath, {"U", false, 4001}},
-    {TypeId::kTimetz, {"D", false, 1350}},
-    {TypeId::kInet, {"I", true, 910}},
-    {TypeId::kCidr, {"I", false, 1267}},
-    {TypeId::kMacaddr, {"U", false, 436}},
-    {TypeId::kBit, {"V", false, 1564}},
-    {TypeId::kVarbit, {"V", true, 1579}},
-    {TypeId::kInt4Range, {"R", false, 3834}},
-    {TypeId::kInt8Range, {"R", false, 3834}},
-    {TypeId::kNumRange, {"R", false, 3834}},
-    {TypeId::kDateRange, {"R", false, 3834}},
-    {TypeId::kTsRange, {"R", false, 3834}},
-    {TypeId::kTstzRange, {"R", false, 3834}},
-    {TypeId::kCitext, {"S", false, 46}},
-    {TypeId::kHstore, {"U", false, 0}},
-    {TypeId::kRefcursor, {"U", false, 46}},
-    {TypeId::kPgLsn, {"U", false, 3229}},
-    {TypeId::kXid8, {"U", false, 5070}},
-};
+Datum LetterOf(char letter) { return Datum(std::string(1, letter)); }
 
 // Returns the type's alignment code for pg_type.typalign.
-const char* AlignmentOf(const Type& type) {
-  if (type.array) return *AlignmentOf({type.id}) == 'd' ? "d" : "i";
-  switch (type.id) {
-    case TypeId::kUnknown:
-    case TypeId::kName:
-    case TypeId::kUuid:
-      return "c";
-    case TypeId::kRecord:
-    case TypeId::kInterval:
-    case TypeId::kTimetz:
-    case TypeId::kInt8Range:
-    case TypeId::kTsRange:
-    case TypeId::kTstzRange:
-      return "d";
-    default:
-      break;
-  }
-  const int16_t length = LengthOf(type);
-  return length == 1 ? "c" : length == 2 ? "s" : length == 8 ? "d" : "i";
+char AlignmentOf(const Type& type) {
+  const char own = RecordOf(type.id).listing.alignment;
+  return type.array && own != 'd' ? 'i' : own;
 }
 
 bool IsPseudo(TypeId id) {
@@ -136,31 +62,26 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typtype", Datum(IsPseudo(type.id)                 ? "p"
                                : IsRange(type.id) && !type.array ? "r"
                                                                  : "b")},
-             {"typcategory", Datum(use.category)},
+             {"typcategory", LetterOf(use.category)},
              {"typispreferred", Datum(use.preferred)},
              {"typisdefined", Datum(true)},
              {"typdelim", Datum(",")},
              {"typelem", Number(type.array || is_name ? OidOf(element) : 0)},
              {"typarray", Number(array)},
              {"typinput", Number(use.input)},
-             {"typalign", Datum(AlignmentOf(type))},
+             {"typalign", LetterOf(AlignmentOf(type))},
              {"typstorage", Datum(StorageOf(type))},
              {"typtypmod", Number(-1)},
              {"typcollation", Number(CollationOidOf(type))}});
 }
 
-const char* CategoryCode(const Type& type) {
-  if (type.array) return "A";
-  if (type.id == TypeId::kRecord) return "C";
-  const auto* const row = std::ranges::find(kTypes, type.id, &TypeRow::id);
-  return row != std::end(kTypes) ? row->use.category : "E";
-}
+char CategoryCode(const Type& type) { return static_cast<char>(CategoryOf(type)); }
 
 constexpr int64_t kRecordInput = 2290;
 
 // No value has this type, but tools expect every relation to have one.
 void AddRowOfSystemView(const SessionFacts& session, const Table& view, ViewRows* rows) {
-  AddType({TypeId::kRecord}, view.name, {"C", false, kRecordInput}, rows);
+  AddType({TypeId::kRecord}, view.name, {'C', false, kRecordInput}, rows);
   rows->Amend({{"oid", Number(OidOf(view))},
                {"typnamespace", SchemaOidOf(session, view)},
                {"typtype", Datum("c")},
@@ -169,26 +90,24 @@ void AddRowOfSystemView(const SessionFacts& session, const Table& view, ViewRows
 }
 
 void AddAbsentType(const AbsentType& type, bool array, ViewRows* rows) {
-  const auto code = [](char letter) { return Datum(std::string(1, letter)); };
   const std::string name(type.name);
   if (array) {
-    AddType({TypeId::kBytea, /*array=*/true}, "_" + name, {"A", false, kArrayInput}, rows);
+    AddType({TypeId::kBytea, /*array=*/true}, "_" + name, {'A', false, kArrayInput}, rows);
     rows->Amend({{"oid", Number(type.array_oid)},
                  {"typelem", Number(type.oid)},
-                 {"typalign", code(type.alignment == 'd' ? 'd' : 'i')}});
+                 {"typalign", LetterOf(type.alignment == 'd' ? 'd' : 'i')}});
   } else {
     // The types for internal use have a collation, like text.
-    AddType({type.category == 'Z' ? TypeId::kText : TypeId::kBytea}, name, {"", false, type.input},
-            rows);
+    AddType({type.category == 'Z' ? TypeId::kText : TypeId::kBytea}, name,
+            {type.category, false, type.input}, rows);
     rows->Amend({{"oid", Number(type.oid)},
                  {"typlen", Number(type.length)},
                  {"typbyval", Datum(type.length == (type.alignment == 'd' ? 8 : 4))},
-                 {"typtype", code(type.kind)},
-                 {"typcategory", code(type.category)},
+                 {"typtype", LetterOf(type.kind)},
                  {"typelem", Number(type.element)},
                  {"typarray", Number(type.array_oid)},
-                 {"typalign", code(type.alignment)},
-                 {"typstorage", code(type.storage)}});
+                 {"typalign", LetterOf(type.alignment)},
+                 {"typstorage", LetterOf(type.storage)}});
   }
   if (name == "box") rows->Amend({{"typdelim", Datum(";")}});
 }
@@ -222,7 +141,7 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
                  {"typdefault", initial}});
   }
   AddType({.id = type.id, .array = true, .collation = type.collation}, "_" + object.name,
-          {"A", false, kArrayInput}, rows);
+          {'A', false, kArrayInput}, rows);
   rows->Amend(place);
   rows->Amend({{"oid", Number(OidOfArrayType(object))},
                {"typtype", Datum("b")},
@@ -255,9 +174,11 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
     if (oids != nullptr) return std::ranges::count(*oids, oid, &Datum::integer) > 0;
     return names == nullptr || std::ranges::count(*names, name, &Datum::text) > 0;
   };
-  for (const TypeRow& row : kTypes) {
-    const std::string name(ShortTypeName(row.id));
-    const absl::string_view extension = ExtensionOf(row.id);
+  for (const TypeRecord* record : AllTypeRecords()) {
+    const TypeId id = record->id;
+    if (id == TypeId::kEnum) continue;  // kSignatureTypes has anyenum.
+    const std::string name(ShortTypeName(id));
+    const absl::string_view extension = ExtensionOf(id);
     const Object* const created = CreatedExtension(session.catalog(), extension);
     const auto add = [&](const Type& type, const std::string& type_name, const TypeUse& use) {
       if (OidOf(type) == 0 || !wanted(OidOf(type), type_name)) return;
@@ -265,8 +186,10 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
       if (created != nullptr) rows->Amend({{"typnamespace", SchemaOidOf(session, *created)}});
     };
     if (!extension.empty() && created == nullptr) continue;
-    add({row.id}, name, row.use);
-    add({row.id, /*array=*/true}, "_" + name, {IsPseudo(row.id) ? "P" : "A", false, kArrayInput});
+    add({id}, name,
+        {id == TypeId::kRecord ? 'P' : CategoryCode({id}), record->listing.preferred,
+         record->listing.input_oid});
+    add({id, /*array=*/true}, "_" + name, {IsPseudo(id) ? 'P' : 'A', false, kArrayInput});
   }
   for (const AbsentType& type : AbsentTypes()) {
     const std::string name(type.name);
@@ -277,7 +200,7 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
   for (const SignatureType& type : kSignatureTypes) {
     const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});
     if (!wanted(type.oid, name)) continue;
-    AddType({TypeId::kVoid}, name, {"P", false, 0}, rows);
+    AddType({TypeId::kVoid}, name, {'P', false, 0}, rows);
     rows->Amend({{"oid", Number(type.oid)},
                  {"typlen", Number(type.length)},
                  {"typbyval", Datum(type.length > 0)},

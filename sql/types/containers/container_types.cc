@@ -1,0 +1,178 @@
+// The records of composite types, ranges and hstore (type_record.h).
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/types/binary_format.h"
+#include "sql/types/containers/hstore.h"
+#include "sql/types/containers/range.h"
+#include "sql/types/containers/tuple_text.h"
+#include "sql/types/plain_values.h"
+#include "sql/types/text/collation.h"
+#include "sql/types/type_definition.h"
+#include "sql/types/type_record.h"
+
+namespace sql {
+namespace {
+
+// --- composite types
+
+void AppendRecord(const Record& record, std::string* out) {
+  const std::vector<RecordField>& fields = FieldsOf(record.type);
+  AppendBigEndian(static_cast<int32_t>(fields.size()), out);
+  for (size_t i = 0; i < fields.size(); ++i) {
+    AppendBigEndian(OidOf(fields[i].type), out);
+    AppendSized(fields[i].type, record.fields[i], out);
+  }
+}
+
+absl::StatusOr<Datum> ReadRecord(const Type& type, BinaryReader* in) {
+  RETURN_IF_ERROR(CheckRecordInput(type));
+  ASSIGN_OR_RETURN(const uint32_t count, in->Read<uint32_t>());
+  if (count != FieldsOf(type).size()) {
+    return SqlError(
+        sqlstate::kDatatypeMismatch,
+        absl::StrCat("wrong number of columns: ", count, ", expected ", FieldsOf(type).size()));
+  }
+  Record record{BaseTypeOf(type), {}};
+  for (const RecordField& field : FieldsOf(type)) {
+    ASSIGN_OR_RETURN(const uint32_t oid, in->Read<uint32_t>());
+    // The OIDs of defined types differ between databases, so only built-in types are checked.
+    if (oid != OidOf(field.type) && !field.type.definition) {
+      return SqlError(
+          sqlstate::kDatatypeMismatch,
+          absl::StrCat("binary data has type ", oid, " instead of expected ", OidOf(field.type),
+                       " in record column ", record.fields.size() + 1));
+    }
+    ASSIGN_OR_RETURN(Datum value, ReadSized(field.type, in));
+    ASSIGN_OR_RETURN(record.fields.emplace_back(),
+                     ApplyModifier(field.type, std::move(value), /*cut=*/false));
+  }
+  return Datum(std::move(record));
+}
+
+// Anonymous records can differ in their fields. Fields of unrelated types sort by type.
+int CompareRecords(const Record& a, const Record& b, CollationPtr of_database) {
+  const auto family = [](const Type& type) {
+    const bool is_string = type.id == TypeId::kVarchar || type.id == TypeId::kUnknown;
+    return std::pair(type.array, is_string            ? TypeId::kText
+                                 : IsInteger(type.id) ? TypeId::kBigint
+                                                      : type.id);
+  };
+  const std::vector<RecordField>& a_fields = FieldsOf(a.type);
+  const std::vector<RecordField>& b_fields = FieldsOf(b.type);
+  for (size_t i = 0; i < std::min(a.fields.size(), b.fields.size()); ++i) {
+    const bool has_null = a.fields[i].is_null() || b.fields[i].is_null();
+    const Type& own = a_fields[i].type;
+    const Type ordered{.id = own.id, .array = own.array, .collation = of_database};
+    const Type& type = !of_database.compares_bytes() && TakesDatabaseOrder(own) ? ordered : own;
+    int order = has_null ? 0 : ComparePlain(family(type), family(b_fields[i].type));
+    if (order == 0) order = CompareForSort(type, {}, a.fields[i], b.fields[i]);
+    if (order != 0) return order;
+  }
+  return ComparePlain(a.fields.size(), b.fields.size());
+}
+
+size_t HashOfRecord(const Record& record) {
+  const std::vector<RecordField>& fields = FieldsOf(record.type);
+  size_t hash = fields.size();
+  for (size_t i = 0; i < fields.size(); ++i)
+    hash = MixBits(hash + Hash(fields[i].type, record.fields[i]));
+  return hash;
+}
+
+// --- ranges
+
+// The flags of a range. Those of the upper bound are one bit higher than those of the lower.
+constexpr int kRangeIsEmpty = 1, kBoundIsInclusive = 2, kBoundIsInfinite = 8;
+
+void AppendRange(TypeId type, const Datum& range, std::string* out) {
+  const std::optional<RangeBounds> bounds = BoundsOfRange(range);
+  if (!bounds) return out->push_back(kRangeIsEmpty);
+  const auto flags = [](const RangeBound& bound) {
+    return bound.value.is_null() ? kBoundIsInfinite : bound.inclusive ? kBoundIsInclusive : 0;
+  };
+  out->push_back(static_cast<char>(flags(bounds->lower) | flags(bounds->upper) << 1));
+  for (const RangeBound* const bound : {&bounds->lower, &bounds->upper}) {
+    if (!bound->value.is_null()) AppendSized(SubtypeOf(type), bound->value, out);
+  }
+}
+
+absl::StatusOr<Datum> ReadRange(TypeId type, BinaryReader* in) {
+  ASSIGN_OR_RETURN(const uint8_t flags, in->Read<uint8_t>());
+  if ((flags & kRangeIsEmpty) != 0) return EmptyRange();
+  RangeBounds bounds;
+  for (RangeBound* const bound : {&bounds.lower, &bounds.upper}) {
+    const int own = bound->is_upper ? flags >> 1 : flags;
+    if ((own & kBoundIsInfinite) != 0) continue;
+    bound->inclusive = (own & kBoundIsInclusive) != 0;
+    ASSIGN_OR_RETURN(bound->value, ReadSized(SubtypeOf(type), in));
+  }
+  return MakeRange(type, std::move(bounds));
+}
+
+size_t HashOfRange(TypeId type, const Datum& range) {
+  const RangeBounds bounds = BoundsOfRange(range).value_or(RangeBounds());
+  return MixBits(Hash(SubtypeOf(type), bounds.lower.value)) +
+         Hash(SubtypeOf(type), bounds.upper.value);
+}
+
+constexpr TypeRecord RangeTypeRecord(TypeId id, absl::string_view name, uint32_t oid,
+                                     char alignment) {
+  return {.id = id,
+          .listing = {name, oid, oid + 1, 3834, -1, alignment, TypeCategory::kRange},
+          .held_as = Datum::Kind::kArray,
+          .text = {[](auto& type, auto text, auto& options) {
+                     return ParseRange(type.id, text, options);
+                   },
+                   [](auto& type, auto& value, auto& options, auto* out) {
+                     AppendRangeText(type.id, value, options, out);
+                   }},
+          .binary = {[](auto& type, auto* in) { return ReadRange(type.id, in); },
+                     [](auto& type, auto& value, auto* out) { AppendRange(type.id, value, out); }},
+          .order = {[](auto& type, auto& a, auto& b) { return CompareRanges(type.id, a, b); },
+                    [](auto& type, auto& value) { return HashOfRange(type.id, value); },
+                    KeyForm::kNested}};
+}
+
+constexpr TypeRecord kContainerTypeRecords[] = {
+    {.id = TypeId::kRecord,
+     .listing = {"record", 2249, 2287, 2290, -1, 'd', TypeCategory::kComposite},
+     .held_as = Datum::Kind::kRecord,
+     .text = {ParseRecord, [](auto&, auto& value, auto& options,
+                              auto* out) { AppendRecordText(value.record(), options, out); }},
+     .binary = {ReadRecord,
+                [](auto&, auto& value, auto* out) { AppendRecord(value.record(), out); }},
+     .order = {[](auto& type, auto& a, auto& b) {
+                 return CompareRecords(a.record(), b.record(), type.collation);
+               },
+               [](auto&, auto& value) { return HashOfRecord(value.record()); }}},
+    {.id = TypeId::kHstore,
+     .listing = {"hstore", 14'902, 14'903, 0, -1, 'i'},
+     .extension = "hstore",
+     .text = {ParseWith<ParseHstore>,
+              [](auto&, auto& value, auto&, auto* out) {
+                AppendHstoreText(Jsonb(value.text()), out);
+              }},
+     .binary = {
+         [](auto&, auto* in) { return HstoreFromBinary(in->ReadRest()); },
+         [](auto&, auto& value, auto* out) { AppendHstoreBinary(Jsonb(value.text()), out); }},
+     .order = {[](auto&, auto& a, auto& b) { return Compare(kJsonbType, a, b); },
+               [](auto&, auto& value) { return Hash(kJsonbType, value); }, KeyForm::kNested}},
+    RangeTypeRecord(TypeId::kInt4Range, "int4range", 3904, 'i'),
+    RangeTypeRecord(TypeId::kInt8Range, "int8range", 3926, 'd'),
+    RangeTypeRecord(TypeId::kNumRange, "numrange", 3906, 'i'),
+    RangeTypeRecord(TypeId::kDateRange, "daterange", 3912, 'i'),
+    RangeTypeRecord(TypeId::kTsRange, "tsrange", 3908, 'd'),
+    RangeTypeRecord(TypeId::kTstzRange, "tstzrange", 3910, 'd'),
+};
+
+}  // namespace
+
+absl::Span<const TypeRecord> ContainerTypes() { return kContainerTypeRecords; }
+
+}  // namespace sql
