@@ -11,9 +11,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "sql/expression/batches/batch_order.h"
 #include "sql/expression/batches/column_batch.h"
 #include "sql/expression/batches/column_builder.h"
-#include "sql/expression/batches/value_order.h"
 
 namespace sql {
 
@@ -35,7 +35,7 @@ class ColumnKeys {
   size_t size() const { return size_; }
   // Row i has a part of key number i.
   const ColumnValues& column(size_t part) const { return keys_[part].values(); }
-  absl::Span<const ValueOrder> orders() const { return orders_; }
+  absl::Span<const BatchOrder> orders() const { return orders_; }
   size_t bytes() const;
 
  private:
@@ -60,7 +60,7 @@ class ColumnKeys {
   // Makes room for this many keys in all.
   void Reserve(size_t keys);
 
-  std::vector<ValueOrder> orders_;
+  std::vector<BatchOrder> orders_;
   std::vector<ColumnBuilder> keys_;
   size_t size_ = 0;
   // The hash table uses linear probing. Its size is a power of two.

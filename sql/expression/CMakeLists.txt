@@ -47,7 +47,7 @@ add_floor(
           batches/batch_expressions.cc batches/batch_node.cc batches/batch_run.cc
           batches/column_batch.cc batches/column_builder.cc batches/column_values.cc
           batches/comparison_loops.cc batches/function_loop.cc batches/group_states.cc
-          batches/number_loops.cc batches/value_order.cc
+          batches/number_loops.cc batches/batch_order.cc
   FLOORS runtime sql/types sql/syntax sql/catalog sql/rows sql/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref

@@ -70,7 +70,7 @@ class PartitionedJoin {
 
   const JoinShape& shape_;
   MemoryBudget& budget_;
-  const std::vector<ValueOrder> orders_;
+  const std::vector<BatchOrder> orders_;
   const int bits_;  // Each level of parts uses this many further bits of the hash.
   int level_ = 0;   // The parts in `filling_` have this level. Each is null until it has a row.
   std::vector<std::shared_ptr<Part>> filling_;

@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "sql/expression/batches/batch_order.h"
 #include "sql/expression/batches/column_batch.h"
-#include "sql/expression/batches/value_order.h"
 
 namespace sql {
 
@@ -73,7 +73,7 @@ class ProbeTable {
 
   const ColumnBatch rows_;
   const size_t width_;
-  const std::vector<ValueOrder> orders_;
+  const std::vector<BatchOrder> orders_;
   std::vector<Slot> slots_;      // With linear probing. At most half are in use.
   std::vector<uint32_t> array_;  // By key, from `least_` on. The last element is kAbsent.
   int64_t least_ = 0;

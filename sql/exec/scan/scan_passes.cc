@@ -9,7 +9,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/column_pack.h"
-#include "sql/expression/batches/value_order.h"
+#include "sql/expression/batches/batch_order.h"
 #include "sql/plan/statistics.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -191,7 +191,7 @@ class TopPass final : public BatchPass {
   const size_t count_;
   std::vector<SortColumn> order_;  // Its slots are those of Kept::key.
   std::vector<size_t> slots_;      // Those of the same columns in a batch.
-  std::vector<ValueOrder> orders_;
+  std::vector<BatchOrder> orders_;
   const bool may_skip_;     // A skipped block hides no error of the filter.
   std::vector<Kept> heap_;  // The row that comes last is at the front.
   size_t added_ = 0;

@@ -276,7 +276,7 @@ class ColumnOrder::Sorting {
 ColumnOrder::ColumnOrder(const std::vector<SortColumn>& columns) {
   keys_.reserve(columns.size());
   for (const SortColumn& column : columns)
-    keys_.push_back({column.slot, ValueOrder(column.type), column.order});
+    keys_.push_back({column.slot, BatchOrder(column.type), column.order});
 }
 
 int ColumnOrder::Compare(ColumnSpan a, size_t a_row, ColumnSpan b, size_t b_row,

@@ -14,8 +14,8 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/exec/spill/sort_rows.h"
+#include "sql/expression/batches/batch_order.h"
 #include "sql/expression/batches/column_batch.h"
-#include "sql/expression/batches/value_order.h"
 
 namespace sql {
 
@@ -38,7 +38,7 @@ class ColumnOrder {
   class Sorting;
   struct Key {
     size_t slot = 0;
-    ValueOrder values;
+    BatchOrder values;
     SortOrder order;
   };
 

@@ -58,7 +58,7 @@ bool CompareNumberColumns(simd::Orders orders, const ColumnValues& a, const Colu
          CompareWithDecimal({orders.greater, orders.equal, orders.less}, b, a, flags);
 }
 
-bool CompareOtherColumns(simd::Orders orders, const ValueOrder& order, const ColumnValues& a,
+bool CompareOtherColumns(simd::Orders orders, const BatchOrder& order, const ColumnValues& a,
                          const ColumnValues& b, absl::Span<uint8_t> flags) {
   using Form = ColumnValues::Form;
   if (a.form() == Form::kTexts && b.form() == Form::kTexts && orders.less == orders.greater &&
@@ -87,7 +87,7 @@ std::optional<ColumnValues> CompareColumns(const LoopCall& call) {
   RowFlags results(call.rows);
   const absl::Span<uint8_t> flags(results);
   if (!CompareNumberColumns(orders, a, b, flags) &&
-      !CompareOtherColumns(orders, ValueOrder(call.function.arguments[0]), a, b, flags)) {
+      !CompareOtherColumns(orders, BatchOrder(call.function.arguments[0]), a, b, flags)) {
     return std::nullopt;
   }
   return ColumnValues::OfBooleans(std::move(results));

@@ -9,9 +9,9 @@
 #include <optional>
 #include <vector>
 
+#include "sql/expression/batches/batch_order.h"
 #include "sql/expression/batches/column_values.h"
 #include "sql/expression/batches/function_loop.h"
-#include "sql/expression/batches/value_order.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
@@ -39,7 +39,7 @@ class ValueSet {
   // Returns the place in `table_` that has the row's value, or the free one where it belongs.
   size_t PlaceOf(const ColumnValues& operand, size_t row, size_t hash) const;
 
-  const ValueOrder order_;
+  const BatchOrder order_;
   bool has_null_ = false;
   ColumnValues values_;  // The values that are not null.
   std::vector<size_t> hashes_;

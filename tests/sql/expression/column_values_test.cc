@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "sql/expression/batches/batch_order.h"
 #include "sql/expression/batches/column_batch.h"
 #include "sql/expression/batches/column_builder.h"
-#include "sql/expression/batches/value_order.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/text/collation.h"
 #include "tests/sql/expression/column_drawer.h"
@@ -138,7 +138,7 @@ TEST(ValueOrderTest, AgreesWithDatumsInAllForms) {
     const size_t count = draw.RowCount();
     const Row a = draw.Values(drawn, count), b = draw.Chance(0.2) ? a : draw.Values(drawn, count);
     const std::vector<ColumnValuesPtr> keys = {draw.Hold(drawn, a), draw.Hold(drawn, b)};
-    const ValueOrder order(type);
+    const BatchOrder order(type);
     const std::vector<size_t> hashes = HashKeyColumns({order, order}, keys, count);
     std::vector<uint32_t> others(count);
     for (uint32_t& other : others) other = draw.Below(count);

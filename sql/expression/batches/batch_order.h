@@ -1,11 +1,11 @@
-// ValueOrder: compares and hashes the values of one SQL type in ColumnValues, for the keys of
+// BatchOrder: compares and hashes the values of one SQL type in ColumnValues, for the keys of
 // groups, joins and sorts.
 //
 // Guarantees:  the results are those of Compare() and Hash() in datum.h, whatever the forms of the
 //              columns. So 1.0 equals 1.00, and a table may hold keys from rows and from columns.
 // Concurrency: any thread. It is immutable.
-#ifndef SQL_EXPRESSION_BATCHES_VALUE_ORDER_H_
-#define SQL_EXPRESSION_BATCHES_VALUE_ORDER_H_
+#ifndef SQL_EXPRESSION_BATCHES_BATCH_ORDER_H_
+#define SQL_EXPRESSION_BATCHES_BATCH_ORDER_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -21,9 +21,9 @@
 
 namespace sql {
 
-class ValueOrder {
+class BatchOrder {
  public:
-  explicit ValueOrder(Type type);
+  explicit BatchOrder(Type type);
 
   const Type& type() const { return type_; }
 
@@ -60,9 +60,9 @@ class ValueOrder {
 };
 
 // Returns the hash of each row's key, as HashOfKey() in sql/exec/key_table.h gives it for a Row.
-std::vector<size_t> HashKeyColumns(absl::Span<const ValueOrder> orders, ColumnSpan keys,
+std::vector<size_t> HashKeyColumns(absl::Span<const BatchOrder> orders, ColumnSpan keys,
                                    size_t rows);
 
 }  // namespace sql
 
-#endif  // SQL_EXPRESSION_BATCHES_VALUE_ORDER_H_
+#endif  // SQL_EXPRESSION_BATCHES_BATCH_ORDER_H_

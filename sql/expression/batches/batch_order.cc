@@ -1,4 +1,4 @@
-#include "sql/expression/batches/value_order.h"
+#include "sql/expression/batches/batch_order.h"
 
 #include <utility>
 
@@ -22,13 +22,13 @@ ColumnForm CommonForm(const ColumnValues& a, const ColumnValues& b) {
 
 }  // namespace
 
-ValueOrder::ValueOrder(Type type)
+BatchOrder::BatchOrder(Type type)
     : type_(std::move(type)),
       equates_bytes_(IsPlainString(type_) &&
                      (!type_.collation || type_.collation->spec().deterministic)),
       orders_bytes_(equates_bytes_ && type_.collation.compares_bytes()) {}
 
-int ValueOrder::Compare(const ColumnValues& a, size_t a_row, const ColumnValues& b,
+int BatchOrder::Compare(const ColumnValues& a, size_t a_row, const ColumnValues& b,
                         size_t b_row) const {
   switch (CommonForm(a, b)) {
     case ColumnForm::kBooleans:
@@ -58,7 +58,7 @@ int ValueOrder::Compare(const ColumnValues& a, size_t a_row, const ColumnValues&
   return sql::Compare(type_, a.At(a_row, &a_spare), b.At(b_row, &b_spare));
 }
 
-int ValueOrder::CompareForSort(SortOrder order, const ColumnValues& a, size_t a_row,
+int BatchOrder::CompareForSort(SortOrder order, const ColumnValues& a, size_t a_row,
                                const ColumnValues& b, size_t b_row) const {
   if (a.is_null(a_row) || b.is_null(b_row)) {
     const int nulls = a.nulls()[a_row] - b.nulls()[b_row];
@@ -68,7 +68,7 @@ int ValueOrder::CompareForSort(SortOrder order, const ColumnValues& a, size_t a_
   return order.descending ? ComparePlain(0, compared) : compared;
 }
 
-bool ValueOrder::AreEqual(const ColumnValues& a, size_t a_row, const ColumnValues& b,
+bool BatchOrder::AreEqual(const ColumnValues& a, size_t a_row, const ColumnValues& b,
                           size_t b_row) const {
   if (a.is_null(a_row) || b.is_null(b_row)) return a.is_null(a_row) == b.is_null(b_row);
   if (!equates_bytes_ || CommonForm(a, b) != ColumnForm::kTexts)
@@ -78,7 +78,7 @@ bool ValueOrder::AreEqual(const ColumnValues& a, size_t a_row, const ColumnValue
   return left.size() == right.size() ? left == right : ComparedPart(left) == ComparedPart(right);
 }
 
-void ValueOrder::KeepEqual(const ColumnValues& a, RowNumbers a_rows, const ColumnValues& b,
+void BatchOrder::KeepEqual(const ColumnValues& a, RowNumbers a_rows, const ColumnValues& b,
                            RowNumbers b_rows, absl::Span<uint8_t> equal) const {
   const ColumnForm form = CommonForm(a, b);
   const bool are_integers =
@@ -96,7 +96,7 @@ void ValueOrder::KeepEqual(const ColumnValues& a, RowNumbers a_rows, const Colum
 }
 
 template <typename Use>
-void ValueOrder::WithHasher(const ColumnValues& values, const Use& use) const {
+void BatchOrder::WithHasher(const ColumnValues& values, const Use& use) const {
   switch (values.form()) {
     case ColumnForm::kBooleans:
       return use([view = values.booleans()](size_t row) { return HashOfBoolean(view[row] != 0); });
@@ -120,7 +120,7 @@ void ValueOrder::WithHasher(const ColumnValues& values, const Use& use) const {
   use([&](size_t row) { return Hash(type_, values.At(row, &spare)); });
 }
 
-void ValueOrder::ExtendHashes(const ColumnValues& values, absl::Span<size_t> hashes) const {
+void BatchOrder::ExtendHashes(const ColumnValues& values, absl::Span<size_t> hashes) const {
   const ColumnValues* const dictionary = values.dictionary().get();
   const bool by_codes = dictionary != nullptr && dictionary->size() < hashes.size();
   const ColumnValues& hashed = by_codes ? *dictionary : values;
@@ -139,7 +139,7 @@ void ValueOrder::ExtendHashes(const ColumnValues& values, absl::Span<size_t> has
     hashes[row] = ExtendKeyHash(hashes[row], each[codes != nullptr ? codes[row] : row]);
 }
 
-std::vector<size_t> HashKeyColumns(absl::Span<const ValueOrder> orders, ColumnSpan keys,
+std::vector<size_t> HashKeyColumns(absl::Span<const BatchOrder> orders, ColumnSpan keys,
                                    size_t rows) {
   std::vector<size_t> hashes(rows);
   for (size_t i = 0; i < orders.size(); ++i)
