@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
-#include "sql/catalog/text_search.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/syntax/resolved.h"
 #include "sql/types/text/collation.h"
@@ -43,21 +43,6 @@ class TreeRenumberer final : public syntax::TreeVisitor {
  private:
   const Renumbering& ids_;
 };
-
-void RenumberExtension(const Renumbering& ids, ExtensionDefinition* extension) {
-  for (ObjectId& required : extension->required) required = ids.Map(required);
-  for (auto& [id, acls] : std::exchange(extension->members, {})) {
-    for (auto& [key, acl] : acls) {
-      for (Grant& grant : acl) {
-        grant.grantee = ids.Map(grant.grantee);
-        grant.grantor = ids.Map(grant.grantor);
-      }
-    }
-    extension->members[ids.Map(id)] = std::move(acls);
-  }
-  for (ExtensionDefinition::Dumped& dumped : extension->dumped)
-    dumped.table = ids.Map(dumped.table);
-}
 
 }  // namespace
 
@@ -156,18 +141,8 @@ Datum Renumbering::Map(const Type& type, const Datum& value) const {
 void Renumbering::Apply(Object* object) const {
   ApplyToHead(object);
   if (auto* const table = object->As<Table>()) ApplyToTable(table);
-  if (auto* const routine = object->As<Routine>()) ApplyToRoutine(routine);
-  if (auto* const extension = object->As<ExtensionDefinition>())
-    RenumberExtension(*this, extension);
-  if (auto* const role = object->As<Role>()) {
-    for (Role::Membership& membership : role->memberships)
-      membership = {Map(membership.role), Map(membership.grantor), membership.admin};
-  }
-  if (auto* const configuration = object->As<SearchConfiguration>()) {
-    for (auto& [token, dictionaries] : configuration->mapping) {
-      for (uint32_t& dictionary : dictionaries) dictionary = Map(dictionary);
-    }
-  }
+  if (const auto renumber = RecordOf(object->kind).body->renumber)
+    renumber([this](ObjectId id) { return Map(id); }, object);
 }
 
 void Renumbering::ApplyToHead(Object* object) const {
@@ -217,17 +192,6 @@ void Renumbering::ApplyToTable(Table* table) const {
     if (sequence->home && !Has(*sequence->home)) sequence->home.reset();
     if (sequence->home) sequence->home = Map(*sequence->home);
   }
-}
-
-void Renumbering::ApplyToRoutine(Routine* routine) const {
-  for (Routine::Parameter& parameter : routine->parameters) parameter.type = Map(parameter.type);
-  routine->result = Map(routine->result);
-  Routine::Aggregate& aggregate = routine->aggregate;
-  aggregate.state_type = Map(aggregate.state_type);
-  aggregate.transition.routine = Map(aggregate.transition.routine);
-  aggregate.final.routine = Map(aggregate.final.routine);
-  for (ObjectId& type : routine->used_types) type = Map(type);
-  std::ranges::sort(routine->used_types);
 }
 
 absl::Status Renumbering::ApplyToTrees(const Catalog& from, const Catalog& to,

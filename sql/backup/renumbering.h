@@ -46,7 +46,6 @@ class Renumbering {
  private:
   void ApplyToHead(Object* object) const;
   void ApplyToTable(Table* table) const;
-  void ApplyToRoutine(Routine* routine) const;
 
   std::map<ObjectId, ObjectId> ids_;
   std::map<uint32_t, Type> existing_;

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <tuple>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
@@ -13,6 +14,7 @@
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/publication.h"
@@ -109,8 +111,9 @@ absl::StatusOr<RestorePlan> RestorePlan::Make(const Catalog* backup, const Catal
   }
   // Types come before routines, whose names include them. A relation has a type too.
   for (const ObjectId id : plan.read_) RETURN_IF_ERROR(plan.ShareRelation(*backup->FindTable(id)));
-  std::ranges::sort(objects, {},
-                    [](const Object* each) { return std::pair(each->kind, each->id); });
+  std::ranges::sort(objects, {}, [](const Object* each) {
+    return std::tuple(IsOverloaded(*each), each->kind, each->id);
+  });
   for (const Object* object : objects) RETURN_IF_ERROR(plan.AddObject(*object));
   const std::string& schema = plan.request_.into_schema();
   const auto is_target = [&](const Object* object) {
@@ -174,7 +177,6 @@ void RestorePlan::AddExisting(const std::shared_ptr<Object>& object, ObjectId da
 
 std::pair<const Object*, std::string> RestorePlan::FindNamesake(const Object& object) const {
   if (!objects_.reused.Has(object.database)) return {};
-  const Routine* const routine = object.As<Routine>();
   const auto here = [this](uint32_t type) { return objects_.reused.Map(type); };
   for (ObjectName name : NamesOf(object)) {
     name.database = objects_.reused.Map(name.database);
@@ -184,8 +186,7 @@ std::pair<const Object*, std::string> RestorePlan::FindNamesake(const Object& ob
     for (const NameSpace space : spaces) {
       name.space = space;
       for (const Object* other : cluster_->objects().FindAll(name)) {
-        if (routine == nullptr ||
-            std::ranges::equal(routine->InputTypes(), other->As<Routine>()->InputTypes(), {}, here))
+        if (std::ranges::equal(SignatureOf(object), SignatureOf(*other), {}, here))
           return {other, std::string(name.name)};
       }
     }
@@ -353,8 +354,7 @@ absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids, Notes* note
       return SqlError(sqlstate::kInvalidSchema,
                       absl::StrCat("schema \"", object->schema, "\" does not exist"));
     for (const ObjectName& name : NamesOf(*object)) {
-      if (name.space == NameSpace::kRoutine || draft->objects().Find(name)->id == object->id)
-        continue;
+      if (IsOverloaded(*object) || draft->objects().Find(name)->id == object->id) continue;
       return SqlError(
           sqlstate::kDuplicateTable,
           absl::StrCat("two restored objects would be named \"", std::string(name.name), "\""));

@@ -6,8 +6,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "sql/backup/renumbering.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/routine.h"
-#include "sql/catalog/text_search.h"
 #include "sql/define/dependencies.h"
 #include "sql/types/type_definition.h"
 
@@ -15,7 +15,7 @@ namespace sql::backup {
 namespace {
 
 bool ShapesValues(const Object& object) {
-  return object.kind == Object::Kind::kRoutine || object.is_type() || IsSearchObject(object);
+  return (RecordOf(object.kind).traits & kShapesValues) != 0;
 }
 
 class StaleFinder {

@@ -11,6 +11,7 @@ add_floor(
     local_reads.cc
     named_placement.cc
     object.cc
+    object_kinds.cc
     object_set.cc
     object_tree.cc
     oids.cc
@@ -36,6 +37,7 @@ add_floor(
     records/definition_records.cc
     records/extension_records.cc
     records/index_records.cc
+    records/kind_bodies.cc
     records/legacy_rows.cc
     records/partition_records.cc
     records/placement_records.cc

@@ -238,16 +238,11 @@ std::vector<const Object*> Catalog::ObjectsIn(std::string_view schema) const {
 }
 
 std::vector<const ExtensionDefinition*> Catalog::extensions() const {
-  std::vector<const ExtensionDefinition*> found =
-      objects().Listed<ExtensionDefinition>(ObjectSet::List::OfKind(Object::Kind::kExtension));
-  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
-  return found;
+  return OfKind<ExtensionDefinition>(Object::Kind::kExtension);
 }
 
 std::vector<const Routine*> Catalog::routines() const {
-  std::vector found = objects().Listed<Routine>(ObjectSet::List::OfKind(Object::Kind::kRoutine));
-  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
-  return found;
+  return OfKind<Routine>(Object::Kind::kRoutine);
 }
 
 std::vector<const SchemaDefinition*> Catalog::schemas() const {
@@ -290,16 +285,22 @@ const Table* Catalog::FindType(std::string_view schema, std::string_view name) c
   return Search(NameSpace::kType, schema, name);
 }
 
+std::vector<const Object*> Catalog::FindAll(NameSpace space, std::string_view schema,
+                                            std::string_view name) const {
+  if (schema == "pg_temp") schema = scope_.temporary_schema;
+  const ObjectName wanted{space, scope_.database, schema, name};
+  std::vector<const Object*> found = objects_.FindAll(wanted);
+  if (uses_ == nullptr) return found;
+  for (const Object* const object : found) uses_->NoteId(object->id);
+  uses_->NoteMissing(wanted, found.size());
+  return found;
+}
+
 std::vector<const Routine*> Catalog::FindRoutines(std::string_view schema,
                                                   std::string_view name) const {
-  if (schema == "pg_temp") schema = scope_.temporary_schema;
-  const ObjectName wanted{NameSpace::kRoutine, scope_.database, schema, name};
   std::vector<const Routine*> routines;
-  for (const Object* const found : objects_.FindAll(wanted)) {
-    if (uses_ != nullptr) uses_->NoteId(found->id);
+  for (const Object* const found : FindAll(NameSpace::kRoutine, schema, name))
     routines.push_back(found->As<Routine>());
-  }
-  if (uses_ != nullptr) uses_->NoteMissing(wanted, routines.size());
   return routines;
 }
 
@@ -332,10 +333,7 @@ CollationPtr Catalog::default_collation() const {
 }
 
 std::vector<const CollationDefinition*> Catalog::collations() const {
-  std::vector found =
-      objects().Listed<CollationDefinition>(ObjectSet::List::OfKind(Object::Kind::kCollation));
-  std::erase_if(found, [this](const Object* one) { return one->database != scope_.database; });
-  return found;
+  return OfKind<CollationDefinition>(Object::Kind::kCollation);
 }
 
 const ExtensionDefinition* Catalog::FindExtension(std::string_view name) const {

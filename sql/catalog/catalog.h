@@ -144,6 +144,13 @@ class Catalog {
   std::vector<const Table*> database_objects() const;
   // The relations, types, routines and extensions that users created in a schema.
   std::vector<const Object*> ObjectsIn(std::string_view schema) const;
+  // The objects of one kind that users created in this database.
+  template <typename T = Object>
+  std::vector<const T*> OfKind(Object::Kind kind) const {
+    std::vector<const T*> found = objects().Listed<T>(ObjectSet::List::OfKind(kind));
+    std::erase_if(found, [this](const T* one) { return one->database != scope_.database; });
+    return found;
+  }
   std::vector<const ExtensionDefinition*> extensions() const;
   std::vector<const Routine*> routines() const;
   // The built-in schemas come first. A schema's id is its OID.
@@ -157,7 +164,9 @@ class Catalog {
   const Table* FindIndexOwner(std::string_view schema, std::string_view index) const;
   // Finds a user-defined type, or a table or view, which names its row type.
   const Table* FindType(std::string_view schema, std::string_view name) const;
-  // Returns the overloads of a name in one schema.
+  // These return the overloads of a name in one schema.
+  std::vector<const Object*> FindAll(NameSpace space, std::string_view schema,
+                                     std::string_view name) const;
   std::vector<const Routine*> FindRoutines(std::string_view schema, std::string_view name) const;
   const SchemaDefinition* FindSchema(std::string_view name) const;
   bool HasSchema(std::string_view schema) const { return FindSchema(schema) != nullptr; }

@@ -5,8 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/publication.h"
-#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -146,11 +144,10 @@ std::map<ObjectAddress, std::string> ListComments(const Catalog& catalog, const 
     }
   };
   for (const auto& view : catalog.system_views()) add_all(*view);
-  for (const Object* object : catalog.database_objects()) add_all(*object);
-  for (const Object* extension : catalog.extensions()) add_all(*extension);
-  for (const Object* collation : catalog.collations()) add_all(*collation);
-  for (const Object* publication : PublicationsOf(catalog)) add_all(*publication);
-  for (const Object* routine : catalog.routines()) add_all(*routine);
+  for (const Object* object : catalog.objects().Listed()) {
+    if (object->database == catalog.scope().database && !IsShared(ListingOf(*object)))
+      add_all(*object);
+  }
   for (const Object* schema : catalog.schemas()) add_all(*schema);
   for (const Object* database : catalog.databases()) add_all(*database);
   const std::string& owner = *NameOfRole(catalog, kOwnerOid, user);

@@ -60,7 +60,7 @@ using Acls = std::map<std::string, Acl>;
 using Comments = std::map<std::string, std::string>;
 
 struct Object {
-  // Records store the number of each kind, so new kinds go at the end.
+  // Each kind has a KindRecord (object_kinds.h). Its number is stored, so new kinds go at the end.
   enum class Kind : uint8_t {
     kStored,      // A table or a materialized view.
     kSystemView,  // In pg_catalog, information_schema or isochron. Rows are computed on each read.
@@ -105,8 +105,8 @@ struct Object {
   static bool HasKind(Kind) { return true; }
 
   // Whether pg_class lists the object.
-  bool is_relation() const { return kind <= Kind::kComposite; }
-  bool is_type() const { return kind >= Kind::kComposite && kind <= Kind::kDomain; }
+  bool is_relation() const;
+  bool is_type() const;
   // Whether the object is a session's temporary schema, or is in one.
   bool temporary() const;
 };

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "sql/catalog/builtins.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/oids.h"
-#include "sql/catalog/routine.h"
 
 namespace sql {
 namespace {
@@ -35,36 +35,14 @@ bool AnyName(const Object& object, absl::FunctionRef<bool(const ObjectName&)> vi
   const auto in_schema = [&](NameSpace space, std::string_view name) {
     return visit({space, object.database, object.schema, name});
   };
-  switch (object.kind) {
-    case Object::Kind::kDatabase:
-      return visit({NameSpace::kDatabase, ObjectId(), "", object.name});
-    case Object::Kind::kRole:
-      return visit({NameSpace::kRole, ObjectId(), "", object.name});
-    case Object::Kind::kSchema:
-      return visit({NameSpace::kSchema, object.database, "", object.name});
-    case Object::Kind::kExtension:
-      return visit({NameSpace::kExtension, object.database, "", object.name});
-    case Object::Kind::kSubscription:
-      return visit({NameSpace::kSubscription, object.database, "", object.name});
-    case Object::Kind::kPublication:
-      return visit({NameSpace::kPublication, object.database, "", object.name});
-    case Object::Kind::kCollation:
-      return in_schema(NameSpace::kCollation, object.name);
-    case Object::Kind::kSearchDictionary:
-      return in_schema(NameSpace::kSearchDictionary, object.name);
-    case Object::Kind::kSearchConfiguration:
-      return in_schema(NameSpace::kSearchConfiguration, object.name);
-    case Object::Kind::kRoutine:
-      return in_schema(NameSpace::kRoutine, object.name);
-    case Object::Kind::kLargeObject:
-      return false;
-    default:
-      return (object.is_relation() && in_schema(NameSpace::kRelation, object.name)) ||
-             (object.kind != Object::Kind::kSequence && in_schema(NameSpace::kType, object.name)) ||
-             std::ranges::any_of(object.As<Table>()->indexes, [&](const Index& index) {
-               return in_schema(NameSpace::kIndex, index.name);
-             });
-  }
+  const KindRecord& record = RecordOf(object.kind);
+  if (record.within == KindRecord::Within::kNothing) return false;
+  if (visit(MainNameOf(object))) return true;
+  if ((record.traits & kNamesRowType) != 0 && in_schema(NameSpace::kType, object.name)) return true;
+  const Table* const table = object.As<Table>();
+  return table != nullptr && std::ranges::any_of(table->indexes, [&](const Index& index) {
+           return in_schema(NameSpace::kIndex, index.name);
+         });
 }
 
 std::vector<ObjectSet::List> ListsWith(const Object& object) {
@@ -89,10 +67,8 @@ std::vector<ObjectSet::List> ListsWith(const Object& object) {
     add_beyond_block(table->checks);
     add_beyond_block(table->foreign_keys);
     add_beyond_block(table->triggers);
-    for (const ObjectId used : table->UsedObjects()) lists.push_back(List::UsersOf(used));
-  } else if (const Routine* const routine = object.As<Routine>()) {
-    for (const ObjectId used : routine->UsedObjects()) lists.push_back(List::UsersOf(used));
   }
+  for (const ObjectId used : ObjectsUsedBy(object)) lists.push_back(List::UsersOf(used));
   return lists;
 }
 

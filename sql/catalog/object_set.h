@@ -23,7 +23,7 @@ namespace sql {
 struct Builtins;
 
 // Objects in different name spaces may have the same name. kIndex leads to the index's table.
-// Only routines share a name within their space.
+// Only objects with a signature (object_kinds.h) share a name within their space.
 enum class NameSpace : uint8_t {
   kRelation,
   kIndex,
@@ -38,6 +38,7 @@ enum class NameSpace : uint8_t {
   kSearchConfiguration,
   kPublication,
   kSubscription,
+  kNone,
 };
 
 struct ObjectName {

@@ -1,6 +1,7 @@
 #include "sql/catalog/oids.h"
 
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/privileges.h"
 
 namespace sql {
@@ -62,32 +63,7 @@ uint32_t OidOfCheck(const Table& table, size_t check) {
 
 uint32_t OidOfArrayType(const Table& object) { return FirstOwned(object); }
 
-ObjectClass ListingOf(const Object& object) {
-  switch (object.kind) {
-    case Object::Kind::kSchema:
-      return ObjectClass::kSchema;
-    case Object::Kind::kExtension:
-      return ObjectClass::kExtension;
-    case Object::Kind::kPublication:
-      return ObjectClass::kPublication;
-    case Object::Kind::kSubscription:
-      return ObjectClass::kSubscription;
-    case Object::Kind::kCollation:
-      return ObjectClass::kCollation;
-    case Object::Kind::kDatabase:
-      return ObjectClass::kDatabase;
-    case Object::Kind::kRole:
-      return ObjectClass::kRole;
-    case Object::Kind::kSearchDictionary:
-      return ObjectClass::kSearchDictionary;
-    case Object::Kind::kSearchConfiguration:
-      return ObjectClass::kSearchConfiguration;
-    case Object::Kind::kRoutine:
-      return ObjectClass::kFunction;
-    default:
-      return object.is_type() ? ObjectClass::kType : ObjectClass::kRelation;
-  }
-}
+ObjectClass ListingOf(const Object& object) { return RecordOf(object.kind).listing; }
 
 uint32_t OidOfRole(const Catalog& catalog, const Role* role, const std::string& user) {
   return role == nullptr || role->name == *NameOfRole(catalog, kOwnerOid, user) ? kOwnerOid

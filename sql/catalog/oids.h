@@ -57,6 +57,7 @@ enum class ObjectClass : uint16_t {
   kDatabase = 1262,
   kDefault = 2604,
   kConstraint = 2606,
+  kLargeObject = 2613,
   kSchema = 2615,
   kOperatorClass = 2616,
   kOperator = 2617,

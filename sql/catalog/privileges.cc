@@ -10,7 +10,7 @@
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/routine.h"
+#include "sql/catalog/object_kinds.h"
 
 namespace sql {
 namespace {
@@ -35,49 +35,6 @@ constexpr PrivilegeName kPrivilegeNames[] = {
 // The first bytes of the keys that comments do not have (comments.h).
 constexpr char kBuiltInAcl = 'B';
 constexpr char kDefaultAcl = 'D';
-
-std::string_view NounOfRoutine(const Object& object) {
-  const Routine* const routine = object.As<Routine>();
-  if (routine == nullptr || routine->form == Routine::Form::kFunction) return "function";
-  return routine->form == Routine::Form::kProcedure ? "procedure" : "aggregate";
-}
-
-std::pair<AclKind, std::string_view> KindAndNounOf(const Object& object) {
-  switch (object.kind) {
-    case Object::Kind::kStored:
-      return {AclKind::kTable, object.As<Table>()->view ? "materialized view" : "table"};
-    case Object::Kind::kSystemView:
-      return {AclKind::kTable, OidOf(object) < kFirstSystemView ? "table" : "view"};
-    case Object::Kind::kView:
-      return {AclKind::kTable, "view"};
-    case Object::Kind::kSequence:
-      return {AclKind::kSequence, "sequence"};
-    case Object::Kind::kComposite:
-    case Object::Kind::kEnum:
-    case Object::Kind::kDomain:
-      return {AclKind::kType, "type"};
-    case Object::Kind::kSchema:
-      return {AclKind::kSchema, "schema"};
-    case Object::Kind::kDatabase:
-      return {AclKind::kDatabase, "database"};
-    case Object::Kind::kLargeObject:
-      return {AclKind::kLargeObject, "large object"};
-    case Object::Kind::kExtension:  // These kinds have an owner, but no privileges.
-      return {AclKind::kColumn, "extension"};
-    case Object::Kind::kPublication:
-      return {AclKind::kColumn, "publication"};
-    case Object::Kind::kSubscription:
-      return {AclKind::kColumn, "subscription"};
-    case Object::Kind::kCollation:
-      return {AclKind::kColumn, "collation"};
-    case Object::Kind::kSearchDictionary:
-      return {AclKind::kColumn, "text search dictionary"};
-    case Object::Kind::kSearchConfiguration:
-      return {AclKind::kColumn, "text search configuration"};
-    default:
-      return {AclKind::kFunction, NounOfRoutine(object)};
-  }
-}
 
 std::string_view NounOfBuiltIn(AclKind kind) {
   if (kind == AclKind::kFunction) return "function";
@@ -157,10 +114,11 @@ ObjectId OwnerOf(const Catalog& catalog, const Object& object) {
 }
 
 Securable SecurableOf(const Catalog& catalog, const Object& object) {
-  const auto [kind, noun] = KindAndNounOf(object);
+  // Like a column, an object without privileges has an empty ACL.
+  const AclKind kind = RecordOf(object.kind).privileges.value_or(AclKind::kColumn);
   CommentPlace place = PlaceOfComment(object, catalog.scope().database);
   Securable securable{.kind = kind,
-                      .noun = noun,
+                      .noun = NounOf(object),
                       .name = object.name,
                       .owner = OwnerOf(catalog, object),
                       .holder = place.holder,

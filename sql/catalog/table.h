@@ -293,7 +293,7 @@ struct TableStorage {
 //   a composite type has its attributes, and an enum has none;
 //   a domain has one, "value", with the base type, NOT NULL and the default. `checks` read it.
 struct Table : Object, TableStorage {
-  static bool HasKind(Kind kind) { return kind <= Kind::kDomain; }
+  static bool HasKind(Kind kind);
 
   // Sorted by id. Dropped columns are omitted.
   std::vector<Column> columns = {};

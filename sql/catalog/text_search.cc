@@ -4,6 +4,7 @@
 #include <memory>
 #include <set>
 
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/oids.h"
 
 namespace sql {
@@ -167,9 +168,7 @@ const Object* FindSearchObject(const Catalog& catalog, Object::Kind kind, std::s
         SchemaOfSearchObject(catalog, *object) == schema)
       return object.get();
   }
-  return catalog.Find(kind == Object::Kind::kSearchDictionary ? NameSpace::kSearchDictionary
-                                                              : NameSpace::kSearchConfiguration,
-                      schema, name);
+  return catalog.Find(RecordOf(kind).names, schema, name);
 }
 
 std::vector<const Object*> SearchObjects(const Catalog& catalog, Object::Kind kind) {

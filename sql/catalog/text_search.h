@@ -74,9 +74,6 @@ bool HasStemmer(std::string_view language);
 inline bool IsSearchObject(const Object& object) {
   return SearchDictionary::HasKind(object.kind) || SearchConfiguration::HasKind(object.kind);
 }
-inline const char* NounOfSearchObject(Object::Kind kind) {
-  return SearchDictionary::HasKind(kind) ? "text search dictionary" : "text search configuration";
-}
 
 // The extension unaccent brings this dictionary and its template.
 inline constexpr uint32_t kUnaccentDictionaryOid = 13301;

@@ -148,17 +148,12 @@ absl::StatusOr<const Object*> ResolveCollation(const Editor& editor, const synta
                Quoted(name.back()), " is built in");
 }
 
-absl::Status CheckCollationNameFree(const Editor& editor, const std::string& schema,
-                                    const std::string& name) {
-  if (editor.catalog().FindCollation(schema, name) == nullptr) return absl::OkStatus();
-  return Error(sqlstate::kDuplicateObject, "collation ", Quoted(name), " already exists");
-}
-
 absl::Status Apply(const syntax::CreateCollation& written, Editor* editor) {
   ASSIGN_OR_RETURN(const std::string schema,
                    CreationSchema(written.name, /*temporary=*/false, editor));
   ASSIGN_OR_RETURN(const CollationSpec spec, SpecOf(*editor, written));
-  const absl::Status free = CheckCollationNameFree(*editor, schema, written.name.back());
+  const absl::Status free =
+      CheckNameFree(*editor, Object::Kind::kCollation, schema, written.name.back());
   if (written.if_not_exists) {
     RETURN_IF_ERROR(
         CheckScriptMayReuse(*editor, editor->catalog().FindCollation(schema, written.name.back())));

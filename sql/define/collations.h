@@ -17,8 +17,6 @@ absl::StatusOr<CollationPtr> CollationOfColumn(const Editor& editor, const synta
 
 // Finds a collation for ALTER, DROP or COMMENT. Fails for a built-in one.
 absl::StatusOr<const Object*> ResolveCollation(const Editor& editor, const syntax::Name& name);
-absl::Status CheckCollationNameFree(const Editor& editor, const std::string& schema,
-                                    const std::string& name);
 // Gives the database's collation to a string type that has none.
 Type WithDatabaseCollation(const Editor& editor, Type type);
 // Reads the options of CREATE DATABASE that concern the locale.

@@ -17,58 +17,25 @@
 namespace sql::define {
 namespace {
 
-syntax::ObjectKind CommentedKind(syntax::Comment::Kind kind) {
-  using Kind = syntax::Comment::Kind;
-  switch (kind) {
-    case Kind::kDomainConstraint:
-    case Kind::kDomain:
-      return syntax::ObjectKind::kDomain;
-    case Kind::kIndex:
-      return syntax::ObjectKind::kIndex;
-    case Kind::kView:
-      return syntax::ObjectKind::kView;
-    case Kind::kMaterializedView:
-      return syntax::ObjectKind::kMaterializedView;
-    case Kind::kSequence:
-      return syntax::ObjectKind::kSequence;
-    case Kind::kType:
-      return syntax::ObjectKind::kType;
-    case Kind::kSchema:
-      return syntax::ObjectKind::kSchema;
-    case Kind::kExtension:
-      return syntax::ObjectKind::kExtension;
-    case Kind::kPublication:
-      return syntax::ObjectKind::kPublication;
-    case Kind::kSubscription:
-      return syntax::ObjectKind::kSubscription;
-    case Kind::kCollation:
-      return syntax::ObjectKind::kCollation;
-    case Kind::kDatabase:
-      return syntax::ObjectKind::kDatabase;
-    default:
-      return syntax::ObjectKind::kTable;
-  }
-}
-
 absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& comment,
                                                    const Editor& editor) {
-  using Kind = syntax::Comment::Kind;
-  const syntax::ObjectKind kind = CommentedKind(comment.kind);
+  using On = syntax::Comment::On;
+  const syntax::ObjectKind kind = comment.kind;
   ASSIGN_OR_RETURN(const CatalogObject found, Resolve(editor, kind, comment.relation));
   const Table& table = *found.table;
   RETURN_IF_ERROR(RequireOwner(editor, found));
-  if (comment.kind == Kind::kColumn && found.index == nullptr) {
+  if (comment.on == On::kColumn && found.index == nullptr) {
     ASSIGN_OR_RETURN(const size_t column, RequireColumn(table, comment.name));
     return PlaceOfComment(table, table.database, CommentKey(table.columns[column].id));
   }
-  if (comment.kind == Kind::kPolicy) {
+  if (comment.on == On::kPolicy) {
     if (std::ranges::count(table.row_security.policies, comment.name, &Policy::name) > 0) {
       return CommentPlace{table.id, CommentKey(CommentOn::kPolicy, comment.name)};
     }
     return Error(sqlstate::kUndefinedObject, "policy ", Quoted(comment.name), " for table ",
                  Quoted(table.name), " does not exist");
   }
-  if (comment.kind == Kind::kTrigger) {
+  if (comment.on == On::kTrigger) {
     RETURN_IF_ERROR(RequireTrigger(table, comment.name));
     return CommentPlace{table.id, CommentKey(CommentOn::kTrigger, comment.name)};
   }
@@ -76,7 +43,7 @@ absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& commen
   if (found.index != nullptr) {
     return CommentPlace{table.id, CommentKey(CommentOn::kIndex, found.index->name)};
   }
-  if (comment.kind != Kind::kConstraint && comment.kind != Kind::kDomainConstraint) {
+  if (comment.on == On::kObject) {
     return PlaceOfComment(table, table.database);
   }
   if (!HasConstraint(table, comment.name)) {
@@ -88,14 +55,14 @@ absl::StatusOr<CommentPlace> FindCommentedInSchema(const syntax::Comment& commen
 
 absl::StatusOr<CommentPlace> FindCommented(const syntax::Comment& comment, const Editor& editor) {
   const Catalog& catalog = editor.original();
-  if (comment.kind == syntax::Comment::Kind::kRole) {
+  if (comment.on == syntax::Comment::On::kRole) {
     RETURN_IF_ERROR(RequireRole(comment.name, editor.session()));
     if (const Role* const role = catalog.FindRole(comment.name)) {
       RETURN_IF_ERROR(RequireRightOverRole(editor, *role, "comment on"));
     }
     return PlaceOfRoleComment(catalog, comment.name);
   }
-  const syntax::ObjectKind kind = CommentedKind(comment.kind);
+  const syntax::ObjectKind kind = comment.kind;
   if (IsInSchema(kind)) return FindCommentedInSchema(comment, editor);
   const ObjectId database = catalog.scope().database;
   // The session may know its database under an alias.

@@ -8,6 +8,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/define/extension_members.h"
@@ -25,22 +26,17 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
   const Catalog scoped(catalog, {.database = object.database});
   std::set<TableId> ids = {object.database};
   if (const Object* const schema = scoped.FindSchema(object.schema)) ids.insert(schema->id);
+  for (const ObjectId used : ObjectsUsedBy(object)) ids.insert(used);
   if (const Table* const table = object.As<Table>()) {
-    for (const ObjectId used : table->UsedObjects()) ids.insert(used);
     for (const absl::string_view name : ExtensionsUsedBy(*table)) {
       if (const Object* const extension = CreatedExtension(scoped, name)) ids.insert(extension->id);
     }
-  } else if (const Routine* const routine = object.As<Routine>()) {
-    for (const ObjectId used : routine->UsedObjects()) ids.insert(used);
-  } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
-    ids.insert(extension->required.begin(), extension->required.end());
   }
   if (catalog.enforces_rights()) {
     for (const ObjectId role : RolesNamedBy(object)) ids.insert(role);
     if (object.owner.id != ObjectId()) ids.insert(object.owner.id);
   }
   if (IsSearchObject(object)) {
-    for (const ObjectId used : DictionariesUsedBy(object)) ids.insert(used);
     const Object* const unaccent = scoped.FindExtension("unaccent");
     if (unaccent != nullptr && UsesUnaccent(object)) ids.insert(unaccent->id);
   }
@@ -220,24 +216,12 @@ void AddSearchDependents(const Editor& editor, const Object& used, std::vector<D
   }
 }
 
-std::vector<Dependent> SearchDependents(const Editor& editor, const Object& object) {
-  std::vector<Dependent> found;
-  AddSearchDependents(editor, object, &found);
-  for (const Table* user : editor.UsersOf(object.id))
-    AddUsingParts(*user, object.id, AnyUse, &found);
-  return found;
-}
-
 // Types and operator classes name their extension instead of its id, so no list has their users.
 std::vector<Dependent> ExtensionDependents(const Editor& editor, const Object& extension) {
   std::vector<Dependent> found;
   AddSearchDependents(editor, extension, &found);
   for (const auto& [id, acls] : extension.As<ExtensionDefinition>()->members)
     found.push_back({{Part::Kind::kObject, id}, true});
-  for (const ExtensionDefinition* other : editor.original().extensions()) {
-    if (std::ranges::count(other->required, extension.id) > 0)
-      found.push_back({{Part::Kind::kObject, other->id}});
-  }
   for (const Table* user : editor.catalog().database_objects()) {
     for (const Column& column : user->columns) {
       if (ExtensionOf(column.type) != extension.name) continue;
@@ -287,12 +271,9 @@ std::vector<Dependent> DependentsInTables(const Editor& editor, const Object& ob
 std::vector<Dependent> OtherDependents(const Editor& editor, const Part& part) {
   const Object& head = *editor.FindObject(part.object);
   if (head.kind == Object::Kind::kSchema) return SchemaDependents(editor, head);
-  if (IsSearchObject(head)) return SearchDependents(editor, head);
   if (head.kind == Object::Kind::kCollation) return CollationDependents(editor, head);
   if (head.kind == Object::Kind::kExtension) return ExtensionDependents(editor, head);
-  if (head.kind == Object::Kind::kRoutine || head.kind == Object::Kind::kPublication)
-    return DependentsInTables(editor, head);
-  if (!Table::HasKind(head.kind)) return {};
+  if (!Table::HasKind(head.kind)) return DependentsInTables(editor, head);
   const Table& object = *head.As<Table>();
   std::vector<Dependent> found = CopiesOf(editor, object, part);
   if (part.kind == Part::Kind::kColumn) {
@@ -336,7 +317,15 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 }
 
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
-  std::vector<Dependent> found = OtherDependents(editor, part);
+  std::vector<Dependent> found;
+  // Objects without stored trees can only depend on whole objects.
+  for (const Object* user :
+       editor.original().objects().Listed(ObjectSet::List::UsersOf(part.object))) {
+    if (part.kind == Part::Kind::kObject && !Table::HasKind(user->kind) &&
+        !Routine::HasKind(user->kind) && editor.FindObject(user->id) != nullptr)
+      found.push_back({{Part::Kind::kObject, user->id}});
+  }
+  std::ranges::move(OtherDependents(editor, part), std::back_inserter(found));
   std::ranges::move(DependentRoutines(editor, part), std::back_inserter(found));
   if (const Object* const extension = ExtensionThatNeeds(editor, part))
     found.push_back({{Part::Kind::kObject, extension->id}});
@@ -348,11 +337,9 @@ std::string Describe(const Editor& editor, const Part& part) {
   if (const Routine* const routine = object.As<Routine>())
     return "function " + SignatureText(editor.catalog(), *routine);
   if (object.kind == Object::Kind::kLargeObject) return "large object " + object.name;
-  const bool visible = object.schema.empty() || object.kind == Object::Kind::kExtension ||
+  const bool visible = RecordOf(object.kind).within != KindRecord::Within::kSchema ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;
-  const char* const noun =
-      IsSearchObject(object) ? NounOfSearchObject(object.kind) : NameOf(KindOf(object));
-  std::string whole = absl::StrCat(object.is_type() ? "type" : noun, " ",
+  std::string whole = absl::StrCat(NounOf(object), " ",
                                    visible ? QuoteIdentifier(object.name) : QualifiedName(object));
   switch (part.kind) {
     case Part::Kind::kObject:

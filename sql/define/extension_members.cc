@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/text_search.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
@@ -78,17 +79,12 @@ absl::Status MoveMember(const Object& member, const std::string& schema, Editor*
     if (table->sequence && table->sequence->owner_table) return absl::OkStatus();
     return Apply(AlterTable::SetSchema{schema}, editor->Edit(member.id), editor);
   }
-  const auto* const routine = member.As<Routine>();
-  const Object* const namesake =
-      routine != nullptr
-          ? FindNamesake(*editor, schema, member.name, routine->InputTypes())
-          : editor->original().Find(NamesOf(member).front().space, schema, member.name);
-  if (namesake != nullptr) {
-    return Error(routine != nullptr ? sqlstate::kDuplicateFunction : sqlstate::kDuplicateObject,
-                 DescribeMember(*editor, member), " already exists in schema ", Quoted(schema));
-  }
-  editor->Edit<Object>(member.id)->schema = schema;
-  return absl::OkStatus();
+  const std::string described = DescribeMember(*editor, member);
+  auto* const moved = editor->Edit<Object>(member.id);
+  moved->schema = schema;
+  if (NamesakeOf(editor->original(), *moved) == nullptr) return absl::OkStatus();
+  return Error(IsOverloaded(member) ? sqlstate::kDuplicateFunction : sqlstate::kDuplicateObject,
+               described, " already exists in schema ", Quoted(schema));
 }
 
 }  // namespace

@@ -10,8 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
-#include "sql/catalog/publication.h"
-#include "sql/catalog/subscription.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/define/collations.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
@@ -48,48 +47,20 @@ std::string Join(absl::string_view table, absl::string_view columns, const std::
                       "_", label);
 }
 
-absl::StatusOr<const Object*> Existing(const Object* object, const char* state, const char* kind,
-                                       const std::string& name) {
-  if (object == nullptr) return Error(state, kind, " ", Quoted(name), " does not exist");
-  return object;
+// Returns null for an index and a materialized view, which are no kinds of the catalog.
+const KindRecord* RecordOfWords(ObjectKind kind) {
+  for (const KindRecord& record : KindRecords()) {
+    if (absl::string_view(record.noun) == NameOf(kind)) return &record;
+  }
+  return nullptr;
 }
 
 }  // namespace
 
 ObjectKind KindOf(const Object& object) {
-  switch (object.kind) {
-    case Table::Kind::kStored:
-      return object.As<Table>()->view ? ObjectKind::kMaterializedView : ObjectKind::kTable;
-    case Table::Kind::kSystemView:
-    case Table::Kind::kSearchDictionary:
-    case Table::Kind::kSearchConfiguration:
-    case Table::Kind::kRoutine:
-    case Table::Kind::kLargeObject:
-    case Table::Kind::kRole:  // No statement names it by an ObjectKind.
-      break;
-    case Table::Kind::kComposite:
-    case Table::Kind::kEnum:
-      return ObjectKind::kType;
-    case Table::Kind::kView:
-      return ObjectKind::kView;
-    case Table::Kind::kSequence:
-      return ObjectKind::kSequence;
-    case Table::Kind::kDomain:
-      return ObjectKind::kDomain;
-    case Table::Kind::kSchema:
-      return ObjectKind::kSchema;
-    case Table::Kind::kExtension:
-      return ObjectKind::kExtension;
-    case Table::Kind::kPublication:
-      return ObjectKind::kPublication;
-    case Table::Kind::kSubscription:
-      return ObjectKind::kSubscription;
-    case Table::Kind::kCollation:
-      return ObjectKind::kCollation;
-    case Table::Kind::kDatabase:
-      return ObjectKind::kDatabase;
-  }
-  return ObjectKind::kTable;
+  if (object.kind == Object::Kind::kStored && object.As<Table>()->view)
+    return ObjectKind::kMaterializedView;
+  return syntax::KindNamed(RecordOf(object.kind).noun).value_or(ObjectKind::kTable);
 }
 
 std::string QualifiedName(const Object& object) {
@@ -103,29 +74,20 @@ std::string OfRelation(const char* part, const std::string& name, const Table& t
 }
 
 bool IsInSchema(ObjectKind kind) {
-  return kind != ObjectKind::kSchema && kind != ObjectKind::kDatabase &&
-         kind != ObjectKind::kExtension && kind != ObjectKind::kCollation &&
-         kind != ObjectKind::kPublication && kind != ObjectKind::kSubscription;
+  const KindRecord* const record = RecordOfWords(kind);
+  return record == nullptr || Table::HasKind(record->kind);
 }
 
 absl::StatusOr<const Object*> ResolveUnqualified(const Editor& editor, ObjectKind kind,
                                                  const std::string& name) {
   const Catalog& catalog = editor.catalog();
-  if (kind == ObjectKind::kSchema) {
-    return Existing(catalog.FindSchema(name), sqlstate::kInvalidSchema, "schema", name);
-  }
-  if (kind == ObjectKind::kDatabase) {
-    return Existing(catalog.FindDatabase(name), sqlstate::kInvalidDatabase, "database", name);
-  }
-  if (kind == ObjectKind::kPublication) {
-    return Existing(FindPublication(catalog, name), sqlstate::kUndefinedObject, "publication",
-                    name);
-  }
-  if (kind == ObjectKind::kSubscription) {
-    return Existing(FindSubscription(catalog, name), sqlstate::kUndefinedObject, "subscription",
-                    name);
-  }
-  return Existing(catalog.FindExtension(name), sqlstate::kUndefinedObject, "extension", name);
+  const KindRecord& record = *RecordOfWords(kind);
+  const Object* found = catalog.Find(record.names, "", name);
+  // Some schemas and databases are built in.
+  if (kind == ObjectKind::kSchema) found = catalog.FindSchema(name);
+  if (kind == ObjectKind::kDatabase) found = catalog.FindDatabase(name);
+  if (found != nullptr) return found;
+  return Error(record.missing, record.noun, " ", Quoted(name), " does not exist");
 }
 
 absl::StatusOr<const Object*> ResolvePlain(const Editor& editor, ObjectKind kind,
@@ -224,6 +186,13 @@ absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool tempor
   if (!temporary) return schema;
   return Error(sqlstate::kInvalidTableDefinition,
                "cannot create temporary relation in non-temporary schema");
+}
+
+absl::Status CheckNameFree(const Editor& editor, Object::Kind kind, const std::string& schema,
+                           const std::string& name) {
+  const KindRecord& record = RecordOf(kind);
+  if (editor.catalog().Find(record.names, schema, name) == nullptr) return absl::OkStatus();
+  return Error(sqlstate::kDuplicateObject, record.noun, " ", Quoted(name), " already exists");
 }
 
 absl::Status CheckRelationNameFree(const Editor& editor, const std::string& schema,

@@ -45,6 +45,9 @@ absl::StatusOr<const Table*> Require(const Editor& editor, syntax::ObjectKind ki
 // `checked` is set, the user needs CREATE on the schema.
 absl::StatusOr<std::string> CreationSchema(const syntax::Name& name, bool temporary, Editor* editor,
                                            bool checked = true);
+// For a kind that has a name space of its own. `schema` is empty if its objects have none.
+absl::Status CheckNameFree(const Editor& editor, Object::Kind kind, const std::string& schema,
+                           const std::string& name);
 absl::Status CheckRelationNameFree(const Editor& editor, const std::string& schema,
                                    const std::string& name);
 absl::Status CheckTypeNameFree(const Editor& editor, const std::string& schema,

@@ -178,20 +178,10 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   // The grammar allows one action, which is one of these four.
   const AlterTable::Action& action = written.actions.front();
   if (const auto* const rename = std::get_if<AlterTable::RenameTable>(&action)) {
-    if (object->kind == Object::Kind::kPublication) {
-      object->name = rename->to;
-      return CheckPublicationNameFree(*editor, object->name);
-    }
-    if (object->kind == Object::Kind::kSubscription) {
-      object->name = rename->to;
-      return CheckSubscriptionNameFree(*editor, object->name);
-    }
-    if (object->kind == Object::Kind::kCollation) {
-      object->name = rename->to;
-      return CheckCollationNameFree(*editor, object->schema, object->name);
-    }
-    return object->kind == Object::Kind::kSchema ? RenameSchema(rename->to, object, editor)
-                                                 : RenameDatabase(rename->to, object, editor);
+    if (object->kind == Object::Kind::kSchema) return RenameSchema(rename->to, object, editor);
+    if (object->kind == Object::Kind::kDatabase) return RenameDatabase(rename->to, object, editor);
+    object->name = rename->to;
+    return CheckNameFree(*editor, object->kind, object->schema, object->name);
   }
   if (const auto* const options = std::get_if<AlterTable::SetStorage>(&action))
     return AlterDatabaseOptions(options->storage, object, editor);
@@ -203,7 +193,7 @@ absl::Status AlterUnqualified(const AlterTable& written, Editor* editor) {
   if (object->schema == (*found)->schema) return absl::OkStatus();
   if (const auto* const extension = (*found)->As<ExtensionDefinition>())
     return MoveMembers(*extension, object->schema, editor);
-  return CheckCollationNameFree(*editor, object->schema, object->name);
+  return CheckNameFree(*editor, object->kind, object->schema, object->name);
 }
 
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor) {

@@ -52,7 +52,7 @@ absl::StatusOr<Publication*> OpenPublication(const ChangePublication& written, E
   if (written.all_tables) {
     RETURN_IF_ERROR(rights.RequireSuperuser("create FOR ALL TABLES publication"));
   }
-  RETURN_IF_ERROR(CheckPublicationNameFree(*editor, written.name));
+  RETURN_IF_ERROR(CheckNameFree(*editor, Object::Kind::kPublication, "", written.name));
   ASSIGN_OR_RETURN(Object* const created,
                    editor->CreateObject(Object::Kind::kPublication, "", written.name));
   created->As<Publication>()->all_tables = written.all_tables;
@@ -249,11 +249,6 @@ void WarnOfUnfindableRows(Editor* editor) {
                                 " has no equality operator."),
          .hint = "Publish a primary key or an index of REPLICA IDENTITY, or only inserts."});
   }
-}
-
-absl::Status CheckPublicationNameFree(const Editor& editor, const std::string& name) {
-  if (FindPublication(editor.catalog(), name) == nullptr) return absl::OkStatus();
-  return Error(sqlstate::kDuplicateObject, "publication ", Quoted(name), " already exists");
 }
 
 absl::Status CheckPublicationOwner(const Catalog& catalog, const Publication& publication,

@@ -10,7 +10,6 @@
 
 namespace sql::define {
 
-absl::Status CheckPublicationNameFree(const Editor& editor, const std::string& name);
 absl::Status CheckPublicationOwner(const Catalog& catalog, const Publication& publication,
                                    const Role& owner);
 // Makes the publications of a schema follow its new name. An empty `to` means that it is dropped.

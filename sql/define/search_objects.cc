@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
 #include "sql/define/commands.h"
@@ -38,7 +39,7 @@ bool NamesBuiltIn(const SearchOption& option, const std::string& name) {
 absl::Status CheckSearchNameFree(const Editor& editor, Object::Kind kind, const std::string& schema,
                                  const std::string& name) {
   if (FindSearchObject(editor.original(), kind, schema, name) == nullptr) return absl::OkStatus();
-  return Error(sqlstate::kDuplicateObject, NounOfSearchObject(kind), " ", Quoted(name),
+  return Error(sqlstate::kDuplicateObject, RecordOf(kind).noun, " ", Quoted(name),
                " already exists in schema ", Quoted(schema));
 }
 
@@ -180,7 +181,7 @@ absl::StatusOr<const Object*> RequireOwnSearchObject(const Editor& editor, Objec
                                                      const syntax::Name& name) {
   ASSIGN_OR_RETURN(const Object* const object, RequireSearchObject(kind, name, editor.original()));
   if (editor.FindObject(object->id) != object)
-    return NotSupported(absl::StrCat("a change of a built-in ", NounOfSearchObject(kind)));
+    return NotSupported(absl::StrCat("a change of a built-in ", RecordOf(kind).noun));
   RETURN_IF_ERROR(Rights(editor.original()).RequireOwner(*object));
   return object;
 }

@@ -89,11 +89,6 @@ absl::Status SetSubscriptionOptions(const ChangeSubscription& written, Subscript
 
 }  // namespace
 
-absl::Status CheckSubscriptionNameFree(const Editor& editor, const std::string& name) {
-  if (FindSubscription(editor.catalog(), name) == nullptr) return absl::OkStatus();
-  return Error(sqlstate::kDuplicateObject, "subscription ", Quoted(name), " already exists");
-}
-
 absl::Status CheckSubscriptionOwner(const Object& subscription, const Role& owner) {
   if (owner.attributes.superuser) return absl::OkStatus();
   return SqlError({.sqlstate = sqlstate::kInsufficientPrivilege,
@@ -113,7 +108,7 @@ absl::Status Apply(const ChangeSubscription& written, Editor* editor) {
   const Object* found = nullptr;
   if (written.kind == ChangeSubscription::Kind::kCreate) {
     RETURN_IF_ERROR(editor->rights().RequireSuperuser("create subscriptions"));
-    RETURN_IF_ERROR(CheckSubscriptionNameFree(*editor, written.name));
+    RETURN_IF_ERROR(CheckNameFree(*editor, Object::Kind::kSubscription, "", written.name));
     editor->result().need.Add(runtime::feature::kSubscriptions);
     ASSIGN_OR_RETURN(found, editor->CreateObject(Object::Kind::kSubscription, "", written.name));
   } else {

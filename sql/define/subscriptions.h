@@ -9,7 +9,6 @@
 
 namespace sql::define {
 
-absl::Status CheckSubscriptionNameFree(const Editor& editor, const std::string& name);
 absl::Status CheckSubscriptionOwner(const Object& subscription, const Role& owner);
 // A database cannot be dropped before its subscriptions, whose slots would stay behind.
 absl::Status CheckNoSubscriptions(const Editor& editor, const Object& database);

@@ -19,6 +19,7 @@ add_floor(
     literal_rows.cc
     text_template.cc
     nesting.cc
+    object_words.cc
     parse.cc
     resolved.cc
     schema_statement.cc

@@ -277,39 +277,6 @@ absl::StatusOr<Statement::Node> ToSchemaChange(const PgQuery__Node& node, absl::
   return ToChangeByKind(node, text, conversion);
 }
 
-absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text) {
-  switch (type) {
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-      return ObjectKind::kTable;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
-      return ObjectKind::kIndex;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-      return ObjectKind::kView;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
-      return ObjectKind::kSchema;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-      return ObjectKind::kSequence;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
-      return ObjectKind::kMaterializedView;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
-      return ObjectKind::kType;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
-      return ObjectKind::kDomain;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
-      return ObjectKind::kExtension;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
-      return ObjectKind::kPublication;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION:
-      return ObjectKind::kSubscription;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
-      return ObjectKind::kCollation;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
-      return ObjectKind::kDatabase;
-    default:
-      return NotSupported(FeatureOf(text), 0);
-  }
-}
-
 absl::StatusOr<Name> ToObjectName(const PgQuery__Node& node, Conversion* conversion) {
   if (node.node_case == PG_QUERY__NODE__NODE_STRING) return Name{node.string->sval};
   if (node.node_case == PG_QUERY__NODE__NODE_LIST) {
@@ -331,13 +298,6 @@ std::vector<RoleName> ToRoleNames(PgNodes roles) {
   names.reserve(roles.size());
   for (const PgQuery__Node* node : roles) names.push_back(ToRoleName(node->role_spec));
   return names;
-}
-
-const char* NameOf(ObjectKind kind) {
-  static constexpr const char* kNames[] = {
-      "table",  "index",     "view",     "schema",    "sequence",    "materialized view", "type",
-      "domain", "extension", "database", "collation", "publication", "subscription"};
-  return kNames[static_cast<size_t>(kind)];
 }
 
 }  // namespace sql::syntax

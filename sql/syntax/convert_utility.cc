@@ -41,61 +41,37 @@ SetConstraints ToSetConstraints(const PgQuery__ConstraintsSetStmt& set, Conversi
           .deferred = set.deferred != 0};
 }
 
-absl::StatusOr<Comment::Kind> CommentKind(PgQuery__ObjectType type, absl::string_view text) {
+Comment::On CommentedPart(PgQuery__ObjectType type) {
   switch (type) {
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TABLE:
-      return Comment::Kind::kTable;
     case PG_QUERY__OBJECT_TYPE__OBJECT_COLUMN:
-      return Comment::Kind::kColumn;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_INDEX:
-      return Comment::Kind::kIndex;
+      return Comment::On::kColumn;
     case PG_QUERY__OBJECT_TYPE__OBJECT_TABCONSTRAINT:
-      return Comment::Kind::kConstraint;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
-      return Comment::Kind::kPolicy;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
-      return Comment::Kind::kTrigger;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA:
-      return Comment::Kind::kSchema;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE:
-      return Comment::Kind::kDatabase;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
-      return Comment::Kind::kRole;
     case PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT:
-      return Comment::Kind::kDomainConstraint;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_VIEW:
-      return Comment::Kind::kView;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW:
-      return Comment::Kind::kMaterializedView;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE:
-      return Comment::Kind::kSequence;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_TYPE:
-      return Comment::Kind::kType;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN:
-      return Comment::Kind::kDomain;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION:
-      return Comment::Kind::kPublication;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION:
-      return Comment::Kind::kSubscription;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION:
-      return Comment::Kind::kCollation;
-    case PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION:
-      return Comment::Kind::kExtension;
+      return Comment::On::kConstraint;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_POLICY:
+      return Comment::On::kPolicy;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_TRIGGER:
+      return Comment::On::kTrigger;
+    case PG_QUERY__OBJECT_TYPE__OBJECT_ROLE:
+      return Comment::On::kRole;
     default:
-      return NotSupported(FeatureOf(text), 0);
+      return Comment::On::kObject;
   }
 }
 
 absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::string_view text,
                                   Conversion* conversion) {
-  Comment comment{.text = written.comment};
-  ASSIGN_OR_RETURN(comment.kind, CommentKind(written.objtype, text));
+  Comment comment{.on = CommentedPart(written.objtype), .text = written.comment};
+  if (comment.on == Comment::On::kObject) {
+    ASSIGN_OR_RETURN(comment.kind, ToObjectKind(written.objtype, text));
+  }
   if (written.object->node_case == PG_QUERY__NODE__NODE_STRING) {
     comment.name = written.object->string->sval;
     return comment;
   }
   const PgQuery__Node* object = written.object;
-  if (comment.kind == Comment::Kind::kDomainConstraint) {
+  if (written.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_DOMCONSTRAINT) {
+    comment.kind = ObjectKind::kDomain;
     comment.name = object->list->items[1]->string->sval;
     object = object->list->items[0];
   }
@@ -104,8 +80,7 @@ absl::StatusOr<Comment> ToComment(const PgQuery__CommentStmt& written, absl::str
     return comment;
   }
   Name parts = ToStrings(List(written.object->list->n_items, written.object->list->items));
-  if (comment.kind == Comment::Kind::kColumn || comment.kind == Comment::Kind::kTrigger ||
-      comment.kind == Comment::Kind::kPolicy || comment.kind == Comment::Kind::kConstraint) {
+  if (comment.on != Comment::On::kObject) {
     if (parts.size() < 2) return SqlError(sqlstate::kSyntaxError, "column name must be qualified");
     comment.name = std::move(parts.back());
     parts.pop_back();

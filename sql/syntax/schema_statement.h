@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -498,29 +499,10 @@ struct Truncate {
 };
 
 struct Comment {
-  enum class Kind : uint8_t {
-    kTable,
-    kColumn,
-    kIndex,
-    kConstraint,
-    kSchema,
-    kDatabase,
-    kRole,
-    kView,
-    kMaterializedView,
-    kSequence,
-    kType,
-    kDomain,
-    kDomainConstraint,
-    kPolicy,
-    kTrigger,
-    kExtension,
-    kCollation,
-    kPublication,
-    kSubscription,
-  };
-  Kind kind = Kind::kTable;
-  Name relation = {};     // The relation or type.
+  enum class On : uint8_t { kObject, kColumn, kConstraint, kPolicy, kTrigger, kRole };
+  On on = On::kObject;
+  ObjectKind kind = ObjectKind::kTable;  // That of the object, or of the one that has the part.
+  Name relation = {};                    // The relation or type.
   std::string name = {};  // The column, constraint, schema, database, role or extension.
   std::string text = {};  // An empty text removes the comment.
 };
@@ -548,6 +530,7 @@ const T* CommandAs(const Statement& statement) {
 
 // Returns the kind as messages spell it: "materialized view".
 const char* NameOf(ObjectKind kind);
+std::optional<ObjectKind> KindNamed(std::string_view noun);
 
 }  // namespace sql::syntax
 

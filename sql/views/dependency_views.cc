@@ -2,8 +2,10 @@
 // the sequence of a column.
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
@@ -57,6 +59,16 @@ class DependencyRows {
       Add(AddressOf(object), AddressOf(*schema), kNormal);
   }
 
+  // A relation among `ids` stands for its row type.
+  void AddUsed(const ObjectAddress& self, const std::vector<ObjectId>& ids) {
+    for (const ObjectId id : ids) {
+      const Object& used = *catalog_.Find(id);
+      Add(self,
+          used.is_relation() ? ObjectAddress{ObjectClass::kType, OidOf(used)} : AddressOf(used),
+          kNormal);
+    }
+  }
+
   // pg_dump leaves out the members of an extension.
   void AddMember(const ObjectAddress& member, absl::string_view extension) {
     const Object* const created = CreatedExtension(catalog_, extension);
@@ -79,8 +91,6 @@ class DependencyRows {
 
   void AddExtension(const ExtensionDefinition& extension) {
     const ObjectAddress self = AddressOf(extension);
-    AddSchemaOf(extension);
-    for (const ObjectId id : extension.required) Add(self, AddressOf(*catalog_.Find(id)), kNormal);
     for (const auto& [id, acls] : extension.members)
       Add(AddressOf(*catalog_.Find(id)), self, kMember);
   }
@@ -145,12 +155,7 @@ class DependencyRows {
   void AddRoutine(const Routine& routine) {
     const ObjectAddress self = AddressOf(routine);
     AddSchemaOf(routine);
-    for (const ObjectId id : routine.used_types) {
-      const Object& used = *catalog_.Find(id);
-      Add(self,
-          used.is_relation() ? ObjectAddress{ObjectClass::kType, OidOf(used)} : AddressOf(used),
-          kNormal);
-    }
+    AddUsed(self, routine.used_types);
     for (const Routine::Support& support :
          {routine.aggregate.transition, routine.aggregate.final}) {
       if (const Routine* const used = catalog_.FindRoutine(support.routine))
@@ -180,9 +185,6 @@ class DependencyRows {
     for (const auto kind : {Object::Kind::kSearchDictionary, Object::Kind::kSearchConfiguration}) {
       for (const Object* const object : SearchObjects(catalog_, kind)) {
         if (catalog_.Find(object->id) != object) continue;  // It is built in.
-        AddSchemaOf(*object);
-        for (const ObjectId used : DictionariesUsedBy(*object))
-          Add(AddressOf(*object), AddressOf(*catalog_.Find(used)), kNormal);
         if (UsesUnaccent(*object))
           Add(AddressOf(*object), AddressOf(*catalog_.FindExtension("unaccent")), kNormal);
       }
@@ -234,7 +236,13 @@ void FillDepend(const SessionFacts& session, ViewRows* rows) {
   for (const auto* object : catalog.database_objects()) dependencies.AddObject(*object);
   for (const Routine* routine : catalog.routines()) dependencies.AddRoutine(*routine);
   for (const auto* extension : catalog.extensions()) dependencies.AddExtension(*extension);
-  for (const Object* collation : catalog.collations()) dependencies.AddSchemaOf(*collation);
+  for (const KindRecord& record : KindRecords()) {
+    if (Table::HasKind(record.kind) || Routine::HasKind(record.kind)) continue;
+    for (const Object* object : catalog.OfKind(record.kind)) {
+      dependencies.AddSchemaOf(*object);
+      dependencies.AddUsed(AddressOf(*object), ObjectsUsedBy(*object));
+    }
+  }
   for (const ListedConstraint& listed : ListConstraints(*rows)) dependencies.AddConstraint(listed);
   ForEachIndex(*rows, std::bind_front(&DependencyRows::AddIndex, &dependencies));
   ForEachDefault(session, *rows, [&](const Table& table, const Column& column, uint32_t oid) {

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/registered.h"
@@ -102,38 +104,29 @@ Description DescribeCollation(const Catalog& catalog, uint32_t oid) {
   return "collation " + CollationName(catalog, oid, "");
 }
 
-// An object of these classes has the name that its OID type shows, or else its plain name.
-struct NamedClass {
-  const char* noun;
-  ObjectClass kind;
-  std::optional<TypeId> type = {};
-};
-constexpr NamedClass kNamedClasses[] = {
-    {"type ", ObjectClass::kType, TypeId::kRegtype},
-    {"function ", ObjectClass::kFunction, TypeId::kRegprocedure},
-    {"operator ", ObjectClass::kOperator, TypeId::kRegoperator},
-    {"text search dictionary ", ObjectClass::kSearchDictionary, TypeId::kRegdictionary},
-    {"text search configuration ", ObjectClass::kSearchConfiguration, TypeId::kRegconfig},
-    {"schema ", ObjectClass::kSchema},
-    {"database ", ObjectClass::kDatabase},
-    {"extension ", ObjectClass::kExtension},
-    {"publication ", ObjectClass::kPublication},
-    {"subscription ", ObjectClass::kSubscription},
+// An object of these classes has the name that its OID type shows. Others have their plain name.
+constexpr std::pair<ObjectClass, TypeId> kOidTypesOfClasses[] = {
+    {ObjectClass::kType, TypeId::kRegtype},
+    {ObjectClass::kFunction, TypeId::kRegprocedure},
+    {ObjectClass::kOperator, TypeId::kRegoperator},
+    {ObjectClass::kSearchDictionary, TypeId::kRegdictionary},
+    {ObjectClass::kSearchConfiguration, TypeId::kRegconfig},
 };
 
-Description DescribeNamed(const Catalog& catalog, const NamedClass& named, uint32_t oid) {
-  if (named.type) {
-    const std::string name = WriteRegistered(*named.type, oid, catalog);
-    return name != absl::StrCat(oid) ? named.noun + name : Description();
+Description DescribeNamed(const Catalog& catalog, const char* noun, ObjectClass kind,
+                          uint32_t oid) {
+  for (const auto& [listing, type] : kOidTypesOfClasses) {
+    if (listing != kind) continue;
+    const std::string name = WriteRegistered(type, oid, catalog);
+    return name != absl::StrCat(oid) ? absl::StrCat(noun, " ", name) : Description();
   }
-  if (named.kind == ObjectClass::kExtension && oid == kIsochronExtension)
-    return "extension isochron";
+  if (kind == ObjectClass::kExtension && oid == kIsochronExtension) return "extension isochron";
   const Object* object = catalog.Find(ObjectId(oid));
   for (const Object* const schema : catalog.schemas()) {
     if (object == nullptr && OidOf(*schema) == oid) object = schema;
   }
-  if (object == nullptr || ListingOf(*object) != named.kind) return std::nullopt;
-  return named.noun + object->name;
+  if (object == nullptr || ListingOf(*object) != kind) return std::nullopt;
+  return absl::StrCat(noun, " ", object->name);
 }
 
 absl::StatusOr<Description> DescribeAddress(const Evaluation& in, int64_t listing, int64_t object,
@@ -158,8 +151,11 @@ absl::StatusOr<Description> DescribeAddress(const Evaluation& in, int64_t listin
   for (const auto kind : {ObjectClass::kConstraint, ObjectClass::kTrigger, ObjectClass::kRule}) {
     if (is(kind)) return DescribePart(catalog, kind, oid);
   }
-  for (const NamedClass& named : kNamedClasses) {
-    if (is(named.kind)) return DescribeNamed(catalog, named, oid);
+  if (is(ObjectClass::kOperator))
+    return DescribeNamed(catalog, "operator", ObjectClass::kOperator, oid);
+  for (const KindRecord& record : KindRecords()) {
+    if (is(record.listing) && record.within != KindRecord::Within::kNothing)
+      return DescribeNamed(catalog, record.noun, record.listing, oid);
   }
   return NotSupported("pg_describe_object() for the catalog " +
                       WriteRegistered(TypeId::kRegclass, listing, catalog));

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/types/error.h"
 #include "storage/coding.h"
 #include "truetime/truetime.h"
@@ -66,8 +67,8 @@ std::optional<std::string> FindKeptChange(const Home& home, const Catalog& befor
     const Object* const old = before.Find(id);
     if (home.Keeps(before, id)) return absl::StrCat("\"", old->name, "\"");
     if (object == nullptr || object->temporary()) continue;
-    // A routine may also be a better match than a built-in one.
-    if (object->kind == Object::Kind::kRoutine) return absl::StrCat("\"", object->name, "\"");
+    // A new overload may also be a better match than a built-in one.
+    if (IsOverloaded(*object)) return absl::StrCat("\"", object->name, "\"");
     if (old == nullptr || old->name != object->name || old->schema != object->schema) {
       new_names.insert(object->name);
     }

@@ -10,17 +10,12 @@
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/records/definition_records.h"
 #include "sql/catalog/records/expiry_records.h"
-#include "sql/catalog/records/extension_records.h"
 #include "sql/catalog/records/index_records.h"
+#include "sql/catalog/records/kind_bodies.h"
 #include "sql/catalog/records/partition_records.h"
-#include "sql/catalog/records/placement_records.h"
 #include "sql/catalog/records/publication_records.h"
 #include "sql/catalog/records/rights_records.h"
-#include "sql/catalog/records/routine_records.h"
-#include "sql/catalog/records/search_records.h"
 #include "sql/catalog/records/trigger_records.h"
-#include "sql/catalog/subscription.h"
-#include "sql/catalog/text_search.h"
 #include "sql/types/format.h"
 #include "sql/types/value_coding.h"
 
@@ -155,13 +150,6 @@ void Encode(const Index& index, const Table& table, proto::Index* out) {
   out->set_across_partitions(index.across_partitions);
 }
 
-void Encode(const StoredSetting& setting, proto::StoredSetting* out) {
-  out->set_role(setting.role);
-  out->set_every_database(setting.every_database);
-  out->set_name(setting.name);
-  out->set_value(setting.value);
-}
-
 void EncodeBody(const Table& table, proto::Table* out) {
   for (const Column& column : table.columns) Encode(column, out->add_columns());
   for (const Index& index : table.indexes) Encode(index, table, out->add_indexes());
@@ -207,38 +195,7 @@ void EncodeRecord(const Object& object, proto::Table* out) {
   out->set_owner_id(object.owner.id.value());
   EncodeAcls(object.acls, out->mutable_acls());
   out->set_revision(object.revision);
-  if (const auto* const table = object.As<Table>()) {
-    EncodeBody(*table, out);
-  } else if (const auto* const extension = object.As<ExtensionDefinition>()) {
-    EncodeExtension(*extension, out);
-  } else if (const auto* const collation = object.As<CollationDefinition>()) {
-    out->mutable_collation()->set_locale(collation->locale);
-    out->mutable_collation()->set_icu(collation->icu);
-    out->mutable_collation()->set_deterministic(collation->deterministic);
-    out->mutable_collation()->set_version(collation->version);
-  } else if (const auto* const database = object.As<DatabaseDefinition>()) {
-    out->set_initial_schema_dropped(!database->initial_schema);
-    for (const StoredSetting& setting : database->settings) Encode(setting, out->add_settings());
-    for (const auto& one : database->placements) EncodePlacement(one, out->add_placements());
-    if (database->connection_limit >= 0) out->set_connection_limit(database->connection_limit);
-    if (object.id == kInitialDatabase) out->set_standby(static_cast<uint32_t>(database->standby));
-    if (const auto& locale = database->locale(); locale != DatabaseDefinition::Locale()) {
-      out->mutable_locale()->set_collate(locale.collate);
-      out->mutable_locale()->set_ctype(locale.ctype);
-      out->mutable_locale()->set_icu(locale.icu);
-      out->mutable_locale()->set_provided_by_icu(locale.provided_by_icu);
-    }
-  } else if (const auto* const routine = object.As<Routine>()) {
-    EncodeRoutine(*routine, out->mutable_routine());
-  } else if (IsSearchObject(object)) {
-    EncodeSearchObject(object, out->mutable_text_search());
-  } else if (const auto* const publication = object.As<Publication>()) {
-    EncodePublication(*publication, out->mutable_publication());
-  } else if (const auto* const subscription = object.As<Subscription>()) {
-    EncodeSubscription(*subscription, out->mutable_subscription());
-  } else if (const auto* const role = object.As<Role>()) {
-    EncodeRole(*role, out->mutable_role());
-  }
+  if (const auto encode = RecordOf(object.kind).body->encode) encode(object, out);
 }
 
 // --- Reading ---
@@ -456,7 +413,7 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
 }
 
 absl::StatusOr<Object> DecodeHead(const proto::Table& in) {
-  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), Object::Kind::kSubscription));
+  ASSIGN_OR_RETURN(const Object::Kind kind, DecodeEnum(in.kind(), KindRecords().back().kind));
   Object head{.id = ObjectId(in.id()),
               .schema = in.schema(),
               .name = in.name(),
@@ -483,6 +440,23 @@ absl::StatusOr<proto::Table> ParseRecord(absl::string_view bytes) {
 
 }  // namespace
 
+const KindBody kTableBody = {
+    .make = CopyOrMake<Table>,
+    .encode = [](const Object& table, proto::Table* out) { EncodeBody(*table.As<Table>(), out); },
+    .decode = [](const proto::Table& in, Object* table) -> absl::Status {
+      ASSIGN_OR_RETURN(*table->As<Table>(), DecodeBody(in, *table));
+      return absl::OkStatus();
+    },
+    .uses = [](const Object& table) { return table.As<Table>()->UsedObjects(); },
+    .noun = [](const Object& table) -> const char* {
+      if (table.kind == Object::Kind::kSystemView && OidOf(table) >= kFirstSystemView)
+        return "view";
+      if (table.kind == Object::Kind::kStored && table.As<Table>()->view)
+        return "materialized view";
+      return table.is_type() ? "type" : nullptr;
+    },
+};
+
 std::string EncodeObject(const Object& object) {
   proto::Table out;
   EncodeRecord(object, &out);
@@ -503,41 +477,9 @@ std::string EncodeDefinition(const Object& object) {
 absl::StatusOr<std::shared_ptr<Object>> DecodeObject(absl::string_view bytes) {
   ASSIGN_OR_RETURN(const proto::Table in, ParseRecord(bytes));
   ASSIGN_OR_RETURN(Object head, DecodeHead(in));
-  if (Table::HasKind(head.kind)) {
-    ASSIGN_OR_RETURN(Table table, DecodeBody(in, std::move(head)));
-    return std::make_shared<Table>(std::move(table));
-  }
   std::shared_ptr<Object> object = NewObject(std::move(head));
-  if (auto* const extension = object->As<ExtensionDefinition>()) {
-    DecodeExtension(in, extension);
-  } else if (auto* const collation = object->As<CollationDefinition>()) {
-    collation->locale = in.collation().locale();
-    collation->icu = in.collation().icu();
-    collation->deterministic = in.collation().deterministic();
-    collation->version = in.collation().version();
-  } else if (auto* const database = object->As<DatabaseDefinition>()) {
-    database->initial_schema = !in.initial_schema_dropped();
-    if (in.has_connection_limit()) database->connection_limit = in.connection_limit();
-    database->standby = static_cast<StandbyPhase>(in.standby());
-    for (const auto& one : in.placements()) database->placements.push_back(DecodePlacement(one));
-    if (const proto::DatabaseLocale& locale = in.locale(); in.has_locale())
-      database->set_locale(
-          {locale.collate(), locale.ctype(), locale.icu(), locale.provided_by_icu()});
-    for (const proto::StoredSetting& setting : in.settings()) {
-      database->settings.push_back(
-          {setting.role(), setting.every_database(), setting.name(), setting.value()});
-    }
-  } else if (auto* const routine = object->As<Routine>()) {
-    static_cast<RoutineBody&>(*routine) = DecodeRoutine(in.routine());
-  } else if (IsSearchObject(*object)) {
-    DecodeSearchObject(in.text_search(), object.get());
-  } else if (auto* const publication = object->As<Publication>()) {
-    DecodePublication(in.publication(), publication);
-  } else if (auto* const subscription = object->As<Subscription>()) {
-    DecodeSubscription(in.subscription(), subscription);
-  } else if (auto* const role = object->As<Role>()) {
-    DecodeRole(in.role(), role);
-  }
+  if (const auto decode = RecordOf(object->kind).body->decode)
+    RETURN_IF_ERROR(decode(in, object.get()));
   return object;
 }
 

@@ -11,6 +11,7 @@
 #include "google/protobuf/message.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/cluster_privileges.h"
+#include "sql/catalog/object_kinds.h"
 
 namespace sql {
 namespace {
@@ -43,9 +44,7 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k1, "NotNull", 1, 2},
     {Level::k1, "PendingChange", 1, 4},
     {Level::k1, "Sequence", 1, 12},
-    {Level::k1, "Table", 1, 11},
-    {Level::k1, "Table", 12, 12, nullptr, /*value_max=*/16},  // Each kind has a field for its body.
-    {Level::k1, "Table", 13, 23},
+    {Level::k1, "Table", 1, 23},
     {Level::k1, "View", 1, 4},
 
     // It can ignore these.
@@ -180,6 +179,10 @@ LevelNeed NeedOfRecord(absl::string_view record) {
     return {runtime::kNewestLevel, "a record that cannot be parsed"};
   LevelNeed need;
   AddNeedOfFields(message, &need);
+  if (message.kind() >= KindRecords().size())
+    return {runtime::kNewestLevel, "an unknown kind of object"};
+  const KindRecord& kind = KindRecords()[message.kind()];
+  need.Add(kind.since, absl::StrCat("this ", kind.noun));
   for (const auto& setting : message.settings()) AddNeedOfSetting(setting, &need);
   for (const auto& setting : message.routine().settings()) AddNeedOfSetting(setting, &need);
   for (const isochron::sql::Acl& acl : message.acls()) {

@@ -1,4 +1,4 @@
-// The stored form of a routine's body. Only catalog_records.cc uses it.
+// The stored form of a routine's body.
 #ifndef SQL_CATALOG_RECORDS_ROUTINE_RECORDS_H_
 #define SQL_CATALOG_RECORDS_ROUTINE_RECORDS_H_
 

@@ -347,11 +347,11 @@ Datum ObjectComment(const Evaluation& in, int64_t oid, const std::string& catalo
 }
 
 Datum AnyObjectComment(const Evaluation& in, int64_t oid) {
-  for (const ObjectClass kind :
-       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kSchema, ObjectClass::kType,
-        ObjectClass::kExtension, ObjectClass::kSearchDictionary, ObjectClass::kSearchConfiguration,
-        ObjectClass::kFunction, ObjectClass::kTrigger, ObjectClass::kCollation,
-        ObjectClass::kPublication, ObjectClass::kSubscription}) {
+  const Object* const object = in.session->catalog().Find(ObjectId(static_cast<uint64_t>(oid)));
+  if (object != nullptr)
+    return IsShared(ListingOf(*object)) ? Datum() : CommentOf(in, ListingOf(*object), oid);
+  for (const auto kind :
+       {ObjectClass::kRelation, ObjectClass::kConstraint, ObjectClass::kTrigger}) {
     Datum comment = CommentOf(in, kind, oid);
     if (!comment.is_null()) return comment;
   }

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/functions/job_login.h"
@@ -97,8 +98,7 @@ absl::StatusOr<const Object*> RequireSearchObject(Object::Kind kind, const synta
   if (!schema.empty()) RETURN_IF_ERROR(RequireSchema(schema, catalog));
   if (const Object* const found = FindSearchObject(catalog, kind, schema, name.back()))
     return found;
-  return NoSuchObject(sqlstate::kUndefinedObject, NounOfSearchObject(kind),
-                      absl::StrJoin(name, "."));
+  return NoSuchObject(sqlstate::kUndefinedObject, RecordOf(kind).noun, absl::StrJoin(name, "."));
 }
 
 absl::Status RequireDatabase(absl::string_view name, const SessionFacts& session) {

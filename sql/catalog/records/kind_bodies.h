@@ -1,0 +1,24 @@
+// The KindBody of each struct that derives from Object. Only the records of kinds name them.
+#ifndef SQL_CATALOG_RECORDS_KIND_BODIES_H_
+#define SQL_CATALOG_RECORDS_KIND_BODIES_H_
+
+#include "sql/catalog/object_kinds.h"
+
+namespace sql {
+
+extern const KindBody kTableBody;  // In catalog_records.cc.
+extern const KindBody kLargeObjectBody;
+extern const KindBody kSchemaBody;
+extern const KindBody kExtensionBody;
+extern const KindBody kDatabaseBody;
+extern const KindBody kRoleBody;
+extern const KindBody kRoutineBody;
+extern const KindBody kCollationBody;
+extern const KindBody kDictionaryBody;
+extern const KindBody kConfigurationBody;
+extern const KindBody kPublicationBody;
+extern const KindBody kSubscriptionBody;
+
+}  // namespace sql
+
+#endif  // SQL_CATALOG_RECORDS_KIND_BODIES_H_

@@ -1,0 +1,55 @@
+// The kinds of objects that ALTER, DROP and COMMENT name by a plain name.
+#include <algorithm>
+#include <optional>
+
+#include "sql/syntax/convert_table.h"
+#include "sql/syntax/feature_names.h"
+#include "sql/syntax/schema_statement.h"
+#include "sql/types/error.h"
+
+namespace sql::syntax {
+namespace {
+
+struct ObjectWords {
+  ObjectKind kind;
+  PgQuery__ObjectType parsed;
+  const char* noun;  // sql/define finds the kind of the catalog by it.
+};
+
+constexpr ObjectWords kObjectWords[] = {
+    {ObjectKind::kTable, PG_QUERY__OBJECT_TYPE__OBJECT_TABLE, "table"},
+    {ObjectKind::kIndex, PG_QUERY__OBJECT_TYPE__OBJECT_INDEX, "index"},
+    {ObjectKind::kView, PG_QUERY__OBJECT_TYPE__OBJECT_VIEW, "view"},
+    {ObjectKind::kSchema, PG_QUERY__OBJECT_TYPE__OBJECT_SCHEMA, "schema"},
+    {ObjectKind::kSequence, PG_QUERY__OBJECT_TYPE__OBJECT_SEQUENCE, "sequence"},
+    {ObjectKind::kMaterializedView, PG_QUERY__OBJECT_TYPE__OBJECT_MATVIEW, "materialized view"},
+    {ObjectKind::kType, PG_QUERY__OBJECT_TYPE__OBJECT_TYPE, "type"},
+    {ObjectKind::kDomain, PG_QUERY__OBJECT_TYPE__OBJECT_DOMAIN, "domain"},
+    {ObjectKind::kExtension, PG_QUERY__OBJECT_TYPE__OBJECT_EXTENSION, "extension"},
+    {ObjectKind::kDatabase, PG_QUERY__OBJECT_TYPE__OBJECT_DATABASE, "database"},
+    {ObjectKind::kCollation, PG_QUERY__OBJECT_TYPE__OBJECT_COLLATION, "collation"},
+    {ObjectKind::kPublication, PG_QUERY__OBJECT_TYPE__OBJECT_PUBLICATION, "publication"},
+    {ObjectKind::kSubscription, PG_QUERY__OBJECT_TYPE__OBJECT_SUBSCRIPTION, "subscription"},
+};
+
+}  // namespace
+
+absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text) {
+  for (const ObjectWords& words : kObjectWords) {
+    if (words.parsed == type) return words.kind;
+  }
+  return NotSupported(FeatureOf(text), 0);
+}
+
+const char* NameOf(ObjectKind kind) {
+  return std::ranges::find(kObjectWords, kind, &ObjectWords::kind)->noun;
+}
+
+std::optional<ObjectKind> KindNamed(std::string_view noun) {
+  for (const ObjectWords& words : kObjectWords) {
+    if (words.noun == noun) return words.kind;
+  }
+  return std::nullopt;
+}
+
+}  // namespace sql::syntax
