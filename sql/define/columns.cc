@@ -67,6 +67,10 @@ absl::StatusOr<size_t> RequireColumn(const Table& table, const std::string& name
 absl::StatusOr<Type> BindColumnType(const Editor& editor, const syntax::ColumnDefinition& written,
                                     const Table& table) {
   ASSIGN_OR_RETURN(Type type, BindType(editor.catalog(), written.type));
+  // In a table `point`, the type `point` can only be the built-in one (newer_names.h).
+  if (written.type.name == syntax::Name{table.name} && UsesType(type, OidOf(table))) {
+    if (const std::optional<TypeId> id = FindType(table.name)) type = {*id, type.array};
+  }
   RETURN_IF_ERROR(RefusePseudoType(written.name, type));
   if (IsVector(type)) return NotSupported(absl::StrCat("a column of type ", TypeName(type)));
   if (UsesType(type, OidOf(table))) {

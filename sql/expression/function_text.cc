@@ -14,6 +14,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registered.h"
+#include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/routine_text.h"
 #include "sql/print/names.h"
 #include "sql/types/error.h"
@@ -84,17 +85,19 @@ absl::StatusOr<int64_t> FindFunctionOid(const Catalog& catalog, absl::string_vie
   const Overloads overloads =
       Resolver(&none, &catalog).FindFunctions(name, -1).value_or(Overloads());
   std::vector<int64_t> found;
+  for (const Routine* const routine : overloads.routines) {
+    if (name.size() == 1 && !IsOnSearchPath(catalog, *routine)) continue;
+    if (!arguments || routine->InputTypes() == *arguments) found.push_back(OidOf(*routine));
+  }
+  const auto own = std::ssize(found);
   for (const Function* const function : overloads.functions) {
+    if (own > 0 && YieldsToRoutines(catalog, *function, {})) continue;
     const auto declares = [function](const Type& type, uint32_t oid) {
       return DeclaredTypeOid(*function, type) == oid;
     };
     if (function->oid != 0 &&
         (!arguments || std::ranges::equal(function->arguments, *arguments, declares)))
-      found.push_back(function->oid);
-  }
-  for (const Routine* const routine : overloads.routines) {
-    if (name.size() == 1 && !IsOnSearchPath(catalog, *routine)) continue;
-    if (!arguments || routine->InputTypes() == *arguments) found.push_back(OidOf(*routine));
+      found.insert(found.end() - own, function->oid);
   }
   if (found.empty())
     return SqlError(sqlstate::kUndefinedFunction,

@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/catalog/routine.h"
 #include "sql/syntax/keywords.h"
 #include "sql/types/text/collation.h"
@@ -43,9 +44,10 @@ std::string QuoteQualified(absl::string_view schema, absl::string_view name) {
 bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
   if (const absl::string_view extension = ExtensionOf(type); !extension.empty())
     return HasExtensionIn(catalog, extension, "");
-  if (!type.definition || type.definition->oid == 0) return true;
+  if (!type.definition || type.definition->oid == 0) return !IsHiddenType(catalog, type.id);
   const TypeDefinition& defined = *type.definition;
-  if (FindType(defined.name)) return defined.schema == "pg_catalog";
+  if (const auto id = FindType(defined.name); id && !IsHiddenType(catalog, *id))
+    return defined.schema == "pg_catalog";
   const auto* const found = catalog.FindType("", defined.name);
   return found != nullptr && found->schema == defined.schema;
 }
@@ -65,8 +67,10 @@ std::string SchemaPrefix(const Catalog& catalog, absl::string_view extension) {
 }
 
 std::string ShownName(const Catalog& catalog, const Type& type) {
-  if (!type.definition || type.definition->oid == 0)
-    return SchemaPrefix(catalog, ExtensionOf(type)) + TypeName(type);
+  if (!type.definition || type.definition->oid == 0) {
+    const bool hidden = ExtensionOf(type).empty() && IsHiddenType(catalog, type.id);
+    return (hidden ? "pg_catalog." : SchemaPrefix(catalog, ExtensionOf(type))) + TypeName(type);
+  }
   const TypeDefinition& defined = *type.definition;
   return absl::StrCat(IsOnSearchPath(catalog, type) ? QuoteIdentifier(defined.name)
                                                     : QuoteQualified(defined.schema, defined.name),

@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/text_search.h"
@@ -126,7 +127,9 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
   if (catalog != nullptr) RETURN_IF_ERROR(RequireUsage(schema, *catalog));
   const bool may_be_built_in = schema.empty() || schema == "pg_catalog";
   const auto find = [&](absl::string_view wanted) -> std::optional<Type> {
-    if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) return Type{*id};
+    if (const std::optional<TypeId> id = FindType(wanted); id && may_be_built_in) {
+      if (!schema.empty() || catalog == nullptr || !IsHiddenType(*catalog, *id)) return Type{*id};
+    }
     const Table* const object =
         catalog != nullptr ? catalog->FindType(schema, std::string(wanted)) : nullptr;
     if (object != nullptr) return TypeDefinedBy(*object);

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/former_types.h"
@@ -90,21 +91,14 @@ void AddCandidate(CallCandidate added, std::vector<CallCandidate>* candidates) {
   }
 }
 
-// Whether neither PostgreSQL nor release 0.2.0 would find this function. It then must not hide a
-// user's routine. PostgreSQL's age() takes an xid, to which no number converts.
-bool YieldsToRoutines(const Catalog& catalog, const Function& function) {
-  if (function.since < runtime::Level::k3) return false;
-  if (!function.extension.empty()) return CreatedExtension(catalog, function.extension) == nullptr;
-  return function.name == "age" || function.name == "mxid_age";
-}
-
 std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overloads& overloads,
                                              const CallShape& call) {
   std::vector<CallCandidate> candidates;
   if (!call.names.empty() || call.of_procedure) return candidates;
   for (const Function* const function : overloads.functions) {
     const Signature signature{function->arguments, function->variadic};
-    if (!signature.Takes(call.types.size()) || YieldsToRoutines(catalog, *function)) continue;
+    if (!signature.Takes(call.types.size()) || YieldsToRoutines(catalog, *function, call.types))
+      continue;
     CallCandidate& candidate = candidates.emplace_back();
     candidate.rank = RankOfSchema(catalog, SchemaOf(catalog, *function));
     for (size_t i = 0; i < call.types.size(); ++i) {
@@ -167,6 +161,13 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
 }
 
 }  // namespace
+
+bool YieldsToRoutines(const Catalog& catalog, const Function& function,
+                      const std::vector<Type>& given) {
+  const auto is_newer = [](const Type& type) { return IsNewerName(SinceOf(type.id)); };
+  return IsNewerName(function.since) && std::ranges::none_of(given, is_newer) &&
+         CreatedExtension(catalog, function.extension) == nullptr;
+}
 
 absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,
                                                           const Overloads& overloads,
