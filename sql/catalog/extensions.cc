@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
+#include "sql/catalog/earthdistance_script.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -12,6 +13,15 @@ constexpr Extension kKnownExtensions[] = {
     {"btree_gin", "1.3", "scalar columns in GIN indexes"},
     {"btree_gist", "1.7", "scalar columns in GiST indexes and exclusion constraints"},
     {"citext", "1.6", "text that compares without regard to case"},
+    {"cube", "1.5", "points and boxes of many dimensions", /*always_present=*/false,
+     runtime::Level::k3},
+    {.name = "earthdistance",
+     .version = "1.1",
+     .comment = "distances on the surface of the Earth",
+     .since = runtime::Level::k3,
+     .trusted = false,
+     .required = "cube",
+     .script = kEarthdistanceScript},
     {"fuzzystrmatch", "1.1", "edit distances and Soundex codes", /*always_present=*/false,
      runtime::Level::k3},
     {"hstore", "1.8", "sets of keys with values"},

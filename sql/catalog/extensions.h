@@ -22,7 +22,9 @@ struct Extension {
   // extensions exist at level 1.
   bool always_present = false;
   runtime::Level since = runtime::feature::kExtensions.level;  // Unless it is always present.
-  bool trusted = true;  // Otherwise only superusers may create it.
+  bool trusted = true;              // Otherwise only superusers may create it.
+  absl::string_view required = {};  // An extension that its script needs.
+  absl::string_view script = {};    // SQL that creates further members.
 };
 absl::Span<const Extension> KnownExtensions();
 // Returns null if there is no such extension.

@@ -131,7 +131,7 @@ struct ExtensionDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kExtension; }
 
   std::string version = {};
-  bool from_scripts = false;  // Otherwise it is built in (extensions.h).
+  bool from_scripts = false;  // Otherwise all of it is built in (extensions.h).
   bool relocatable = true;
   std::vector<ObjectId> required = {};  // Other extensions.
   // The objects that belong to it, each with the privileges that its scripts have set.

@@ -26,8 +26,8 @@ absl::StatusOr<const Object*> CreateExtension(const ExtensionStep::Begin& step, 
   ASSIGN_OR_RETURN(const Object* const home,
                    ResolveUnqualified(*editor, syntax::ObjectKind::kSchema, schema));
   const Extension* const built_in = FindKnownExtension(step.name);
-  if (built_in == nullptr && home->temporary())
-    return NotSupported("an extension in a temporary schema");
+  const bool has_script = built_in == nullptr || !built_in->script.empty();
+  if (has_script && home->temporary()) return NotSupported("an extension in a temporary schema");
   if (built_in != nullptr && !built_in->always_present)
     editor->result().need.Add(built_in->since, "the extension " + step.name);
   // An extension that brings a type gives it its own name.
@@ -35,7 +35,7 @@ absl::StatusOr<const Object*> CreateExtension(const ExtensionStep::Begin& step, 
     RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, step.name));
   ASSIGN_OR_RETURN(Object* const extension,
                    editor->CreateObject(Object::Kind::kExtension, home->name, step.name));
-  if (built_in != nullptr) return extension;
+  if (!has_script) return extension;
   extension->As<ExtensionDefinition>()->from_scripts = true;
   if (!step.comment.empty()) extension->comments[CommentKey()] = step.comment;
   return extension;

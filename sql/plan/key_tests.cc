@@ -81,9 +81,10 @@ void AddPrefixTests(const TableColumns& table, KeyTest test, const Call& call,
   tests->push_back(std::move(test));
 }
 
-// Whether the operator holds only for ranges or networks that overlap or touch, or are empty.
+// Whether the operator holds only for values whose extents overlap or touch, or are empty.
 bool NeedsOverlap(const Function& function) {
-  if (function.comparison == Comparison::kEqual) return HasExtent(function.arguments.front());
+  if (function.comparison == Comparison::kEqual)
+    return HasExtent(function.arguments[0]) || function.arguments[0] == Type{TypeId::kCube};
   return function.index != nullptr && function.index->needs_overlap;
 }
 

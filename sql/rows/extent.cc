@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/rows/spatial_extent.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/network.h"
 #include "sql/types/numbers/decimal.h"
@@ -73,17 +74,21 @@ void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder
     key->AppendInt64(std::nullopt, {});
     return;
   }
+  if (IsSpatial(type.id)) return AppendSpatialExtent(type.id, value, key);
   const std::optional<KeyExtent> extent = ExtentOf(type, value);
   key->AppendInt64(LevelOf(extent), {}).AppendInt64(extent ? extent->first : 0, {});
 }
 
-absl::Status SkipExtentInKey(storage::KeyReader* key) {
+absl::Status SkipExtentInKey(const Type& type, storage::KeyReader* key) {
   ASSIGN_OR_RETURN(const std::optional<int64_t> level, key->ReadInt64({}));
+  if (level && IsSpatial(type.id)) return key->ReadText({}).status();
   return level ? key->ReadInt64({}).status() : absl::OkStatus();
 }
 
-std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix,
-                                               const std::optional<KeyExtent>& extent) {
+std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix, const Type& column,
+                                               const Type& type, const Datum& value) {
+  if (IsSpatial(type.id)) return KeysAround(prefix, column.id, type.id, value);
+  const std::optional<KeyExtent> extent = ExtentOf(type, value);
   std::vector<storage::KeyRange> ranges = {
       storage::PrefixRange(KeyAtLevel(prefix, kLevelOfEmpty, 0))};
   if (!extent) return ranges;

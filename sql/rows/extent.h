@@ -6,6 +6,7 @@
 // An extent of level n is shorter than 8^n. So one that overlaps [a, b] starts in (a - 8^n, b], and
 // a search reads one range of keys for each level. The last level has all longer extents. Positions
 // are coarse and bounds count as inclusive, so the caller must test each value that it finds.
+// Shapes and cubes have several axes (spatial_extent.h).
 // Format: docs/formats.md, "Rows".
 #ifndef SQL_ROWS_EXTENT_H_
 #define SQL_ROWS_EXTENT_H_
@@ -32,12 +33,13 @@ std::optional<KeyExtent> ExtentOf(const Type& type, const Datum& value);
 
 // `value` may be null.
 void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder* key);
-absl::Status SkipExtentInKey(storage::KeyReader* key);
+absl::Status SkipExtentInKey(const Type& type, storage::KeyReader* key);
 
-// Returns the ranges of the keys that go on from `prefix` with an extent that may overlap `extent`,
-// or with an empty range. The first of them has the key of `extent` itself.
-std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix,
-                                               const std::optional<KeyExtent>& extent);
+// Returns the ranges of the keys that go on from `prefix` with an extent that may overlap `value`,
+// or with an empty range. The first of them has the key of `value` itself. `column` is the type of
+// the indexed values.
+std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix, const Type& column,
+                                               const Type& type, const Datum& value);
 
 }  // namespace sql
 

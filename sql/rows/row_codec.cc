@@ -174,10 +174,11 @@ KeyRange IndexCodec::Between(absl::Span<const Datum> prefix, const std::optional
   return range;
 }
 
-std::vector<KeyRange> IndexCodec::Overlapping(absl::Span<const Datum> prefix,
-                                              const std::optional<KeyExtent>& extent) const {
+std::vector<KeyRange> IndexCodec::Overlapping(absl::Span<const Datum> prefix, const Type& type,
+                                              const Datum& value) const {
   return OverlappingKeys(
-      MakeKey(prefix.size(), [prefix](size_t i) -> const Datum& { return prefix[i]; }), extent);
+      MakeKey(prefix.size(), [prefix](size_t i) -> const Datum& { return prefix[i]; }),
+      table_.columns[key_[prefix.size()].column].type, type, value);
 }
 
 // --- Rows ---
@@ -289,7 +290,7 @@ absl::StatusOr<bool> IndexCodec::DecodeKey(absl::string_view key, absl::Span<con
     if (i == key_.size() || (i == unique_columns_ && reader.at_end())) break;
     const KeyColumn& column = key_[i];
     if (column.by_extent) {
-      RETURN_IF_ERROR(SkipExtentInKey(&reader));
+      RETURN_IF_ERROR(SkipExtentInKey(table_.columns[column.column].type, &reader));
       continue;
     }
     const Type& type = table_.columns[column.column].type;

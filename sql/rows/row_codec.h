@@ -97,8 +97,8 @@ class IndexCodec {
   storage::KeyRange Between(absl::Span<const Datum> prefix, const std::optional<Bound>& low,
                             const std::optional<Bound>& high) const;
   // Narrows WithPrefix() by the next column, which is sorted by extent. See OverlappingKeys().
-  std::vector<storage::KeyRange> Overlapping(absl::Span<const Datum> prefix,
-                                             const std::optional<KeyExtent>& extent) const;
+  std::vector<storage::KeyRange> Overlapping(absl::Span<const Datum> prefix, const Type& type,
+                                             const Datum& value) const;
 
  private:
   friend class BlockDecoder;

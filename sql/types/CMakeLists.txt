@@ -26,6 +26,8 @@ add_floor(
     containers/hstore.cc
     containers/range.cc
     containers/tuple_text.cc
+    geometry/cube.cc
+    geometry/shape.cc
     json/json_text.cc
     json/json_types.cc
     json/jsonb.cc
@@ -60,4 +62,4 @@ add_floor(
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span
-           ICU::uc ICU::i18n)
+           absl::inlined_vector ICU::uc ICU::i18n)

@@ -76,9 +76,17 @@ enum class TypeId : uint8_t {
   kRegoperator,
   kPgLsn,
   kXid8,
+  kPoint,
+  kLseg,
+  kPath,
+  kBox,
+  kPolygon,
+  kLine,
+  kCircle,
+  kCube,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kXid8;
+inline constexpr TypeId kLastTypeId = TypeId::kCube;
 // The first level whose nodes have the type. A type after those of the last release has the newest.
 constexpr runtime::Level SinceOf(TypeId id) {
   if (id <= TypeId::kTstzRange) return runtime::Level::k1;
@@ -227,6 +235,8 @@ bool IsNumber(TypeId id);      // The integers, real, double precision and numer
 bool IsText(TypeId id);        // True for text, varchar, char(n) and name.
 bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
 bool IsRange(TypeId id);       // int4range and the other range types.
+// Whether it is a geometric type or cube.
+constexpr bool IsSpatial(TypeId id) { return id >= TypeId::kPoint && id <= TypeId::kCube; }
 // Whether values can be compared, and therefore sorted and grouped. This is false for json.
 bool IsComparable(const Type& type);
 // Release 0.2.0 returned text in place of pg_lsn, and bigint in place of xid8. A value converts to

@@ -7,8 +7,8 @@ namespace sql {
 
 TypeRecords GatherTypeRecords() {
   const absl::Span<const TypeRecord> families[] = {
-      NumberTypes(), StringTypes(),    TimeTypes(),    JsonTypes(),
-      SearchTypes(), ContainerTypes(), NetworkTypes(),
+      NumberTypes(),    StringTypes(),  TimeTypes(),  JsonTypes(), SearchTypes(),
+      ContainerTypes(), NetworkTypes(), ShapeTypes(), CubeTypes(),
   };
   TypeRecords records = {};
   for (const absl::Span<const TypeRecord> family : families) {

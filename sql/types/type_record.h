@@ -99,6 +99,8 @@ struct TypeListing {
   char alignment = 'i';
   TypeCategory category = TypeCategory::kUserDefined;
   bool preferred = false;
+  char delimiter = ',';            // It parts the elements in the text of an array.
+  TypeId part = TypeId::kUnknown;  // What a subscript of a shape gives (geometry/shape.h).
 };
 
 struct TypeRecord {
@@ -120,6 +122,8 @@ absl::Span<const TypeRecord> StringTypes();
 absl::Span<const TypeRecord> TimeTypes();
 absl::Span<const TypeRecord> JsonTypes();
 absl::Span<const TypeRecord> SearchTypes();
+absl::Span<const TypeRecord> ShapeTypes();
+absl::Span<const TypeRecord> CubeTypes();
 absl::Span<const TypeRecord> ContainerTypes();
 absl::Span<const TypeRecord> NetworkTypes();
 

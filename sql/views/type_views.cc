@@ -50,8 +50,9 @@ bool IsPseudo(TypeId id) {
 void AddType(const Type& type, const std::string& name, const TypeUse& use, ViewRows* rows) {
   const int16_t length = LengthOf(type);
   // PostgreSQL gives the type name an element type, "char".
-  const bool is_name = type.id == TypeId::kName && !type.array;
-  const Type element{is_name ? TypeId::kChar : type.id};
+  const TypeListing& listing = RecordOf(type.id).listing;
+  const TypeId part = type.id == TypeId::kName ? TypeId::kChar : listing.part;
+  const Type element{type.array ? type.id : part};
   const uint32_t array = type.array ? 0 : OidOf(Type{type.id, /*array=*/true});
   rows->Add({{"oid", Number(OidOf(type))},
              {"typname", Text(name)},
@@ -65,8 +66,8 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typcategory", LetterOf(use.category)},
              {"typispreferred", Datum(use.preferred)},
              {"typisdefined", Datum(true)},
-             {"typdelim", Datum(",")},
-             {"typelem", Number(type.array || is_name ? OidOf(element) : 0)},
+             {"typdelim", LetterOf(listing.delimiter)},
+             {"typelem", Number(element != kUnknownType ? OidOf(element) : 0)},
              {"typarray", Number(array)},
              {"typinput", Number(use.input)},
              {"typalign", LetterOf(AlignmentOf(type))},
@@ -109,7 +110,6 @@ void AddAbsentType(const AbsentType& type, bool array, ViewRows* rows) {
                  {"typalign", LetterOf(type.alignment)},
                  {"typstorage", LetterOf(type.storage)}});
   }
-  if (name == "box") rows->Amend({{"typdelim", Datum(";")}});
 }
 
 // Adds the type that `object` defines, and its array type.

@@ -172,7 +172,8 @@ Task<absl::Status> ExtensionInstaller::Advance(const ExtensionPackage* package, 
   std::erase(begin.required, "plpgsql");  // Every database has the language, even without a record.
   for (const std::string& name : begin.required) CO_RETURN_IF_ERROR(co_await Require(name));
   CO_RETURN_IF_ERROR(co_await Change({syntax::ExtensionStep{std::move(begin)}}));
-  if (package->script_folder.empty()) co_return absl::OkStatus();
+  if (package->script_folder.empty() && package->built_in_script.empty())
+    co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await RunFile(
       package, &control,
       absl::StrCat(package->name, from.empty() ? "" : "--", from, "--", to, ".sql")));

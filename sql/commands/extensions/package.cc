@@ -53,12 +53,16 @@ absl::StatusOr<std::set<std::string>> StemsInFolder(leveldb::Env* files, const s
 
 ExtensionPackage BuiltInPackage(const Extension& known) {
   const bool is_language = known.name == "plpgsql";
-  const ExtensionControl control{.default_version = known.version,
-                                 .comment = known.comment,
-                                 .schema = is_language ? "pg_catalog" : "",
-                                 .relocatable = !is_language,
-                                 .trusted = known.trusted};
-  return {std::string(known.name), control, {{known.version, {control, /*installable=*/true}}}};
+  ExtensionControl control{.default_version = known.version,
+                           .comment = known.comment,
+                           .schema = is_language ? "pg_catalog" : "",
+                           .relocatable = !is_language,
+                           .trusted = known.trusted};
+  if (!known.required.empty()) control.required.emplace_back(known.required);
+  return {.name = std::string(known.name),
+          .control = control,
+          .versions = {{known.version, {control, /*installable=*/true}}},
+          .built_in_script = std::string(known.script)};
 }
 
 absl::Status ReadPackageVersions(leveldb::Env* files, ExtensionPackage* package) {
@@ -177,6 +181,7 @@ Task<absl::StatusOr<std::vector<ExtensionPackage>>> ListPackages(const Frame* fr
 Task<absl::StatusOr<std::string>> ReadPackageScript(const Frame* frame,
                                                     const ExtensionPackage* package,
                                                     std::string file) {
+  if (package->script_folder.empty()) co_return package->built_in_script;
   co_return co_await WithNodeFiles(*frame, ReadExtensionFile,
                                    absl::StrCat(package->script_folder, "/", file));
 }

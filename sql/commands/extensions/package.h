@@ -34,7 +34,8 @@ struct ExtensionPackage {
   std::string name;
   ExtensionControl control = {};
   std::map<std::string, Version> versions = {};
-  std::string script_folder = {};  // Empty for a built-in extension, which has no scripts.
+  std::string script_folder = {};  // Empty for a built-in extension.
+  std::string built_in_script = {};
 };
 
 // Fails with 22023 unless `name` can be a part of a script's file name. `what` is for the message.

@@ -10,6 +10,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/expression/registered.h"
+#include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/routine_text.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/print/names.h"
@@ -139,7 +140,9 @@ std::vector<const Function*> FindBuiltInRoutines(const Editor& editor,
       Resolver(&none, &editor.catalog()).FindFunctions(name.name, -1);
   if (!overloads.ok() || name.kind == RoutineKind::kProcedure) return {};
   std::vector<const Function*> found;
+  const bool has_own = ResolveRoutine(editor, name).ok();
   for (const Function* const function : overloads->functions) {
+    if (has_own && YieldsToRoutines(editor.catalog(), *function, {})) continue;
     if (function->routine == nullptr && HasSignature(editor, *function, name).value_or(false))
       found.push_back(function);
   }

@@ -72,13 +72,13 @@ absl::Status CheckExclusionOperator(const Catalog& catalog, const IndexClass& ch
         absl::StrCat("an exclusion constraint with the operator class ", chosen.name));
   const bool is_range = !type.array && IsRange(type.id);
   const bool searchable =
-      name == "=" ||
-      (name == "<>" && !is_range &&
+      name == (IsSpatial(type.id) && !IsComparable(type) ? "~=" : "=") ||
+      (name == "<>" && !is_range && !IsSpatial(type.id) &&
        (chosen.method == IndexMethod::kGist || chosen.entries == IndexClass::Entries::kByExtent)) ||
       ((name == "&&" || name == "-|-") && chosen.entries == IndexClass::Entries::kByExtent);
   if (searchable) return absl::OkStatus();
   const std::string operands = is_range ? "anyrange" : TypeName(ClassTypeOf(type));
-  const bool commutes = name == "<>" || name == "&&" || name == "-|-";
+  const bool commutes = name == "=" || name == "<>" || name == "&&" || name == "-|-";
   return SqlError(
       {.sqlstate = sqlstate::kWrongObjectType,
        .message = absl::StrCat(
@@ -166,7 +166,7 @@ absl::Status ChooseClasses(const Editor& editor, const Table& table, Index* inde
     index->inverted |= chosen->entries == IndexClass::Entries::kByTerms;
   }
   if (index->inverted && std::ranges::any_of(index->columns, &IndexColumn::by_extent))
-    return NotSupported("a GiST index on both a range and a text search");
+    return NotSupported("a GiST index on both a range or shape and a text search");
   if (index->excludes()) OrderForExclusion(index);
   return absl::OkStatus();
 }

@@ -77,7 +77,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
     }
     if (null) continue;
     if (index_.columns[span.prefix.size()].by_extent) {
-      AddOverlapping(prefixes, ExtentOf(span.low->value->type, low->value), ranges);
+      AddOverlapping(prefixes, span.low->value->type, low->value, ranges);
       continue;
     }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);
@@ -89,11 +89,11 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
   return absl::OkStatus();
 }
 
-void KeySpans::AddOverlapping(const Prefixes& prefixes, const std::optional<KeyExtent>& extent,
+void KeySpans::AddOverlapping(const Prefixes& prefixes, const Type& type, const Datum& value,
                               std::vector<txn::KeyRange>* ranges) const {
   for (const Prefix& prefix : prefixes) {
-    if (extent) {
-      std::ranges::move(codec_.Overlapping(prefix, extent), std::back_inserter(*ranges));
+    if (IsSpatial(type.id) || ExtentOf(type, value)) {
+      std::ranges::move(codec_.Overlapping(prefix, type, value), std::back_inserter(*ranges));
     } else {
       ranges->push_back(codec_.WithPrefix(prefix));  // Every range contains the empty one.
     }

@@ -104,8 +104,7 @@ class ConflictSearch {
     Row prefix;
     for (const IndexColumn& key : index_.columns) {
       const Datum& value = values[prefix.size()];
-      if (key.by_extent)
-        return codec_.Overlapping(prefix, ExtentOf(table_.columns[key.column].type, value));
+      if (key.by_extent) return codec_.Overlapping(prefix, table_.columns[key.column].type, value);
       if (key.exclusion_operator != "=") break;
       prefix.push_back(value);
     }

@@ -110,8 +110,8 @@ absl::StatusOr<Datum> FitModifier(const Function& self, const Datum& value, int6
 
 // Settings change how bytea and floating-point numbers are written, but not how they are read.
 Volatility InputVolatility(const Type& type) {
-  const bool fixed =
-      type.id == TypeId::kBytea || type.id == TypeId::kReal || type.id == TypeId::kDouble;
+  const bool fixed = type.id == TypeId::kBytea || type.id == TypeId::kReal ||
+                     type.id == TypeId::kDouble || IsSpatial(type.id);
   return fixed ? Volatility::kImmutable : TextVolatility(type);
 }
 
@@ -124,7 +124,7 @@ class CastTable {
     }
     for (const auto& entries :
          {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
-          CitextCasts(), HstoreCasts(), FormerTypeCasts()}) {
+          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -262,7 +262,7 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kBytea:
       return Volatility::kStable;
     default:
-      return Volatility::kImmutable;
+      return IsSpatial(type.id) ? Volatility::kStable : Volatility::kImmutable;
   }
 }
 

@@ -56,6 +56,7 @@ absl::Span<const CastEntry> TextCasts();
 absl::Span<const CastEntry> TimeCasts();
 absl::Span<const CastEntry> JsonCasts();
 absl::Span<const CastEntry> NetworkCasts();
+absl::Span<const CastEntry> ShapeCasts();
 absl::Span<const CastEntry> BitCasts();
 absl::Span<const CastEntry> CitextCasts();
 absl::Span<const CastEntry> HstoreCasts();

@@ -218,6 +218,14 @@ std::string FunctionsHint(const FunctionLibrary& library, absl::string_view sche
   return absl::StrCat("Schema ", schema, " has the functions ", absl::StrJoin(names, ", "), ".");
 }
 
+// Whether the call is like lseg('(0,0),(1,1)'). It reads a text, and does not call lseg(box).
+bool IsCastToShape(const Function& function, const ExpressionPtr& argument) {
+  const Type& type = function.result;
+  return IsSpatial(type.id) && function.name == ShortTypeName(type.id) &&
+         ((IsUnknown(argument->type) && IsConstant(argument)) || SameKind(argument->type, type) ||
+          CategoryOf(argument->type) == TypeCategory::kString);
+}
+
 const Function* Newer(const Function* first, const Function* second) {
   return first == nullptr || second->since > first->since ? second : first;
 }
@@ -408,6 +416,8 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
       (types[0].definition || (IsUnknown(types[0]) && IsConstant(arguments[0])))) {
     return MakeConstant({TypeId::kRegtype}, Datum(int64_t{OidOf(types[0])}));
   }
+  if (types.size() == 1 && !candidates.empty() && IsCastToShape(*candidates[0], arguments[0]))
+    return Cast(std::move(arguments[0]), candidates[0]->result, CastContext::kExplicit, position);
   const Choice choice = ChooseFunction(candidates, arguments, types, false);
   if (choice.result == Choice::Result::kFound) {
     return CallOf(candidates[choice.index], std::move(arguments), position);

@@ -108,7 +108,8 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeIn(ExpressionPtr operand,
   // A malformed LSN must fail in its comparison, and not make the whole list text.
   const bool is_mistyped = type.ok() && operand->type.id == TypeId::kPgLsn &&
                            type->id != TypeId::kPgLsn && std::ranges::any_of(values, IsMeantAsLsn);
-  if (type.ok() && !is_mistyped) {
+  // Plans take the operator of an InExpression for an equivalence, which that of shapes is not.
+  if (type.ok() && !is_mistyped && CategoryOf(*type) != TypeCategory::kGeometric) {
     const ExpressionPtr sample = MakeExpression(*type, Constant());
     if (type->collation) operand = Recollated(std::move(operand), type->collation);
     ASSIGN_OR_RETURN(const ExpressionPtr comparison,

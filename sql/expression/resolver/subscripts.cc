@@ -20,6 +20,8 @@
 #include "sql/expression/type_category.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/geometry/shape.h"
+#include "sql/types/type_record.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {
@@ -204,6 +206,27 @@ absl::StatusOr<ExpressionPtr> HstoreKeyOf(Resolver* resolver, const Subscripts& 
   return resolver->Cast(subscripts[0].upper, kTextType, CastContext::kAssignment, position);
 }
 
+// Returns kUnknown unless the type is a shape that takes subscripts.
+Type PartTypeOf(const Type& type) {
+  return {type.array ? TypeId::kUnknown : RecordOf(type.id).listing.part};
+}
+
+// The arguments are a shape and its subscripts.
+Datum ReadInShape(Arguments given) {
+  if (given.size() > 2) return {};
+  return geometry::PartOfShape(given[0], given.result_type().id, given[1].integer());
+}
+
+// The arguments are a shape, its new part and the subscripts. A null part changes nothing.
+absl::StatusOr<Datum> AssignInShape(Arguments given) {
+  if (given[2].is_null())
+    return SqlError(sqlstate::kNullNotAllowed, "array subscript in assignment must not be null");
+  if (given[0].is_null() || given[1].is_null()) return given[0];
+  if (given.size() > 3)
+    return SqlError(sqlstate::kArraySubscriptError, "wrong number of array subscripts");
+  return geometry::ShapeWithPart(given[0], given[2].integer(), given[1]);
+}
+
 }  // namespace
 
 // Appends the arguments that BoxOf() reads.
@@ -284,9 +307,14 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeSubscripts(ExpressionPtr container,
     return MakeOperator("->", {container, key}, position);
   }
   const bool slice = HasSlice(subscripts), single = !slice && subscripts.size() == 1;
-  if (!type.array && (type.id != TypeId::kName || !single)) return NoSubscripts(type, position);
+  const Type part = PartTypeOf(type);
+  const bool is_shape = !IsUnknown(part);
+  if (is_shape && slice) return NotSupported("a slice of a geometric value", position);
+  if (!type.array && !is_shape && (type.id != TypeId::kName || !single))
+    return NoSubscripts(type, position);
   std::vector<ExpressionPtr> arguments = {container};
   RETURN_IF_ERROR(AppendSubscriptBounds(this, std::move(subscripts), position, &arguments));
+  if (is_shape) return InternalCall<ReadInShape, true>("element", part, arguments);
   if (!type.array) return InternalCall<ByteOfName, true>("element", {TypeId::kChar}, arguments);
   if (slice) return InternalCall<SliceOf, true>("slice", type, arguments);
   if (!single) return InternalCall<ElementAt, true>("element", ElementTypeOf(type), arguments);
@@ -303,9 +331,10 @@ absl::StatusOr<ExpressionPtr> Resolver::AssignSubscripts(ExpressionPtr container
     ASSIGN_OR_RETURN(value, Cast(std::move(value), kTextType, CastContext::kAssignment, position));
     return InternalCall<AssignInHstore, false>("assign", type, {std::move(container), key, value});
   }
-  if (!type.array && type != kJsonbType) return NoSubscripts(type, position);
-  const bool slice = HasSlice(subscripts);
-  const Type wanted = slice ? type : ElementTypeOf(type);
+  const bool is_shape = !IsUnknown(PartTypeOf(type)), slice = HasSlice(subscripts);
+  if (!type.array && !is_shape && type != kJsonbType) return NoSubscripts(type, position);
+  if (is_shape && slice) return NotSupported("a slice of a geometric value", position);
+  const Type wanted = is_shape ? PartTypeOf(type) : slice ? type : ElementTypeOf(type);
   if (!CanCast(value->type, wanted, CastContext::kAssignment)) {
     return SqlError(sqlstate::kDatatypeMismatch,
                     absl::StrCat("subscripted assignment requires type ", KindName(wanted),
@@ -313,6 +342,11 @@ absl::StatusOr<ExpressionPtr> Resolver::AssignSubscripts(ExpressionPtr container
                     position);
   }
   ASSIGN_OR_RETURN(value, Cast(std::move(value), wanted, CastContext::kAssignment, position));
+  if (is_shape) {
+    std::vector<ExpressionPtr> given = {std::move(container), value};
+    RETURN_IF_ERROR(AppendSubscriptBounds(this, std::move(subscripts), position, &given));
+    return InternalCall<AssignInShape, false>("assign", type, std::move(given));
+  }
   if (!type.array) {
     ASSIGN_OR_RETURN(const ExpressionPtr path, JsonbPathOf(this, subscripts, position));
     const Datum numbered(IsInteger(subscripts[0].upper->type.id));

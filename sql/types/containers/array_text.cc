@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/type_record.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {
@@ -21,10 +22,11 @@ namespace {
 
 bool IsSpace(char c) { return absl::ascii_isspace(static_cast<unsigned char>(c)); }
 
-bool NeedsQuotes(absl::string_view text) {
+bool NeedsQuotes(absl::string_view text, char delimiter) {
   return text.empty() || absl::EqualsIgnoreCase(text, "NULL") ||
-         std::any_of(text.begin(), text.end(),
-                     [](char c) { return IsSpace(c) || absl::StrContains("{},\"\\", c); });
+         std::any_of(text.begin(), text.end(), [delimiter](char c) {
+           return IsSpace(c) || c == delimiter || absl::StrContains("{}\"\\", c);
+         });
 }
 
 void AppendQuoted(absl::string_view text, std::string* out) {
@@ -105,7 +107,7 @@ class ArrayReader {
     int32_t length = 0;
     for (; !Take("}"); ++length) {
       if (rest_.empty()) return Malformed("Unexpected end of input.");
-      if (length > 0 && !Take(",")) return Malformed("Unexpected array element.");
+      if (length > 0 && !Take({&delimiter_, 1})) return Malformed("Unexpected array element.");
       if (Take("{")) {
         RETURN_IF_ERROR(ReadLevel(level + 1));
         continue;
@@ -144,7 +146,7 @@ class ArrayReader {
         kept = value.size();
         continue;
       }
-      if (!in_quotes && (c == ',' || c == '}')) break;
+      if (!in_quotes && (c == delimiter_ || c == '}')) break;
       if (!in_quotes && c == '{') return Malformed("Unexpected \"{\" character.");
       if (was_quoted && !in_quotes && !IsSpace(c)) return Malformed("Unexpected array element.");
       const bool escaped = c == '\\';
@@ -165,6 +167,7 @@ class ArrayReader {
   }
 
   const Type& element_;
+  const char delimiter_ = RecordOf(element_.id).listing.delimiter;
   const FormatOptions& options_;
   const absl::string_view text_;
   absl::string_view rest_;
@@ -188,18 +191,19 @@ void AppendArray(const Type& type, const Array& array, const FormatOptions& opti
   if (absl::c_any_of(array.shape, [](ArrayDimension dimension) { return dimension.lower != 1; })) {
     absl::StrAppend(out, ShapeText(array.shape), "=");
   }
+  const char delimiter = RecordOf(type.id).listing.delimiter;
   const size_t levels = std::max<size_t>(array.shape.size(), 1);
   out->append(levels, '{');
   for (size_t i = 0; i < array.elements.size(); ++i) {
     const Datum& value = array.elements[i];
     const size_t braces = BracketsAt(array.shape, i);
-    if (i > 0) out->append(braces, '}').append(",").append(braces, '{');
+    if (i > 0) out->append(braces, '}').append(1, delimiter).append(braces, '{');
     if (value.is_null()) {
       out->append("NULL");
       continue;
     }
     const std::string text = ToText(element, value, options);
-    if (NeedsQuotes(text)) {
+    if (NeedsQuotes(text, delimiter)) {
       AppendQuoted(text, out);
     } else {
       out->append(text);

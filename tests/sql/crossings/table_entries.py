@@ -142,6 +142,8 @@ INDEXES = [
     _index("USING gin (s gin_trgm_ops)", "s LIKE '%b c%'"),
     _index("USING gin (to_tsvector('simple', s))", "to_tsvector('simple', s) @@ 'b'"),
     _index("USING gist (int8range(k, k + 2))", "int8range(k, k + 2) && int8range(1, 4)"),
+    _index("USING gist (point(k, v))", "point(k, v) <@ box '(0,0),(3,5)'"),
+    _index("USING gist (circle(point(k, v), 2))", "circle(point(k, v), 2) && circle '1,1,1'"),
     _index("(g)", f"g {_ANY_NUMBER}", needs="generated"),
     Entry(
         "CREATE INDEX ON member (id, w) /*isochron WITH (interleave_in = 't')*/",
