@@ -35,6 +35,8 @@ constexpr Extension kKnownExtensions[] = {
     {"plpgsql", "1.0", "the language PL/pgSQL", /*always_present=*/true},
     {"unaccent", "1.1", "removes accents"},
     {"uuid-ossp", "1.1", "functions that generate UUIDs", /*always_present=*/true},
+    {"vector", "0.8.1", "vectors, their distances, and indexes for the nearest ones",
+     /*always_present=*/false, runtime::Level::k3},
 };
 
 }  // namespace

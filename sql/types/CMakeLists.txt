@@ -59,6 +59,8 @@ add_floor(
     time/time_zone.cc
     time/zone_list.cc
     time/zone_names.cc
+    vectors/embedding.cc
+    vectors/vector_types.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span

@@ -120,6 +120,7 @@ struct TypeRecord {
 absl::Span<const TypeRecord> NumberTypes();
 absl::Span<const TypeRecord> StringTypes();
 absl::Span<const TypeRecord> TimeTypes();
+absl::Span<const TypeRecord> VectorTypes();
 absl::Span<const TypeRecord> JsonTypes();
 absl::Span<const TypeRecord> SearchTypes();
 absl::Span<const TypeRecord> ShapeTypes();
