@@ -4,6 +4,7 @@ add_floor(
     across_partitions.cc
     catalog.cc
     catalog_uses.cc
+    centroid_tree.cc
     cluster_privileges.cc
     comments.cc
     extensions.cc

@@ -7,9 +7,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "runtime/strong_id.h"
@@ -21,6 +23,8 @@
 #include "sql/types/type.h"
 
 namespace sql {
+
+struct CentroidTree;  // Defined in centroid_tree.h.
 
 // Index ids are unique within a table, and are never reused after a DROP.
 using IndexId = runtime::StrongId<struct IndexIdTag, uint32_t>;
@@ -51,7 +55,7 @@ struct Column {
 
 // What USING names. It does not decide the form of the entries: the operator classes do
 // (sql/rows/index_classes.h). The numbers are stored.
-enum class IndexMethod : uint8_t { kBtree, kGin, kHash, kGist, kSpgist, kBrin };
+enum class IndexMethod : uint8_t { kBtree, kGin, kHash, kGist, kSpgist, kBrin, kHnsw, kIvfflat };
 
 struct IndexColumn {
   size_t column = 0;  // Its position in Table::columns.
@@ -106,6 +110,7 @@ struct Index {
   Deferral deferral = Deferral::kNotDeferrable;
   uint32_t oid = 0;  // Read it through oids.h.
   // A GIN index has one entry for each term of a value (sql/rows/inverted_codec.h).
+  // A vector index is inverted too: the only term of a vector is its leaf in `centroids`.
   bool inverted = false;
   std::vector<RepeatedColumn> repeated = {};
   IndexMethod method = IndexMethod::kBtree;
@@ -122,10 +127,17 @@ struct Index {
   // In a partitioned table: the key is unique over all partitions, even if it lacks the partition
   // key (across_partitions.h). The indexes of the leaves do not have this set.
   bool across_partitions = false;
+  // For a vector index. Null if it was built on few rows, which then all share one leaf.
+  std::shared_ptr<const CentroidTree> centroids = {};
+  // For a vector index: the parameters of WITH, such as `lists`, in their written order.
+  std::vector<std::pair<std::string, uint32_t>> parameters = {};
 
   // These return `columns` and `include` with the repeated columns, as clients see them.
   std::vector<IndexColumn> WrittenColumns() const;
   std::vector<size_t> WrittenInclude() const;
+  bool of_vectors() const {
+    return method == IndexMethod::kHnsw || method == IndexMethod::kIvfflat;
+  }
   bool partial() const { return !predicate.empty(); }
   bool deferrable() const { return deferral != Deferral::kNotDeferrable; }
   // Whether it belongs to an exclusion constraint.

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/long_sort.h"
 #include "sql/exec/row_order.h"
+#include "sql/exec/scan/nearest_scan.h"
 #include "sql/exec/scan/scan_hints.h"
 #include "sql/exec/spill/kept_buffer.h"
 #include "sql/exec/spill/row_sorter.h"
@@ -27,7 +28,8 @@ class SortCursor final : public Cursor {
  public:
   SortCursor(const SortPlan* plan, ExecutionContext* context)
       : plan_(*plan),
-        input_(OpenPlan(*plan->input, context)),
+        input_(plan->nearest != nullptr ? OpenNearestInput(*plan, context)
+                                        : OpenPlan(*plan->input, context)),
         context_(*context),
         order_(&plan->keys, plan->input->output.size(), context),
         sorter_(order_.columns(), context->memory) {}

@@ -42,6 +42,8 @@ add_floor(
           search/trigram_functions.cc search/vector_functions.cc search/word_lists.cc
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
           terms/term_query.cc terms/trigrams.cc
+          functions/functions_embedding.cc vectors/clustering.cc vectors/distances.cc
+          vectors/vector_index.cc
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc
           functions/functions_routine.cc
           library_uses.cc library_versions.cc functions/functions_lsn.cc resolver/former_types.cc

@@ -60,6 +60,7 @@ std::vector<FunctionTable> CoreTables() {
       {.subject = "Text search", .entries = RankFunctions(), .since = runtime::Level::k2},
       {.subject = "Extension pg_trgm", .entries = TrigramFunctions(), .extension = "pg_trgm"},
       {.subject = "Extension unaccent", .entries = UnaccentFunctions(), .extension = "unaccent"},
+      {.subject = "Extension vector", .entries = EmbeddingFunctions(), .extension = "vector"},
       {.subject = "Extension fuzzystrmatch",
        .entries = FuzzyFunctions(),
        .extension = "fuzzystrmatch"},

@@ -57,6 +57,7 @@ FunctionEntries JsonReadingFunctions();
 FunctionEntries JsonbFunctions();
 FunctionEntries JsonPathFunctions();
 FunctionEntries EnumFunctions();
+FunctionEntries EmbeddingFunctions();
 FunctionEntries TsvectorFunctions();
 FunctionEntries TsqueryFunctions();
 FunctionEntries DocumentFunctions();

@@ -58,6 +58,10 @@ class Migration : public TransactionPart {
   // Gives back the ids of a step that will not be applied.
   void Discard(const SchemaStep& step);
   void Apply(const SchemaStep& step);
+  // Gives centroids to the vector indexes that the applied step will fill. Returns whether that has
+  // changed the catalog.
+  runtime::Task<absl::StatusOr<bool>> FindCentroids(const SchemaStep* step,
+                                                    const RowJobContext* context);
   // Tables with at least `online_rows` rows are worked on while others write them.
   runtime::Task<absl::Status> Execute(const SchemaStep* step, RowJobContext context,
                                       size_t online_rows);

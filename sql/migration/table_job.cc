@@ -403,9 +403,10 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, const EntryS
     if (index->inverted) {
       // A rewrite moves the row to its first output, the new primary index.
       const txn::Key row_key = rewrite_ ? outputs_.front().codec.KeyOf(*row) : source;
-      for (txn::Key& key : InvertedIndex(table_, *index).KeysOf(*row, row_key)) {
+      std::string value;
+      for (txn::Key& key : InvertedIndex(table_, *index).KeysOf(*row, row_key, &value)) {
         if (!ledger_.empty()) storage::AppendBytes(key, &listed);
-        sink({.stored = {std::move(key), ""}});
+        sink({.stored = {std::move(key), value}});
       }
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       continue;

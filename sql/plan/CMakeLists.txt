@@ -32,7 +32,7 @@ add_floor(
           optimize/term_order.cc optimize/group_planner.cc
           optimize/efforts.cc optimize/joined_subquery.cc optimize/null_rows.cc
           optimize/pair_planner.cc optimize/set_planner.cc optimize/unique_rows.cc
-          optimize/window_limits.cc
+          optimize/window_limits.cc optimize/nearest_planner.cc
           step_parts.cc write/routine_reach.cc write/write_order.cc
           key_libraries.cc kept_calls.cc premises.cc bind/hashed_subquery.cc bind/inlined_table.cc
           optimize/decided_choices.cc optimize/search_joins.cc optimize/sort_planner.cc

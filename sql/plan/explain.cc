@@ -456,6 +456,7 @@ class Explainer {
       spans.push_back(SpanText(plan.spans[i], plan));
     if (plan.spans.size() > kSpansShown)
       spans.push_back(absl::StrCat(plan.spans.size() - kSpansShown, " more"));
+    if (plan.nearest != nullptr) Detail("Nearest By", plan.nearest->distance->name);
     if (!spans.empty()) step_->details.push_back({"Index Cond", std::move(spans)});
     if (plan.filter != nullptr) {
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter",

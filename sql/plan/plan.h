@@ -127,6 +127,18 @@ struct HashedScan {
   size_t announced_min = SIZE_MAX;
 };
 
+// ORDER BY a distance with a LIMIT. A sort and the scan of a vector index below it share this. The
+// scan returns promising rows first, and ends once the sort has enough rows that are nearer.
+struct NearestSearch {
+  const Function* distance = nullptr;
+  ExpressionPtr vector = {};  // The operand that reads the table, by the positions of its columns.
+  // The sort sets these variables.
+  size_t target = 0;  // The other operand.
+  size_t count = 0;   // The number of rows that it wants. NULL means all.
+  size_t cutoff = 0;  // The distance of the last of those. It is NULL while some are missing.
+};
+using NearestSearchPtr = std::shared_ptr<const NearestSearch>;
+
 // A scan without an index reads only through `hashed`: a system view, or a materialized WITH query,
 // which has no table either.
 struct ScanPlan {
@@ -149,7 +161,8 @@ struct ScanPlan {
   std::vector<SubqueryArgument> keys = {};
   // Set for a partitioned table. Each partition has its own index, spans and filter.
   std::shared_ptr<const PartitionScan> partitions = {};
-  std::string range = {};  // See ColumnRef::range.
+  std::string range = {};         // See ColumnRef::range.
+  NearestSearchPtr nearest = {};  // Set for a vector index.
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second
@@ -200,6 +213,9 @@ struct SortPlan {
   ExpressionPtr limit = {};  // Keeps only the top rows. A null pointer or SQL NULL keeps all.
   // The input comes sorted by this many of the first keys, so only their ties need sorting.
   size_t presorted = 0;
+  // Set if the first key is the distance of this search. `target` gives one row with its target.
+  NearestSearchPtr nearest = {};
+  PlanPtr target = {};
 };
 struct LimitPlan {
   PlanPtr input;

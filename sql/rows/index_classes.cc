@@ -33,6 +33,16 @@ constexpr AccessMethod kAccessMethods[] = {
      .takes_include = true,
      .can_exclude = true},
     {.name = "brin", .oid = 3580, .method = IndexMethod::kBrin},
+    {.name = "hnsw",
+     .oid = 14'910,
+     .method = IndexMethod::kHnsw,
+     .takes_several_columns = false,
+     .extension = "vector"},
+    {.name = "ivfflat",
+     .oid = 14'911,
+     .method = IndexMethod::kIvfflat,
+     .takes_several_columns = false,
+     .extension = "vector"},
 };
 
 constexpr Type kAnyArrayClassType{TypeId::kUnknown, /*array=*/true};
@@ -59,6 +69,40 @@ void AddScalarClasses(TypeId id, std::vector<IndexClass>* classes) {
   classes->push_back({name + "_minmax_ops", kBrin, type, id != TypeId::kInet});
   classes->push_back({name + "_minmax_multi_ops", kBrin, type, false});
   classes->push_back({name + "_bloom_ops", kBrin, type, false});
+}
+
+struct MetricName {
+  VectorMetric metric;
+  absl::string_view name;
+  absl::string_view symbol;
+  bool for_bits = false;
+  bool in_ivfflat = true;
+};
+constexpr MetricName kMetricNames[] = {
+    {VectorMetric::kL2, "l2", "<->"},
+    {VectorMetric::kInnerProduct, "ip", "<#>"},
+    {VectorMetric::kCosine, "cosine", "<=>"},
+    {VectorMetric::kL1, "l1", "<+>", /*for_bits=*/false, /*in_ivfflat=*/false},
+    {VectorMetric::kHamming, "hamming", "<~>", /*for_bits=*/true},
+    {VectorMetric::kJaccard, "jaccard", "<%>", /*for_bits=*/true, /*in_ivfflat=*/false},
+};
+
+void AddVectorClasses(TypeId id, std::vector<IndexClass>* classes) {
+  for (const MetricName& each : kMetricNames) {
+    if (each.for_bits != (id == TypeId::kBit)) continue;
+    IndexClass added{.name = absl::StrCat(ShortTypeName(id), "_", each.name, "_ops"),
+                     .method = IndexMethod::kHnsw,
+                     .type = {id},
+                     .is_default = false,
+                     .extension = "vector",
+                     .entries = IndexClass::Entries::kByTerms,
+                     .terms = 0,
+                     .metric = each.metric};
+    classes->push_back(added);
+    added.method = IndexMethod::kIvfflat;
+    added.is_default = id == TypeId::kVector && each.metric == VectorMetric::kL2;
+    if (each.in_ivfflat && id != TypeId::kSparsevec) classes->push_back(std::move(added));
+  }
 }
 
 std::vector<IndexClass> ListIndexClasses() {
@@ -113,6 +157,8 @@ std::vector<IndexClass> ListIndexClasses() {
     const auto id = static_cast<TypeId>(number);
     if (IsKeyType({id})) AddScalarClasses(id, &classes);
   }
+  for (const TypeId id : {TypeId::kVector, TypeId::kHalfvec, TypeId::kSparsevec, TypeId::kBit})
+    AddVectorClasses(id, &classes);
   for (uint32_t oid = 10'000; IndexClass & each : classes) each.oid = oid++;
   return classes;
 }
@@ -120,6 +166,10 @@ std::vector<IndexClass> ListIndexClasses() {
 }  // namespace
 
 absl::Span<const AccessMethod> AccessMethods() { return kAccessMethods; }
+
+absl::string_view OperatorOf(VectorMetric metric) {
+  return std::ranges::find(kMetricNames, metric, &MetricName::metric)->symbol;
+}
 
 const std::vector<IndexClass>& IndexClasses() {
   static const auto* const classes = new std::vector<IndexClass>(ListIndexClasses());

@@ -22,6 +22,7 @@ struct AccessMethod {
   bool takes_several_columns = true;
   bool takes_include = false;
   bool can_exclude = false;
+  absl::string_view extension = {};
 };
 // In the order of IndexMethod.
 absl::Span<const AccessMethod> AccessMethods();
@@ -39,6 +40,10 @@ enum TermKind : unsigned {
   kValueTerms = 1 << 5,  // The whole value.
 };
 
+// The distance by which a vector index finds the nearest rows.
+enum class VectorMetric : uint8_t { kL2, kInnerProduct, kCosine, kL1, kHamming, kJaccard };
+absl::string_view OperatorOf(VectorMetric metric);
+
 struct IndexClass {
   enum class Entries : uint8_t {
     kByValue,
@@ -55,6 +60,7 @@ struct IndexClass {
   Entries entries = Entries::kByValue;
   unsigned terms = kValueTerms;  // The set of TermKind that its column has in an inverted index.
   uint32_t oid = 0;
+  VectorMetric metric = VectorMetric::kL2;  // For hnsw and ivfflat.
 };
 const std::vector<IndexClass>& IndexClasses();
 

@@ -1,6 +1,6 @@
 // InvertedCodec: the entries of an inverted (GIN) index.
 //
-//   entry:  key [table, index, column, term, key of the row]   value: empty
+//   entry:  key [table, index, column, term, key of the row]   value: empty, except for vectors
 //
 // The entries with one term are its posting list. They are sorted by the keys of their rows. A long
 // term is cut, so it may share its list with others. sql/expression/terms says which terms a value

@@ -22,6 +22,7 @@
 #include "sql/session/check_job.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_jobs.h"
+#include "sql/session/vector_rebalancer.h"
 #include "sql/standby/lag_watch.h"
 #include "sql/standby/promotion.h"
 #include "sql/system/session_builtins.h"
@@ -110,6 +111,7 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
     RegisterCheckJob(this, runner);
     standby::RegisterPromotionJob(core_.get());
   }
+  rebalancer_ = std::make_unique<VectorRebalancer>(this);
   if (options.primary != nullptr) return;
   lag_watch_ = std::make_unique<standby::LagWatch>(core_.get());
   learned_locks_keeper_ =
@@ -119,6 +121,7 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
 Database::~Database() = default;
 
 Task<void> Database::Close() {
+  co_await rebalancer_->Close();
   if (JobRunner* const runner = core_->job_runner()) co_await runner->Close();
   if (HistoryKeeper* const keeper = core_->history_keeper()) co_await keeper->Close();
   co_await core_->temporary_schemas().Close();

@@ -36,6 +36,7 @@ namespace sql {
 class Catalog;
 class LearnedLocksKeeper;
 class LoopShared;
+class VectorRebalancer;
 struct CountedLogin;
 struct SessionOptions;
 
@@ -94,6 +95,7 @@ class Database {
   const std::unique_ptr<changes::SlotKeeper> slot_keeper_;    // Null unless it is the primary.
   std::unique_ptr<LearnedLocksKeeper> learned_locks_keeper_;  // Likewise.
   std::unique_ptr<standby::LagWatch> lag_watch_;              // Likewise.
+  std::unique_ptr<VectorRebalancer> rebalancer_;
   std::vector<std::weak_ptr<const CountedLogin>> counted_logins_;
 };
 

@@ -76,7 +76,11 @@ Datum RelationOptions(const Table& table) {
 }
 
 Datum IndexOptions(const Index& index) {
-  return index.across_partitions ? Datum(Array{{Text("across_partitions=true")}}) : Datum();
+  Array options;
+  if (index.across_partitions) options.elements.push_back(Text("across_partitions=true"));
+  for (const auto& [name, value] : index.parameters)
+    options.elements.push_back(Text(absl::StrCat(name, "=", value)));
+  return options.elements.empty() ? Datum() : Datum(std::move(options));
 }
 
 void FillClass(const SessionFacts& session, ViewRows* rows) {
@@ -199,7 +203,8 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
     int64_t number = 0;
     for (const IndexColumn& part : index.WrittenColumns()) {
       Column key = table.columns[part.column];
-      if (index.inverted) key.type = TermTypeOf(BaseTypeOf(key.type), part.operator_class);
+      if (index.inverted && !index.of_vectors())
+        key.type = TermTypeOf(BaseTypeOf(key.type), part.operator_class);
       AddAttribute(session.catalog(), OidOf(table, index), ++number, key, false, rows);
     }
     for (const size_t column : index.WrittenInclude()) {

@@ -346,10 +346,12 @@ void FillCollation(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-void FillAccessMethods(const SessionFacts&, ViewRows* rows) {
+void FillAccessMethods(const SessionFacts& session, ViewRows* rows) {
   rows->Add({{"oid", Number(kHeap)}, {"amname", Datum("heap")}, {"amtype", Datum("t")}});
-  for (const AccessMethod& method : AccessMethods())
+  for (const AccessMethod& method : AccessMethods()) {
+    if (SchemaOfMember(session.catalog(), method.extension).empty()) continue;
     rows->Add({{"oid", Number(method.oid)}, {"amname", Text(method.name)}, {"amtype", Datum("i")}});
+  }
 }
 
 // clang-format off

@@ -2,6 +2,9 @@
 
 #include <cstdint>
 
+#include "runtime/status_macros.h"
+#include "sql/catalog/centroid_tree.h"
+
 namespace sql {
 
 void EncodeIndexLists(const Index& index, isochron::sql::Index* out) {
@@ -19,6 +22,12 @@ void EncodeIndexLists(const Index& index, isochron::sql::Index* out) {
     out_library->set_kind(static_cast<uint32_t>(library.kind));
     out_library->set_part(library.part);
     out_library->set_fingerprint(library.fingerprint);
+  }
+  if (index.centroids != nullptr) out->set_centroids(index.centroids->stored);
+  for (const auto& [name, value] : index.parameters) {
+    isochron::sql::IndexParameter* const out_parameter = out->add_parameters();
+    out_parameter->set_name(name);
+    out_parameter->set_value(value);
   }
 }
 
@@ -38,6 +47,11 @@ absl::Status DecodeIndexLists(const isochron::sql::Index& in, Index* index) {
     index->libraries.push_back(
         {static_cast<KeyLibrary::Kind>(library.kind()), library.part(), library.fingerprint()});
   }
+  if (!in.centroids().empty()) {
+    ASSIGN_OR_RETURN(index->centroids, CentroidTree::Decode(in.centroids()));
+  }
+  for (const isochron::sql::IndexParameter& parameter : in.parameters())
+    index->parameters.emplace_back(parameter.name(), parameter.value());
   return absl::OkStatus();
 }
 

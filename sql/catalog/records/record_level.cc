@@ -120,6 +120,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k2, "Table", 107, 107, "logical replication"},
 
     // Release 0.3.0.
+    {Level::k3, "Index", 70, 70, "a vector index", /*value_max=*/7},
+    {Level::k3, "Index", 90, 91, "a vector index"},
+    {Level::k3, "IndexParameter", 1, 2},
     {Level::k3, "Index", 81, 81, "a key across partitions"},
     {Level::k3, "Table", 145, 145, "an extension with scripts or members"},
 });
@@ -127,7 +130,7 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 // Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.
 constexpr auto kSettingsOfLevel3 = std::to_array<const char*>(
     {"isochron.defer_locks", "isochron.disabled_rewrites", "isochron.postgres_fdw", "track_counts",
-     "isochron.priority", "isochron.queue_timeout"});
+     "isochron.priority", "isochron.queue_timeout", "isochron.rebalance_vectors"});
 
 void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* need) {
   if (std::ranges::count(kSettingsOfLevel3, setting.name()) > 0)

@@ -312,6 +312,11 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
   size_t online_rows = 0;
   std::ignore = absl::SimpleAtoi(*session.settings.Get("isochron.online_build_rows"), &online_rows);
   CO_RETURN_IF_ERROR(co_await frame->transaction()->reader().BeforeRowWork(step));
+  CO_ASSIGN_OR_RETURN(const bool clustered, co_await migration.FindCentroids(step, &context));
+  if (clustered) {
+    frame->UseCatalog(migration.catalog().current());
+    context.after = frame->visible_catalog();
+  }
   CO_RETURN_IF_ERROR(co_await migration.Execute(step, std::move(context), online_rows));
   frame->transaction()->Begin();
   CO_ASSIGN_OR_RETURN(const bool locked,

@@ -151,12 +151,14 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
     if (hint != nullptr) RETURN_IF_ERROR(RefuseFixedParameters(hint->parameters));
     if (set != nullptr) {
       RETURN_IF_ERROR(RefuseFixedParameters(set->storage));
-      RETURN_IF_ERROR(CheckIndexHints(set->storage, index.method));
+      RETURN_IF_ERROR(SetIndexParameters(set->storage, &index));
       RETURN_IF_ERROR(PlaceIndex(set->storage, &index == &table->primary(), &index, editor));
     } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&
                                    hint->kind != AlterTable::Hint::Kind::kNothing)) {
       return NotSupported("this form of ALTER INDEX");
-    } else if (ResetsPlacement(hint->parameters)) {
+    } else {
+      for (const auto& parameter : hint->parameters) ResetIndexParameter(parameter.name, &index);
+      if (!ResetsPlacement(hint->parameters)) continue;
       RETURN_IF_ERROR(RequireRightToPlace(*editor));
       index.placement.clear();
     }

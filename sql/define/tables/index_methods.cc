@@ -1,13 +1,16 @@
 #include "sql/define/tables/index_methods.h"
 
 #include <algorithm>
+#include <cmath>
 #include <vector>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/define/errors.h"
+#include "sql/define/placements/placements.h"
 #include "sql/define/tables/indexes.h"
 #include "sql/define/tables/storage_hints.h"
 #include "sql/expression/function.h"
@@ -34,6 +37,17 @@ bool ClassAccepts(const IndexClass& found, const Type& type) {
           ClassTypeOf(type) == Type{TypeId::kCitext});
 }
 
+// The limits are pgvector's, so that PostgreSQL can load a dump.
+absl::Status CheckVectorColumn(const Index& index, const Type& type) {
+  if (type.id == TypeId::kSparsevec) return NotSupported("an hnsw index on sparsevec");
+  if (type.modifier < 0)
+    return Error(sqlstate::kInvalidParameter, "column does not have dimensions");
+  const int most = type.id == TypeId::kBit ? 64'000 : type.id == TypeId::kHalfvec ? 4000 : 2000;
+  if (type.modifier <= most) return absl::OkStatus();
+  return Error(sqlstate::kLimitExceeded, "column cannot have more than ", most, " dimensions for ",
+               AccessMethodOf(index.method).name, " index");
+}
+
 absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const Index& index,
                                                 const std::string& name, const Type& type) {
   if (index.method == IndexMethod::kBtree) RETURN_IF_ERROR(CheckKeyType(type));
@@ -58,6 +72,7 @@ absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const In
                  "nondeterministic collations are not supported for operator class ", Quoted(name));
   }
   if (type.array) RETURN_IF_ERROR(CheckKeyType(type));
+  if (index.of_vectors()) RETURN_IF_ERROR(CheckVectorColumn(index, BaseTypeOf(type)));
   return found;
 }
 
@@ -100,11 +115,31 @@ void OrderForExclusion(Index* index) {
 
 }  // namespace
 
-absl::StatusOr<IndexMethod> RequireMethod(const std::string& name) {
+absl::StatusOr<IndexMethod> RequireMethod(const Editor& editor, const std::string& name) {
   for (const AccessMethod& known : AccessMethods()) {
-    if (known.name == name) return known.method;
+    if (known.name != name) continue;
+    if (!SchemaOfMember(editor.catalog(), known.extension).empty()) return known.method;
+    return Error(sqlstate::kUndefinedObject, "access method ", Quoted(name), " does not exist");
   }
   return NotSupported("the index method " + name);
+}
+
+absl::Status SetIndexParameters(const std::vector<syntax::StorageParameter>& written,
+                                Index* index) {
+  RETURN_IF_ERROR(CheckIndexHints(written, index->method));
+  if (!index->of_vectors()) return absl::OkStatus();
+  for (const syntax::StorageParameter& parameter : written) {
+    double value = 0;
+    if (parameter.name == kPlacementParameter || !absl::SimpleAtod(parameter.value, &value))
+      continue;
+    ResetIndexParameter(parameter.name, index);
+    index->parameters.emplace_back(parameter.name, static_cast<uint32_t>(std::rint(value)));
+  }
+  return absl::OkStatus();
+}
+
+void ResetIndexParameter(const std::string& name, Index* index) {
+  std::erase_if(index->parameters, [&name](const auto& each) { return each.first == name; });
 }
 
 absl::Status CheckMethodAllows(const Index& index) {

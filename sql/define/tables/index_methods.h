@@ -3,6 +3,7 @@
 #define SQL_DEFINE_TABLES_INDEX_METHODS_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -12,7 +13,10 @@
 
 namespace sql::define {
 
-absl::StatusOr<IndexMethod> RequireMethod(const std::string& name);
+absl::StatusOr<IndexMethod> RequireMethod(const Editor& editor, const std::string& name);
+// Checks the parameters of WITH or SET. A vector index keeps them.
+absl::Status SetIndexParameters(const std::vector<syntax::StorageParameter>& written, Index* index);
+void ResetIndexParameter(const std::string& name, Index* index);
 // Fails with 0A000 if the method of the index lacks something that the index has.
 absl::Status CheckMethodAllows(const Index& index);
 

@@ -178,7 +178,7 @@ absl::Status ReadIndexStorage(const Editor& editor, std::vector<syntax::StorageP
     RETURN_IF_ERROR(InterleaveIndex(editor, ancestor->value, table, index));
     storage.erase(ancestor);
   }
-  return CheckIndexHints(storage, index->method);
+  return SetIndexParameters(storage, index);
 }
 
 // Builds the index of CREATE INDEX or EXCLUDE. `index` has what the two do not share.
@@ -187,7 +187,7 @@ absl::Status AddWrittenIndex(Index index, const Written& written,
                              const std::vector<syntax::ColumnOrder>& columns, Table* table,
                              Editor* editor) {
   index.name = written.name;
-  ASSIGN_OR_RETURN(index.method, RequireMethod(written.method));
+  ASSIGN_OR_RETURN(index.method, RequireMethod(*editor, written.method));
   for (const syntax::ColumnOrder& column : columns)
     RETURN_IF_ERROR(AddIndexColumn(*editor, column, table, &index));
   RETURN_IF_ERROR(ReadIndexStorage(*editor, written.storage, *table, &index));
@@ -368,6 +368,7 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.oid = 0;
   copy.parent.clear();
   copy.placement.clear();
+  copy.centroids = nullptr;
   copy.invalid = false;
   copy.across_partitions = index.across_partitions && table->partitioning.has_value();
   // The copy of LIKE is not interleaved.
@@ -403,7 +404,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   if (!free.ok()) return editor->SkipIf(written.if_not_exists, free);
   for (const syntax::StorageParameter& hint : written.storage) {
     if (hint.name == "interleave_in" || hint.name == kPlacementParameter ||
-        hint.name == kAcrossPartitions)
+        hint.name == kAcrossPartitions || hint.name == "lists")
       continue;
     editor->Notice(absl::StrCat("storage parameter ", Quoted(hint.name), " has no effect"));
   }
@@ -417,7 +418,10 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor) {
   return PassOnIndex(table->indexes.back().name, written.only, table, editor);
 }
 
-void RenewIndex(Table* table, Index* index) { index->id = TakeIndexId(table); }
+void RenewIndex(Table* table, Index* index) {
+  index->id = TakeIndexId(table);
+  index->centroids = nullptr;
+}
 
 void RenewIndexes(Table* table) {
   for (Index& index : table->indexes) RenewIndex(table, &index);

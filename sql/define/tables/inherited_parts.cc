@@ -102,6 +102,7 @@ bool IsHiddenIndex(const Table& table, const Index& index) {
 // Returns the text of CREATE INDEX after the table's name, without WITH.
 std::string ShapeOf(const Editor& editor, const Table& table, Index index) {
   index.across_partitions = false;
+  index.parameters.clear();
   const std::string text = ShownIndex({.catalog = &editor.catalog()}, table, index);
   const std::string target = NameWithSchema(table) + " USING ";
   return text.substr(text.find(target) + target.size());

@@ -83,6 +83,11 @@ constexpr Hint kBrinHints[] = {
     {"pages_per_range", HintKind::kInteger, 1, 131'072},
     {"autosummarize", HintKind::kBoolean},
 };
+constexpr Hint kHnswHints[] = {
+    {"m", HintKind::kInteger, 2, 100},
+    {"ef_construction", HintKind::kInteger, 4, 1000},
+};
+constexpr Hint kIvfflatHints[] = {{"lists", HintKind::kInteger, 1, 32'768}};
 constexpr Hint kGistClassHints[] = {{"siglen", HintKind::kInteger, 1, 2024}};
 constexpr Hint kBrinClassHints[] = {
     {"values_per_range", HintKind::kInteger, 8, 256},
@@ -142,6 +147,10 @@ absl::Span<const Hint> HintsOf(IndexMethod method) {
       return kGistHints;
     case IndexMethod::kBrin:
       return kBrinHints;
+    case IndexMethod::kHnsw:
+      return kHnswHints;
+    case IndexMethod::kIvfflat:
+      return kIvfflatHints;
     default:
       return absl::MakeConstSpan(kIndexHints, 1);
   }

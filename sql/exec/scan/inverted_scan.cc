@@ -39,13 +39,6 @@ absl::StatusOr<TermQuery> TermQueryOf(const KeySpan::Search& search, const Inver
   return TermQuery::AnyOf(std::move(parts));
 }
 
-ScanPlan OnWholeTable(ScanPlan plan) {
-  plan.index = &plan.table->primary();
-  plan.spans.clear();
-  plan.keys.clear();
-  return plan;
-}
-
 class InvertedCursor final : public Cursor {
  public:
   InvertedCursor(const ScanPlan* plan, ExecutionContext* context)
@@ -122,6 +115,13 @@ class InvertedCursor final : public Cursor {
 };
 
 }  // namespace
+
+ScanPlan OnWholeTable(ScanPlan plan) {
+  plan.index = &plan.table->primary();
+  plan.spans.clear();
+  plan.keys.clear();
+  return plan;
+}
 
 CursorPtr OpenInvertedScan(const ScanPlan& node, ExecutionContext* context) {
   return std::make_unique<InvertedCursor>(&node, context);

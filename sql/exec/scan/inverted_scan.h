@@ -8,6 +8,8 @@
 namespace sql {
 
 CursorPtr OpenInvertedScan(const ScanPlan& node, ExecutionContext* context);
+// Returns the same scan on the whole primary index, through which the rows are fetched.
+ScanPlan OnWholeTable(ScanPlan plan);
 
 }  // namespace sql
 

@@ -10,6 +10,7 @@
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/scan/long_scan.h"
+#include "sql/exec/scan/nearest_scan.h"
 #include "sql/exec/scan/partition_reader.h"
 #include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/kept_buffer.h"
@@ -254,6 +255,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
 
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
   if (node.partitions != nullptr) return OpenPartitionScan(node, context);
+  if (node.index->of_vectors()) return OpenNearestScan(node, context);
   if (node.index->inverted) return OpenInvertedScan(node, context);
   return std::make_unique<ScanCursor>(&node, context);
 }

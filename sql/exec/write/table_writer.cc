@@ -151,17 +151,20 @@ absl::Status TableWriter::AddEntry(const Part& part, const Change& change, Entri
 void TableWriter::AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
                                      Entries* entries) const {
   const InvertedIndex codec(table_, *part.index);
-  const auto keys_of = [&](const Row* row) {
-    return row != nullptr ? codec.KeysOf(*row, KeyOf(*row)) : std::vector<txn::Key>();
+  const auto keys_of = [&](const Row* row, std::string* value) {
+    return row != nullptr ? codec.KeysOf(*row, KeyOf(*row), value) : std::vector<txn::Key>();
   };
-  const std::vector<txn::Key> before = keys_of(rows.before), after = keys_of(rows.after);
+  std::string old_value;
+  std::string new_value;
+  const std::vector<txn::Key> before = keys_of(rows.before, &old_value);
+  const std::vector<txn::Key> after = keys_of(rows.after, &new_value);
   for (const txn::Key& key : before) {
     if (std::ranges::binary_search(after, key)) continue;
     entries->push_back({.part = &part, .change = &change, .removed = key});
   }
   for (const txn::Key& key : after) {
-    if (std::ranges::binary_search(before, key)) continue;
-    entries->push_back({.part = &part, .change = &change, .added = StoredRow{key, ""}});
+    if (new_value == old_value && std::ranges::binary_search(before, key)) continue;
+    entries->push_back({.part = &part, .change = &change, .added = StoredRow{key, new_value}});
   }
 }
 

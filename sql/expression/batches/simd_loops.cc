@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "sql/expression/batches/run_fastest.h"
 #include "sql/types/plain_values.h"
 
 #if defined(__x86_64__)
@@ -17,24 +18,6 @@ namespace sql::simd {
 namespace {
 
 constinit thread_local bool has_basic_only = false;
-
-#if defined(__x86_64__)
-bool UsesAvx2() { return !has_basic_only && __builtin_cpu_supports("avx2") != 0; }
-
-template <auto kLoop, typename... Parameters>
-[[gnu::target("avx2")]] auto RunWithAvx2(Parameters... parameters) {
-  return kLoop(parameters...);
-}
-#endif
-
-// `kLoop` must be always_inline, so that each caller compiles it for its own instructions.
-template <auto kLoop, typename... Parameters>
-auto RunFastest(Parameters... parameters) {
-#if defined(__x86_64__)
-  if (UsesAvx2()) return RunWithAvx2<kLoop>(parameters...);
-#endif
-  return kLoop(parameters...);
-}
 
 // --- Loops with two operands run in blocks, so that a constant needs no loop of its own ---
 
@@ -211,6 +194,10 @@ template <typename Operation>
 }
 
 }  // namespace
+
+#if defined(__x86_64__)
+bool UsesAvx2() { return !has_basic_only && __builtin_cpu_supports("avx2") != 0; }
+#endif
 
 BasicInstructionsOnly::BasicInstructionsOnly() : outer_(std::exchange(has_basic_only, true)) {}
 

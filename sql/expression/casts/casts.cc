@@ -124,7 +124,7 @@ class CastTable {
     }
     for (const auto& entries :
          {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
-          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts()}) {
+          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts(), EmbeddingCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {

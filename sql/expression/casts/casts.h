@@ -55,6 +55,7 @@ absl::Span<const CastEntry> NumberCasts();
 absl::Span<const CastEntry> TextCasts();
 absl::Span<const CastEntry> TimeCasts();
 absl::Span<const CastEntry> JsonCasts();
+absl::Span<const CastEntry> EmbeddingCasts();
 absl::Span<const CastEntry> NetworkCasts();
 absl::Span<const CastEntry> ShapeCasts();
 absl::Span<const CastEntry> BitCasts();

@@ -61,8 +61,12 @@ const char* NullsClause(const Index& index) {
   return index.nulls_not_distinct ? " NULLS NOT DISTINCT" : "";
 }
 
-const char* WithClause(const Index& index) {
-  return index.across_partitions ? " WITH (across_partitions='true')" : "";
+std::string WithClause(const Index& index) {
+  std::vector<std::string> parts;
+  if (index.across_partitions) parts.emplace_back("across_partitions='true'");
+  for (const auto& [name, value] : index.parameters)
+    parts.push_back(absl::StrCat(name, "='", value, "'"));
+  return parts.empty() ? "" : absl::StrCat(" WITH (", absl::StrJoin(parts, ", "), ")");
 }
 
 // Returns " USING method (columns) INCLUDE (columns)".

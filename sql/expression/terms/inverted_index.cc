@@ -5,6 +5,7 @@
 #include "runtime/check.h"
 #include "sql/expression/terms/distinct_list.h"
 #include "sql/expression/terms/value_terms.h"
+#include "sql/expression/vectors/vector_index.h"
 
 namespace sql {
 namespace {
@@ -43,7 +44,13 @@ InvertedCodec InvertedIndex::codec() const {
   return InvertedCodec(table_.id, index_.id, std::ranges::all_of(kinds_, hashed));
 }
 
-std::vector<storage::Key> InvertedIndex::KeysOf(const Row& row, absl::string_view row_key) const {
+std::vector<storage::Key> InvertedIndex::KeysOf(const Row& row, absl::string_view row_key,
+                                                std::string* stored) const {
+  if (index_.of_vectors()) {
+    const VectorIndex leaves(table_, index_);
+    const size_t leaf = leaves.Place(row[index_.columns.front().column], stored);
+    return {leaves.PrefixOf(leaf).append(row_key.data(), row_key.size())};
+  }
   const InvertedCodec entries = codec();
   DistinctList<storage::Key> keys;
   for (size_t i = 0; i < kinds_.size(); ++i) {

@@ -3,6 +3,7 @@
 #define SQL_EXPRESSION_TERMS_INVERTED_INDEX_H_
 
 #include <cstddef>
+#include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -23,8 +24,10 @@ class InvertedIndex {
   InvertedCodec codec() const;
 
   // Returns the sorted, distinct keys of the entries for `row`, which is stored at `row_key`.
+  // A vector index also sets `*stored` to the value of its entry. Other entries have none.
   // It stops early at an interrupt, so the caller checks for one (runtime/interrupt.h).
-  std::vector<storage::Key> KeysOf(const Row& row, absl::string_view row_key) const;
+  std::vector<storage::Key> KeysOf(const Row& row, absl::string_view row_key,
+                                   std::string* stored) const;
 
  private:
   const Table& table_;

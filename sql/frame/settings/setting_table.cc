@@ -309,6 +309,7 @@ Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {
 constexpr absl::string_view kForLog = "No effect, with a warning: the log has no such lines";
 constexpr absl::string_view kForStorage = "No effect; tunes PostgreSQL's storage";
 constexpr absl::string_view kForSnapshots = "No effect: conflicts never abort a snapshot";
+constexpr absl::string_view kForVectors = "No effect: a search goes on until it has enough rows";
 constexpr absl::string_view kLogLevels =
     "debug5, debug4, debug3, debug2, debug1, info, notice, warning, error, log, fatal, panic";
 
@@ -358,7 +359,7 @@ constexpr SettingDefinition kSettings[] = {
     {"enable_hashjoin", "on", kForPlanner, Boolean},
     {"enable_incremental_sort", "on", kForPlanner, Boolean},
     {"enable_indexonlyscan", "on", kForPlanner, Boolean},
-    {"enable_indexscan", "on", kForPlanner, Boolean},
+    {"enable_indexscan", "on", "If off, searches for the nearest vectors are exact", Boolean},
     {"enable_material", "on", kForPlanner, Boolean},
     {"enable_memoize", "on", kForPlanner, Boolean},
     {"enable_mergejoin", "on", kForPlanner, Boolean},
@@ -386,6 +387,10 @@ constexpr SettingDefinition kSettings[] = {
     {"gin_fuzzy_search_limit", "0", "A GIN index returns all matches", Fixed},
     {"gin_pending_list_limit", "4MB", kForStorage, Memory},
     PlannerNumber("hash_mem_multiplier", "2", 1, 1000),
+    {"hnsw.ef_search", "40", "How much of an hnsw index a search reads", Integer<1, 1000>},
+    {"hnsw.iterative_scan", "off", kForVectors, Choice, false, "off, relaxed_order, strict_order"},
+    {"hnsw.max_scan_tuples", "20000", kForVectors, Integer<1, INT32_MAX>},
+    {"hnsw.scan_mem_multiplier", "1", kForVectors, Real, false, {}, 1, 1000},
     {"idle_in_transaction_session_timeout", "0",
      "How long a client may be idle within a transaction; 0 turns the limit off", Time},
     {"idle_session_timeout", "0",
@@ -436,11 +441,15 @@ constexpr SettingDefinition kSettings[] = {
      "How long ago reads outside of read-write transactions see the data", Staleness},
     {"isochron.read_timestamp", "",
      "At which time reads outside of read-write transactions see the data", PastTimestamp},
+    {"isochron.rebalance_vectors", "on", "Whether searches get crowded indexes rebuilt", Boolean},
     {"isochron.serial_ids", "sequence",
      "Whether new serial and identity columns count from 1 or spread over shards", Choice, false,
      "sequence, spread"},
     {"isochron.replay", "on", "Whether the node runs an aborted transaction block again", Boolean},
     {"isochron.transaction_id", "", "The ID of the current or last transaction", nullptr},
+    {"ivfflat.iterative_scan", "off", kForVectors, Choice, false, "off, relaxed_order"},
+    {"ivfflat.max_probes", "32768", kForVectors, Integer<1, 32768>},
+    {"ivfflat.probes", "1", "How many of an index's lists a search reads", Integer<1, 32768>},
     {"jit", "off", "No effect: queries are not compiled to machine code", Boolean},
     PlannerNumber("jit_above_cost", "100000", -1),
     PlannerNumber("jit_inline_above_cost", "500000", -1),

@@ -10,6 +10,7 @@
 #include "sql/plan/key_libraries.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/nearest_planner.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rewrites.h"
@@ -307,6 +308,7 @@ class PathChooser {
 
   // All conditions stay in the filter.
   std::optional<AccessPath> InvertedPathOf(const Index& index) const {
+    if (index.of_vectors()) return NearestPathOf(request_, index, selectivity_);
     if (request_.for_lookup_join) return std::nullopt;
     std::optional<TermSpan> found = TermSpanFor(request_.table, index, request_.conditions);
     if (!found) return std::nullopt;

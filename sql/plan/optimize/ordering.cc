@@ -14,6 +14,7 @@ bool Ordering::Satisfies(const std::vector<OrderColumn>& wanted) const {
     while (next < columns.size() && seen.Has(columns[next].attribute)) ++next;
     if (next == columns.size()) return total;
     const OrderColumn& given = columns[next++];
+    if (given.nearest != column.nearest) return false;
     if (given.attribute != column.attribute || given.order.descending != column.order.descending)
       return false;
     if (given.order.nulls_first != column.order.nulls_first && !given.not_null) return false;

@@ -17,6 +17,8 @@ struct OrderColumn {
   Attribute attribute = 0;
   SortOrder order = {};
   bool not_null = false;  // If set, NULLS FIRST and NULLS LAST are equivalent.
+  // If set, the rows only come roughly by this distance, and `attribute` just tells their table.
+  NearestSearchPtr nearest = {};
 };
 
 struct Ordering {
@@ -31,6 +33,11 @@ struct Ordering {
   // Whether rows with equal values of `columns` are adjacent.
   bool Groups(const AttributeSet& columns) const;
 };
+
+// Returns null for a true order.
+inline NearestSearchPtr SearchOf(const std::vector<OrderColumn>& order) {
+  return order.empty() ? nullptr : order.front().nearest;
+}
 
 // Returns the columns of `keys`, or an empty list if any key is not a plain column.
 std::vector<OrderColumn> ColumnsOf(const std::vector<SortKey>& keys);

@@ -87,6 +87,15 @@ Step ScanLeafInOrder(const logical::Scan& scan, Conditions conditions,
   return planner->MakeStep(std::move(sort), step.layout, std::min(step.plan->rows, wanted.rows));
 }
 
+// `search` is on the columns of the leaf.
+Step SearchLeaf(const logical::Scan& scan, Conditions conditions, NearestSearch search,
+                Wanted wanted, PhysicalPlanner* planner) {
+  OrderColumn& order = wanted.order.emplace_back();
+  AttributesOf(*search.vector).ForEach([&order](Attribute column) { order.attribute = column; });
+  order.nearest = std::make_shared<const NearestSearch>(std::move(search));
+  return planner->Scan(scan, std::move(conditions), wanted, /*may_unite=*/false);
+}
+
 // Whether it is better that the scan gives the order of `ordered` than that a sort above does.
 bool OrderPays(const PartitionScan& ordered, const ScanPlan& whole, double rows_wanted) {
   const std::vector<size_t> leaves = ordered.Leaves({});
@@ -267,10 +276,17 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   for (const size_t column : result.key_slots) wanted.attributes.Add(column);
 
   PhysicalPlanner planner(&binding);
-  const Step step = request_.left_width > 0
-                        ? LookUpInLeaf(scan, std::move(conditions), wanted.attributes,
-                                       request_.left_width, &planner)
-                        : ScanLeafInOrder(scan, std::move(conditions), keys, wanted, &planner);
+  Step step;
+  if (request_.left_width > 0) {
+    step =
+        LookUpInLeaf(scan, std::move(conditions), wanted.attributes, request_.left_width, &planner);
+  } else if (request_.nearest != nullptr) {
+    NearestSearch search = *request_.nearest;
+    search.vector = tree().OnLeaf(search.vector, leaf);
+    step = SearchLeaf(scan, std::move(conditions), std::move(search), wanted, &planner);
+  } else {
+    step = ScanLeafInOrder(scan, std::move(conditions), keys, wanted, &planner);
+  }
   RETURN_IF_ERROR(planner.status());
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   result.plan = step.plan;
@@ -344,7 +360,7 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
     const size_t position = column.attribute - table.first;
     const ExpressionPtr value =
         table.Has(column.attribute) ? OrderedValueAt(table, position) : nullptr;
-    if (value == nullptr) break;
+    if (value == nullptr || column.nearest != nullptr) break;
     AddAttributes(*OnAttributes(value, table.first), &read);
     sort_keys.push_back({value, column.order});
     order.push_back({position, column.order});
@@ -358,7 +374,8 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
 
   PartitionScan::Request unordered = RequestFor(table, conditions, {});
   unordered.one_row = FindsOneRow(binding_.catalog(), table, conditions);
-  bool ordered = order.size() == wanted.order.size();
+  unordered.nearest = SearchOf(wanted.order);
+  bool ordered = order.size() == wanted.order.size() || unordered.nearest != nullptr;
   if (ordered) {
     PartitionScan::Request request = unordered;
     request.order = order;

@@ -74,7 +74,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
                 .spans = {},
                 .backward = path.backward,
                 .lock = scan.lock,
-                .range = RangeOfScan(binding_, scan)};
+                .range = RangeOfScan(binding_, scan),
+                .nearest = SearchOf(path.ordering.columns)};
   plan.columns.reserve(layout.size());
   for (const Attribute attribute : layout) plan.columns.push_back(attribute - scan.table.first);
   plan.spans.reserve(path.spans.size());
@@ -151,7 +152,7 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
                                   .may_unite = may_unite});
   if (!path.branches.empty()) return ScanUnion(scan, path, wanted.attributes, this);
   const bool may_hash = frame_ != nullptr && frame_->repeated && IsShared(scan.lock) &&
-                        Allows(PlanRewrite::kHashedScans);
+                        Allows(PlanRewrite::kHashedScans) && SearchOf(wanted.order) == nullptr;
   if (table.partitions != nullptr) {
     Step step = ScanPartitions(scan, conditions, path, wanted);
     if (may_hash && !AnyWaits(conditions))

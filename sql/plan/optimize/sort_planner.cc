@@ -100,6 +100,8 @@ std::vector<SortKey> DecidedKeys(std::vector<SortKey> keys, Premises* premises) 
 Step PhysicalPlanner::BuildNode(const logical::Sort& node, const Wanted& wanted) {
   std::vector<SortKey> keys = DecidedKeys(node.keys, binding_.estimator().premises());
   if (keys.empty()) return Build(*node.input, wanted);
+  if (std::optional<Step> nearest = SortNearest(*node.input, keys, wanted))
+    return *std::move(nearest);
   std::vector<OrderColumn> leading;
   if (Allows(PlanRewrite::kSkipSort))
     leading = LeadingColumnsOf(keys, node.input, Allows(PlanRewrite::kExpressionIndexes));

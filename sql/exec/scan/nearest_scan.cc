@@ -1,0 +1,270 @@
+#include "sql/exec/scan/nearest_scan.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <memory>
+#include <optional>
+#include <queue>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/exec/scan/index_reader.h"
+#include "sql/exec/scan/inverted_scan.h"
+#include "sql/exec/usage_tally.h"
+#include "sql/expression/vectors/vector_index.h"
+#include "sql/types/internal_error.h"
+#include "storage/key_encoding.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// A search holds about this number of keys at most. For a higher LIMIT it reads the whole table.
+constexpr size_t kNearestCandidatesMax = 64 << 10;
+
+// Returns the number of leaves that the session's settings ask a search to read at least.
+size_t LeavesToSearch(const Index& index, size_t leaves, const SessionFacts& session) {
+  constexpr size_t kDefaultLeaves = 16;
+  constexpr size_t kDefaultEfSearch = 40;
+  constexpr size_t kDefaultLists = 100;
+  const bool is_hnsw = index.method == IndexMethod::kHnsw;
+  size_t effort = 0;
+  if (!absl::SimpleAtoi(session.Setting(is_hnsw ? "hnsw.ef_search" : "ivfflat.probes").value_or(""),
+                        &effort))
+    return kDefaultLeaves;
+  if (is_hnsw) return std::max<size_t>(1, effort * kDefaultLeaves / kDefaultEfSearch);
+  const size_t lists = index.parameters.empty() ? kDefaultLists : index.parameters.front().second;
+  return std::max(kDefaultLeaves, leaves * effort / lists);
+}
+
+class NearestScanCursor final : public Cursor {
+ public:
+  NearestScanCursor(const ScanPlan* plan, ExecutionContext* context)
+      : plan_(*plan),
+        table_plan_(OnWholeTable(*plan)),
+        context_(*context),
+        reader_(&table_plan_, context, /*counted=*/plan),
+        index_(*plan->table, *plan->index) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!target_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { Begin(); }));
+    if (table_scan_ != nullptr) co_return co_await table_scan_->Next();
+    while (true) {
+      if (!reader_.has_more()) {
+        while (ChooseLeaves()) CO_RETURN_IF_ERROR(co_await ReadEntries());
+        if (candidates_.empty()) break;
+      }
+      CO_ASSIGN_OR_RETURN(
+          IndexReader::Found found,
+          co_await (reader_.has_more() ? reader_.More() : reader_.Get(TakeCandidates())));
+      if (!found.rows.empty()) co_return std::move(found.rows);
+    }
+    ReportCrowding();
+    co_return Batch();
+  }
+
+ private:
+  static constexpr size_t kFetchRowsMax = 256;
+  static constexpr size_t kLeavesAtOnce = 32;
+  // A search that needs many rows must look further. These entries cost about as much as one row.
+  static constexpr size_t kEntriesPerFetch = 32;
+  static constexpr double kNoCutoff = std::numeric_limits<double>::infinity();
+
+  struct Unread {
+    size_t leaf = 0;
+    txn::KeyRange range;
+  };
+  struct Candidate {
+    double least_distance = 0;
+    txn::Key entry;
+
+    friend auto operator<=>(const Candidate&, const Candidate&) = default;
+  };
+
+  void Begin() {
+    CountScans(context_.rows, plan_, 1);
+    const Datum& count = context_.variables[plan_.nearest->count];
+    if (!count.is_null() && context_.session->Setting("enable_indexscan") != "off")
+      target_ = VectorTarget::Of(&index_, context_.variables[plan_.nearest->target]);
+    if (!target_) {
+      table_scan_ = OpenScan(table_plan_, &context_);
+      return;
+    }
+    wanted_rows_ = static_cast<size_t>(count.integer());
+    leaves_min_ = LeavesToSearch(*plan_.index, index_.leaves(), *context_.session);
+  }
+
+  double cutoff() const {
+    const Datum& value = context_.variables[plan_.nearest->cutoff];
+    return value.is_null() ? kNoCutoff : value.real();
+  }
+  bool has_near_candidate() const {
+    return !candidates_.empty() && candidates_.front().least_distance <= cutoff();
+  }
+
+  // Returns whether entries must be read before the next fetch. They are then in `unread_`.
+  bool ChooseLeaves() {
+    if (!has_near_candidate()) candidates_.clear();
+    if (candidates_.size() >= kNearestCandidatesMax) return false;
+    if (!unread_.empty()) return true;
+    const bool starves = candidates_.empty() && cutoff() == kNoCutoff;
+    const uint64_t wanted = std::max<uint64_t>(kEntriesPerFetch * std::max(wanted_rows_, fetched_),
+                                               starves ? 2 * entries_ : 0);
+    // If the leaves so far were nearly empty, the next ones are taken to be so too.
+    const uint64_t each = std::max<uint64_t>(
+        1, leaves_.empty() ? index_.PlannedRows() / index_.leaves() : entries_ / leaves_.size());
+    while (target_->has_leaves() && unread_.size() < kLeavesAtOnce &&
+           (leaves_.size() < leaves_min_ || entries_ + each * unread_.size() < wanted)) {
+      AddLeaf(leaves_.emplace_back(target_->TakeLeaf()));
+    }
+    if (unread_.empty() && starves && !std::exchange(has_read_nulls_, true))
+      AddLeaf(VectorIndex::kNoDistanceLeaf);
+    return !unread_.empty();
+  }
+  void AddLeaf(size_t leaf) {
+    unread_.push_back({leaf, storage::PrefixRange(index_.PrefixOf(leaf))});
+  }
+
+  Task<absl::Status> ReadEntries() {
+    constexpr size_t kBytesAtOnce = 8 << 20;
+    std::vector<Unread> asked = std::exchange(unread_, {});
+    std::vector<txn::ScanQuery> queries;
+    queries.reserve(asked.size());
+    for (Unread& one : asked)
+      queries.push_back({.range = std::move(one.range), .bytes_max = kBytesAtOnce / kLeavesAtOnce});
+    // Writers of different rows of one leaf need not exclude each other.
+    const RowLock lock = IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock;
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
+                        co_await context_.rows->ScanEach(std::move(queries), lock, nullptr));
+    for (size_t i = 0; i < pages.size(); ++i) {
+      AddCandidates(asked[i].leaf, &pages[i].rows);
+      if (pages[i].rest) unread_.push_back({asked[i].leaf, *std::move(pages[i].rest)});
+    }
+    co_return runtime::CheckInterrupt();
+  }
+
+  void AddCandidates(size_t leaf, std::vector<txn::ScannedRow>* entries) {
+    CountFigure(context_, &StepFigures::read, entries->size());
+    if (leaf != VectorIndex::kNoDistanceLeaf) entries_ += entries->size();
+    target_->Enter(leaf);
+    const double farthest = cutoff();
+    for (txn::ScannedRow& entry : *entries) {
+      const double least = target_->LeastDistance(entry.value);
+      if (least > farthest) continue;
+      candidates_.push_back({least, std::move(entry.key)});
+      std::ranges::push_heap(candidates_, std::greater());
+    }
+  }
+
+  // Returns the keys of the next rows to fetch.
+  std::vector<txn::Key> TakeCandidates() {
+    const size_t count = std::min(std::max(wanted_rows_, fetched_), kFetchRowsMax);
+    const size_t prefix_bytes = index_.PrefixOf(0).size();
+    std::vector<txn::Key> keys;
+    do {
+      std::ranges::pop_heap(candidates_, std::greater());
+      keys.push_back(candidates_.back().entry.substr(prefix_bytes));
+      candidates_.pop_back();
+    } while (keys.size() < count && has_near_candidate());
+    fetched_ += keys.size();
+    return keys;
+  }
+
+  void ReportCrowding() const {
+    uint64_t planned = 0;
+    for (const size_t leaf : leaves_) planned += index_.PlannedRowsOf(leaf);
+    if (!Crowding::Holds(entries_, planned)) return;
+    const double waste =
+        static_cast<double>(entries_ - planned) / static_cast<double>(index_.PlannedRows());
+    context_.session->ReportCrowding({plan_.table->id, plan_.index->id, leaves_, waste});
+  }
+
+  const ScanPlan& plan_;
+  const ScanPlan table_plan_;
+  ExecutionContext& context_;
+  IndexReader reader_;
+  const VectorIndex index_;
+  // Begin() sets one of these two.
+  std::optional<VectorTarget> target_;
+  CursorPtr table_scan_;
+
+  size_t wanted_rows_ = 0;
+  size_t leaves_min_ = 0;
+  std::vector<size_t> leaves_;  // Those that were chosen so far.
+  std::vector<Unread> unread_;
+  bool has_read_nulls_ = false;
+  std::vector<Candidate> candidates_;  // A heap with the nearest first.
+  uint64_t entries_ = 0;
+  size_t fetched_ = 0;
+};
+
+class NearestInputCursor final : public Cursor {
+ public:
+  NearestInputCursor(const SortPlan* plan, ExecutionContext* context)
+      : plan_(*plan), context_(*context) {}
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (input_ == nullptr) CO_RETURN_IF_ERROR(co_await Begin());
+    CO_ASSIGN_OR_RETURN(Batch rows, co_await input_->Next());
+    if (count_ > 0) CO_RETURN_IF_ERROR(Guarded([&] { return LowerCutoff(rows); }));
+    co_return rows;
+  }
+  bool Rewind() override {
+    input_.reset();
+    distances_ = {};
+    return true;
+  }
+
+ private:
+  Task<absl::Status> Begin() {
+    CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
+    count_ = limit && *limit <= kNearestCandidatesMax ? *limit : 0;
+    const CursorPtr source = OpenPlan(*plan_.target, &context_);
+    CO_ASSIGN_OR_RETURN(Batch target, co_await source->Next());
+    const NearestSearch& search = *plan_.nearest;
+    context_.variables[search.target] = std::move(target.front().front());
+    context_.variables[search.count] = count_ > 0 ? Datum(static_cast<int64_t>(count_)) : Datum();
+    context_.variables[search.cutoff] = Datum();
+    co_return Guarded([&] { input_ = OpenPlan(*plan_.input, &context_); });
+  }
+
+  absl::Status LowerCutoff(const Batch& rows) {
+    for (const Row& row : rows) {
+      ASSIGN_OR_RETURN(const Datum distance,
+                       Evaluate(*plan_.keys.front().expression, On(&context_, &row)));
+      if (distance.is_null() || std::isnan(distance.real())) continue;
+      distances_.push(distance.real());
+      if (distances_.size() > count_) distances_.pop();
+    }
+    if (distances_.size() == count_)
+      context_.variables[plan_.nearest->cutoff] = Datum(distances_.top());
+    return absl::OkStatus();
+  }
+
+  const SortPlan& plan_;
+  ExecutionContext& context_;
+  CursorPtr input_;
+  size_t count_ = 0;                       // 0 if the sort gets all rows.
+  std::priority_queue<double> distances_;  // The lowest so far.
+};
+
+}  // namespace
+
+CursorPtr OpenNearestScan(const ScanPlan& node, ExecutionContext* context) {
+  return std::make_unique<NearestScanCursor>(&node, context);
+}
+
+CursorPtr OpenNearestInput(const SortPlan& node, ExecutionContext* context) {
+  return std::make_unique<NearestInputCursor>(&node, context);
+}
+
+}  // namespace sql
