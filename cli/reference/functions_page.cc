@@ -29,7 +29,7 @@ listed. Types have their short names: `int4` is `integer`, and `float8` is `doub
 |---|---|
 | `T` | any type, the same one throughout a signature |
 | `V` | any type but a string |
-| `R`, `E` | any range type, and the type of its bounds |
+| `R`, `M`, `E` | any range type, its multirange type, and the type of its bounds |
 | `any` | any type, which may differ from argument to argument |
 | `anyelement`, `anyarray` | any type, and an array of that type |
 | `text?` | an optional argument |

@@ -12,6 +12,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/syntax/resolved.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
@@ -58,6 +59,16 @@ bool ReadsAlike(const Type& stored, const Type& present) {
   const auto alike = [](const RecordField& a, const RecordField& b) {
     return a.id == b.id && ReadsAlike(a.type, b.type);
   };
+  if (HasBounds(stored.id)) {
+    const auto order = [](const Type& range) {
+      const CollationPtr collation = SubtypeOf(range).collation;
+      return collation.compares_bytes()
+                 ? std::pair(std::string(), true)
+                 : std::pair(collation->spec().locale, collation->spec().deterministic);
+    };
+    if (order(stored) != order(present) || !ReadsAlike(SubtypeOf(stored), SubtypeOf(present)))
+      return false;
+  }
   return stored.id == present.id && stored.array == present.array &&
          stored.modifier == present.modifier && std::ranges::all_of(LabelsOf(stored), kept) &&
          std::ranges::equal(FieldsOf(stored), FieldsOf(present), alike);

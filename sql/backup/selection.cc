@@ -5,6 +5,7 @@
 #include "absl/strings/str_join.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/define/dependencies.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/types/error.h"
@@ -17,6 +18,7 @@ std::vector<ObjectId> BroughtBy(const Catalog& catalog, const Object& object) {
   Table alone = *object.As<Table>();
   CutTies({}, &alone);
   std::vector<ObjectId> ids = DependenciesOf(catalog, alone);
+  for (const ObjectId part : RequiredPartsOf(catalog, object)) ids.push_back(part);
   for (const Table* user : catalog.objects().Listed<Table>(ObjectSet::List::UsersOf(object.id))) {
     if ((user->partition && user->partition->parent == object.id) ||
         (user->sequence && user->sequence->owner_table == object.id)) {

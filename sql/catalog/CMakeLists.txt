@@ -20,6 +20,7 @@ add_floor(
     placement_uses.cc
     privileges.cc
     publication.cc
+    range_parts.cc
     rights.cc
     routine.cc
     snapshot_rights.cc

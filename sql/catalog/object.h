@@ -80,6 +80,7 @@ struct Object {
     kLargeObject,   // Only a head. It is stored with the object's bytes, and not in the catalog.
     kPublication,   // In publication.h.
     kSubscription,  // In subscription.h.
+    kRange,         // A range type or a multirange type (range_parts.h).
   };
 
   ObjectId id;

@@ -53,6 +53,8 @@ constexpr KindRecord kRecords[] = {
      NameSpace::kPublication, Within::kDatabase, std::nullopt, 0, Level::k2},
     {Kind::kSubscription, "subscription", &kSubscriptionBody, ObjectClass::kSubscription,
      NameSpace::kSubscription, Within::kDatabase, std::nullopt, 0, Level::k3},
+    {Kind::kRange, "type", &kTableBody, ObjectClass::kType, NameSpace::kType, Within::kSchema,
+     AclKind::kType, kShapesValues, Level::k3},
 };
 static_assert(std::ranges::all_of(kRecords, [](const KindRecord& record) {
   return &record == &kRecords[static_cast<size_t>(record.kind)];

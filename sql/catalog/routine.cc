@@ -8,8 +8,20 @@ namespace sql {
 
 bool IsPolymorphic(uint32_t type) {
   return type == pseudo_type::kAnyElement || type == pseudo_type::kAnyArray ||
-         type == pseudo_type::kAnyNonArray || type == pseudo_type::kAnyEnum ||
-         type == pseudo_type::kAnyRange ||
+         type == pseudo_type::kAnyNonArray || type == pseudo_type::kAnyEnum || IsAnyRange(type) ||
+         IsAnyMultirange(type) || IsAnyCompatible(type);
+}
+
+bool IsAnyRange(uint32_t type) {
+  return type == pseudo_type::kAnyRange || type == pseudo_type::kAnyCompatibleRange;
+}
+
+bool IsAnyMultirange(uint32_t type) {
+  return type == pseudo_type::kAnyMultirange || type == pseudo_type::kAnyCompatibleMultirange;
+}
+
+bool IsAnyCompatible(uint32_t type) {
+  return type == pseudo_type::kAnyCompatibleMultirange ||
          (type >= pseudo_type::kAnyCompatible && type <= pseudo_type::kAnyCompatibleRange);
 }
 
@@ -35,6 +47,11 @@ std::vector<uint32_t> RoutineBody::InputTypes() const {
 
 bool RoutineBody::is_variadic() const {
   return std::ranges::count(parameters, Parameter::Mode::kVariadic, &Parameter::mode) > 0;
+}
+
+bool RoutineBody::is_range_constructor() const {
+  return language == Language::kInternal &&
+         (source.starts_with("range_constructor") || source.starts_with("multirange_constructor"));
 }
 
 std::vector<ObjectId> Routine::UsedObjects() const {

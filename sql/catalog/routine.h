@@ -27,6 +27,8 @@ inline constexpr uint32_t kAnyElement = 2283;
 inline constexpr uint32_t kAnyNonArray = 2776;
 inline constexpr uint32_t kAnyEnum = 3500;
 inline constexpr uint32_t kAnyRange = 3831;
+inline constexpr uint32_t kAnyMultirange = 4537;
+inline constexpr uint32_t kAnyCompatibleMultirange = 4538;
 inline constexpr uint32_t kAnyCompatible = 5077;
 inline constexpr uint32_t kAnyCompatibleArray = 5078;
 inline constexpr uint32_t kAnyCompatibleNonArray = 5079;
@@ -35,6 +37,11 @@ inline constexpr uint32_t kAnyCompatibleRange = 5080;
 
 // Whether the arguments of each call decide what the type stands for.
 bool IsPolymorphic(uint32_t type);
+// Whether it is anycompatible or one of its relatives.
+bool IsAnyCompatible(uint32_t type);
+// These include the relatives of anycompatible.
+bool IsAnyRange(uint32_t type);
+bool IsAnyMultirange(uint32_t type);
 
 // What higher floors derive from a routine, and keep for as long as it lives. Threads may share the
 // list. A copy is empty.
@@ -102,7 +109,7 @@ struct RoutineBody {
   };
 
   Form form = Form::kFunction;
-  Language language = Language::kSql;  // kInternal for an aggregate.
+  Language language = Language::kSql;  // kInternal for an aggregate or a range constructor.
   std::vector<Parameter> parameters = {};
   // With output parameters it is the type of the only one, or else `record`. That of a procedure is
   // `record` if it has any, and otherwise `void`.
@@ -131,6 +138,8 @@ struct RoutineBody {
   // With the schema and the name, these identify the routine.
   std::vector<uint32_t> InputTypes() const;
   bool is_variadic() const;
+  // Whether CREATE TYPE has made it, for a range type or a multirange type (range_parts.h).
+  bool is_range_constructor() const;
 };
 
 struct Routine : Object, RoutineBody {

@@ -303,7 +303,9 @@ struct TableStorage {
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:
 //   a sequence has last_value, log_cnt and is_called;
 //   a composite type has its attributes, and an enum has none;
-//   a domain has one, "value", with the base type, NOT NULL and the default. `checks` read it.
+//   a domain has one, "value", with the base type, NOT NULL and the default. `checks` read it;
+//   a range type has "value" with the subtype, and a multirange type has it with the range type.
+//   A range type may also have "subtype_diff", whose default is a call of that function.
 struct Table : Object, TableStorage {
   static bool HasKind(Kind kind);
 
@@ -316,7 +318,7 @@ struct Table : Object, TableStorage {
   // The bodies of the other kinds. A materialized view has both storage and a query.
   std::optional<ViewDefinition> view = {};
   std::optional<SequenceDefinition> sequence = {};
-  Type type = {};  // For a composite type, an enum or a domain: the type that it defines.
+  Type type = {};  // If is_type(), the type that it defines.
   RowSecurity row_security = {};
   Replication replication = {};
 

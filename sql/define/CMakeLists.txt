@@ -15,6 +15,7 @@ add_floor(
     names.cc
     namespaces.cc
     publications.cc
+    range_types.cc
     search_objects.cc
     subscriptions.cc
     user_types.cc
@@ -38,6 +39,7 @@ add_floor(
     tables/alter_column.cc
     tables/alter_hints.cc
     tables/audited_tables.cc
+    tables/composite_order.cc
     tables/constraints.cc
     tables/create_table.cc
     tables/expiry.cc

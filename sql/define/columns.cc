@@ -46,7 +46,7 @@ absl::Status CheckSerial(const syntax::ColumnDefinition& written, const Table& t
 }
 
 bool IsPseudoType(const Type& type) {
-  if (type.id == TypeId::kRecord || type.id == TypeId::kEnum) return IdentityOf(type) == 0;
+  if (NeedsDefinition(type.id)) return IdentityOf(type) == 0;
   return type.id == TypeId::kUnknown || type.id == TypeId::kVoid;
 }
 

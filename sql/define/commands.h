@@ -20,6 +20,7 @@ absl::Status Apply(const syntax::CreateIndex& written, Editor* editor);
 absl::Status Apply(const syntax::CreateView& written, Editor* editor);
 absl::Status Apply(const syntax::CreateSequence& written, Editor* editor);
 absl::Status Apply(const syntax::CreateEnum& written, Editor* editor);
+absl::Status Apply(const syntax::CreateRange& written, Editor* editor);
 absl::Status Apply(const syntax::CreateComposite& written, Editor* editor);
 absl::Status Apply(const syntax::CreateDomain& written, Editor* editor);
 absl::Status Apply(const syntax::CreateSchema& written, Editor* editor);

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/define/extension_members.h"
@@ -47,7 +48,7 @@ std::vector<TableId> DependenciesOf(const Catalog& catalog, const Object& object
 namespace define {
 namespace {
 
-// Some columns cannot be dropped alone: they stand for their index, their view or their domain.
+// Some columns cannot be dropped alone: they stand for their index, their view or their type.
 Part DroppablePart(const Table& object, const Part& part) {
   if (part.kind != Part::Kind::kColumn) return part;
   const size_t column = *object.FindColumn(part.name);
@@ -57,7 +58,7 @@ Part DroppablePart(const Table& object, const Part& part) {
       return {Part::Kind::kIndex, object.id, index.name};
     }
   }
-  if (object.view || object.kind == Table::Kind::kDomain) return {Part::Kind::kObject, object.id};
+  if (object.view || !object.is_relation()) return {Part::Kind::kObject, object.id};
   return part;
 }
 
@@ -297,6 +298,7 @@ std::vector<Dependent> OtherDependents(const Editor& editor, const Part& part) {
 Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
   switch (kind) {
     case DefinitionKind::kDefault:
+      if (table.kind == Table::Kind::kRange) break;
       return {Part::Kind::kDefault, table.id, name};
     case DefinitionKind::kGeneration:
       return DroppablePart(table, {Part::Kind::kColumn, table.id, name});
@@ -318,6 +320,11 @@ Part PartOf(const Table& table, DefinitionKind kind, const std::string& name) {
 
 std::vector<Dependent> DependentsOf(const Editor& editor, const Part& part) {
   std::vector<Dependent> found;
+  const Object& object = *editor.FindObject(part.object);
+  for (const ObjectId id : RequiredPartsOf(editor.original(), object))
+    found.push_back({{Part::Kind::kObject, id}, true});
+  if (const ObjectId type = TypeThatRequires(object); type != ObjectId())
+    found.push_back({{Part::Kind::kObject, type}});
   // Objects without stored trees can only depend on whole objects.
   for (const Object* user :
        editor.original().objects().Listed(ObjectSet::List::UsersOf(part.object))) {

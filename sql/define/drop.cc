@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/dependencies.h"
@@ -136,6 +137,23 @@ absl::Status ErasePart(const Part& part, Table* table, Editor* editor) {
   return absl::OkStatus();
 }
 
+absl::Status IsRequiredBy(const Editor& editor, const std::string& what, const Part& owner) {
+  return SqlError({.sqlstate = sqlstate::kDependentObjects,
+                   .message = absl::StrCat("cannot drop ", what, " because ",
+                                           Describe(editor, owner), " requires it"),
+                   .hint = absl::StrCat("You can drop ", Describe(editor, owner), " instead.")});
+}
+
+// A multirange type or a constructor goes only with its type.
+absl::Status RefuseDropOfRangeParts(const Editor& editor, const std::vector<Part>& parts) {
+  for (const Part& part : parts) {
+    const Part type{Part::Kind::kObject, TypeThatRequires(*editor.FindObject(part.object))};
+    if (type.object != ObjectId() && std::ranges::count(parts, type.object, &Part::object) == 0)
+      return IsRequiredBy(editor, Describe(editor, part), type);
+  }
+  return absl::OkStatus();
+}
+
 // Refuses to drop the index of a constraint, or the sequence of an identity column.
 absl::Status RefuseInternal(const Editor& editor, const CatalogObject& found) {
   const Table& object = *found.table;
@@ -156,10 +174,7 @@ absl::Status RefuseInternal(const Editor& editor, const CatalogObject& found) {
   } else {
     return absl::OkStatus();
   }
-  return SqlError({.sqlstate = sqlstate::kDependentObjects,
-                   .message = absl::StrCat("cannot drop ", what, " because ",
-                                           Describe(editor, owner), " requires it"),
-                   .hint = absl::StrCat("You can drop ", Describe(editor, owner), " instead.")});
+  return IsRequiredBy(editor, what, owner);
 }
 
 // DROP reports a missing relation under the kind that the statement names.
@@ -246,6 +261,7 @@ absl::Status DropUnqualified(const syntax::Drop& written, Editor* editor) {
 
 absl::Status DropParts(const std::vector<Part>& parts, bool cascade, Editor* editor) {
   RETURN_IF_ERROR(RefuseDropOfMembers(*editor, parts));
+  RETURN_IF_ERROR(RefuseDropOfRangeParts(*editor, parts));
   const DropSet set(editor, parts);
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(ReportCascade(parts, set, cascade, editor));

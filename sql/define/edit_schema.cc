@@ -18,6 +18,7 @@
 #include "sql/define/extension_members.h"
 #include "sql/define/publications.h"
 #include "sql/define/rights/grants.h"
+#include "sql/define/tables/composite_order.h"
 #include "sql/define/tables/constraints.h"
 #include "sql/define/tables/expiry.h"
 #include "sql/define/tables/interleaving.h"
@@ -79,6 +80,12 @@ void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
                "the collation " + column.type.collation->spec().name);
     }
   }
+  for (const Index& index : changed.indexes) {
+    for (const IndexColumn& key : index.columns) {
+      if (changed.columns[key.column].type.id == TypeId::kRecord)
+        need.Add(runtime::Level::k3, "an index on a composite type");
+    }
+  }
   std::vector<const Table*> tables = editor->UsersOf(changed.id);
   tables.push_back(&changed);
   for (const Table* const table : tables) {
@@ -91,7 +98,9 @@ void NoteNeedOfTypes(const Routine& routine, LevelNeed* need) {
   std::vector<uint32_t> oids = {routine.result};
   for (const Routine::Parameter& parameter : routine.parameters) oids.push_back(parameter.type);
   for (const uint32_t oid : oids) {
-    const Type type = TypeOfOid(oid).value_or(kUnknownType);
+    if (IsAnyRange(oid)) continue;  // It is older than the range types of users.
+    const Type type =
+        IsAnyMultirange(oid) ? Type{TypeId::kMultirange} : TypeOfOid(oid).value_or(kUnknownType);
     need->Add(SinceOf(type.id), "the type " + TypeName(type));
   }
 }
@@ -153,6 +162,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(define::CheckUsageOfTypes(&editor));
   define::ApplyDefaultPrivileges(&editor);
   RETURN_IF_ERROR(define::PropagateTypes(&editor));
+  RETURN_IF_ERROR(define::AdaptOrdersToTypes(&editor));
   RETURN_IF_ERROR(define::UpdateBounds(&editor));
   RETURN_IF_ERROR(define::CheckDependentDefinitions(&editor));
   RETURN_IF_ERROR(define::RecordDefinitions(&editor));

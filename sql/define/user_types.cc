@@ -23,7 +23,6 @@
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
-namespace {
 
 absl::StatusOr<Table*> CreateType(Table::Kind kind, const syntax::Name& name, Editor* editor) {
   ASSIGN_OR_RETURN(const std::string schema, CreationSchema(name, /*temporary=*/false, editor));
@@ -34,7 +33,6 @@ absl::StatusOr<Table*> CreateType(Table::Kind kind, const syntax::Name& name, Ed
   return editor->Create(kind, schema, name.back());
 }
 
-// Derives the type that the object defines from its name, columns and checks.
 Type DeriveType(const Table& object, std::vector<EnumLabel> labels) {
   if (!object.is_type()) return TypeDefinedBy(object);
   TypeDefinition definition{.oid = OidOf(object),
@@ -44,6 +42,10 @@ Type DeriveType(const Table& object, std::vector<EnumLabel> labels) {
   if (object.kind == Table::Kind::kEnum) {
     definition.kind = TypeDefinition::Kind::kEnum;
     definition.labels = std::move(labels);
+  } else if (object.kind == Table::Kind::kRange) {
+    definition.kind =
+        IsRange(object.type.id) ? TypeDefinition::Kind::kRange : TypeDefinition::Kind::kMultirange;
+    definition.base = object.columns.front().type;
   } else if (object.kind == Table::Kind::kDomain) {
     const Column& value = object.columns.front();
     definition.kind = TypeDefinition::Kind::kDomain;
@@ -60,6 +62,8 @@ Type DeriveType(const Table& object, std::vector<EnumLabel> labels) {
   }
   return DefinedType(std::move(definition));
 }
+
+namespace {
 
 // The value for older rows is converted as if it were stored in those rows.
 absl::Status RedefineColumn(const Type& type, Column* column) {

@@ -1,13 +1,21 @@
-// Enums, composite types and domains, and the row types of tables.
+// Enums, composite types, domains and ranges, and the row types of tables.
 //
 // Every column carries a copy of its type's definition, so a change of a type edits all its users.
 #ifndef SQL_DEFINE_USER_TYPES_H_
 #define SQL_DEFINE_USER_TYPES_H_
 
+#include <vector>
+
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "sql/define/editor.h"
+#include "sql/types/type_definition.h"
 
 namespace sql::define {
+
+absl::StatusOr<Table*> CreateType(Table::Kind kind, const syntax::Name& name, Editor* editor);
+// Derives the type that the object defines from its name, columns and checks.
+Type DeriveType(const Table& object, std::vector<EnumLabel> labels);
 
 // Whether a column of `object` has the type `type`, or a type that contains it.
 bool HasColumnOfType(const Table& object, TableId type);

@@ -44,6 +44,7 @@ add_floor(
           terms/term_query.cc terms/trigrams.cc
           functions/functions_embedding.cc vectors/clustering.cc vectors/distances.cc
           vectors/vector_index.cc
+          resolver/range_calls.cc
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc
           functions/functions_routine.cc
           library_uses.cc library_versions.cc functions/functions_lsn.cc resolver/former_types.cc

@@ -30,7 +30,9 @@ Type TypeOf(absl::string_view written, TypeId element) {
   if (written == "T" || written == "V" || written == "R") {
     type.id = element;
   } else if (written == "E") {
-    type.id = SubtypeOf(element).id;
+    type.id = RangeFamilyOf(element).subtype;
+  } else if (written == "M") {
+    type.id = RangeFamilyOf(element).multirange;
   } else if (written == "anyarray") {
     type.array = true;
   } else if (written == "int2vector") {
@@ -95,7 +97,8 @@ Function FunctionOf(const FunctionEntry& entry, TypeId element) {
   SetResult(signature.substr(close + 2), element, &function);
   function.body = entry.body;
   function.index = entry.index;
-  function.since = entry.since;
+  function.since =
+      element == TypeId::kRange ? std::max(entry.since, SinceOf(element)) : entry.since;
   function.traits = entry.traits | (function.waits() ? kVolatile : 0U);
   function.strict = !function.Has(kTakesNulls) && !function.is_aggregate() && !function.is_window();
   if (function.Has(kStable)) function.volatility = Volatility::kStable;
@@ -142,7 +145,7 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
       if (!functions.back().parameters.empty()) functions.back().parameters.pop_back();
     }
   };
-  const bool all = names('T'), no_text = names('V'), ranges = names('R');
+  const bool all = names('T'), no_text = names('V'), ranges = names('R') || names('M');
   for (const TypeId element : ElementTypes()) {
     const bool is_string = IsText(element) || element == TypeId::kCitext;
     if (all || (no_text && !is_string) || (ranges && IsRange(element))) add(element);

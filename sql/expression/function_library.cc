@@ -100,6 +100,7 @@ struct OperatorFunction {
   const char* name;
   absl::string_view symbol;
   TypeId operands;
+  runtime::Level since = runtime::Level::k2;
 };
 constexpr OperatorFunction kOperatorFunctions[] = {
     {"int4pl", "+", TypeId::kInteger},       {"int4mul", "*", TypeId::kInteger},
@@ -108,18 +109,18 @@ constexpr OperatorFunction kOperatorFunctions[] = {
     {"float8pl", "+", TypeId::kDouble},      {"float8mul", "*", TypeId::kDouble},
     {"numeric_add", "+", TypeId::kNumeric},  {"numeric_mul", "*", TypeId::kNumeric},
     {"interval_pl", "+", TypeId::kInterval}, {"textcat", "||", TypeId::kText},
-    {"jsonb_concat", "||", TypeId::kJsonb},
+    {"jsonb_concat", "||", TypeId::kJsonb},  {"float8mi", "-", TypeId::kDouble, runtime::Level::k3},
 };
 
 void AddOperatorFunctions(const FunctionEntry& entry, std::vector<Function>* functions) {
   const absl::string_view signature = entry.signature;
-  for (const auto& [name, symbol, operands] : kOperatorFunctions) {
+  for (const auto& [name, symbol, operands, since] : kOperatorFunctions) {
     if (signature.substr(0, signature.find('(')) != symbol) continue;
     for (Function& function : FunctionsOf(entry)) {
       if (function.arguments != std::vector<Type>(2, Type{operands})) continue;
       function.name = name;
       function.is_operator = false;
-      function.since = runtime::Level::k2;
+      function.since = since;
       functions->push_back(std::move(function));
     }
   }

@@ -18,8 +18,10 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/library_versions.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/time/time_zone.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -73,6 +75,8 @@ std::vector<std::string> TokensOfSource(absl::string_view source) {
 void LibraryUses::AddType(const Type& type) {
   if (!type.collation.compares_bytes()) Add(LibraryKind::kCollation, type.collation->spec().locale);
   if (type.id == TypeId::kCitext) Add(LibraryKind::kUnicode);
+  if (HasBounds(type.id)) AddType(SubtypeOf(type));
+  for (const RecordField& field : FieldsOf(type)) AddType(field.type);
 }
 
 void LibraryUses::AddLetters() {
@@ -103,6 +107,9 @@ void LibraryUses::AddCall(const Function& function, const std::vector<Expression
       function.comparison == Comparison::kEqual || function.comparison == Comparison::kNotEqual;
   for (const Type& type : function.arguments) {
     if (!tests_equality || !type.collation || !type.collation->spec().deterministic) AddType(type);
+  }
+  for (const ExpressionPtr& argument : arguments) {
+    if (HasBounds(argument->type.id)) AddType(argument->type);
   }
   const Type& first = arguments[0]->type;
   if (first.id == TypeId::kCitext) AddType({first.id});

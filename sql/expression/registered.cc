@@ -93,6 +93,7 @@ constexpr KnownFunction kKnownFunctions[] = {
     {2597, "domain_in", Takes::kModifier},
     {3506, "enum_in", Takes::kType},
     {3834, "range_in", Takes::kModifier},
+    {4231, "multirange_in", Takes::kModifier},
     {4001, "jsonpath_in"},
     {3610, "tsvectorin"},
     {3612, "tsqueryin"},

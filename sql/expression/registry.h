@@ -8,7 +8,8 @@
 //
 // Signatures use PostgreSQL's short type names. `T` expands to every type and `V` to every
 // non-string type; all occurrences in one line are the same type. `R` expands to every range type,
-// and `E` is the type of its bounds. `anyenum` and `record` accept every enum and every record.
+// `M` is its multirange type, and `E` is the type of its bounds. `anyenum` and `record` accept
+// every enum and every record.
 // `anyelement` and `anyarray` accept every type or array without an overload for each. `any`
 // accepts every type and passes the value as text, except to an aggregate.
 //

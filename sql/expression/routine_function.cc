@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/range_constructors.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
 
@@ -48,6 +49,10 @@ Function MakeFunctionOfRoutine(const Routine& routine, std::vector<Type> argumen
   }
   for (const Routine::Parameter& parameter : routine.parameters) {
     if (parameter.is_output() && !OutputsAreFields(routine)) function.column = parameter.name;
+  }
+  if (routine.is_range_constructor()) {
+    function.body = RangeConstructorFor(function);
+    function.traits = 0;
   }
   return function;
 }

@@ -11,6 +11,7 @@
 #include "sql/catalog/comments.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/publication.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/catalog/rights.h"
 #include "sql/define/dependencies.h"
 #include "sql/expression/library_versions.h"
@@ -103,6 +104,7 @@ absl::Status RecoveryPlan::Create(const Object& old) {
   RETURN_IF_ERROR(CheckNamesAreFree(*object));
   named_ = named_.With({{old.id, object}});
   for (const ObjectId id : DependenciesOf(then_, *object)) RETURN_IF_ERROR(Need(id));
+  for (const ObjectId id : RequiredPartsOf(then_, old)) RETURN_IF_ERROR(Need(id));
   return absl::OkStatus();
 }
 

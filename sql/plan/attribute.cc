@@ -4,6 +4,7 @@
 
 #include "sql/expression/literals.h"
 #include "sql/expression/shared_operands.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/text/collation.h"
 
 namespace sql {
@@ -28,8 +29,8 @@ struct SameNode {
   }
   bool operator()(const Call& node) const {
     if (node.function != std::get<Call>(b.node).function) return false;
-    // One function reads text as any array, enum or record. The type of its call says which.
-    const bool by_type = a.type.array || a.type.id == TypeId::kEnum || a.type.id == TypeId::kRecord;
+    // One function reads text as any array or type of a user. The type of its call says which.
+    const bool by_type = a.type.array || NeedsDefinition(a.type.id);
     return !node.function->is_cast || !by_type || SameKind(a.type, b.type);
   }
   bool operator()(const InExpression& node) const {
@@ -142,6 +143,7 @@ bool AlikeButForType(const Expression& a, const Expression& b) {
 }
 
 bool EqualValuesMayDiffer(const Type& type) {
+  if (HasBounds(type.id)) return NeedsDefinition(type.id) || EqualValuesMayDiffer(SubtypeOf(type));
   switch (type.id) {
     case TypeId::kNumeric:
       return type.modifier < 0;  // A modifier fixes the scale.
@@ -153,7 +155,6 @@ bool EqualValuesMayDiffer(const Type& type) {
     case TypeId::kInterval:
     case TypeId::kJsonb:
     case TypeId::kRecord:
-    case TypeId::kNumRange:
     case TypeId::kCitext:
       return true;
     default:

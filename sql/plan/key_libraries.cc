@@ -12,6 +12,7 @@
 #include "sql/rows/index_classes.h"
 #include "sql/types/error.h"
 #include "sql/types/text/collation.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -60,8 +61,9 @@ absl::Status OutdatedKeysError(const Table& table, const Index& index) {
 
 bool HasLibraryKeys(const Table& table, const Index& index) {
   return std::ranges::any_of(index.columns, [&table](const IndexColumn& key) {
-    const Type& type = table.columns[key.column].type;
-    return !type.collation.compares_bytes() || type.id == TypeId::kCitext;
+    return AnyNestedType(table.columns[key.column].type, [](const Type& type) {
+      return !type.collation.compares_bytes() || type.id == TypeId::kCitext;
+    });
   });
 }
 

@@ -94,6 +94,8 @@ void AddOverlapTest(const TableColumns& table, const Call& call, size_t number,
     const std::optional<size_t> column = ColumnOf(table, call.arguments[side]);
     const ExpressionPtr& value = call.arguments[1 - side];
     if (!column.has_value() || !IsKnown(table, value)) continue;
+    // The element of a user's range may have an extent too, but on another line.
+    if (call.function->arguments[side].id == TypeId::kUnknown) continue;
     tests->push_back({.column = *column,
                       .comparison = Comparison::kNone,
                       .values = {value},

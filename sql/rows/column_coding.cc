@@ -186,7 +186,7 @@ absl::StatusOr<Array> DecodeArray(const Type& type, absl::string_view bytes) {
 
 std::string EncodeFields(const std::vector<RecordField>& fields, const Row& values) {
   ColumnWriter writer;
-  for (size_t i = 0; i < values.size(); ++i)
+  for (size_t i = 0; i < std::min(fields.size(), values.size()); ++i)
     writer.Append(ColumnId(fields[i].id), fields[i].type, values[i]);
   return writer.Take();
 }
@@ -206,7 +206,7 @@ absl::StatusOr<Row> DecodeFields(const std::vector<RecordField>& fields, absl::s
 }
 
 // A range is stored as a record of its bounds and whether they are inclusive.
-std::vector<RecordField> RangeFields(TypeId range) {
+std::vector<RecordField> RangeFields(const Type& range) {
   return {{"", SubtypeOf(range), 1},
           {"", SubtypeOf(range), 2},
           {"", kBooleanType, 3},
@@ -226,9 +226,12 @@ absl::StatusOr<Datum> FromBytes(const Type& type, absl::string_view bytes) {
     return Datum(std::move(array));
   }
   if (IsRange(type.id)) {
-    ASSIGN_OR_RETURN(Row parts, DecodeFields(RangeFields(type.id), bytes));
-    return parts.back().is_null() ? EmptyRange() : Datum(Array{std::move(parts)});
+    ASSIGN_OR_RETURN(Row parts, DecodeFields(RangeFields(type), bytes));
+    if (parts[2].is_null() || parts[3].is_null()) return EmptyRange();
+    return RangeRules(type).Pack(
+        {{std::move(parts[0]), parts[2].boolean()}, {std::move(parts[1]), parts[3].boolean()}});
   }
+  if (IsMultirange(type.id)) return FromBytes(ArrayTypeOf(RangeTypeOf(type)), bytes);
   switch (type.id) {
     case TypeId::kNumeric: {
       ASSIGN_OR_RETURN(Decimal number, DecodeNumeric(bytes));
@@ -334,8 +337,9 @@ void ColumnWriter::Append(ColumnId id, const Type& type, const Datum& value) {
     case TypeId::kRecord:
       return bytes(EncodeFields(FieldsOf(value.record().type), value.record().fields));
     default:
-      if (IsRange(type.id))
-        return bytes(EncodeFields(RangeFields(type.id), value.array().elements));
+      if (IsRange(type.id)) return bytes(EncodeFields(RangeFields(type), value.array().elements));
+      if (IsMultirange(type.id))
+        return bytes(EncodeArray(ArrayTypeOf(RangeTypeOf(type)), value.array()));
   }
   BrokenInvariant("a value has a type that rows cannot store");
 }

@@ -6,10 +6,12 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/rows/key_datum.h"
 #include "sql/rows/spatial_extent.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/network.h"
 #include "sql/types/numbers/decimal.h"
+#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {
@@ -17,14 +19,33 @@ namespace {
 constexpr int kBitsPerLevel = 3;
 constexpr int64_t kLevelOfEmpty = -1, kLastLevel = 11;
 
-// Maps the bounds of ranges to the line, and keeps their order.
-int64_t PositionOnLine(TypeId type, const Datum& bound) {
-  if (type == TypeId::kTimestamp || type == TypeId::kTimestamptz)
-    return bound.integer() >> 20;  // About a second.
-  if (type != TypeId::kNumeric) return bound.integer();
+int64_t PositionOfFraction(double number) {
   constexpr double kStepsPerUnit = 1024, kLimit = 0x1p62;
-  const double scaled = std::floor(bound.decimal().ToDouble() * kStepsPerUnit);
+  const double scaled = std::floor(number * kStepsPerUnit);
   return static_cast<int64_t>(std::isnan(scaled) ? kLimit : std::clamp(scaled, -kLimit, kLimit));
+}
+
+// Takes five bytes of the value's key, after the one that tells it from null. One step is then
+// 256 ms for a UUID of version 7.
+int64_t PositionOfKey(const Type& type, const Datum& bound) {
+  storage::KeyBuilder builder;
+  AppendToKey(type, {}, bound, &builder);
+  storage::Key key = builder.Take();
+  key.resize(6);
+  int64_t position = 0;
+  for (const char byte : key) position = position << 8 | static_cast<uint8_t>(byte);
+  return position;
+}
+
+// Maps the bounds of ranges to the line, and keeps their order.
+int64_t PositionOnLine(const Type& type, const Datum& bound) {
+  const KeyForm form = type.array ? KeyForm::kNested : RecordOf(type.id).order.key;
+  if (form == KeyForm::kNumeric) return PositionOfFraction(bound.decimal().ToDouble());
+  if (form == KeyForm::kDouble) return PositionOfFraction(bound.real());
+  if (form != KeyForm::kInteger) return PositionOfKey(type, bound);
+  const bool is_time =
+      type.id == TypeId::kTimestamp || type.id == TypeId::kTimestamptz || type.id == TypeId::kTime;
+  return is_time ? bound.integer() >> 20 : bound.integer();  // A step of time is about a second.
 }
 
 // An IPv6 address counts by its first 63 bits.
@@ -48,25 +69,31 @@ storage::Key KeyAtLevel(const storage::Key& prefix, int64_t level, int64_t start
   return key.Take();
 }
 
+// An empty range has no extent. That of a multirange includes its gaps.
+std::optional<KeyExtent> ExtentOf(const Type& type, const Datum& value) {
+  if (!HasBounds(type.id)) return ExtentOfNetwork(Inet::Of(value));
+  const RangeList list(type, &value);
+  if (list.empty()) return std::nullopt;
+  const auto position = [&list](const RangeBound& bound) {
+    if (bound.value.is_null()) return bound.is_upper ? INT64_MAX : INT64_MIN;
+    return PositionOnLine(list.rules().subtype(), bound.value);
+  };
+  return KeyExtent{position(list.lower()), position(list.upper())};
+}
+
+// `type` may be the subtype of `indexed`.
+std::optional<KeyExtent> SoughtExtent(const Type& indexed, const Type& type, const Datum& value) {
+  if (!HasBounds(indexed.id) || SameKind(RangeTypeOf(type), RangeTypeOf(indexed)))
+    return ExtentOf(type, value);
+  const int64_t point = PositionOnLine(SubtypeOf(indexed), value);
+  return KeyExtent{point, point};
+}
+
 }  // namespace
 
 bool HasExtent(const Type& type) {
-  return !type.array && (IsRange(type.id) || type.id == TypeId::kInet || type.id == TypeId::kCidr);
-}
-
-std::optional<KeyExtent> ExtentOf(const Type& type, const Datum& value) {
-  if (!HasExtent(type)) {
-    const int64_t point = PositionOnLine(type.id, value);
-    return KeyExtent{point, point};
-  }
-  if (!IsRange(type.id)) return ExtentOfNetwork(Inet::Of(value));
-  const std::optional<RangeBounds> bounds = BoundsOfRange(value);
-  if (!bounds) return std::nullopt;
-  const auto position = [subtype = SubtypeOf(type.id).id](const RangeBound& bound) {
-    if (bound.value.is_null()) return bound.is_upper ? INT64_MAX : INT64_MIN;
-    return PositionOnLine(subtype, bound.value);
-  };
-  return KeyExtent{position(bounds->lower), position(bounds->upper)};
+  return !type.array &&
+         (HasBounds(type.id) || type.id == TypeId::kInet || type.id == TypeId::kCidr);
 }
 
 void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder* key) {
@@ -87,8 +114,8 @@ absl::Status SkipExtentInKey(const Type& type, storage::KeyReader* key) {
 
 std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix, const Type& column,
                                                const Type& type, const Datum& value) {
-  if (IsSpatial(type.id)) return KeysAround(prefix, column.id, type.id, value);
-  const std::optional<KeyExtent> extent = ExtentOf(type, value);
+  if (IsSpatial(column.id)) return KeysAround(prefix, column.id, type.id, value);
+  const std::optional<KeyExtent> extent = SoughtExtent(column, type, value);
   std::vector<storage::KeyRange> ranges = {
       storage::PrefixRange(KeyAtLevel(prefix, kLevelOfEmpty, 0))};
   if (!extent) return ranges;

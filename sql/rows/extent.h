@@ -26,10 +26,8 @@ struct KeyExtent {
   int64_t last = 0;
 };
 
-// Whether the type is a range, inet or cidr.
+// Whether the type is a range, a multirange, inet or cidr.
 bool HasExtent(const Type& type);
-// `value` is of such a type, or is a bound of a range. An empty range has no extent.
-std::optional<KeyExtent> ExtentOf(const Type& type, const Datum& value);
 
 // `value` may be null.
 void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder* key);

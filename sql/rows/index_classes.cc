@@ -46,14 +46,14 @@ constexpr AccessMethod kAccessMethods[] = {
 };
 
 constexpr Type kAnyArrayClassType{TypeId::kUnknown, /*array=*/true};
-constexpr Type kAnyRangeClassType{TypeId::kInt4Range};
+constexpr Type kAnyRangeClassType{TypeId::kRange};
 
 // The classes that are named after their type, such as int4_ops and gist_int4_ops.
 void AddScalarClasses(TypeId id, std::vector<IndexClass>* classes) {
   using enum IndexMethod;
   const Type type = ClassTypeOf({id});
   const std::string name(id == TypeId::kEnum ? "enum" : ShortTypeName(id));
-  const bool is_default = type.id == id && !IsRange(id);
+  const bool is_default = type.id == id;
   const absl::string_view extension = ExtensionOf(id);
   for (const IndexMethod method : {kBtree, kHash}) {
     const char* const prefix = id != TypeId::kHstore ? "" : method == kBtree ? "btree_" : "hash_";
@@ -151,11 +151,17 @@ std::vector<IndexClass> ListIndexClasses() {
       {"range_ops", kSpgist, kAnyRangeClassType, true, "", kByExtent},
       {"inet_ops", kSpgist, {TypeId::kInet}, true, "", kByExtent},
       {"range_inclusion_ops", kBrin, kAnyRangeClassType, true, "", kByExtent},
+      {"multirange_ops", kBtree, {TypeId::kMultirange}},
+      {"multirange_ops", kHash, {TypeId::kMultirange}},
+      {"multirange_ops", kGist, {TypeId::kMultirange}, true, "", kByExtent},
+      {"record_ops", kBtree, {TypeId::kRecord}},
+      {"record_ops", kHash, {TypeId::kRecord}},
       {"inet_inclusion_ops", kBrin, {TypeId::kInet}, true, "", kByExtent},
   };
   for (int number = 0; number <= static_cast<int>(kLastTypeId); ++number) {
     const auto id = static_cast<TypeId>(number);
-    if (IsKeyType({id})) AddScalarClasses(id, &classes);
+    if (IsKeyType({id}) && !IsMultirange(id) && id != TypeId::kRange)
+      AddScalarClasses(id, &classes);
   }
   for (const TypeId id : {TypeId::kVector, TypeId::kHalfvec, TypeId::kSparsevec, TypeId::kBit})
     AddVectorClasses(id, &classes);
@@ -179,6 +185,7 @@ const std::vector<IndexClass>& IndexClasses() {
 Type ClassTypeOf(const Type& type) {
   if (type.array) return kAnyArrayClassType;
   if (IsRange(type.id)) return kAnyRangeClassType;
+  if (IsMultirange(type.id)) return {TypeId::kMultirange};
   if (IsRegistered(type.id)) return {TypeId::kOid};
   if (type.id == TypeId::kCidr) return {TypeId::kInet};
   return type.id == TypeId::kVarchar ? kTextType : Type{type.id};

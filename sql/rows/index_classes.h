@@ -65,7 +65,7 @@ struct IndexClass {
 const std::vector<IndexClass>& IndexClasses();
 
 // Returns the type that stands for all types with the same operator classes: text for varchar,
-// int4range for all ranges, an array of unknown for all arrays.
+// anyrange for all ranges, an array of unknown for all arrays.
 Type ClassTypeOf(const Type& type);
 // Returns the class of this name, or the default class for `type` if `name` is empty, or null. A
 // class that is named need not accept the type.

@@ -18,6 +18,7 @@
 #include "sql/types/text/citext.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/text/utf8.h"
+#include "sql/types/type_definition.h"
 #include "sql/types/type_record.h"
 
 namespace sql {
@@ -124,7 +125,11 @@ absl::StatusOr<Datum> DatumOf(absl::StatusOr<std::optional<T>> value) {
 
 }  // namespace
 
-bool IsKeyType(const Type& type) { return FormOf(type) != KeyForm::kNone; }
+bool IsKeyType(const Type& type) {
+  return !AnyNestedType(type, [](const Type& part) {
+    return FormOf(part) == KeyForm::kNone || (part.id == TypeId::kRecord && IdentityOf(part) == 0);
+  });
+}
 
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuilder* key) {
   const Ordering ordering = OrderingOf(order);

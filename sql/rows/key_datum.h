@@ -19,7 +19,7 @@ inline storage::Ordering OrderingOf(SortOrder order) {
           .nulls = order.nulls_first ? storage::Nulls::kFirst : storage::Nulls::kLast};
 }
 
-// Whether this type can be indexed. json, jsonpath, records and pseudo-types cannot.
+// Whether this type can be indexed. json, jsonpath, anonymous records and pseudo-types cannot.
 bool IsKeyType(const Type& type);
 
 void AppendToKey(const Type& type, SortOrder order, const Datum& value, storage::KeyBuilder* key);

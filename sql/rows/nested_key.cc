@@ -1,9 +1,11 @@
 #include "sql/rows/nested_key.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -13,6 +15,7 @@
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/json/jsonb.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {
@@ -58,26 +61,62 @@ absl::StatusOr<Datum> TakeArrayKey(const Type& element, KeyReader* key) {
   return Datum(std::move(array));
 }
 
-// An empty range has no bytes, so it sorts first.
-void AppendRangeKey(TypeId type, const Datum& range, KeyBuilder* key) {
-  const std::optional<RangeBounds> bounds = BoundsOfRange(range);
-  if (!bounds) return;
-  for (const RangeBound* const bound : {&bounds->lower, &bounds->upper}) {
-    AppendToKey(SubtypeOf(type), {.nulls_first = !bound->is_upper}, bound->value, key);
-    key->AppendBool(bound->inclusive == bound->is_upper, {});
+// An empty range or multirange has no bytes, so it sorts first.
+void AppendRangeKey(const RangeList& list, KeyBuilder* key) {
+  for (size_t i = 0; i < list.size(); ++i) {
+    for (const RangeBound& bound : {list.lower(i), list.upper(i)}) {
+      AppendToKey(list.rules().subtype(), {.nulls_first = !bound.is_upper}, bound.value, key);
+      key->AppendBool(bound.inclusive == bound.is_upper, {});
+    }
   }
 }
 
-absl::StatusOr<Datum> TakeRangeKey(TypeId type, KeyReader* key) {
-  if (key->at_end()) return EmptyRange();
-  RangeBounds bounds;
-  for (RangeBound* const bound : {&bounds.lower, &bounds.upper}) {
-    ASSIGN_OR_RETURN(bound->value,
-                     TakeFromKey(SubtypeOf(type), {.nulls_first = !bound->is_upper}, key));
-    ASSIGN_OR_RETURN(const bool after_value, Present(key->ReadBool({})));
-    bound->inclusive = after_value == bound->is_upper;
+absl::StatusOr<Datum> TakeRangeKey(const Type& type, KeyReader* key) {
+  const RangeRules rules(type);
+  Row ranges;
+  while (!key->at_end()) {
+    RangeBounds bounds;
+    for (RangeBound* const bound : {&bounds.lower, &bounds.upper}) {
+      ASSIGN_OR_RETURN(bound->value,
+                       TakeFromKey(rules.subtype(), {.nulls_first = !bound->is_upper}, key));
+      ASSIGN_OR_RETURN(const bool after_value, Present(key->ReadBool({})));
+      bound->inclusive = after_value == bound->is_upper;
+    }
+    ranges.push_back(rules.Pack(std::move(bounds)));
   }
-  return MakeRange(type, std::move(bounds));
+  return ValueOfRanges(type, std::move(ranges));
+}
+
+// The nulls at the end are left out, so ADD ATTRIBUTE changes no key. Nulls sort last, and so does
+// the mark of the end.
+void AppendRecordKey(const Type& type, const Record& record, KeyBuilder* key) {
+  const std::vector<RecordField>& own = FieldsOf(record.type);
+  // While DROP ATTRIBUTE builds an index again, a value may still have the attribute.
+  const bool is_named = IdentityOf(type) != 0 && IdentityOf(type) == IdentityOf(record.type);
+  size_t nulls = 0;
+  for (const RecordField& field : is_named ? FieldsOf(type) : own) {
+    const size_t place =
+        std::ranges::lower_bound(own, field.id, {}, &RecordField::id) - own.begin();
+    if (place == own.size() || own[place].id != field.id || record.fields[place].is_null()) {
+      ++nulls;
+      continue;
+    }
+    for (; nulls > 0; --nulls) key->AppendBool(false, {}).AppendBool(std::nullopt, OrderingOf({}));
+    key->AppendBool(false, {});
+    AppendToKey(field.type, {}, record.fields[place], key);
+  }
+  key->AppendBool(true, {});
+}
+
+absl::StatusOr<Datum> TakeRecordKey(const Type& type, KeyReader* key) {
+  const std::vector<RecordField>& fields = FieldsOf(type);
+  Record record{BaseTypeOf(type), Row(fields.size())};
+  for (size_t i = 0; i < fields.size(); ++i) {
+    ASSIGN_OR_RETURN(const bool ends, Present(key->ReadBool({})));
+    if (ends) break;
+    ASSIGN_OR_RETURN(record.fields[i], TakeFromKey(fields[i].type, {}, key));
+  }
+  return Datum(std::move(record));
 }
 
 void AppendJsonbKey(Jsonb value, KeyBuilder* key) {
@@ -122,8 +161,10 @@ std::string EncodeNestedKey(const Type& type, const Datum& value) {
   KeyBuilder key;
   if (type.array) {
     AppendArrayKey(ElementTypeOf(type), value.array(), &key);
-  } else if (IsRange(type.id)) {
-    AppendRangeKey(type.id, value, &key);
+  } else if (HasBounds(type.id)) {
+    AppendRangeKey(RangeList(type, &value), &key);
+  } else if (type.id == TypeId::kRecord) {
+    AppendRecordKey(type, value.record(), &key);
   } else if (const Jsonb document(value.text()); !document.is_array() || document.size() > 0) {
     AppendJsonbKey(document, &key);  // An empty array has no bytes, so it sorts first.
   }
@@ -133,7 +174,8 @@ std::string EncodeNestedKey(const Type& type, const Datum& value) {
 absl::StatusOr<Datum> DecodeNestedKey(const Type& type, absl::string_view bytes) {
   KeyReader key(bytes);
   if (type.array) return TakeArrayKey(ElementTypeOf(type), &key);
-  if (IsRange(type.id)) return TakeRangeKey(type.id, &key);
+  if (HasBounds(type.id)) return TakeRangeKey(type, &key);
+  if (type.id == TypeId::kRecord) return TakeRecordKey(type, &key);
   ASSIGN_OR_RETURN(std::string document,
                    key.at_end() ? JsonbBuilder(JsonKind::kArray).Finish() : TakeJsonbKey(&key));
   return Datum(std::move(document));

@@ -1,5 +1,5 @@
-// Order-preserving bytes for values that have parts: arrays, ranges and jsonb. A key holds these
-// bytes as it holds a text (key_datum.h). Format: docs/formats.md.
+// Order-preserving bytes for values that have parts: arrays, records, ranges and jsonb. A key holds
+// these bytes as it holds a text (key_datum.h). Format: docs/formats.md.
 #ifndef SQL_ROWS_NESTED_KEY_H_
 #define SQL_ROWS_NESTED_KEY_H_
 

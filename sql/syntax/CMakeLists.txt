@@ -8,6 +8,7 @@ add_floor(
     convert_extension.cc
     convert_function.cc
     convert_query.cc
+    convert_range.cc
     convert_schema.cc
     convert_session.cc
     convert_statement.cc

@@ -192,6 +192,8 @@ absl::StatusOr<Statement::Node> ToChangeByKind(const PgQuery__Node& node, absl::
       return Tagged("CREATE SEQUENCE", ToCreateSequence(*node.create_seq_stmt, conversion));
     case PG_QUERY__NODE__NODE_CREATE_ENUM_STMT:
       return Tagged("CREATE TYPE", ToCreateEnum(*node.create_enum_stmt, conversion));
+    case PG_QUERY__NODE__NODE_CREATE_RANGE_STMT:
+      return Tagged("CREATE TYPE", ToCreateRange(*node.create_range_stmt, conversion));
     case PG_QUERY__NODE__NODE_COMPOSITE_TYPE_STMT:
       return Tagged("CREATE TYPE", ToCreateComposite(*node.composite_type_stmt, conversion));
     case PG_QUERY__NODE__NODE_CREATE_DOMAIN_STMT:

@@ -30,6 +30,8 @@ absl::StatusOr<CreateTableAs> ToCreateTableAs(const PgQuery__CreateTableAsStmt& 
                                               absl::string_view text, Conversion* conversion);
 absl::StatusOr<CreateTableAs> ToSelectInto(PgQuery__SelectStmt* written, absl::string_view text,
                                            Conversion* conversion);
+absl::StatusOr<CreateRange> ToCreateRange(const PgQuery__CreateRangeStmt& written,
+                                          Conversion* conversion);
 absl::StatusOr<CreateSchema> ToCreateSchema(const PgQuery__CreateSchemaStmt& written,
                                             absl::string_view text, Conversion* conversion);
 absl::StatusOr<InstallExtension> ToCreateExtension(const PgQuery__CreateExtensionStmt& written,

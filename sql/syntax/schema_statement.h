@@ -202,6 +202,16 @@ struct CreateEnum {
   std::vector<std::string> labels;
 };
 
+// The names that were not given are empty.
+struct CreateRange {
+  Name type;
+  TypeName subtype = {};
+  Name operator_class = {};
+  Name collation = {};
+  Name difference = {};
+  Name multirange = {};
+};
+
 struct CreateComposite {
   Name type;
   std::vector<ColumnDefinition> attributes = {};
@@ -508,14 +518,15 @@ struct Comment {
 };
 
 struct SchemaCommand {
-  using Node = std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs,
-                            Refresh, CreateTrigger, RenameTrigger, DropTrigger, CreateView,
-                            CreateSequence, CreateEnum, CreateComposite, CreateDomain, CreateSchema,
-                            CreateDatabase, InstallExtension, CreateCollation, RefreshCollation,
-                            AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement,
-                            Comment, CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine,
-                            CommentOnRoutine, SearchCommand, ChangePublication, ChangeSubscription,
-                            AlterLargeObject, Reindex, ExtensionStep, ChangeMember>;
+  using Node =
+      std::variant<CreateTable, AlterTable, CreateIndex, Drop, Truncate, CreateTableAs, Refresh,
+                   CreateTrigger, RenameTrigger, DropTrigger, CreateView, CreateSequence,
+                   CreateEnum, CreateRange, CreateComposite, CreateDomain, CreateSchema,
+                   CreateDatabase, InstallExtension, CreateCollation, RefreshCollation,
+                   AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement, Comment,
+                   CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine,
+                   SearchCommand, ChangePublication, ChangeSubscription, AlterLargeObject, Reindex,
+                   ExtensionStep, ChangeMember>;
   Node node;
 };
 

@@ -25,6 +25,8 @@ add_floor(
     containers/container_types.cc
     containers/hstore.cc
     containers/range.cc
+    containers/range_algebra.cc
+    containers/range_types.cc
     containers/tuple_text.cc
     geometry/cube.cc
     geometry/shape.cc

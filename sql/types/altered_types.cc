@@ -6,6 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/enum_value.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
@@ -49,9 +50,26 @@ absl::StatusOr<Datum> PresentRecord(const Type& type, const Datum& value) {
   return Datum(std::move(record));
 }
 
+// A dropped attribute can change the order of the bounds, so the ranges are made anew.
+absl::StatusOr<Datum> PresentRanges(const Type& type, const Datum& value) {
+  const RangeList old(type, &value);
+  const Type& subtype = old.rules().subtype();
+  if (!NeedsDefinition(subtype.id) || !subtype.definition) return value;
+  Row ranges;
+  for (size_t i = 0; i < old.size(); ++i) {
+    RangeBounds bounds{old.lower(i), old.upper(i)};
+    ASSIGN_OR_RETURN(bounds.lower.value, PresentValue(subtype, bounds.lower.value));
+    ASSIGN_OR_RETURN(bounds.upper.value, PresentValue(subtype, bounds.upper.value));
+    ASSIGN_OR_RETURN(ranges.emplace_back(), old.rules().Make(std::move(bounds)));
+  }
+  if (IsMultirange(type.id)) return MakeMultirange(type, std::move(ranges));
+  return ValueOfRanges(type, std::move(ranges));
+}
+
 absl::StatusOr<Datum> PresentValue(const Type& type, const Datum& value) {
-  if (value.is_null() || (type.id != TypeId::kEnum && type.id != TypeId::kRecord)) return value;
+  if (value.is_null() || !NeedsDefinition(type.id)) return value;
   if (!type.array) {
+    if (HasBounds(type.id)) return PresentRanges(type, value);
     return type.id == TypeId::kEnum ? PresentLabel(type, value) : PresentRecord(type, value);
   }
   const Type element_type = ElementTypeOf(type);

@@ -16,7 +16,7 @@
 //   timetz                                  int64_t (zoned_time.h)
 //   pg_lsn, xid8                            int64_t (unsigned_value.h)
 //   records, composite types                Record
-//   ranges                                  Array (range.h)
+//   ranges, multiranges                     Array (range.h)
 //   uuid                                    Uuid
 //   interval                                Interval
 //   arrays                                  Array

@@ -78,7 +78,7 @@ absl::string_view ShortTypeName(TypeId id) { return RecordOf(id).listing.name; }
 
 std::optional<TypeId> FindType(absl::string_view name) {
   for (const TypeRecord* record : AllTypeRecords()) {
-    if (record->id == TypeId::kEnum || !record->extension.empty()) continue;
+    if (IsPolymorphicId(record->id) || !record->extension.empty()) continue;
     if (record->listing.name == name || DisplayNameOf(*record) == name) return record->id;
   }
   for (const Alias& alias : kAliases) {
@@ -122,8 +122,6 @@ bool IsRegistered(TypeId id) {
          id == TypeId::kRegrole || id == TypeId::kRegconfig || id == TypeId::kRegdictionary ||
          id == TypeId::kRegoperator;
 }
-
-bool IsRange(TypeId id) { return id >= TypeId::kInt4Range && id <= TypeId::kTstzRange; }
 
 std::optional<Type> FormerTypeOf(const Type& type) {
   if (type.id != TypeId::kPgLsn && type.id != TypeId::kXid8) return std::nullopt;

@@ -4,8 +4,8 @@
 // modifier uses PostgreSQL's encoding, because it is sent to clients. An array type is its element
 // type with `array` set.
 //
-// An enum, a composite type, a record and a domain also have a definition (type_definition.h). A
-// domain has the `id`, `array` and `modifier` of its base type, so most code can ignore domains.
+// The types of users and anonymous records also have a definition (type_definition.h). A domain has
+// the `id`, `array` and `modifier` of its base type, so most code can ignore domains.
 #ifndef SQL_TYPES_TYPE_H_
 #define SQL_TYPES_TYPE_H_
 
@@ -87,9 +87,17 @@ enum class TypeId : uint8_t {
   kLine,
   kCircle,
   kCube,
+  kInt4Multirange,
+  kInt8Multirange,
+  kNumMultirange,
+  kDateMultirange,
+  kTsMultirange,
+  kTstzMultirange,
+  kMultirange,  // This and the next come from CREATE TYPE ... AS RANGE.
+  kRange,
 };
 // Nodes send these numbers to each other, so new types are added at the end.
-inline constexpr TypeId kLastTypeId = TypeId::kCube;
+inline constexpr TypeId kLastTypeId = TypeId::kRange;
 // The first level whose nodes have the type. A type after those of the last release has the newest.
 constexpr runtime::Level SinceOf(TypeId id) {
   if (id <= TypeId::kTstzRange) return runtime::Level::k1;
@@ -163,15 +171,14 @@ struct Type {
   bool array = false;
   // Encoded as in pg_attribute.atttypmod; -1 means no modifier.
   int32_t modifier = -1;
-  // Null for built-in types. Without it, kEnum and kRecord stand for any enum and any record.
+  // Null for built-in types. Without it, an id that NeedsDefinition() stands for any such type.
   DefinitionPtr definition = {};
   CollationPtr collation = {};
 
   friend bool operator==(const Type&, const Type&) = default;
 };
 
-// Returns the OID of the enum or composite type under any arrays and domains, or 0 if there is
-// none.
+// Returns the OID of the user's type under any arrays and domains, or 0 if there is none.
 uint32_t IdentityOf(const Type& type);
 
 // Whether two types are equal, ignoring modifiers, domains and the fields of anonymous records.
@@ -237,9 +244,22 @@ bool IsInteger(TypeId id);     // True for smallint, integer and bigint.
 bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.
 bool IsText(TypeId id);        // True for text, varchar, char(n) and name.
 bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
-bool IsRange(TypeId id);       // int4range and the other range types.
 // Whether it is a geometric type or cube.
 constexpr bool IsSpatial(TypeId id) { return id >= TypeId::kPoint && id <= TypeId::kCube; }
+constexpr bool IsRange(TypeId id) {
+  return (id >= TypeId::kInt4Range && id <= TypeId::kTstzRange) || id == TypeId::kRange;
+}
+constexpr bool IsMultirange(TypeId id) {
+  return id >= TypeId::kInt4Multirange && id <= TypeId::kMultirange;
+}
+constexpr bool HasBounds(TypeId id) { return IsRange(id) || IsMultirange(id); }
+// Whether many types share the id, and only their definitions tell them apart.
+constexpr bool NeedsDefinition(TypeId id) {
+  return id == TypeId::kEnum || id == TypeId::kRecord || id == TypeId::kRange ||
+         id == TypeId::kMultirange;
+}
+// Whether the id alone means anyenum, anyrange or anymultirange.
+constexpr bool IsPolymorphicId(TypeId id) { return NeedsDefinition(id) && id != TypeId::kRecord; }
 // Whether values can be compared, and therefore sorted and grouped. This is false for json.
 bool IsComparable(const Type& type);
 // Release 0.2.0 returned text in place of pg_lsn, and bigint in place of xid8. A value converts to

@@ -48,10 +48,9 @@ const TypeDefinition& Innermost(const Type& type) {
 
 template <typename Test>
 bool AnyDefinition(const Type& type, const Test& test) {
-  if (!type.definition) return false;
-  return test(*type.definition) || AnyDefinition(type.definition->base, test) ||
-         absl::c_any_of(type.definition->fields,
-                        [&](const RecordField& field) { return AnyDefinition(field.type, test); });
+  return type.definition && AnyNestedType(type, [&test](const Type& part) {
+           return part.definition && test(*part.definition);
+         });
 }
 
 }  // namespace
@@ -117,7 +116,9 @@ Type ArrayTypeOf(const Type& element) {
 }
 
 Type DefinedType(TypeDefinition definition) {
-  Type type = definition.base;
+  Type type = definition.kind == TypeDefinition::Kind::kDomain ? definition.base : Type();
+  if (definition.kind == TypeDefinition::Kind::kRange) type.id = TypeId::kRange;
+  if (definition.kind == TypeDefinition::Kind::kMultirange) type.id = TypeId::kMultirange;
   if (definition.kind == TypeDefinition::Kind::kEnum) type.id = TypeId::kEnum;
   if (definition.kind == TypeDefinition::Kind::kRecord) type.id = TypeId::kRecord;
   type.definition = DefinitionPtr(std::move(definition));
@@ -128,6 +129,16 @@ Type AnonymousRecordType(std::vector<RecordField> fields) {
   uint32_t id = 0;
   for (RecordField& field : fields) field.id = ++id;
   return DefinedType({.fields = std::move(fields)});
+}
+
+bool AnyNestedType(const Type& type, absl::FunctionRef<bool(const Type&)> test) {
+  if (test(type)) return true;
+  if (!type.definition) return false;
+  if (type.definition->kind >= TypeDefinition::Kind::kDomain)
+    return AnyNestedType(type.definition->base, test);
+  return absl::c_any_of(type.definition->fields, [test](const RecordField& field) {
+    return AnyNestedType(field.type, test);
+  });
 }
 
 bool UsesType(const Type& type, uint32_t oid) {

@@ -1,4 +1,5 @@
-// TypeDefinition: the contents of an enum, a composite type, an anonymous record or a domain.
+// TypeDefinition: the contents of an enum, a composite type, an anonymous record, a domain,
+// or a user's range type or multirange type.
 //
 // A Type carries its definition, so values are parsed, compared and printed without the catalog.
 // Definitions are immutable and may be shared between threads. ALTER TYPE makes a new definition
@@ -10,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -40,7 +42,7 @@ struct DomainCheck {
 };
 
 struct TypeDefinition {
-  enum class Kind : uint8_t { kEnum, kRecord, kDomain };
+  enum class Kind : uint8_t { kEnum, kRecord, kDomain, kRange, kMultirange };
 
   Kind kind = Kind::kRecord;
   uint32_t oid = 0;  // 0 for an anonymous record.
@@ -51,8 +53,10 @@ struct TypeDefinition {
   std::vector<EnumLabel> labels = {};    // An enum's labels, in ascending order.
   std::vector<RecordField> fields = {};  // A record's fields.
 
-  // Only a domain has the following.
+  // The base type of a domain, the subtype of a range, or the range type of a multirange.
   Type base = {};
+
+  // Only a domain has the following.
   bool not_null = false;
   std::string default_text = {};  // Like DomainCheck::text.
   std::vector<DomainCheck> checks = {};
@@ -68,6 +72,8 @@ Type AnonymousRecordType(std::vector<RecordField> fields);
 const std::vector<RecordField>& FieldsOf(const Type& type);
 const std::vector<EnumLabel>& LabelsOf(const Type& type);
 
+// Whether `test` holds for the type, or for a field, a subtype or a base type at any depth.
+bool AnyNestedType(const Type& type, absl::FunctionRef<bool(const Type&)> test);
 // Whether `type` is the defined type `oid`, or contains it as an element, a field or a base type.
 bool UsesType(const Type& type, uint32_t oid);
 // Replaces every definition in `type` that has the OID of `changed`.

@@ -7,8 +7,8 @@ namespace sql {
 
 TypeRecords GatherTypeRecords() {
   const absl::Span<const TypeRecord> families[] = {
-      NumberTypes(),    StringTypes(),  TimeTypes(),   JsonTypes(),  SearchTypes(),
-      ContainerTypes(), NetworkTypes(), VectorTypes(), ShapeTypes(), CubeTypes(),
+      NumberTypes(),  StringTypes(), TimeTypes(),  JsonTypes(), SearchTypes(), ContainerTypes(),
+      NetworkTypes(), VectorTypes(), ShapeTypes(), CubeTypes(), RangeTypes(),
   };
   TypeRecords records = {};
   for (const absl::Span<const TypeRecord> family : families) {

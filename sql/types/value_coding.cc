@@ -43,8 +43,8 @@ void AppendDefinition(const TypeDefinition& definition, std::string* out) {
     AppendType(field.type, out);
     storage::AppendVarint(field.id, out);
   }
+  if (definition.kind >= TypeDefinition::Kind::kDomain) AppendType(definition.base, out);
   if (definition.kind != TypeDefinition::Kind::kDomain) return;
-  AppendType(definition.base, out);
   out->push_back(definition.not_null ? 1 : 0);
   storage::AppendBytes(definition.default_text, out);
   storage::AppendVarint(definition.checks.size(), out);
@@ -69,8 +69,8 @@ TypeDefinition TakeDefinition(Decoder* in) {
   for (uint32_t left = number(); left > 0 && !in->failed(); --left) {
     definition.fields.push_back({text(), TakeType(in), number()});
   }
+  if (definition.kind >= TypeDefinition::Kind::kDomain) definition.base = TakeType(in);
   if (definition.kind != TypeDefinition::Kind::kDomain) return definition;
-  definition.base = TakeType(in);
   definition.not_null = in->TakeByte() != 0;
   definition.default_text = text();
   for (uint32_t left = number(); left > 0 && !in->failed(); --left) {

@@ -6,6 +6,7 @@
 
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/object_kinds.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
@@ -106,12 +107,13 @@ class DependencyRows {
     }
     if (object.kind == Table::Kind::kComposite)
       Add({ObjectClass::kRelation, self.oid}, self, kInternal);
-    if (object.kind == Table::Kind::kDomain)
-      AddUses(self, object, object.columns.front().default_value);
+    if (object.kind == Table::Kind::kDomain || object.kind == Table::Kind::kRange)
+      AddUses(self, object, object.columns.back().default_value);
     for (const Column& column : object.columns) {
       if (column.hidden || (!column.type.definition && ExtensionOf(column.type).empty())) continue;
       Add(object.is_relation() ? AddressOf(object.id, column.id) : self,
-          {ObjectClass::kType, OidOf(column.type)}, kNormal);
+          {ObjectClass::kType, OidOf(column.type)},
+          TypeThatRequires(object) != ObjectId() ? kInternal : kNormal);
     }
     for (const Column& column : object.columns) {
       const Object* const collation =
@@ -156,6 +158,7 @@ class DependencyRows {
     const ObjectAddress self = AddressOf(routine);
     AddSchemaOf(routine);
     AddUsed(self, routine.used_types);
+    if (routine.is_range_constructor()) Add(self, {ObjectClass::kType, routine.result}, kInternal);
     for (const Routine::Support& support :
          {routine.aggregate.transition, routine.aggregate.final}) {
       if (const Routine* const used = catalog_.FindRoutine(support.routine))

@@ -98,9 +98,9 @@ void AddRoutineRow(const SessionFacts& session, const Routine& routine, ViewRows
        {"proname", Text(routine.name)},
        {"pronamespace", SchemaOidOf(session, routine)},
        {"proowner", OwnerOidOf(session, routine)},
-       {"prolang", Number(aggregate                                     ? kInternalLanguageOid
-                          : routine.language == Routine::Language::kSql ? kSqlLanguageOid
-                                                                        : kPlpgsqlLanguageOid)},
+       {"prolang", Number(routine.language == Routine::Language::kInternal ? kInternalLanguageOid
+                          : routine.language == Routine::Language::kSql    ? kSqlLanguageOid
+                                                                           : kPlpgsqlLanguageOid)},
        {"procost", Datum(double{routine.cost})},
        {"prorows", Datum(double{routine.rows})},
        {"prokind", LetterOf(routine.form)},

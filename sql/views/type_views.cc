@@ -3,10 +3,12 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
@@ -14,9 +16,11 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/type_category.h"
 #include "sql/rows/index_classes.h"
 #include "sql/types/absent_types.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/type_record.h"
@@ -39,12 +43,20 @@ Datum LetterOf(char letter) { return Datum(std::string(1, letter)); }
 
 // Returns the type's alignment code for pg_type.typalign.
 char AlignmentOf(const Type& type) {
+  if (HasBounds(type.id)) return AlignmentOf(SubtypeOf(type)) == 'd' ? 'd' : 'i';
   const char own = RecordOf(type.id).listing.alignment;
   return type.array && own != 'd' ? 'i' : own;
 }
 
 bool IsPseudo(TypeId id) {
   return id == TypeId::kUnknown || id == TypeId::kRecord || id == TypeId::kVoid;
+}
+
+// Returns pg_type.typtype.
+char TypeKindCode(const Type& type) {
+  if (IsPseudo(type.id)) return 'p';
+  if (type.array || !HasBounds(type.id)) return 'b';
+  return IsRange(type.id) ? 'r' : 'm';
 }
 
 void AddType(const Type& type, const std::string& name, const TypeUse& use, ViewRows* rows) {
@@ -60,9 +72,7 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typowner", Number(kOwnerOid)},
              {"typlen", Number(length)},
              {"typbyval", Datum(length > 0 && length <= 8)},
-             {"typtype", Datum(IsPseudo(type.id)                 ? "p"
-                               : IsRange(type.id) && !type.array ? "r"
-                                                                 : "b")},
+             {"typtype", LetterOf(TypeKindCode(type))},
              {"typcategory", LetterOf(use.category)},
              {"typispreferred", Datum(use.preferred)},
              {"typisdefined", Datum(true)},
@@ -126,6 +136,8 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
   if (object.is_type()) rows->Amend({{"typacl", PrivilegesOf(session, object)}});
   if (object.is_relation()) {
     rows->Amend({{"typtype", Datum("c")}, {"typrelid", Number(OidOf(object))}});
+  } else if (object.kind == Table::Kind::kRange) {
+    rows->Amend({{"typinput", Number(RecordOf(type.id).listing.input_oid)}});
   } else if (object.kind == Table::Kind::kEnum) {
     rows->Amend({{"typtype", Datum("e")}, {"typinput", Number(kEnumInput)}});
   } else {
@@ -176,7 +188,7 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
   };
   for (const TypeRecord* record : AllTypeRecords()) {
     const TypeId id = record->id;
-    if (id == TypeId::kEnum) continue;  // kSignatureTypes has anyenum.
+    if (IsPolymorphicId(id)) continue;  // kSignatureTypes has it.
     const std::string name(ShortTypeName(id));
     const absl::string_view extension = ExtensionOf(id);
     const Object* const created = CreatedExtension(session.catalog(), extension);
@@ -227,23 +239,32 @@ void FillEnum(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-void FillRange(const SessionFacts&, ViewRows* rows) {
-  constexpr std::pair<TypeId, TypeId> kRanges[] = {
-      {TypeId::kInt4Range, TypeId::kInteger}, {TypeId::kInt8Range, TypeId::kBigint},
-      {TypeId::kNumRange, TypeId::kNumeric},  {TypeId::kDateRange, TypeId::kDate},
-      {TypeId::kTsRange, TypeId::kTimestamp}, {TypeId::kTstzRange, TypeId::kTimestamptz}};
-  for (const auto& [range, bound] : kRanges) {
-    const AbsentType* const multirange =
-        FindAbsentType(absl::StrReplaceAll(ShortTypeName(range), {{"range", "multirange"}}));
-    rows->Add({{"rngtypid", Number(OidOf(Type{range}))},
-               {"rngsubtype", Number(OidOf(Type{bound}))},
-               {"rngmultitypid", Number(multirange->oid)},
-               {"rngsubopc", Number(OperatorClassOf(IndexMethod::kBtree, "", {bound}))}});
+void FillRange(const SessionFacts& session, ViewRows* rows) {
+  const Catalog& catalog = session.catalog();
+  const auto add = [&](const Type& range, const Function* difference) {
+    const Type subtype = SubtypeOf(range);
+    rows->Add({{"rngtypid", Number(OidOf(range))},
+               {"rngsubtype", Number(OidOf(subtype))},
+               {"rngmultitypid", Number(OidOf(MultirangeTypeOf(catalog, range)))},
+               {"rngcollation", Number(CollationOidOf(subtype))},
+               {"rngsubopc", Number(OperatorClassOf(IndexMethod::kBtree, "", subtype))},
+               {"rngsubdiff", Number(difference != nullptr ? difference->oid : 0)}});
+  };
+  for (const RangeFamily& family : kRangeFamilies) {
+    if (family.range == TypeId::kRange) continue;
+    const std::string name = absl::StrCat(ShortTypeName(family.range), "_subdiff");
+    add({family.range}, CoreFunctions().Named("pg_catalog", name).front());
+  }
+  for (const Table* object : catalog.database_objects()) {
+    if (object->kind != Table::Kind::kRange || !IsRange(object->type.id)) continue;
+    const Definition& call = object->columns.back().default_value;
+    add(object->type,
+        call.empty() ? nullptr : SubtypeDiffOf(catalog, call, SubtypeOf(object->type)));
   }
 }
 
 void FillOperatorClasses(const SessionFacts& session, ViewRows* rows) {
-  constexpr int64_t kAnyArray = 2277, kAnyRange = 3831;
+  constexpr int64_t kAnyArray = 2277;
   for (const IndexClass& each : IndexClasses()) {
     const Catalog& catalog = session.catalog();
     const Object* const schema =
@@ -254,9 +275,7 @@ void FillOperatorClasses(const SessionFacts& session, ViewRows* rows) {
                {"opcname", Text(each.name)},
                {"opcnamespace", Number(OidOf(*schema))},
                {"opcowner", Number(kOwnerOid)},
-               {"opcintype", Number(each.type.array         ? kAnyArray
-                                    : IsRange(each.type.id) ? kAnyRange
-                                                            : OidOf(each.type))},
+               {"opcintype", Number(each.type.array ? kAnyArray : OidOf(each.type))},
                {"opcdefault", Datum(each.is_default)}});
   }
 }

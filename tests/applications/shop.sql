@@ -63,3 +63,17 @@ COMMENT ON COLUMN customers.email IS 'a column''s comment';
 COMMENT ON INDEX emails IS 'an index';
 COMMENT ON CONSTRAINT customers_referrer_fkey ON customers IS 'a constraint';
 COMMENT ON VIEW unpaid IS 'a view';
+
+CREATE FUNCTION seconds_between(a time, b time) RETURNS float8 IMMUTABLE
+  LANGUAGE sql AS 'SELECT extract(epoch FROM a - b)::float8';
+CREATE TYPE hours AS RANGE (subtype = time, subtype_diff = seconds_between);
+CREATE TYPE weightrange AS RANGE (subtype = float8, subtype_diff = float8mi);
+CREATE TYPE initials AS RANGE (subtype = text, collation = "C", multirange_type_name = "Sales".lists);
+CREATE TYPE spot AS (aisle int, side text);
+CREATE TABLE counters (
+  place spot PRIMARY KEY, staffed hours DEFAULT hours('08:00', '12:00'), serves "Sales".lists,
+  closed datemultirange, weighs weightrange[], EXCLUDE USING gist (staffed WITH &&));
+CREATE VIEW opening AS
+  SELECT range_agg(staffed) - hours_multirange('[09:00,09:30)', '[11:00,)') AS quiet,
+         int4multirange(int4range(1, 2), '[5,6]') AS days FROM counters;
+INSERT INTO counters VALUES ('(1,left)', DEFAULT, '{[a,f),[x,)}', '{[2030-01-01,)}', '{"[0,2.5]"}');

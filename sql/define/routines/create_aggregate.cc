@@ -27,8 +27,8 @@ constexpr Type kSampleElement{TypeId::kDate};
 
 absl::StatusOr<Type> SampleOfType(const Catalog& catalog, uint32_t type) {
   if (type == pseudo_type::kAnyEnum) return Type{TypeId::kEnum};
-  if (type == pseudo_type::kAnyRange || type == pseudo_type::kAnyCompatibleRange)
-    return Type{TypeId::kDateRange};
+  if (IsAnyRange(type)) return Type{TypeId::kDateRange};
+  if (IsAnyMultirange(type)) return Type{TypeId::kDateMultirange};
   if (PolymorphicElementOf(type) != type) return ArrayTypeOf(kSampleElement);
   return IsPolymorphic(type) ? kSampleElement : DeclaredType(catalog, type);
 }
@@ -87,8 +87,15 @@ absl::StatusOr<ChosenSupport> ChooseSupport(const Editor& editor, const syntax::
 // Returns the declared result of an aggregate whose final function gave `result` in the trial.
 uint32_t ResultOfFinal(const RoutineBody& body, const Type& result) {
   for (const uint32_t type : body.InputTypes()) {
+    if (IsAnyRange(type) || IsAnyMultirange(type)) {
+      if (result == Type{TypeId::kDateRange})
+        return IsAnyCompatible(type) ? pseudo_type::kAnyCompatibleRange : pseudo_type::kAnyRange;
+      if (result == Type{TypeId::kDateMultirange})
+        return IsAnyCompatible(type) ? pseudo_type::kAnyCompatibleMultirange
+                                     : pseudo_type::kAnyMultirange;
+    }
     if (!IsPolymorphic(type) || result.id != kSampleElement.id) continue;
-    if (type >= pseudo_type::kAnyCompatible)
+    if (IsAnyCompatible(type))
       return result.array ? pseudo_type::kAnyCompatibleArray : pseudo_type::kAnyCompatible;
     return result.array ? pseudo_type::kAnyArray : pseudo_type::kAnyElement;
   }

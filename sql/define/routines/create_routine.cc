@@ -177,6 +177,7 @@ absl::Status CheckReplacement(const Editor& editor, const Routine& old, const Ro
   const char* const noun = old.form == Routine::Form::kAggregate   ? "aggregate"
                            : old.form == Routine::Form::kProcedure ? "procedure"
                                                                    : "function";
+  if (old.is_range_constructor()) return NotSupported("replacing the constructor of a range type");
   if (old.form != body.form) {
     return SqlError({.sqlstate = sqlstate::kWrongObjectType,
                      .message = "cannot change routine kind",
@@ -266,12 +267,12 @@ absl::Status DefineParameters(const std::vector<syntax::RoutineParameter>& writt
 
 absl::Status CheckDetermined(const Editor& editor, const RoutineBody& body, uint32_t type,
                              const char* role) {
-  const bool compatible = type >= pseudo_type::kAnyCompatible;
-  const bool range = type == pseudo_type::kAnyRange || type == pseudo_type::kAnyCompatibleRange;
+  const bool compatible = IsAnyCompatible(type);
+  const bool range = IsAnyRange(type) || IsAnyMultirange(type);
   const auto determines = [&](const Routine::Parameter& parameter) {
     return parameter.is_input() && IsPolymorphic(parameter.type) &&
-           (range ? parameter.type == type
-                  : (parameter.type >= pseudo_type::kAnyCompatible) == compatible);
+           IsAnyCompatible(parameter.type) == compatible &&
+           (!range || IsAnyRange(parameter.type) || IsAnyMultirange(parameter.type));
   };
   if (!IsPolymorphic(type) || std::ranges::any_of(body.parameters, determines))
     return absl::OkStatus();

@@ -148,7 +148,7 @@ absl::Status AddForeignKey(const Editor& editor, const Constraint& written, Tabl
 
 bool MayReference(const Type& child, const Type& parent) {
   if (SameKind(child, parent)) return true;
-  if (child.array || parent.array) return false;
+  if (child.array || parent.array || parent.id == TypeId::kRecord) return false;
   return (IsInteger(child.id) && IsInteger(parent.id)) ||
          Resolver::CanCast(child, parent, CastContext::kImplicit);
 }

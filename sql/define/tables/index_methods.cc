@@ -71,7 +71,7 @@ absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const In
     return Error(sqlstate::kFeatureNotSupported,
                  "nondeterministic collations are not supported for operator class ", Quoted(name));
   }
-  if (type.array) RETURN_IF_ERROR(CheckKeyType(type));
+  if (type.array || type.id == TypeId::kRecord) RETURN_IF_ERROR(CheckKeyType(type));
   if (index.of_vectors()) RETURN_IF_ERROR(CheckVectorColumn(index, BaseTypeOf(type)));
   return found;
 }
@@ -85,14 +85,14 @@ absl::Status CheckExclusionOperator(const Catalog& catalog, const IndexClass& ch
   if (chosen.entries == IndexClass::Entries::kByTerms)
     return NotSupported(
         absl::StrCat("an exclusion constraint with the operator class ", chosen.name));
-  const bool is_range = !type.array && IsRange(type.id);
+  const bool is_range = !type.array && HasBounds(type.id);
   const bool searchable =
       name == (IsSpatial(type.id) && !IsComparable(type) ? "~=" : "=") ||
       (name == "<>" && !is_range && !IsSpatial(type.id) &&
        (chosen.method == IndexMethod::kGist || chosen.entries == IndexClass::Entries::kByExtent)) ||
       ((name == "&&" || name == "-|-") && chosen.entries == IndexClass::Entries::kByExtent);
   if (searchable) return absl::OkStatus();
-  const std::string operands = is_range ? "anyrange" : TypeName(ClassTypeOf(type));
+  const std::string operands = TypeName(ClassTypeOf(type));
   const bool commutes = name == "=" || name == "<>" || name == "&&" || name == "-|-";
   return SqlError(
       {.sqlstate = sqlstate::kWrongObjectType,

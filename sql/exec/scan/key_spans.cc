@@ -92,7 +92,7 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
 void KeySpans::AddOverlapping(const Prefixes& prefixes, const Type& type, const Datum& value,
                               std::vector<txn::KeyRange>* ranges) const {
   for (const Prefix& prefix : prefixes) {
-    if (IsSpatial(type.id) || ExtentOf(type, value)) {
+    if (!HasBounds(type.id) || !value.array().elements.empty()) {
       std::ranges::move(codec_.Overlapping(prefix, type, value), std::back_inserter(*ranges));
     } else {
       ranges->push_back(codec_.WithPrefix(prefix));  // Every range contains the empty one.

@@ -42,6 +42,7 @@ FilterBits BitsOf(const JoinFilter& filter, const Datum& value) {
 
 std::optional<JoinFilter> JoinFilter::Make(size_t slot, const Type& type, size_t values) {
   if (values > kJoinFilterValuesMax || !IsKeyType(type)) return std::nullopt;
+  if (type.id == TypeId::kRecord) return std::nullopt;  // Nodes below level 3 have no key for it.
   return JoinFilter{.slot = slot,
                     .type = type,
                     .words = std::vector<uint64_t>(values / 4 + 1),

@@ -1,4 +1,6 @@
 // Conversions to and from text that depend on the session's time zone, clock or catalog.
+#include <utility>
+
 #include "absl/algorithm/container.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
@@ -23,7 +25,7 @@ bool IsRegisteredName(const Type& type) {
 // Whether some texts of this type mean different values in different sessions.
 bool MayDependOnSession(const Type& type) {
   if (type.id == TypeId::kInterval) return type.modifier < 0;
-  return CategoryOf({type.id}) == TypeCategory::kDateTime || IsRange(type.id) ||
+  return CategoryOf({type.id}) == TypeCategory::kDateTime || HasBounds(type.id) ||
          type.id == TypeId::kRecord;
 }
 
@@ -45,6 +47,12 @@ FormatOptions Elsewhere(DateOrder order) {
 Type WithoutZone(Type type) {
   if (type.id == TypeId::kTimestamptz) type.id = TypeId::kTimestamp;
   if (type.id == TypeId::kTstzRange) type.id = TypeId::kTsRange;
+  if (type.id == TypeId::kTstzMultirange) type.id = TypeId::kTsMultirange;
+  if (HasBounds(type.id) && type.definition) {
+    TypeDefinition definition = *type.definition;
+    definition.base = WithoutZone(definition.base);
+    type.definition = DefinitionPtr(std::move(definition));
+  }
   return type;
 }
 

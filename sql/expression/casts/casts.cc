@@ -13,6 +13,7 @@
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/containers/array_shape.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/format.h"
 #include "sql/types/value_limit.h"
 
@@ -77,8 +78,7 @@ constexpr Relabel kRelabels[] = {
 
 absl::StatusOr<Datum> Input(const Function& self, const Evaluation& in, const std::string& text,
                             Arguments call) {
-  const bool is_defined = self.result.id == TypeId::kEnum || self.result.id == TypeId::kRecord;
-  return ReadText(is_defined ? call.result_type() : self.result, text, in);
+  return ReadText(NeedsDefinition(self.result.id) ? call.result_type() : self.result, text, in);
 }
 
 absl::StatusOr<std::string> Output(const Function& self, const Evaluation& in, const Datum& value) {
@@ -124,7 +124,8 @@ class CastTable {
     }
     for (const auto& entries :
          {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
-          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts(), EmbeddingCasts()}) {
+          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts(), EmbeddingCasts(),
+          RangeCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -236,16 +237,13 @@ const CastTable& Casts() {
 }  // namespace
 
 Volatility TextVolatility(const Type& type) {
+  if (NeedsDefinition(type.id)) return Volatility::kStable;
+  if (HasBounds(type.id)) return TextVolatility(SubtypeOf(type));
   switch (type.id) {
     case TypeId::kDate:
     case TypeId::kTime:
     case TypeId::kTimetz:
     case TypeId::kInterval:
-    case TypeId::kDateRange:
-    case TypeId::kTsRange:
-    case TypeId::kTstzRange:
-    case TypeId::kEnum:
-    case TypeId::kRecord:
     case TypeId::kTimestamp:
     case TypeId::kTimestamptz:
     case TypeId::kRegclass:

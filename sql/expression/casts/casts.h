@@ -58,6 +58,7 @@ absl::Span<const CastEntry> JsonCasts();
 absl::Span<const CastEntry> EmbeddingCasts();
 absl::Span<const CastEntry> NetworkCasts();
 absl::Span<const CastEntry> ShapeCasts();
+absl::Span<const CastEntry> RangeCasts();
 absl::Span<const CastEntry> BitCasts();
 absl::Span<const CastEntry> CitextCasts();
 absl::Span<const CastEntry> HstoreCasts();

@@ -129,6 +129,7 @@ constexpr FunctionEntry kSetFunctions[] = {
     {"generate_series(timestamp, timestamp, interval) setof timestamp", OpenSeries},
     {"generate_series(timestamptz, timestamptz, interval) setof timestamptz", OpenSeries, kStable},
     {"unnest(anyarray...) setof anyelement", OpenElements, kTakesNulls},
+    {"unnest(M) setof R", OpenElements, 0, runtime::Level::k3},
     {"_pg_expandarray(anyarray) setof x anyelement, n int4", Wrap<NumberedElements>},
 };
 

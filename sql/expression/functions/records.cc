@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/range_constructors.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/containers/tuple_text.h"
@@ -259,6 +260,7 @@ absl::StatusOr<ExpressionPtr> Resolver::WithDomainChecks(ExpressionPtr value) {
                      }));
     return Relabelled(std::move(value), type);
   }
+  if (!type.array && HasBounds(type.id)) return WithCheckedBounds(this, value);
   const auto check = [this](const ExpressionPtr& part, auto...) { return WithDomainChecks(part); };
   return type.array ? AppliedToElements(value, check) : MapFields(value, type, check);
 }

@@ -11,7 +11,9 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/resolver/former_types.h"
+#include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/containers/range.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -154,15 +156,17 @@ Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vect
                    bool is_operator) {
   std::vector<Signature> signatures;
   signatures.reserve(candidates.size());
-  for (const Function* const candidate : candidates)
-    signatures.push_back({candidate->arguments, candidate->variadic});
+  for (const Function* const candidate : candidates) {
+    const Signature signature{candidate->arguments, candidate->variadic};
+    signatures.push_back(RangesAgree(signature, types) ? signature : Signature());
+  }
   std::vector<Type> generic = types;
   for (Type& type : generic) type.definition = {};
   const Choice choice = Choose(signatures, generic, is_operator);
   for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
-    const bool follows_first = TakesCompatibleTypes(*candidates[i]) &&
-                               absl::c_none_of(generic, IsUnknown) &&
-                               SameKind(signatures[i][0], generic[0]);
+    const bool follows_first =
+        !signatures[i].arguments.empty() && TakesCompatibleTypes(*candidates[i]) &&
+        absl::c_none_of(generic, IsUnknown) && SameKind(signatures[i][0], generic[0]);
     if ((candidates[i]->Has(kPreferred) || follows_first) &&
         Choose({signatures[i]}, generic, is_operator).result == Choice::Result::kFound)
       return {Choice::Result::kFound, i};
@@ -182,6 +186,9 @@ bool TakesTextOfLsn(TypeId id) {
 bool Resolver::CanCast(const Type& from, const Type& to, CastContext context) {
   if (SameKind(from, to) || IsUnknown(from)) return true;
   if (from.id == TypeId::kRecord && to.id == TypeId::kRecord) return from.array == to.array;
+  if (from.id == TypeId::kRange && to.id == TypeId::kMultirange &&
+      !SameKind(RangeTypeOf(from), RangeTypeOf(to)))
+    return false;
   const CastPath& path = FindCast(from, to);
   if (path.kind != CastPath::Kind::kNone && path.context <= context) return true;
   const std::optional<Type> former = FormerTypeOf(from);

@@ -9,9 +9,6 @@ namespace {
 constexpr char kMissingFunctions[] =
     // These need the type xml.
     "query_to_xml table_to_xml xml_is_well_formed xmlagg xmlcomment xpath xpath_exists "
-    // These need a multirange.
-    "datemultirange int4multirange "
-    "int8multirange multirange nummultirange range_agg tsmultirange tstzmultirange "
     // These functions return types that Isochron lacks, such as pg_snapshot.
     "pg_current_snapshot txid_current_snapshot to_regcollation to_regoper "
     // PostgreSQL also refuses this one in a database whose encoding is UTF8.

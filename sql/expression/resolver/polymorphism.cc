@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/range_parts.h"
 #include "sql/catalog/routine.h"
 #include "sql/expression/function.h"
 #include "sql/expression/registered.h"
@@ -37,9 +38,12 @@ void PolymorphicTypes::SetElement(const Type& type) {
   if (!element_) element_ = WithoutOwnModifier(type);
 }
 
-void PolymorphicTypes::SetRange(const Type& given, std::optional<Type>* range) {
-  fits_ = fits_ && IsRange(given.id) && !given.array && range->value_or(given).id == given.id;
-  if (fits_) *range = Type{given.id};
+void PolymorphicTypes::SetRange(uint32_t declared, const Type& given) {
+  std::optional<Type>& range = IsAnyCompatible(declared) ? compatible_range_ : range_;
+  fits_ = fits_ && !given.array &&
+          (IsAnyRange(declared) ? IsRange(given.id) : IsMultirange(given.id)) &&
+          (!range || SameKind(*range, RangeTypeOf(given)));
+  if (fits_) range = RangeTypeOf(given);
 }
 
 void PolymorphicTypes::Add(uint32_t declared, const Type& given) {
@@ -52,12 +56,12 @@ void PolymorphicTypes::Add(uint32_t declared, const Type& given) {
     return;
   }
   Type element = is_array ? ElementTypeOf(BaseTypeOf(given)) : given;
-  if (declared == pseudo_type::kAnyRange || declared == pseudo_type::kAnyCompatibleRange) {
-    SetRange(given, declared == pseudo_type::kAnyRange ? &range_ : &compatible_range_);
+  if (IsAnyRange(declared) || IsAnyMultirange(declared)) {
+    SetRange(declared, given);
     if (!fits_) return;
-    element = SubtypeOf(given.id);
+    element = BoundTypeOf(given);
   }
-  if (declared < pseudo_type::kAnyCompatible) return SetElement(element);
+  if (!IsAnyCompatible(declared)) return SetElement(element);
   compatible_.push_back(WithoutOwnModifier(std::move(element)));
 }
 
@@ -84,17 +88,17 @@ bool PolymorphicTypes::Agree() const {
   if (compatible_.empty()) return true;
   const std::optional<Type> common = Compatible();
   return common && !(has(pseudo_type::kAnyCompatibleNonArray) && common->array) &&
-         (!compatible_range_ || SameKind(SubtypeOf(compatible_range_->id), *common));
+         (!compatible_range_ || SameKind(SubtypeOf(*compatible_range_), *common));
 }
 
 absl::StatusOr<Type> PolymorphicTypes::Actual(const Catalog& catalog, uint32_t declared) const {
   if (!IsPolymorphic(declared)) return DeclaredType(catalog, declared);
-  const bool compatible = declared >= pseudo_type::kAnyCompatible;
+  const bool compatible = IsAnyCompatible(declared);
   std::optional<Type> type = compatible ? Compatible() : element_;
   std::string which;
-  if (type &&
-      (declared == pseudo_type::kAnyRange || declared == pseudo_type::kAnyCompatibleRange)) {
+  if (type && (IsAnyRange(declared) || IsAnyMultirange(declared))) {
     type = compatible ? compatible_range_ : range_;
+    if (type && IsAnyMultirange(declared)) type = MultirangeTypeOf(catalog, *type);
     which = absl::StrCat(FindSignatureType(declared)->name, " ");
   }
   if (!type) {

@@ -25,7 +25,7 @@ class PolymorphicTypes {
 
  private:
   void SetElement(const Type& type);
-  void SetRange(const Type& given, std::optional<Type>* range);
+  void SetRange(uint32_t declared, const Type& given);
   std::optional<Type> Compatible() const;
 
   bool fits_ = true;

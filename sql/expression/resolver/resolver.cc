@@ -23,6 +23,7 @@
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/missing_functions.h"
+#include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/resolver/unknown_literals.h"
 #include "sql/expression/type_category.h"
@@ -82,12 +83,16 @@ absl::Status OperatorError(Choice::Result result, absl::string_view name,
                    .position = position});
 }
 
-// Whether a type in a signature stands for any enum or any record, or for arrays of them.
-bool IsGeneric(const Type& type) {
-  return (type.id == TypeId::kEnum || type.id == TypeId::kRecord) && !type.definition;
-}
+// Whether a type in a signature stands for any enum, record or user's range, or for arrays of them.
+bool IsGeneric(const Type& type) { return NeedsDefinition(type.id) && !type.definition; }
 
-Type Instantiated(Type type, const DefinitionPtr& definition) {
+Type Instantiated(const Catalog* catalog, Type type, const DefinitionPtr& definition) {
+  if (definition && definition->kind >= TypeDefinition::Kind::kRange) {
+    const bool multi = definition->kind == TypeDefinition::Kind::kMultirange;
+    return InRangeCall(
+        catalog, {.id = multi ? TypeId::kMultirange : TypeId::kRange, .definition = definition},
+        std::move(type));
+  }
   if (IsGeneric(type)) type.definition = definition;
   return type;
 }
@@ -360,7 +365,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                                                std::vector<ExpressionPtr> arguments, int position) {
   const Signature signature{function->arguments, function->variadic};
   const DefinitionPtr generic = GenericDefinition(signature, arguments);
-  Type result = Instantiated(function->result, generic);
+  Type result = Instantiated(catalog_, function->result, generic);
   // The record that it makes belongs to the domain of the one that it is given.
   if (function->Has(kMakesFields) && IsDomain(arguments[0]->type) && generic)
     result = arguments[0]->type;
@@ -376,7 +381,9 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
                        Cast(std::move(arguments[i]), element, CastContext::kImplicit, position));
       continue;
     }
-    if (IsUnknown(signature[i])) {
+    Type taken = Instantiated(catalog_, signature[i], generic);
+    if (taken.definition) taken = PlainTypeOf(taken);
+    if (IsUnknown(taken)) {
       if (IsUnknown(arguments[i]->type) && !IsConstant(arguments[i])) {
         ASSIGN_OR_RETURN(arguments[i],
                          Cast(arguments[i], kTextType, CastContext::kAssignment, position));
@@ -386,8 +393,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
       continue;
     }
     ASSIGN_OR_RETURN(arguments[i],
-                     Cast(std::move(arguments[i]), Instantiated(signature[i], generic),
-                          CastContext::kImplicit, position));
+                     Cast(std::move(arguments[i]), taken, CastContext::kImplicit, position));
   }
   if (generic && function->Has(kTakesFields)) arguments[0] = OrRowOfNulls(arguments[0]);
   ASSIGN_OR_RETURN(function, ApplyCollation(catalog_, function, &arguments, &result));
@@ -420,6 +426,11 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
     return Cast(std::move(arguments[0]), candidates[0]->result, CastContext::kExplicit, position);
   const Choice choice = ChooseFunction(candidates, arguments, types, false);
   if (choice.result == Choice::Result::kFound) {
+    // int4multirange('{}') is a cast, although the constructor could take the literal.
+    const Function& chosen = *candidates[choice.index];
+    if (chosen.variadic && IsMultirange(chosen.result.id) && types.size() == 1 &&
+        IsUnknown(types[0]) && IsConstant(arguments[0]))
+      return Cast(std::move(arguments[0]), chosen.result, CastContext::kExplicit, position);
     return CallOf(candidates[choice.index], std::move(arguments), position);
   }
   // A call of a type name, such as int4(x), is a cast.
@@ -507,8 +518,9 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
                             ? kTextType
                             : aggregate->arguments[i];
     if (IsUnknown(taken)) continue;
-    ASSIGN_OR_RETURN(arguments[i], Cast(std::move(arguments[i]), Instantiated(taken, generic),
-                                        CastContext::kImplicit, position));
+    ASSIGN_OR_RETURN(arguments[i],
+                     Cast(std::move(arguments[i]), Instantiated(catalog_, taken, generic),
+                          CastContext::kImplicit, position));
   }
   if (aggregate->Has(kTakesJson)) {
     // JSON text depends on the session, which an accumulator cannot see.
@@ -521,7 +533,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   AddCalled(aggregate);
   newest_function_ = Newer(newest_function_, aggregate);
   AggregateCall call{.arguments = std::move(arguments),
-                     .result = Instantiated(aggregate->result, generic)};
+                     .result = Instantiated(catalog_, aggregate->result, generic)};
   ASSIGN_OR_RETURN(call.aggregate,
                    ApplyCollation(catalog_, aggregate, &call.arguments, &call.result));
   return call;

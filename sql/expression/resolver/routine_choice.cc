@@ -11,6 +11,7 @@
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/polymorphism.h"
+#include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/type_category.h"
 #include "sql/types/error.h"
@@ -99,11 +100,13 @@ std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overl
     const Signature signature{function->arguments, function->variadic};
     if (!signature.Takes(call.types.size()) || YieldsToRoutines(catalog, *function, call.types))
       continue;
+    if (!RangesAgree(signature, call.types)) continue;
     CallCandidate& candidate = candidates.emplace_back();
     candidate.rank = RankOfSchema(catalog, SchemaOf(catalog, *function));
     for (size_t i = 0; i < call.types.size(); ++i) {
       // One function serves all enums or all records, where PostgreSQL's is polymorphic.
-      const bool generic = signature[i].id == TypeId::kUnknown || signature[i].id == TypeId::kEnum;
+      const bool generic = signature[i].id == TypeId::kUnknown ||
+                           IsPolymorphicId(signature[i].id) || IsMultirange(signature[i].id);
       candidate.oids.push_back(generic ? 0 : OidOf(signature[i]));
       candidate.types.push_back(signature[i]);
     }
@@ -114,7 +117,7 @@ std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overl
 bool ConvertsImplicitly(const Type& given, const Type& taken) {
   if (IsUnknown(given)) return true;
   if (taken.id == TypeId::kUnknown) return given.array || !taken.array;
-  if (given.id == taken.id && (given.id == TypeId::kRecord || given.id == TypeId::kEnum)) {
+  if (given.id == taken.id && NeedsDefinition(given.id)) {
     return given.array == taken.array && (IdentityOf(given) == IdentityOf(taken) ||
                                           IdentityOf(given) == 0 || IdentityOf(taken) == 0);
   }

@@ -62,7 +62,7 @@ void RemoveOperatorSchema(syntax::Expression::Node* node) {
 
 // Whether a cast can name the type.
 bool HasName(const Type& type) {
-  if (type.id == TypeId::kRecord || type.id == TypeId::kEnum) return IdentityOf(type) != 0;
+  if (NeedsDefinition(type.id)) return IdentityOf(type) != 0;
   return type.id != TypeId::kUnknown;
 }
 

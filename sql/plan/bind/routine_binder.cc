@@ -9,6 +9,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/function_rights.h"
+#include "sql/expression/functions/range_constructors.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/polymorphism.h"
@@ -214,6 +215,8 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
   RETURN_IF_ERROR(ShareCollation(&inputs, &input_types, &declared));
   const Function* const function =
       FunctionOfRoutine(routine, input_types, ResultOfRoutine(routine, types, std::move(declared)));
+  // The frame checks the right to the other routines, when it runs them.
+  if (!function->waits()) binding->access().needs.push_back({routine.id, privilege::kExecute});
   return MakeExpression(routine.returns_set ? ArrayTypeOf(function->result) : function->result,
                         Call{function, std::move(inputs)});
 }
@@ -289,6 +292,15 @@ absl::StatusOr<ExpressionPtr> CallWithSpreadArray(Binding* binding, const Overlo
   if (variadic == overloads.functions.end())
     return resolver.MakeCall(overloads, std::move(arguments), position);
   ExpressionPtr array = resolver.Decided(arguments.back());
+  if (const Type ranges = ArrayTypeOf((*variadic)->arguments[0]);
+      IsMultirange((*variadic)->result.id) && arguments.size() == 1) {
+    // The call with one range records the use of the constructor.
+    RETURN_IF_ERROR(
+        resolver.MakeCall(overloads, {MakeConstant(ElementTypeOf(ranges), Datum())}, position)
+            .status());
+    ASSIGN_OR_RETURN(array, resolver.Cast(array, ranges, CastContext::kImplicit, position));
+    return MultirangeOfArray((*variadic)->result, std::move(array));
+  }
   if (IsUnknown(array->type)) {
     ASSIGN_OR_RETURN(
         array, resolver.Cast(array, ArrayTypeOf(kTextType), CastContext::kImplicit, position));

@@ -1,6 +1,5 @@
-// The records of composite types, ranges and hstore (type_record.h).
+// The records of composite types and hstore (type_record.h).
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,7 +8,6 @@
 #include "runtime/status_macros.h"
 #include "sql/types/binary_format.h"
 #include "sql/types/containers/hstore.h"
-#include "sql/types/containers/range.h"
 #include "sql/types/containers/tuple_text.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/text/collation.h"
@@ -18,8 +16,6 @@
 
 namespace sql {
 namespace {
-
-// --- composite types
 
 void AppendRecord(const Record& record, std::string* out) {
   const std::vector<RecordField>& fields = FieldsOf(record.type);
@@ -85,60 +81,6 @@ size_t HashOfRecord(const Record& record) {
   return hash;
 }
 
-// --- ranges
-
-// The flags of a range. Those of the upper bound are one bit higher than those of the lower.
-constexpr int kRangeIsEmpty = 1, kBoundIsInclusive = 2, kBoundIsInfinite = 8;
-
-void AppendRange(TypeId type, const Datum& range, std::string* out) {
-  const std::optional<RangeBounds> bounds = BoundsOfRange(range);
-  if (!bounds) return out->push_back(kRangeIsEmpty);
-  const auto flags = [](const RangeBound& bound) {
-    return bound.value.is_null() ? kBoundIsInfinite : bound.inclusive ? kBoundIsInclusive : 0;
-  };
-  out->push_back(static_cast<char>(flags(bounds->lower) | flags(bounds->upper) << 1));
-  for (const RangeBound* const bound : {&bounds->lower, &bounds->upper}) {
-    if (!bound->value.is_null()) AppendSized(SubtypeOf(type), bound->value, out);
-  }
-}
-
-absl::StatusOr<Datum> ReadRange(TypeId type, BinaryReader* in) {
-  ASSIGN_OR_RETURN(const uint8_t flags, in->Read<uint8_t>());
-  if ((flags & kRangeIsEmpty) != 0) return EmptyRange();
-  RangeBounds bounds;
-  for (RangeBound* const bound : {&bounds.lower, &bounds.upper}) {
-    const int own = bound->is_upper ? flags >> 1 : flags;
-    if ((own & kBoundIsInfinite) != 0) continue;
-    bound->inclusive = (own & kBoundIsInclusive) != 0;
-    ASSIGN_OR_RETURN(bound->value, ReadSized(SubtypeOf(type), in));
-  }
-  return MakeRange(type, std::move(bounds));
-}
-
-size_t HashOfRange(TypeId type, const Datum& range) {
-  const RangeBounds bounds = BoundsOfRange(range).value_or(RangeBounds());
-  return MixBits(Hash(SubtypeOf(type), bounds.lower.value)) +
-         Hash(SubtypeOf(type), bounds.upper.value);
-}
-
-constexpr TypeRecord RangeTypeRecord(TypeId id, absl::string_view name, uint32_t oid,
-                                     char alignment) {
-  return {.id = id,
-          .listing = {name, oid, oid + 1, 3834, -1, alignment, TypeCategory::kRange},
-          .held_as = Datum::Kind::kArray,
-          .text = {[](auto& type, auto text, auto& options) {
-                     return ParseRange(type.id, text, options);
-                   },
-                   [](auto& type, auto& value, auto& options, auto* out) {
-                     AppendRangeText(type.id, value, options, out);
-                   }},
-          .binary = {[](auto& type, auto* in) { return ReadRange(type.id, in); },
-                     [](auto& type, auto& value, auto* out) { AppendRange(type.id, value, out); }},
-          .order = {[](auto& type, auto& a, auto& b) { return CompareRanges(type.id, a, b); },
-                    [](auto& type, auto& value) { return HashOfRange(type.id, value); },
-                    KeyForm::kNested}};
-}
-
 constexpr TypeRecord kContainerTypeRecords[] = {
     {.id = TypeId::kRecord,
      .listing = {"record", 2249, 2287, 2290, -1, 'd', TypeCategory::kComposite},
@@ -150,7 +92,7 @@ constexpr TypeRecord kContainerTypeRecords[] = {
      .order = {[](auto& type, auto& a, auto& b) {
                  return CompareRecords(a.record(), b.record(), type.collation);
                },
-               [](auto&, auto& value) { return HashOfRecord(value.record()); }}},
+               [](auto&, auto& value) { return HashOfRecord(value.record()); }, KeyForm::kNested}},
     {.id = TypeId::kHstore,
      .listing = {"hstore", 14'902, 14'903, 0, -1, 'i'},
      .extension = "hstore",
@@ -163,12 +105,6 @@ constexpr TypeRecord kContainerTypeRecords[] = {
          [](auto&, auto& value, auto* out) { AppendHstoreBinary(Jsonb(value.text()), out); }},
      .order = {[](auto&, auto& a, auto& b) { return Compare(kJsonbType, a, b); },
                [](auto&, auto& value) { return Hash(kJsonbType, value); }, KeyForm::kNested}},
-    RangeTypeRecord(TypeId::kInt4Range, "int4range", 3904, 'i'),
-    RangeTypeRecord(TypeId::kInt8Range, "int8range", 3926, 'd'),
-    RangeTypeRecord(TypeId::kNumRange, "numrange", 3906, 'i'),
-    RangeTypeRecord(TypeId::kDateRange, "daterange", 3912, 'i'),
-    RangeTypeRecord(TypeId::kTsRange, "tsrange", 3908, 'd'),
-    RangeTypeRecord(TypeId::kTstzRange, "tstzrange", 3910, 'd'),
 };
 
 }  // namespace

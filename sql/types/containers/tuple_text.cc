@@ -25,10 +25,12 @@ namespace {
 bool IsDoubled(char c) { return c == '"' || c == '\\'; }
 
 void AppendTuplePart(const Type& type, const Datum& value, const FormatOptions& options,
-                     std::string* out) {
+                     std::string* out, bool in_range = false) {
   if (value.is_null()) return;
   const std::string text = ToText(type, value, options);
-  const bool quoted = text.empty() || text.find_first_of("\"\\(), \t\n\r\v\f") != std::string::npos;
+  const bool quoted = text.empty() ||
+                      text.find_first_of("\"\\(), \t\n\r\v\f") != std::string::npos ||
+                      (in_range && text.find_first_of("[]") != std::string::npos);
   if (quoted) out->push_back('"');
   for (const char c : text) out->append(IsDoubled(c) ? 2 : 1, c);
   if (quoted) out->push_back('"');
@@ -44,6 +46,10 @@ class TupleReader {
         rest_(absl::StripAsciiWhitespace(text)) {}
 
   bool Take(absl::string_view token) { return absl::ConsumePrefix(&rest_, token); }
+  bool TakeWord(absl::string_view word) {
+    return absl::StartsWithIgnoreCase(rest_, word) && Take(rest_.substr(0, word.size()));
+  }
+  void SkipBlanks() { rest_ = absl::StripLeadingAsciiWhitespace(rest_); }
   bool at_end() const { return rest_.empty(); }
 
   absl::Status Malformed(const char* detail) const {
@@ -80,6 +86,23 @@ class TupleReader {
   const absl::string_view text_;
   absl::string_view rest_;
 };
+
+// Returns nullopt for the word "empty".
+absl::StatusOr<std::optional<RangeBounds>> ReadRangeBounds(const Type& subtype,
+                                                           const FormatOptions& options,
+                                                           TupleReader* reader) {
+  if (reader->TakeWord("empty")) return std::nullopt;
+  RangeBounds bounds;
+  bounds.lower.inclusive = reader->Take("[");
+  if (!bounds.lower.inclusive && !reader->Take("("))
+    return reader->Malformed("Missing left parenthesis or bracket.");
+  ASSIGN_OR_RETURN(bounds.lower.value, reader->ReadPart(subtype, options));
+  if (!reader->Take(",")) return reader->Malformed("Missing comma after lower bound.");
+  ASSIGN_OR_RETURN(bounds.upper.value, reader->ReadPart(subtype, options));
+  bounds.upper.inclusive = reader->Take("]");
+  if (!bounds.upper.inclusive && !reader->Take(")")) return reader->Malformed("Too many commas.");
+  return bounds;
+}
 
 // Adds an estimate of the quotes and backslashes in the text of a value at nesting `level`.
 absl::Status CountQuotes(const Datum& value, int level, size_t* count) {
@@ -136,32 +159,65 @@ absl::StatusOr<Datum> ParseRecord(const Type& type, absl::string_view text,
   return Datum(std::move(record));
 }
 
-void AppendRangeText(TypeId type, const Datum& range, const FormatOptions& options,
+void AppendRangeText(const Type& type, const Datum& value, const FormatOptions& options,
                      std::string* out) {
-  const std::optional<RangeBounds> bounds = BoundsOfRange(range);
-  if (!bounds) return absl::StrAppend(out, "empty");
-  out->push_back(bounds->lower.inclusive ? '[' : '(');
-  AppendTuplePart(SubtypeOf(type), bounds->lower.value, options, out);
-  out->push_back(',');
-  AppendTuplePart(SubtypeOf(type), bounds->upper.value, options, out);
-  out->push_back(bounds->upper.inclusive ? ']' : ')');
+  const RangeList list(type, &value);
+  const bool multi = IsMultirange(type.id);
+  if (!multi && list.empty()) return absl::StrAppend(out, "empty");
+  if (multi) out->push_back('{');
+  for (size_t i = 0; i < list.size(); ++i) {
+    const RangeBound lower = list.lower(i), upper = list.upper(i);
+    if (i > 0) out->push_back(',');
+    out->push_back(lower.inclusive ? '[' : '(');
+    AppendTuplePart(list.rules().subtype(), lower.value, options, out, /*in_range=*/true);
+    out->push_back(',');
+    AppendTuplePart(list.rules().subtype(), upper.value, options, out, /*in_range=*/true);
+    out->push_back(upper.inclusive ? ']' : ')');
+  }
+  if (multi) out->push_back('}');
 }
 
-absl::StatusOr<Datum> ParseRange(TypeId type, absl::string_view text,
+absl::Status CheckRangeInput(const Type& type) {
+  if (type.definition || !NeedsDefinition(type.id)) return absl::OkStatus();
+  return SqlError(sqlstate::kFeatureNotSupported,
+                  "cannot accept a value of type " + TypeName(type));
+}
+
+absl::StatusOr<Datum> ParseRange(const Type& type, absl::string_view text,
                                  const FormatOptions& options) {
-  if (absl::EqualsIgnoreCase(absl::StripAsciiWhitespace(text), "empty")) return EmptyRange();
+  RETURN_IF_ERROR(CheckRangeInput(type));
+  const RangeRules rules(type);
   TupleReader reader("range", ",)]", text);
-  RangeBounds bounds;
-  bounds.lower.inclusive = reader.Take("[");
-  if (!bounds.lower.inclusive && !reader.Take("("))
-    return reader.Malformed("Missing left parenthesis or bracket.");
-  ASSIGN_OR_RETURN(bounds.lower.value, reader.ReadPart(SubtypeOf(type), options));
-  if (!reader.Take(",")) return reader.Malformed("Missing comma after lower bound.");
-  ASSIGN_OR_RETURN(bounds.upper.value, reader.ReadPart(SubtypeOf(type), options));
-  bounds.upper.inclusive = reader.Take("]");
-  if (!bounds.upper.inclusive && !reader.Take(")")) return reader.Malformed("Too many commas.");
-  if (!reader.at_end()) return reader.Malformed("Junk after right parenthesis or bracket.");
-  return MakeRange(type, std::move(bounds));
+  ASSIGN_OR_RETURN(std::optional<RangeBounds> bounds,
+                   ReadRangeBounds(rules.subtype(), options, &reader));
+  if (!reader.at_end()) {
+    return reader.Malformed(bounds ? "Junk after right parenthesis or bracket."
+                                   : "Junk after \"empty\" key word.");
+  }
+  return bounds ? rules.Make(*std::move(bounds)) : EmptyRange();
+}
+
+absl::StatusOr<Datum> ParseMultirange(const Type& type, absl::string_view text,
+                                      const FormatOptions& options) {
+  RETURN_IF_ERROR(CheckRangeInput(type));
+  const RangeRules rules(type);
+  TupleReader reader("multirange", ",)]", text);
+  if (!reader.Take("{")) return reader.Malformed("Missing left brace.");
+  reader.SkipBlanks();
+  ArrayBuilder ranges;
+  for (bool first = true; !reader.Take("}"); first = false) {
+    if (!first && !reader.Take(","))
+      return reader.Malformed("Expected comma or end of multirange.");
+    reader.SkipBlanks();
+    ASSIGN_OR_RETURN(std::optional<RangeBounds> bounds,
+                     ReadRangeBounds(rules.subtype(), options, &reader));
+    reader.SkipBlanks();
+    if (!bounds) continue;
+    ASSIGN_OR_RETURN(Datum range, rules.Make(*std::move(bounds)));
+    RETURN_IF_ERROR(ranges.Add(std::move(range)));
+  }
+  if (!reader.at_end()) return reader.Malformed("Junk after closing right brace.");
+  return MakeMultirange(type, ranges.Finish().elements);
 }
 
 }  // namespace sql

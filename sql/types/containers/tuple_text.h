@@ -21,9 +21,15 @@ absl::Status CheckRecordInput(const Type& type);
 // make the text too large, which also bounds the depth of records.
 absl::Status CheckRecordNesting(const Datum& record);
 
-void AppendRangeText(TypeId type, const Datum& range, const FormatOptions& options,
+// Also writes a multirange.
+void AppendRangeText(const Type& type, const Datum& value, const FormatOptions& options,
                      std::string* out);
-absl::StatusOr<Datum> ParseRange(TypeId type, absl::string_view text, const FormatOptions& options);
+absl::StatusOr<Datum> ParseRange(const Type& type, absl::string_view text,
+                                 const FormatOptions& options);
+absl::StatusOr<Datum> ParseMultirange(const Type& type, absl::string_view text,
+                                      const FormatOptions& options);
+// Fails with 0A000 for anyrange and anymultirange, whose subtype is unknown.
+absl::Status CheckRangeInput(const Type& type);
 
 }  // namespace sql
 

@@ -53,6 +53,11 @@ INSERT INTO parts (id, n, name) VALUES (2, 7, 'bolt');
 INSERT INTO moods VALUES ('sad'), ('glad');
 INSERT INTO shops VALUES ('eu', 1);
 INSERT INTO desks VALUES ('eu', 1, 4, 'lines');
+CREATE FUNCTION mood_gap(a mood, b mood) RETURNS float8 IMMUTABLE RETURN (a <> b)::int;
+CREATE TYPE moodrange AS RANGE (subtype = mood, subtype_diff = mood_gap);
+CREATE TABLE swings (p pair PRIMARY KEY, r moodrange DEFAULT moodrange('sad', 'glad'),
+  rs moodmultirange, EXCLUDE USING gist (r WITH &&));
+INSERT INTO swings (p, rs) VALUES ('(sad,1)', '{[glad,)}');
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
 CREATE TABLE visits (id int, at timestamptz DEFAULT isochron.pending_commit_timestamp())
   WITH (expire_column = 'at', expire_after = '1 mon 2 days');

@@ -54,6 +54,8 @@ PLAIN: Entries = [
     Entry("lower(x.s) {= | >} 'ab1'", 0.5),
     Entry("ARRAY[x.k, x.v::int] {&& | @>} ARRAY[{number}]", 0.5),
     Entry("int4range(x.k::int, x.k::int + 2) @> {number}", 0.3),
+    Entry("wordmultirange(wordrange('a', 'Ab5'), wordrange('b', NULL)) @> x.s::text", 0.2),
+    Entry("(SELECT range_agg(int8range(r.k, r.k + 1)) FROM u r) @> x.k::bigint", 0.2),
     Entry("to_tsvector('simple', x.s) @@ '{b | ab1 | !b}'", 0.3),
     Entry("({{number} = 0 | {optional} IS NULL} OR x.{id | k | v} = {number})", 0.7),
     Entry("x.k = coalesce({optional}, x.k)", 0.3),

@@ -144,6 +144,12 @@ INDEXES = [
     _index("USING gist (int8range(k, k + 2))", "int8range(k, k + 2) && int8range(1, 4)"),
     _index("USING gist (point(k, v))", "point(k, v) <@ box '(0,0),(3,5)'"),
     _index("USING gist (circle(point(k, v), 2))", "circle(point(k, v), 2) && circle '1,1,1'"),
+    _index("USING gist (wordrange(s, s, '[]'))", "wordrange(s, s, '[]') && wordrange('a', 'b d')"),
+    _index(
+        "USING gist (multirange(int8range(k, k + 2)))",
+        "multirange(int8range(k, k + 2)) && int8multirange('[0,1)', '[5,7)')",
+    ),
+    _index("((ROW(k, s)::couple))", "ROW(k, s)::couple = ROW(1, 'Ab1')::couple"),
     _index("(g)", f"g {_ANY_NUMBER}", needs="generated"),
     Entry(
         "CREATE INDEX ON member (id, w) /*isochron WITH (interleave_in = 't')*/",
@@ -368,6 +374,8 @@ OBJECTS = {
     "log": "CREATE TABLE log (n serial, what text, seen text)",
     "ticks": "CREATE SEQUENCE ticks",
     "modest": "CREATE DOMAIN modest AS int CHECK (VALUE < 40)",
+    "wordrange": 'CREATE TYPE wordrange AS RANGE (subtype = text, collation = "en-x-icu")',
+    "couple": "CREATE TYPE couple AS (a bigint, b text)",
     "numeral": "CREATE COLLATION numeral (provider = icu, locale = 'en@colNumeric=yes')",
     "blind": "CREATE COLLATION blind "
     "(provider = icu, locale = 'en@colStrength=secondary', deterministic = false)",

@@ -138,6 +138,7 @@ CREATE OR REPLACE VIEW s.ov AS SELECT 2 AS one
 CREATE SEQUENCE s.n
 CREATE TYPE s.n AS (a int)
 CREATE DOMAIN own.n AS s.mood
+CREATE TYPE own.n AS RANGE (subtype = int, multirange_type_name = s.n)
 CREATE FUNCTION s.n() RETURNS int LANGUAGE plpgsql AS 'BEGIN END'
 CREATE OR REPLACE FUNCTION s.of() RETURNS int RETURN 2
 CREATE AGGREGATE own.n(int) (SFUNC = s.step, STYPE = int)
