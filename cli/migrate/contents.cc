@@ -141,9 +141,10 @@ absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
     RETURN_IF_ERROR(from->client().Run("COPY " + table.name + " TO STDOUT", reader));
     return sent;
   };
-  return to->client().Run(absl::StrCat("SET LOCAL session_replication_role = replica; DELETE FROM ",
-                                       table.name, "; COPY ", table.name, " FROM STDIN"),
-                          receiver);
+  return to->client().Run(
+      absl::StrCat("SET LOCAL session_replication_role = replica; DELETE FROM ONLY ", table.name,
+                   "; COPY ", table.name, " FROM STDIN"),
+      receiver);
 }
 
 absl::Status CopySequences(Side* from, Side* to, const std::set<std::string>& used) {

@@ -206,7 +206,12 @@ constexpr Section kSections[] = {
      "pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhparent = $0 ORDER BY 1"},
     {"rp", "",
      "SELECT inhparent::regclass AS \"partition of\", pg_get_expr(relpartbound, oid) AS bound FROM "
-     "pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhrelid = $0"},
+     "pg_inherits JOIN pg_class ON oid = inhrelid WHERE inhrelid = $0 AND relispartition"},
+    {"r", "",
+     "SELECT inhparent::regclass AS inherits FROM pg_inherits JOIN pg_class ON oid = inhrelid "
+     "WHERE inhrelid = $0 AND NOT relispartition ORDER BY inhseqno"},
+    {"r", "Child tables",
+     "SELECT inhrelid::regclass::text AS table FROM pg_inherits WHERE inhparent = $0 ORDER BY 1"},
     {"rpmiI", "Indexes",
      "SELECT relname AS index, pg_get_indexdef(indexrelid) AS definition FROM pg_index JOIN "
      "pg_class c ON c.oid = indexrelid WHERE $0 IN (indrelid, indexrelid) ORDER BY 1"},

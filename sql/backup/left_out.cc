@@ -44,6 +44,11 @@ void NameLeftOut(const Catalog& backup, const RestorePlan& plan, const pb::Scope
     if (old == nullptr || table == nullptr || table->is_type() || table->sequence) continue;
     if (old->partition && !table->partition)
       notes->push_back(Mention(backup, *old) + " is no longer a partition");
+    for (const TableId parent : old->parents) {
+      if (plan.created().contains(parent)) continue;
+      notes->push_back(Mention(backup, *old) + " no longer inherits from " +
+                       Mention(backup, *backup.FindTable(parent)));
+    }
     if (old->expiry && !table->expiry)
       notes->push_back("left out the expiry of the rows of " + Mention(backup, *old));
     for (const Object* user : backup.objects().Listed(ObjectSet::List::UsersOf(id))) {

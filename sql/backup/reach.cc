@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/backup/selection.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/print/names.h"
 #include "sql/types/error.h"
@@ -79,14 +80,18 @@ void ScopeFollower::FollowPartitions(const Catalog& catalog, std::set<ObjectId>*
   for (const ObjectId id : partitions_) {
     const Table* const table = catalog.FindTable(id);
     if (table == nullptr) continue;
-    const ObjectId parent = table->partition ? table->partition->parent : ObjectId();
-    if (!partitions_.contains(parent) && !others->contains(parent)) others->insert(id);
+    const auto is_followed = [&](ObjectId parent) {
+      return partitions_.contains(parent) || others->contains(parent);
+    };
+    if (table->partition ? !is_followed(table->partition->parent)
+                         : std::ranges::none_of(table->parents, is_followed))
+      others->insert(id);
   }
   partitions_.clear();
   for (const ObjectId id : *others) {
     const Table* const root = ObjectAs<Table>(FindFollowed(catalog, id));
     if (root == nullptr) continue;
-    for (const Table* table : catalog.TreeOf(*root)) {
+    for (const Table* table : WithTablesBelow(catalog, *root)) {
       if (table != root) partitions_.insert(table->id);
     }
   }

@@ -193,6 +193,7 @@ void Renumbering::ApplyToTable(Table* table) const {
   for (Listing& listing : table->replication.listings)
     listing.publication = Map(listing.publication);
   if (table->interleave_in) table->interleave_in = Map(*table->interleave_in);
+  for (TableId& parent : table->parents) parent = Map(parent);
   if (table->partition) {
     table->partition->parent = Map(table->partition->parent);
     for (Type& type : table->partition->types) type = Map(type);

@@ -20,7 +20,7 @@ std::vector<ObjectId> BroughtBy(const Catalog& catalog, const Object& object) {
   std::vector<ObjectId> ids = DependenciesOf(catalog, alone);
   for (const ObjectId part : RequiredPartsOf(catalog, object)) ids.push_back(part);
   for (const Table* user : catalog.objects().Listed<Table>(ObjectSet::List::UsersOf(object.id))) {
-    if ((user->partition && user->partition->parent == object.id) ||
+    if ((user->partition && user->partition->parent == object.id) || user->IsChildOf(object.id) ||
         (user->sequence && user->sequence->owner_table == object.id)) {
       ids.push_back(user->id);
     }
@@ -33,6 +33,7 @@ bool IsOnlyRead(const Object* brought, const Object& user) {
   const Table* const table = ObjectAs<Table>(brought);
   if (table == nullptr || table->is_type() || table->sequence) return false;
   if (table->partition && table->partition->parent == user.id) return false;
+  if (table->IsChildOf(user.id)) return false;
   return user.As<Table>() == nullptr || user.As<Table>()->interleave_in != table->id;
 }
 
@@ -126,6 +127,10 @@ std::vector<std::string> CutTies(const std::set<ObjectId>& selected, Table* tabl
     for (Index& index : table->indexes) index.parent.clear();
     for (ForeignKey& key : table->foreign_keys) key.parent.clear();
     for (Trigger& trigger : table->triggers) trigger.inherited = false;
+  }
+  if (std::erase_if(table->parents, [&](TableId id) { return !selected.contains(id); }) > 0) {
+    for (Column& column : table->columns) column.inherited = false;
+    for (Check& check : table->checks) check.inherited = false;
   }
   std::optional<SequenceDefinition>& sequence = table->sequence;
   if (sequence && sequence->owner_table && !selected.contains(*sequence->owner_table)) {

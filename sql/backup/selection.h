@@ -27,8 +27,8 @@ const Table* FindScopeTable(const Catalog& catalog, ObjectId database, const std
 absl::Status CheckScope(const Catalog& catalog, const pb::Scope& scope);
 
 // Returns the objects of the scope, with their databases but without roles. Tables bring their
-// partitions, their sequences and all that their definitions use. They do not bring the tables
-// that their foreign keys reference, nor does a partition bring its parent.
+// partitions, children, sequences and all that their definitions use. They do not bring the tables
+// that their foreign keys reference, nor their parents.
 //
 // `is_shared` is asked about each table or view that a definition only reads. If it says yes, that
 // relation is left out, and brings nothing.

@@ -8,6 +8,7 @@ add_floor(
     cluster_privileges.cc
     comments.cc
     extensions.cc
+    inheritance.cc
     key_space.cc
     local_reads.cc
     named_placement.cc

@@ -29,6 +29,9 @@ struct Partitioning {
   // Two hidden columns say where a row is stored: its partition's OID, and its key in the store.
   ColumnId table_oid = {};
   ColumnId row_key = {};
+  // A union (inheritance.h) has no keys, and a third hidden column. That holds the values of the
+  // columns that only the row's own table has.
+  ColumnId extras = {};
 };
 
 // A position among the keys of a range-partitioned table: just below or just above all keys that

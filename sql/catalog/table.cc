@@ -100,10 +100,13 @@ const Index* Table::FindUniqueKey(const std::vector<ColumnId>& ids) const {
   return nullptr;
 }
 
+bool Table::IsChildOf(TableId parent) const { return std::ranges::count(parents, parent) > 0; }
+
 std::vector<ObjectId> Table::UsedObjects() const {
   std::set<ObjectId> ids;
   if (interleave_in) ids.insert(*interleave_in);
   if (partition) ids.insert(partition->parent);
+  ids.insert(parents.begin(), parents.end());
   if (sequence && sequence->owner_table) ids.insert(*sequence->owner_table);
   for (const ForeignKey& key : foreign_keys) ids.insert(key.referenced_table);
   for (const Listing& listing : replication.listings) ids.insert(listing.publication);
@@ -143,6 +146,7 @@ const Column* OutdatedKeyColumn(const Table& table, const Index& index) {
 }
 
 uint32_t ColumnNumberOf(const Table& table, const Column& column) {
+  if (table.is_union() && column.id == table.partitioning->table_oid) return kTableOidNumber;
   return table.kind == Table::Kind::kSystemView ? storage::Crc32c(column.name) : column.id.value();
 }
 

@@ -47,6 +47,7 @@ struct Column {
   // The expression of a generated column. It is immutable and reads other columns of the row. Only
   // an index expression may read a generated column, and that column comes before it.
   Definition generation = {};
+  bool inherited = false;  // The table has it only because one of its `parents` does.
 
   bool generated() const { return !generation.empty(); }
   // An index expression is a hidden generated column. Only its index stores the value.
@@ -150,8 +151,9 @@ struct Check {
   std::string name;
   Definition condition;
   bool no_inherit = false;
-  bool validated = true;  // False after NOT VALID: writes obey it, but older rows may not.
-  uint32_t oid = 0;       // Read it through oids.h.
+  bool validated = true;   // False after NOT VALID: writes obey it, but older rows may not.
+  uint32_t oid = 0;        // Read it through oids.h.
+  bool inherited = false;  // As in Column.
 };
 
 // A foreign key. It is part of the referencing table's definition.
@@ -296,8 +298,9 @@ struct TableStorage {
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.
   std::optional<Expiry> expiry = {};
-  bool local_reads = false;    // Read it through local_reads.h.
-  Audit audit = Audit::kNone;  // The same in all tables of a partition tree.
+  bool local_reads = false;           // Read it through local_reads.h.
+  Audit audit = Audit::kNone;         // The same in all tables of a partition tree.
+  std::vector<TableId> parents = {};  // Those of INHERITS, in their order (inheritance.h).
 };
 
 // The kinds of object that a query can name in FROM or in a cast. They share their columns:
@@ -323,6 +326,9 @@ struct Table : Object, TableStorage {
   Replication replication = {};
 
   bool is_materialized_view() const { return kind == Kind::kStored && view.has_value(); }
+  // Whether it is a result of MakeUnion() (inheritance.h). No catalog lists such a table.
+  bool is_union() const { return partitioning && partitioning->keys.empty(); }
+  bool IsChildOf(TableId parent) const;
   // Returns the objects that the definition refers to by id, each once. It may include this one.
   std::vector<ObjectId> UsedObjects() const;
   // Whether a definition has only its text (definition.h).
@@ -393,6 +399,8 @@ const Column* OutdatedKeyColumn(const Table& table, const Index& index);
 // Returns the number by which a resolved tree names the column. That is its id, except in a system
 // view: a release may insert columns there, so the number is a checksum of the name.
 uint32_t ColumnNumberOf(const Table& table, const Column& column);
+// The number of `tableoid` in a table that is not partitioned.
+inline constexpr uint32_t kTableOidNumber = 0x7FFF'FFFA;
 // Returns null if there is no such column.
 const Column* FindColumnByNumber(const Table& table, uint32_t number);
 

@@ -37,6 +37,7 @@ add_floor(
     routines/routine_names.cc
     tables/alter.cc
     tables/alter_column.cc
+    tables/alter_descendants.cc
     tables/alter_hints.cc
     tables/audited_tables.cc
     tables/composite_order.cc
@@ -45,6 +46,7 @@ add_floor(
     tables/expiry.cc
     tables/index_methods.cc
     tables/indexes.cc
+    tables/inheritance.cc
     tables/inherited_parts.cc
     tables/interleaving.cc
     tables/partitions.cc

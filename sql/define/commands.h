@@ -97,6 +97,7 @@ absl::Status RenameIndex(const std::string& from, const std::string& to, Table* 
 
 // --- Actions for one kind of object ---
 
+absl::Status Apply(const AlterTable::SetParent& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::AttachPartition& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::DetachPartition& action, Table* table, Editor* editor);
 absl::Status Apply(const AlterTable::SetStorage& action, Table* table, Editor* editor);

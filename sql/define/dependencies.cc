@@ -86,7 +86,7 @@ void AddObjectDependents(const Object& object, const Table& other, std::vector<D
   const bool owned = other.sequence && other.sequence->owner_table;
   if (other.id == object.id) return;
   if (owned && other.sequence->owner_table == object.id) found->push_back({whole, true});
-  if (other.interleave_in == object.id) found->push_back({whole});
+  if (other.interleave_in == object.id || other.IsChildOf(object.id)) found->push_back({whole});
   if (other.partition && other.partition->parent == object.id) found->push_back({whole, true});
   for (const ForeignKey& key : other.foreign_keys) {
     if (key.referenced_table != object.id || !key.parent.empty()) continue;

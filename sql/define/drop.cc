@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/range_parts.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
@@ -302,7 +303,8 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
   for (size_t i = 0; i < written.tables.size(); ++i) {
     ASSIGN_OR_RETURN(const Table* const table,
                      Require(*editor, ObjectKind::kTable, written.tables[i]));
-    if (table->partitioning && i < written.only.size() && written.only[i]) {
+    const bool only = i < written.only.size() && written.only[i];
+    if (table->partitioning && only) {
       return SqlError({.sqlstate = sqlstate::kWrongObjectType,
                        .message = "cannot truncate only a partitioned table",
                        .hint = "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the "
@@ -310,8 +312,10 @@ absl::Status Apply(const syntax::Truncate& written, Editor* editor) {
     }
     RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));
     for (const Table* each : TreeOf(*editor, *table)) tables.Add(each->id);
+    if (only) continue;
+    for (const Table* each : DescendantsOf(editor->original(), *table)) tables.Add(each->id);
   }
-  const size_t named = tables.ids.size();  // Their partitions need no privileges of their own.
+  const size_t named = tables.ids.size();  // The tables below them need no privileges.
   for (size_t next = 0; next < tables.in_order.size(); ++next) {
     const auto truncate = [&](Table* table) -> absl::Status {
       if (next >= named) RETURN_IF_ERROR(editor->rights().Require(*table, privilege::kTruncate));

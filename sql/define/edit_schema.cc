@@ -21,6 +21,7 @@
 #include "sql/define/tables/composite_order.h"
 #include "sql/define/tables/constraints.h"
 #include "sql/define/tables/expiry.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/interleaving.h"
 #include "sql/define/tables/partitions.h"
 #include "sql/define/tables/rebuilds.h"
@@ -159,6 +160,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
   RETURN_IF_ERROR(define::CheckFollowers(&editor));
+  RETURN_IF_ERROR(define::CheckChangedChildren(&editor));
   RETURN_IF_ERROR(define::CheckUsageOfTypes(&editor));
   define::ApplyDefaultPrivileges(&editor);
   RETURN_IF_ERROR(define::PropagateTypes(&editor));

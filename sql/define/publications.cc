@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
@@ -97,12 +98,10 @@ void Unlist(const Publication& publication, TableId table, Editor* editor) {
 }
 
 absl::Status ChangePublishedTable(const ChangePublication::Member& written,
-                                  ChangePublication::Kind kind, const Publication& publication,
-                                  Editor* editor) {
-  ASSIGN_OR_RETURN(const CatalogObject found,
-                   Resolve(*editor, syntax::ObjectKind::kTable, written.table));
+                                  const CatalogObject& found, ChangePublication::Kind kind,
+                                  const Publication& publication, Editor* editor) {
   const Table& table = *found.table;
-  const std::string name = Quoted(written.table.back());
+  const std::string name = Quoted(found.index != nullptr ? found.index->name : table.name);
   const Listing* const old = found.index == nullptr ? FindListing(publication, table) : nullptr;
   const bool whole = written.columns.empty() && written.filter_text.empty();
   if (kind == ChangePublication::Kind::kDrop) {
@@ -135,6 +134,25 @@ absl::Status ChangePublishedTable(const ChangePublication::Member& written,
     listed->replication.listings.push_back(std::move(listing));
     return absl::OkStatus();
   });
+}
+
+// Without ONLY, a table stands for the descendants that it has now.
+absl::Status ChangePublishedTables(const ChangePublication& written, const Publication& publication,
+                                   Editor* editor) {
+  std::set<TableId> seen;
+  for (const ChangePublication::Member& member : written.tables) {
+    ASSIGN_OR_RETURN(const CatalogObject found,
+                     Resolve(*editor, syntax::ObjectKind::kTable, member.table));
+    std::vector<CatalogObject> tables = {found};
+    for (const Table* below : DescendantsOf(editor->original(), *found.table)) {
+      if (!member.only) tables.push_back({.table = editor->Find(below->id)});
+    }
+    for (const CatalogObject& each : tables) {
+      if (seen.insert(each.table->id).second || written.kind != ChangePublication::Kind::kDrop)
+        RETURN_IF_ERROR(ChangePublishedTable(member, each, written.kind, publication, editor));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status ChangePublishedSchema(std::string name, ChangePublication::Kind kind,
@@ -285,9 +303,7 @@ absl::Status Apply(const ChangePublication& written, Editor* editor) {
       Unlist(*publication, table->id, editor);
     }
   }
-  for (const ChangePublication::Member& table : written.tables) {
-    RETURN_IF_ERROR(ChangePublishedTable(table, written.kind, *publication, editor));
-  }
+  RETURN_IF_ERROR(ChangePublishedTables(written, *publication, editor));
   for (const std::string& schema : written.schemas) {
     RETURN_IF_ERROR(ChangePublishedSchema(schema, written.kind, publication, *editor));
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/partition_scan.h"
 #include "sql/plan/partition_tree.h"
@@ -74,7 +75,8 @@ absl::StatusOr<bool> OpenPartitions::HasKeptLayout(const Table& leaf, TableId ro
   const std::shared_ptr<const Catalog> catalog = PresentCatalog();
   const Table* const present = catalog->FindTable(leaf.id);
   for (const Table* table = present; table != nullptr; table = catalog->ParentOf(*table)) {
-    if (table->id == root) return HaveSameLayout(leaf, *present);
+    if (table->id == root || DescendsFrom(*catalog, *table, root))
+      return HaveSameLayout(leaf, *present);
   }
   return PartitionChanged(leaf);
 }

@@ -1,12 +1,22 @@
 #include "sql/exec/partition_rows.h"
 
+#include <string>
 #include <utility>
 #include <vector>
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
+#include "sql/types/internal_error.h"
+#include "sql/types/value_coding.h"
 
 namespace sql {
+
+Datum PackExtras(const Row& row, const std::vector<size_t>& slots) {
+  if (slots.empty()) return {};
+  std::string bytes;
+  for (const size_t slot : slots) AppendDatum(row[slot], &bytes);
+  return Datum(std::move(bytes));
+}
 
 const PartitionTree::Leaf& PartitionRows::LeafAt(size_t leaf) const {
   const auto found = redefined_.find(leaf);
@@ -46,11 +56,20 @@ Row PartitionRows::ValuesFor(size_t leaf, const Row& row) const {
   for (size_t i = 0; i < columns.size(); ++i) {
     if (columns[i] != PartitionTree::Leaf::kAbsent) stored[columns[i]] = row[i];
   }
+  if (!tree_.table().is_union() || tree_.ExtrasOf(leaf).empty()) return stored;
+  storage::Decoder extras(row[tree_.extras_column()].text());
+  for (const size_t column : tree_.ExtrasOf(leaf)) {
+    absl::StatusOr<Datum> value = TakeDatum(&extras);
+    if (!value.ok()) BrokenInvariant("the row of a child table has lost a column");
+    stored[column] = std::move(value).value_or(Datum());
+  }
   return stored;
 }
 
 void PartitionRows::TakeValues(size_t leaf, Row stored, Row* row) const {
   (*row)[tree_.table_oid_column()] = Datum(int64_t{OidOf(*LeafAt(leaf).table)});
+  if (tree_.table().is_union())
+    (*row)[tree_.extras_column()] = PackExtras(stored, tree_.ExtrasOf(leaf));
   const std::vector<size_t>& columns = LeafAt(leaf).columns;
   for (size_t i = 0; i < columns.size(); ++i) {
     if (columns[i] != PartitionTree::Leaf::kAbsent) (*row)[i] = std::move(stored[columns[i]]);

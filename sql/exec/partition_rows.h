@@ -1,7 +1,8 @@
 // PartitionRows: converts whole rows between a partitioned table and its leaves.
 //
 // A row of the table says in its hidden columns where it is stored: in which leaf, and under which
-// key. That key also holds the leaf's hidden row id, for which the table has no column.
+// key. That key also holds the leaf's hidden row id, for which the table has no column. A row of a
+// union also carries the values of the columns that only its leaf has.
 #ifndef SQL_EXEC_PARTITION_ROWS_H_
 #define SQL_EXEC_PARTITION_ROWS_H_
 
@@ -13,6 +14,9 @@
 #include "sql/rows/row_codec.h"
 
 namespace sql {
+
+// Returns the value of a union's hidden column for these values of a row.
+Datum PackExtras(const Row& row, const std::vector<size_t>& slots);
 
 class PartitionRows {
  public:

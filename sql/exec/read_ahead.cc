@@ -9,6 +9,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/rehearsal.h"
 #include "sql/exec/scan/fetch_size.h"
@@ -70,6 +71,9 @@ struct ReadKind {
 // Returns the table whose partitions are being asked at once, if `leaf` is one of them.
 const Table* AskedWith(const ExecutionContext& context, const Table* leaf) {
   if (context.asked_at_once == nullptr) return nullptr;
+  if (leaf != nullptr &&
+      DescendsFrom(context.catalog->unrecorded(), *leaf, context.asked_at_once->id))
+    return context.asked_at_once;
   const Table* above = leaf;
   while (above != nullptr && above->id != context.asked_at_once->id)
     above = context.catalog->unrecorded().ParentOf(*above);

@@ -9,6 +9,7 @@
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/range_parts.h"
@@ -55,7 +56,7 @@ absl::Status CheckStillFollows(const Catalog& then, const Catalog& now, const Ta
 absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
   for (const Role* const role : now_.roles()) objects_.reused.Add(role->id, role->id);
   for (const Table* const root : named) {
-    for (const Table* const table : then_.TreeOf(*root)) tables_.insert(table->id);
+    for (const Table* const table : WithTablesBelow(then_, *root)) tables_.insert(table->id);
   }
   for (const TableId id : tables_) {
     const Table& old = *then_.FindTable(id);
@@ -147,6 +148,12 @@ void RecoveryPlan::CutTies(Table* table) {
     omissions_.push_back(
         absl::StrCat("\"", table->name, "\" is not attached to its partitioned table"));
   }
+  for (const TableId parent : table->parents) {
+    if (tables_.contains(parent)) continue;
+    reachable.erase(parent);
+    omissions_.push_back(absl::StrCat("\"", table->name, "\" does not inherit from \"",
+                                      then_.FindTable(parent)->name, "\""));
+  }
   if (table->interleave_in && !tables_.contains(*table->interleave_in) && !into_schema_.empty())
     table->interleave_in.reset();
   for (Index& index : table->indexes) {
@@ -217,6 +224,11 @@ absl::Status RecoveryPlan::Keep(const Table& old, const Table& present) {
                           &Table::id)) {
     return NotInPlace(old, "its partitions have changed");
   }
+  if (!old.partitioning &&
+      !std::ranges::equal(WithTablesBelow(then_, old), WithTablesBelow(now_, present), {},
+                          &Table::id, &Table::id)) {
+    return NotInPlace(old, "its children have changed");
+  }
   if (old.view) return NotInPlace(old, "it is a materialized view");
   const auto table = std::make_shared<Table>(present);
   for (const Column& column : old.columns) {
@@ -282,7 +294,7 @@ absl::Status RecoveryPlan::RegainColumn(const Column& column, Table* table) cons
     return id != table->id && (used == nullptr || used->revision != then_.Find(id)->revision);
   };
   if (table->FindColumn(column.name) || table->partitioning || table->partition ||
-      column.identity != Column::Identity::kNone ||
+      !ChildrenOf(now_, *table).empty() || column.identity != Column::Identity::kNone ||
       std::ranges::any_of(alone.UsedObjects(), has_changed) ||
       std::ranges::any_of(now_.objects().Listed<Table>(ObjectSet::List::UsersOf(table->id)),
                           stores_row_type)) {

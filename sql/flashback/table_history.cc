@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/frame/settings/exact_time.h"
@@ -110,7 +111,7 @@ class EventFinder {
     const Table* const named = catalog.FindTable(name_.schema, name_.name);
     if (named == nullptr || named->kind != Object::Kind::kStored) co_return absl::OkStatus();
     existed_ = true;
-    for (const Table* const table : catalog.TreeOf(*named)) {
+    for (const Table* const table : WithTablesBelow(catalog, *named)) {
       if (table->partitioning) continue;
       const IndexCodec codec(catalog, *table, table->primary());
       CO_RETURN_IF_ERROR(co_await Visit(codec.All(), after, through,

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/audit/audit_rows.h"
 #include "sql/audit/audit_trail.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
 #include "sql/print/names.h"
@@ -97,8 +98,10 @@ Table::Audit AuditOfTable(const Frame& frame, TableId id) {
 
 // The check of a foreign key is no read, and neither is a write that needs no SELECT privilege.
 bool ReadsRowsOf(const PlannedStatement& plan, TableId id) {
-  return !plan.changes_rows || std::ranges::any_of(plan.needs, [id](const Need& need) {
-    return need.object == id && (need.privilege & privilege::kSelect) != 0;
+  return !plan.changes_rows || std::ranges::any_of(plan.needs, [&](const Need& need) {
+    return (need.privilege & privilege::kSelect) != 0 &&
+           (need.object == id ||
+            DescendsFrom(*plan.catalog, *plan.catalog->FindTable(id), need.object));
   });
 }
 

@@ -5,6 +5,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,7 @@ struct CursorRow {
   std::string cursor;
   absl::Status status = {};               // Why the cursor is on no row.
   std::multimap<TableId, Row> keys = {};  // The identifying columns for each table of its FROM.
+  std::set<TableId> unions = {};          // The tables that it reads with their descendants.
 };
 
 // A statement with the types and values of its parameters.

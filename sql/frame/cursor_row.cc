@@ -19,6 +19,7 @@
 #include "sql/frame/query_run.h"
 #include "sql/frame/transaction/attempt_cursors.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -197,7 +198,12 @@ Task<absl::Status> WorkOnCursorRow(Frame* frame, BlockStep::Work work, ResultSin
   if (opening.snapshot) CO_RETURN_IF_ERROR(CheckRightsBeforeLocks(*frame));
   // The row is local, so the map does not change during the waits.
   for (auto& entry : row.keys) {
-    if (const Table* const table = frame->catalog().FindTable(entry.first))
+    const Table* table = frame->catalog().FindTable(entry.first);
+    // A statement cannot use the row of a table that the cursor reads twice.
+    if (table == nullptr || row.keys.count(entry.first) > 1) continue;
+    const bool of_union = row.unions.contains(entry.first);
+    if (of_union) table = &UnionOf(frame->catalog(), *table);
+    if (of_union == table->is_union())
       CO_RETURN_IF_ERROR(co_await UpdateIdentity(frame, table, opening, &entry.second));
   }
   BoundStatement statement = frame->statement();

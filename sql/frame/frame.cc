@@ -225,7 +225,9 @@ absl::StatusOr<Datum> Frame::KeyOfCurrentRow(const Table& table, size_t position
   const CursorRow& row = *statement_->cursor_row;
   RETURN_IF_ERROR(row.status);
   const auto [key, end] = row.keys.equal_range(table.id);
-  if (std::distance(key, end) == 1 && position < key->second.size()) return key->second[position];
+  if (std::distance(key, end) == 1 && position < key->second.size() &&
+      row.unions.contains(table.id) == table.is_union())
+    return key->second[position];
   return SqlError(sqlstate::kInvalidCursorState,
                   absl::StrCat("cursor \"", row.cursor,
                                "\" is not a simply updatable scan of table \"", table.name, "\""));

@@ -405,6 +405,10 @@ void QueryRun::NoteChanges() {
                       : plan_->kind == PlannedStatement::Kind::kDelete ? -1
                                                                        : 0;
   for (const TableId id : plan_->targets) {
+    // As for partitions, only a large write through the parent counts for its children.
+    if (id != plan_->targets.front() && rows < kLargeTableRows &&
+        !plan_->catalog->FindTable(id)->parents.empty())
+      continue;
     transaction_.changes().Add(id, {rows, sign * rows});
     if (rows < kLargeTableRows) continue;
     const Table& table = *plan_->catalog->FindTable(id);

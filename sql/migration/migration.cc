@@ -13,6 +13,7 @@
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/records/removals.h"
@@ -39,10 +40,11 @@ bool IsSameReference(const ForeignKey& a, const ForeignKey& b) {
          a.referenced_side_enabled == b.referenced_side_enabled && a.parent == b.parent;
 }
 
-// SC-PARTITION: the users of a partitioned table depend on it alone.
+// SC-PARTITION: a table changes with its partitions and its descendants.
 void AddAncestors(const Catalog& catalog, const Table* table, std::set<TableId>* affected) {
-  while (table != nullptr && (table = catalog.ParentOf(*table)) != nullptr)
-    affected->insert(table->id);
+  if (table == nullptr) return;
+  for (const Table* ancestor : AncestorsOf(catalog, *table)) affected->insert(ancestor->id);
+  while ((table = catalog.ParentOf(*table)) != nullptr) affected->insert(table->id);
 }
 
 void AddReferenced(const Catalog& catalog, const ForeignKey& key, std::set<TableId>* affected) {

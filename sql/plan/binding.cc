@@ -58,6 +58,16 @@ absl::StatusOr<ExpressionPtr> Binding::Use(absl::StatusOr<ExpressionPtr> bound) 
   return bound;
 }
 
+absl::StatusOr<const Table*> Binding::WithDescendants(const Table& table) {
+  // A definition finds the descendants anew at each use.
+  if (table.kind != Table::Kind::kStored || table.partitioning || is_resolving()) return &table;
+  const Table& united = UnionOf(catalog_, table);
+  if (!united.is_union()) return &table;
+  ASSIGN_OR_RETURN(const PartitionTree* const tree, PartitionTreeOf(catalog_, united));
+  for (const PartitionTree::Leaf& leaf : tree->leaves()) relations_.insert(leaf.table->id);
+  return &united;
+}
+
 Attribute Binding::AddTable(const Table& table) {
   if (table.kind != Table::Kind::kSystemView) relations_.insert(table.id);
   if (const SystemView* const view = SystemViewOf(catalog_, table))

@@ -73,6 +73,8 @@ class Binding {
     attributes_.push_back({.name = name, .type = type});
     return attributes_.size() - 1;
   }
+  // Returns what a table's name means without ONLY: the table, or its union with its descendants.
+  absl::StatusOr<const Table*> WithDescendants(const Table& table);
   // Adds consecutive attributes for the table's columns and returns the first.
   Attribute AddTable(const Table& table);
   // Gives a FROM item, or the target of a change, its name in EXPLAIN. As in PostgreSQL, a name
@@ -195,7 +197,7 @@ class Binding {
   // See PlannedStatement::cursor_keys.
   struct Cursor {
     const syntax::Select* query = nullptr;
-    std::vector<std::pair<TableId, size_t>> keys = {};
+    std::vector<std::pair<const Table*, size_t>> keys = {};
   };
   Cursor& cursor() { return cursor_; }
 

@@ -109,8 +109,9 @@ txn::ColumnMask MaskOfColumns(const Table& table, const std::vector<size_t>& col
 
 UpdateMasks MasksOfUpdate(const PlannedStatement& statement) {
   const auto* const update = std::get_if<UpdatePlan>(&statement.plan->node);
-  if (update == nullptr || update->table->indexes.empty() || !statement.changes.empty() ||
-      statement.has_locking_clause || statement.isolation != Isolation::kSerializable) {
+  if (update == nullptr || update->table->indexes.empty() || update->table->is_union() ||
+      !statement.changes.empty() || statement.has_locking_clause ||
+      statement.isolation != Isolation::kSerializable) {
     return {};
   }
   const TableRules& rules = *update->rules;

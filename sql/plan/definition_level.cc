@@ -62,6 +62,8 @@ class NeedFinder final : public syntax::TreeVisitor {
 
   LevelNeed need() const {
     LevelNeed need = need_;
+    if (std::ranges::count(used_, kTableOidNumber, &syntax::ColumnKey::column) > 0)
+      need.Add(Level::k3, "tableoid");
     for (const auto& [key, column] : columns_of_views_) {
       if (used_.contains(key)) need.Add(column);
     }

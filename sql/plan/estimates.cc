@@ -112,7 +112,8 @@ double Estimator::CountOf(const Table& table, TableProfile* profile) {
 
 void Estimator::AddTable(TableColumns* table) {
   constexpr double kViewRows = 500;
-  constexpr size_t kLeavesCounted = 8;
+  // Children differ more in size than partitions do.
+  const size_t counted_max = table->table->is_union() ? 64 : 8;
   TableProfile profile;
   if (table->table->kind != Table::Kind::kStored) {
     table->rows = kViewRows;
@@ -120,7 +121,7 @@ void Estimator::AddTable(TableColumns* table) {
     table->rows = CountOf(*table->table, &profile);
   } else {
     const std::vector<PartitionTree::Leaf>& leaves = table->partitions->leaves();
-    const size_t counted = std::min(kLeavesCounted, leaves.size());
+    const size_t counted = std::min(counted_max, leaves.size());
     double rows = 0;
     for (size_t i = 0; i < counted; ++i)
       rows += CountOf(*leaves[i * leaves.size() / counted].table, &profile);
@@ -140,6 +141,16 @@ void Estimator::AddPartition(TableColumns* table, TableProfile profile) {
   table->estimator = this;
   informed_ |= profile.statistics != nullptr;
   tables_.insert_or_assign(table->first, Known{*table, std::move(profile)});
+}
+
+double Estimator::RowsOutside(const TableColumns& table, const Index& index) const {
+  if (!table.table->is_union() || table.partitions == nullptr || sizes_ == nullptr) return 0;
+  double rows = 0;
+  for (size_t leaf = 0; leaf < table.partitions->leaves().size(); ++leaf) {
+    if (table.partitions->IndexOf(index, leaf) == nullptr)
+      rows += sizes_->RowsOf(table.partitions->leaves()[leaf].table->id).value_or(kTableRowsMin);
+  }
+  return rows;
 }
 
 const TableProfile& Estimator::ProfileOf(const TableColumns& table) const {

@@ -44,6 +44,8 @@ class Estimator {
   void AddTable(TableColumns* table);
   // Does the same for a partition, whose row count is set.
   void AddPartition(TableColumns* table, TableProfile profile);
+  // Returns the rows in those leaves of a union that lack one of its indexes. Else returns 0.
+  double RowsOutside(const TableColumns& table, const Index& index) const;
   const TableProfile& ProfileOf(const TableColumns& table) const;
   bool Knows(const TableColumns& table) const { return ProfileOf(table).statistics != nullptr; }
   // Whether any table of the statement has statistics.

@@ -427,7 +427,8 @@ class Explainer {
     TitleOn(type, *plan.table, type);
     AddAlias(*plan.table, plan.range);
     AddArguments(plan.keys);
-    Detail("Partitions", absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
+    Detail(plan.table->is_union() ? "Tables" : "Partitions",
+           absl::StrCat(leaves.size(), " of ", partitions.tree().leaves().size()));
     if (partitions.finds_one_row()) Detail("Search", "home first, until a row is found");
     for (const std::vector<size_t>& chain : chains) {
       for (const size_t leaf : chain) {

@@ -20,7 +20,10 @@ bool Meets(const Rights& rights, const Need& need, const Object& object) {
   if (std::ranges::count(need.columns, 1) == 0)
     return rights.HasOnColumn(*table, nullptr, need.privilege);
   for (size_t i = 0; i < need.columns.size(); ++i) {
-    if (need.columns[i] != 0 && !rights.HasOnColumn(*table, &table->columns[i], need.privilege))
+    if (need.columns[i] == 0) continue;
+    // The tableoid of a union lies behind the columns of its table.
+    if (i >= table->columns.size() ||
+        !rights.HasOnColumn(*table, &table->columns[i], need.privilege))
       return false;
   }
   return true;

@@ -22,6 +22,7 @@ struct KeyFacts {
   std::optional<Row> equal = {};  // It has one of these values. For IS NULL, that is null.
   bool not_null = false;
   std::vector<std::pair<Comparison, Datum>> tests = {};  // The other comparisons.
+  bool meets_null = false;  // It is compared with a null, which lets any value pass a check.
 
   void Allow(Row values) {
     if (!equal || values.size() < equal->size()) equal = std::move(values);
@@ -31,6 +32,30 @@ struct KeyFacts {
     return std::ranges::all_of(tests, [&](const auto& test) {
       return Satisfies(test.first, Compare(type, value, test.second));
     });
+  }
+  // Whether no value that fits these facts passes a check of which `checked` are the facts.
+  bool Contradict(const Type& type, const KeyFacts& checked) const {
+    if (!not_null || checked.meets_null) return false;
+    const auto fits_both = [&](const Datum& value) {
+      const auto is_it = [&](const Datum& one) {
+        return CompareForSort(type, {}, one, value) == 0;
+      };
+      return Admits(type, value) && checked.Admits(type, value) &&
+             (!checked.equal || std::ranges::any_of(*checked.equal, is_it));
+    };
+    if (equal || checked.equal)
+      return std::ranges::none_of(equal ? *equal : *checked.equal, fits_both);
+    for (const auto& [one, value] : tests) {
+      for (const auto& [other, bound] : checked.tests) {
+        // Two ranges that are open in opposite directions meet only if each has the other's end.
+        const bool opposite =
+            Satisfies(one, 1) != Satisfies(other, 1) && Satisfies(one, -1) != Satisfies(other, -1);
+        if (opposite && !(Satisfies(one, Compare(type, bound, value)) &&
+                          Satisfies(other, Compare(type, value, bound))))
+          return true;
+      }
+    }
+    return false;
   }
 };
 
@@ -57,6 +82,13 @@ class LevelPruner {
     Conjunction all{.facts = std::vector<KeyFacts>(keys_.size())};
     for (const ExpressionPtr& condition : conditions) Add(condition, /*negated=*/false, &all);
     return Select(all);
+  }
+
+  // Returns what the conditions say about each key, apart from their ORs.
+  std::vector<KeyFacts> FactsOf(const std::vector<ExpressionPtr>& conditions) const {
+    Conjunction all{.facts = std::vector<KeyFacts>(keys_.size())};
+    for (const ExpressionPtr& condition : conditions) Add(condition, /*negated=*/false, &all);
+    return std::move(all.facts);
   }
 
  private:
@@ -124,6 +156,7 @@ class LevelPruner {
   static void AddComparison(Comparison comparison, bool each, Row values, KeyFacts* facts) {
     facts->not_null = true;
     const bool has_null = std::erase_if(values, [](const Datum& one) { return one.is_null(); }) > 0;
+    facts->meets_null |= has_null;
     if (each ? has_null : values.empty()) return facts->Allow({});
     if (comparison == Comparison::kEqual) return facts->Allow(std::move(values));
     if (!each && values.size() > 1) return;
@@ -296,11 +329,35 @@ void AddUnprunedLeaves(const PartitionTree& tree, size_t number,
   }
 }
 
+std::vector<size_t> PruneByChecks(const PartitionTree& tree,
+                                  const std::vector<ExpressionPtr>& conditions,
+                                  const Evaluation& in) {
+  const PartitionLevel& level = tree.node(0).level;
+  const size_t width = tree.table().columns.size();
+  const std::vector<KeyFacts> wanted = LevelPruner(&level, width, &in).FactsOf(conditions);
+  const bool may_prune = std::ranges::any_of(wanted, &KeyFacts::not_null);
+  const Evaluation immutable{};  // A check held with the values of the time of its write.
+  const auto is_excluded = [&](size_t leaf) {
+    const std::vector<KeyFacts> checked =
+        LevelPruner(&level, width, &immutable).FactsOf(tree.ChecksOf(leaf));
+    for (size_t i = 0; i < wanted.size(); ++i) {
+      if (wanted[i].Contradict(level.keys[i]->type, checked[i])) return true;
+    }
+    return false;
+  };
+  std::vector<size_t> leaves;
+  for (size_t leaf = 0; leaf < tree.leaves().size(); ++leaf) {
+    if (!may_prune || !is_excluded(leaf)) leaves.push_back(leaf);
+  }
+  return leaves;
+}
+
 }  // namespace
 
 std::vector<size_t> PruneLeaves(const PartitionTree& tree,
                                 const std::vector<ExpressionPtr>& conditions,
                                 const Evaluation& in) {
+  if (tree.table().is_union()) return PruneByChecks(tree, conditions, in);
   std::vector<size_t> leaves;
   AddUnprunedLeaves(tree, 0, conditions, in, &leaves);
   return leaves;

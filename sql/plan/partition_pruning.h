@@ -1,7 +1,8 @@
 // Partition pruning: finds the leaves that may have rows which satisfy some conditions.
 //
 // It understands comparisons, IN, = ANY and IS NULL on the keys, under AND, OR and NOT. Its cost
-// grows with the number of partitions that remain, and not with the number of all.
+// grows with the number of partitions that remain, and not with the number of all. The leaves of a
+// union are instead compared one by one with their checks.
 #ifndef SQL_PLAN_PARTITION_PRUNING_H_
 #define SQL_PLAN_PARTITION_PRUNING_H_
 

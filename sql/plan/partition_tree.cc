@@ -8,9 +8,12 @@
 #include "absl/strings/str_join.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/plan/attribute.h"
+#include "sql/plan/conditions.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -84,7 +87,7 @@ absl::StatusOr<PartitionTree> PartitionTree::Make(const Catalog& catalog, const 
   PartitionTree tree(&catalog.unrecorded());
   tree.table_oid_column_ = *table.FindColumn(table.partitioning->table_oid);
   tree.row_key_column_ = *table.FindColumn(table.partitioning->row_key);
-  RETURN_IF_ERROR(tree.AddNode(table, table));
+  RETURN_IF_ERROR(table.is_union() ? tree.AddLeavesOfUnion(table) : tree.AddNode(table, table));
   return tree;
 }
 
@@ -100,21 +103,86 @@ absl::Status PartitionTree::AddNode(const Table& root, const Table& table) {
       node.branches.back().node = nodes_.size();
       RETURN_IF_ERROR(AddNode(root, *partition));
     } else {
-      leaf_by_oid_[OidOf(*partition)] = leaves_.size();
-      leaves_.push_back({partition, SameColumnsIn(*partition, root)});
-      for (const Trigger& trigger : partition->triggers) {
-        if (!trigger.for_each_row) continue;
-        triggered_events_ |= trigger.events;
-        // A WHEN clause may call a function that reads the table.
-        if (trigger.timing == Trigger::Timing::kBefore || !trigger.condition.empty())
-          preceded_events_ |= trigger.events;
-      }
+      AddLeaf(root, *partition);
+    }
+  }
+  return absl::OkStatus();
+}
+
+void PartitionTree::AddLeaf(const Table& root, const Table& table) {
+  leaf_by_oid_[OidOf(table)] = leaves_.size();
+  leaves_.push_back({&table, SameColumnsIn(table, root)});
+  for (const Trigger& trigger : table.triggers) {
+    if (!trigger.for_each_row) continue;
+    triggered_events_ |= trigger.events;
+    // A WHEN clause may call a function that reads the table.
+    if (trigger.timing == Trigger::Timing::kBefore || !trigger.condition.empty())
+      preceded_events_ |= trigger.events;
+  }
+}
+
+absl::Status PartitionTree::AddLeavesOfUnion(const Table& united) {
+  extras_column_ = *united.FindColumn(united.partitioning->extras);
+  nodes_.push_back({.level = {.table = &united, .map = PartitionMap(united, {})}});
+  const Table& parent = *catalog_->FindTable(united.id);
+  with_own_rules_ = DescendantsOf(*catalog_, parent);
+  with_own_rules_.insert(with_own_rules_.begin(), &parent);
+  AttributeSet restricted;
+  for (const Table* leaf : with_own_rules_) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    AddLeaf(united, *leaf);
+    std::vector<size_t>& positions = leaves_.back().columns;
+    // A query may name the hidden row id of tables without a primary key.
+    const size_t key = parent.primary().columns.front().column;
+    const size_t own_key = leaf->primary().columns.front().column;
+    if (parent.columns[key].hidden && leaf->columns[own_key].hidden) positions[key] = own_key;
+    std::vector<size_t>& extras = extras_.emplace_back();
+    for (size_t i = 0; i < leaf->columns.size(); ++i) {
+      if (!leaf->columns[i].hidden && std::ranges::count(positions, i) == 0) extras.push_back(i);
+    }
+    RETURN_IF_ERROR(AddChecksOfLastLeaf());
+    restricted.AddAll(AttributesOf(checks_.back()));
+  }
+  restricted.ForEach([&](size_t position) {
+    const Column& column = united.columns[position];
+    nodes_.front().level.keys.push_back(MakeColumnRef(column.type, position, column.name));
+  });
+  return absl::OkStatus();
+}
+
+absl::Status PartitionTree::AddChecksOfLastLeaf() {
+  std::vector<ExpressionPtr>& terms = checks_.emplace_back();
+  // The snapshot of a transaction that has changed the schema may be older than a check.
+  if (catalog_->is_draft()) return absl::OkStatus();
+  const Leaf& leaf = leaves_.back();
+  // A routine may have been replaced since the rows were checked.
+  const auto is_routine = [this](const Dependency& use) {
+    return catalog_->FindRoutine(use.object) != nullptr;
+  };
+  for (const Check& check : leaf.table->checks) {
+    if (!check.validated || PassesOnCheck(*leaves_.front().table, check.name) ||
+        std::ranges::any_of(check.condition.uses, is_routine))
+      continue;
+    ASSIGN_OR_RETURN(const ExpressionPtr condition,
+                     BindTableExpression(*catalog_, check.condition, leaf.table, kBooleanType));
+    for (const ExpressionPtr& term : TermsOf(condition)) {
+      bool fits = true;
+      ExpressionPtr on_union = Rewrite(term, [&](const ExpressionPtr& part) -> ExpressionPtr {
+        const ColumnRef* const read = As<ColumnRef>(part);
+        if (read == nullptr) return nullptr;
+        const size_t position = std::ranges::find(leaf.columns, read->slot) - leaf.columns.begin();
+        fits &= position < leaf.columns.size();
+        return MakeColumnRef(part->type, position, read->name);
+      });
+      if (fits) terms.push_back(std::move(on_union));
     }
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<PartitionTree::Descent> PartitionTree::Descend(const Row& row) const {
+  if (table().is_union())
+    return Descent{.leaf = row[table_oid_column_].is_null() ? 0 : SourceOf(row)};
   for (Descent descent{.last = &nodes_.front()};;) {
     ASSIGN_OR_RETURN(descent.key, descent.last->level.KeyOf(row));
     const std::optional<size_t> found = descent.last->level.map.Find(descent.key);
@@ -181,6 +249,7 @@ ExpressionPtr PartitionTree::OnLeaf(const ExpressionPtr& expression, size_t leaf
 
 const Index* PartitionTree::IndexOf(const Index& index, size_t leaf) const {
   const Table& stored = *leaves_[leaf].table;
+  if (table().is_union()) return FindIndexLike(table(), index, stored);
   for (const Index& candidate : stored.indexes) {
     const Table* owner = &stored;
     const Index* attached = &candidate;

@@ -1,6 +1,9 @@
 // PartitionTree: all levels below a partitioned table, with their keys bound to its rows.
 // PartitionConstraint: the test that a row belongs in a partition.
 //
+// The tree of a union (sql/catalog/inheritance.h) has one node without branches. Its first leaf is
+// the parent itself, and its keys are the columns that the checks of its leaves restrict.
+//
 // Both are immutable and point into one catalog, which caches them (bind/table_expression.h).
 #ifndef SQL_PLAN_PARTITION_TREE_H_
 #define SQL_PLAN_PARTITION_TREE_H_
@@ -55,13 +58,19 @@ class PartitionTree {
   const std::vector<Leaf>& leaves() const { return leaves_; }
   size_t table_oid_column() const { return table_oid_column_; }
   size_t row_key_column() const { return row_key_column_; }
+  size_t extras_column() const { return extras_column_; }  // Leaf::kAbsent except in a union.
+  // In a union: the positions of a leaf's visible columns that the union lacks.
+  const std::vector<size_t>& ExtrasOf(size_t leaf) const { return extras_[leaf]; }
+  // In a union: conditions on its columns that are true or null for each row of the leaf.
+  const std::vector<ExpressionPtr>& ChecksOf(size_t leaf) const { return checks_[leaf]; }
   // The partitions with rules that the table lacks, such as a check or a foreign key of their own.
   const std::vector<const Table*>& with_own_rules() const { return with_own_rules_; }
   // Returns the events for which some leaf has a row trigger, or one that runs before the write.
   unsigned triggered_events() const { return triggered_events_; }
   unsigned preceded_events() const { return preceded_events_; }
 
-  // Returns the leaf for a row of the table, or nullopt if no partition takes it.
+  // Returns the leaf for a row of the table, or nullopt if no partition takes it. In a union, a row
+  // stays where it is, and a new one goes to the parent.
   absl::StatusOr<std::optional<size_t>> Find(const Row& row) const;
   // Like Find(), but fails with 23514 if there is none.
   absl::StatusOr<size_t> Route(const Row& row, const SessionFacts& session) const;
@@ -83,6 +92,9 @@ class PartitionTree {
 
   explicit PartitionTree(const Catalog* catalog) : catalog_(catalog) {}
   absl::Status AddNode(const Table& root, const Table& table);
+  void AddLeaf(const Table& root, const Table& table);
+  absl::Status AddLeavesOfUnion(const Table& united);
+  absl::Status AddChecksOfLastLeaf();
   absl::StatusOr<Descent> Descend(const Row& row) const;
 
   const Catalog* catalog_;
@@ -92,6 +104,9 @@ class PartitionTree {
   std::vector<const Table*> with_own_rules_;
   size_t table_oid_column_ = 0;
   size_t row_key_column_ = 0;
+  size_t extras_column_ = Leaf::kAbsent;
+  std::vector<std::vector<size_t>> extras_;
+  std::vector<std::vector<ExpressionPtr>> checks_;
   unsigned triggered_events_ = 0;
   unsigned preceded_events_ = 0;
 };

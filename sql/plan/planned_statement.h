@@ -28,6 +28,7 @@ namespace sql {
 struct CursorKey {
   TableId table;
   size_t columns = 0;
+  bool of_union = false;  // The columns are those of the table's union with its descendants.
 };
 
 struct PlannedStatement {

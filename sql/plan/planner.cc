@@ -124,7 +124,7 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
     planned.traits |= kWritesRows;
   }
   for (const auto& [table, columns] : binding->cursor().keys)
-    planned.cursor_keys.push_back({table, columns});
+    planned.cursor_keys.push_back({table->id, columns, table->is_union()});
   planned.for_one_user = binding->access().for_one_user;
   std::ranges::set_union(binding->relations(), binding->related(),
                          std::back_inserter(planned.relations));

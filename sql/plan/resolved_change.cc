@@ -57,11 +57,13 @@ class ChangeStorer {
     change_.kind = kind;
     change_.clauses.with = std::move(node->with);
     change_.clauses.items = std::move(node->returning);
-    AddTable(node->table.alias, node->table.range);
+    AddTable(node->table.alias, node->table.range, node->table.only);
   }
-  void AddTable(const std::string& alias, uint32_t range) {
-    syntax::TableName name{
-        .name = {table_->schema, table_->name}, .alias = alias, .id = table_->id.value()};
+  void AddTable(const std::string& alias, uint32_t range, bool only = false) {
+    syntax::TableName name{.name = {table_->schema, table_->name},
+                           .alias = alias,
+                           .id = table_->id.value(),
+                           .only = only};
     change_.clauses.from.push_back(std::make_unique<syntax::FromItem>(
         syntax::FromItem{.node = std::move(name), .range = range}));
   }
@@ -157,6 +159,7 @@ syntax::Statement StatementOfChange(const Catalog& catalog, ResolvedChange chang
   const Table& table = *catalog.FindTable(TableId(change.table().id));
   syntax::TableName name{.name = {table.schema, table.name},
                          .alias = change.table().alias,
+                         .only = change.table().only,
                          .range = clauses.from[0]->range};
   clauses.from.erase(clauses.from.begin());
   const auto names_of = [&table](const std::vector<uint32_t>& ids) {

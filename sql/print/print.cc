@@ -43,6 +43,7 @@ void ExposeOwnColumns(const Table& owner, uint32_t range, const std::string& nam
                       print::Printer* printer) {
   printer->columns[{range, syntax::ColumnKey::kWholeRow}] = {
       name.empty() ? QuoteIdentifier(owner.name) : name, "", printer->level};
+  printer->columns[{range, kTableOidNumber}] = {name, "tableoid", printer->level};
   for (const Column& column : owner.columns) {
     printer->columns[{range, column.id.value()}] = {
         name, owner.kind == Table::Kind::kDomain ? "VALUE" : QuoteIdentifier(column.name),

@@ -384,7 +384,7 @@ std::string QueryPrinter::Change(const syntax::ResolvedChange& change) {
   const Table& table = *RelationOf(*options_.catalog, *query_.from[0]);
   std::string text = With();
   printer_->indent += kStep;
-  const std::string name = RelationName(table);
+  const std::string name = (change.table().only ? "ONLY " : "") + RelationName(table);
   const std::string alias = FromItem(*query_.from[0]).substr(name.size());
   std::string others;
   for (size_t i = 1; i < query_.from.size(); ++i) {
@@ -534,6 +534,7 @@ void QueryPrinter::Expose(const syntax::FromItem& item, const Range& range) {
   printer_->columns[{item.range, syntax::ColumnKey::kWholeRow}] = {name, "", &level_};
   // A hidden column can be read by its name, but has no place in a list of aliases.
   if (const Table* const relation = RelationOf(*options_.catalog, item)) {
+    printer_->columns[{item.range, kTableOidNumber}] = {name, "tableoid", &level_};
     for (const Column& column : relation->columns) {
       if (!column.hidden) continue;
       printer_->columns[{item.range, ColumnNumberOf(*relation, column)}] = {name, column.name,

@@ -19,11 +19,13 @@ using runtime::Task;
 namespace {
 
 // Returns the table with rows that has the lowest id from `first` on, or null.
-const Table* NextStoredTable(const Catalog& catalog, TableId target, TableId first) {
+const Table* NextStoredTable(const PlannedStatement& plan, TableId first) {
   const Table* next = nullptr;
-  for (const Table* const table : catalog.TreeOf(*catalog.FindTable(target))) {
-    if (!table->partitioning && table->id >= first && (next == nullptr || table->id < next->id))
-      next = table;
+  for (const TableId target : plan.targets) {
+    for (const Table* const table : plan.catalog->TreeOf(*plan.catalog->FindTable(target))) {
+      if (!table->partitioning && table->id >= first && (next == nullptr || table->id < next->id))
+        next = table;
+    }
   }
   return next;
 }
@@ -117,7 +119,7 @@ Task<absl::Status> RangeWalk::TryStep(Frame* frame, ResultSink*) {
                       co_await QueryRun::Open(frame, /*query=*/nullptr, std::move(query)));
   const Catalog& catalog = *statement->plan().catalog;
   const TableId target = statement->plan().targets.front();
-  const Table* const stored = NextStoredTable(catalog, target, reached_.table);
+  const Table* const stored = NextStoredTable(statement->plan(), reached_.table);
   finished_ = stored == nullptr;
   if (finished_) co_return absl::OkStatus();
   // The range is one of this definition, even if no row of it is read.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/privileges.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/migration/expiry_schedules.h"
@@ -120,7 +121,8 @@ absl::StatusOr<PlannedStatement> PlanExpiryStep(TableId id, bool* ended, const F
   if (*ended) return SqlError(sqlstate::kNotInPrerequisiteState, "the rows no longer expire");
   const Column& column = table->columns[*table->FindColumn(table->expiry->column)];
   return PlanBatchText(
-      frame, absl::StrCat("DELETE FROM ", QuoteQualified(table->schema, table->name), " WHERE ",
+      frame, absl::StrCat("DELETE FROM ", WithoutChildren(*table),
+                          QuoteQualified(table->schema, table->name), " WHERE ",
                           QuoteIdentifier(column.name), " < pg_catalog.now() - interval '",
                           IntervalText(table->expiry->after), "'"));
 }

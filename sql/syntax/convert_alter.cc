@@ -181,6 +181,10 @@ absl::StatusOr<AlterTable::Action> ToAction(const PgQuery__AlterTableCmd& comman
       return AlterTable::AlterConstraint{written.conname,
                                          {written.deferrable != 0, written.initdeferred != 0}};
     }
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit:
+    case PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit:
+      return AlterTable::SetParent{ToName(*command.def->range_var, conversion),
+                                   command.subtype == PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_ChangeOwner:
       return AlterTable::SetOwner{ToRoleName(command.newowner)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_DropIdentity:

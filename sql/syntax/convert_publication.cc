@@ -37,7 +37,8 @@ absl::StatusOr<ChangePublication> ReadPublication(const Written& written,
     const PgQuery__PublicationTable& table = *object.pubtable;
     ASSIGN_OR_RETURN(std::string filter, ToExpressionText(table.where_clause, conversion));
     change.tables.push_back({ToName(*table.relation, conversion),
-                             ToStrings(List(table.n_columns, table.columns)), std::move(filter)});
+                             ToStrings(List(table.n_columns, table.columns)), std::move(filter),
+                             table.relation->inh == 0});
   }
   return change;
 }

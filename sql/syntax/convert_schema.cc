@@ -10,10 +10,8 @@
 namespace sql::syntax {
 namespace {
 
-// Rejects unsupported kinds of table, such as inheriting tables.
+// Rejects unsupported kinds of table, such as typed tables.
 absl::Status RefuseKinds(const PgQuery__CreateStmt& written, int position) {
-  if (written.n_inh_relations > 0 && written.partbound == nullptr)
-    return NotSupported("INHERITS", position);
   if (written.of_typename != nullptr) return NotSupported("CREATE TABLE ... OF", position);
   RETURN_IF_ERROR(CheckTablespace(written.tablespacename, position));
   return CheckTableMethod(written.access_method, position);
@@ -116,6 +114,9 @@ absl::StatusOr<CreateTable> ToCreateTable(const PgQuery__CreateStmt& written,
   if (written.partbound != nullptr) {
     table.partition_of = ToName(*written.inh_relations[0]->range_var, conversion);
     ASSIGN_OR_RETURN(table.bound, ToPartitionValues(*written.partbound, conversion));
+  } else {
+    for (const PgQuery__Node* parent : List(written.n_inh_relations, written.inh_relations))
+      table.inherits.push_back(ToName(*parent->range_var, conversion));
   }
   for (const PgQuery__Node* node : List(written.n_table_elts, written.table_elts)) {
     if (node->node_case == PG_QUERY__NODE__NODE_COLUMN_DEF) {

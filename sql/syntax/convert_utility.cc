@@ -31,9 +31,13 @@ Discard ToDiscard(PgQuery__DiscardMode mode) {
 }
 
 LockTable ToLockTable(const PgQuery__LockStmt& lock, Conversion* conversion) {
+  std::vector<bool> only;
+  for (const PgQuery__Node* node : List(lock.n_relations, lock.relations))
+    only.push_back(node->range_var->inh == 0);
   return {.tables = ToNames(List(lock.n_relations, lock.relations), conversion),
           .mode = static_cast<LockTable::Mode>(lock.mode - 1),  // PostgreSQL counts from 1.
-          .nowait = lock.nowait != 0};
+          .nowait = lock.nowait != 0,
+          .only = std::move(only)};
 }
 
 SetConstraints ToSetConstraints(const PgQuery__ConstraintsSetStmt& set, Conversion* conversion) {

@@ -31,8 +31,6 @@ constexpr std::pair<PgQuery__AlterTableType, absl::string_view> kAlterActions[] 
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableAlwaysRule, "TABLE ... ENABLE RULE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_EnableReplicaRule, "TABLE ... ENABLE RULE"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DisableRule, "TABLE ... DISABLE RULE"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_AddInherit, "TABLE ... INHERIT"},
-    {PG_QUERY__ALTER_TABLE_TYPE__AT_DropInherit, "TABLE ... NO INHERIT"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_AddOf, "TABLE ... OF"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_DropOf, "TABLE ... NOT OF"},
     {PG_QUERY__ALTER_TABLE_TYPE__AT_GenericOptions, "TABLE ... OPTIONS"},

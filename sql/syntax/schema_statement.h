@@ -163,6 +163,7 @@ struct CreateTable {
   // If set, `columns` have no types. They add defaults and constraints to those of the parent.
   Name partition_of = {};
   PartitionValues bound = {};
+  std::vector<Name> inherits = {};
   int position = -1;
 };
 
@@ -289,6 +290,7 @@ struct ChangePublication {
     Name table;
     std::vector<std::string> columns;
     std::string filter_text;
+    bool only = false;
   };
   Kind kind = Kind::kCreate;
   std::string name;
@@ -460,12 +462,18 @@ struct AlterTable {
     bool concurrently = false;
     bool finalize = false;
   };
-  using Action = std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint,
-                              DropConstraint, RenameColumn, RenameTable, SetStorage, SetType,
-                              ValidateConstraint, AlterConstraint, RenameConstraint, SetSchema,
-                              SetOwner, SetRowSecurity, AddIdentity, SetIdentity, DropIdentity,
-                              DropExpression, SequenceOptions, AttachPartition, DetachPartition,
-                              AddLabel, RenameLabel, SetTriggers, SetReplicaIdentity, Hint>;
+  // INHERIT or NO INHERIT.
+  struct SetParent {
+    Name parent;
+    bool inherits = true;
+  };
+  using Action =
+      std::variant<AddColumn, DropColumn, SetDefault, SetNotNull, AddConstraint, DropConstraint,
+                   RenameColumn, RenameTable, SetStorage, SetType, ValidateConstraint,
+                   AlterConstraint, RenameConstraint, SetSchema, SetOwner, SetRowSecurity,
+                   AddIdentity, SetIdentity, DropIdentity, DropExpression, SequenceOptions,
+                   AttachPartition, DetachPartition, AddLabel, RenameLabel, SetTriggers,
+                   SetReplicaIdentity, SetParent, Hint>;
 
   ObjectKind kind = ObjectKind::kTable;
   Name table;

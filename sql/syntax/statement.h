@@ -23,7 +23,7 @@ struct TableName {
   std::string alias = {};
   std::vector<std::string> column_aliases = {};
   uint64_t id = 0;     // In a resolved tree, it replaces the name, except for a WITH query.
-  bool only = false;   // ONLY leaves out the partitions.
+  bool only = false;   // ONLY leaves out the partitions and children.
   uint32_t range = 0;  // For the table of a resolved change, its FromItem::range.
 };
 
@@ -409,6 +409,7 @@ struct LockTable {
   std::vector<Name> tables;
   Mode mode = Mode::kAccessExclusive;
   bool nowait = false;
+  std::vector<bool> only = {};  // For each of `tables`.
 };
 
 struct SetConstraints {

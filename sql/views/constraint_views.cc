@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/views/catalog_rows.h"
 
@@ -67,6 +68,14 @@ void AmendWithOriginal(const Catalog& catalog, const ListedConstraint& listed, V
                {"connoinherit", Datum(false)}});
 }
 
+void AmendWithParents(const Catalog& catalog, const Table& table, const Check& check,
+                      ViewRows* rows) {
+  const int64_t parents = std::ranges::count_if(
+      table.parents, [&](TableId id) { return PassesOnCheck(*catalog.FindTable(id), check.name); });
+  if (parents > 0)
+    rows->Amend({{"conislocal", Datum(!check.inherited)}, {"coninhcount", Number(parents)}});
+}
+
 void FillConstraint(const SessionFacts& session, ViewRows* rows) {
   for (const ListedConstraint& listed : ListConstraints(*rows)) {
     const auto [table, index, check, foreign_key, trigger] = listed.object;
@@ -92,6 +101,7 @@ void FillConstraint(const SessionFacts& session, ViewRows* rows) {
                                      : Datum()}});
     if (foreign_key != nullptr) AmendWithReference(session, *table, *foreign_key, rows);
     if (table->partition) AmendWithOriginal(session.catalog(), listed, rows);
+    if (check != nullptr) AmendWithParents(session.catalog(), *table, *check, rows);
   }
 }
 

@@ -100,6 +100,7 @@ class DependencyRows {
     const ObjectAddress self = AddressOf(object);
     AddSchemaOf(object);
     if (object.partition) Add(self, AddressOf(*catalog_.ParentOf(object)), kAutomatic);
+    for (const TableId id : object.parents) Add(self, AddressOf(*catalog_.FindTable(id)), kNormal);
     if (DefinesType(object)) {
       const ObjectAddress type{ObjectClass::kType, self.oid};
       Add({ObjectClass::kType, OidOfArrayType(object)}, type, kInternal);

@@ -15,12 +15,14 @@ namespace sql {
 namespace {
 
 void FillInherits(const SessionFacts& session, ViewRows* rows) {
-  const auto add = [rows](uint32_t partition, uint32_t parent) {
+  const auto add = [rows](uint32_t child, uint32_t parent, int64_t place = 1) {
     rows->Add(
-        {{"inhrelid", Number(partition)}, {"inhparent", Number(parent)}, {"inhseqno", Number(1)}});
+        {{"inhrelid", Number(child)}, {"inhparent", Number(parent)}, {"inhseqno", Number(place)}});
   };
   ForEachTable(*rows, [&](const Table& table) {
     if (table.partition) add(OidOf(table), OidOf(*session.catalog().ParentOf(table)));
+    for (int64_t place = 0; const TableId parent : table.parents)
+      add(OidOf(table), OidOf(*session.catalog().FindTable(parent)), ++place);
   });
   ForEachIndex(*rows, [&](const Table& table, const Index& index) {
     const CatalogObject parent = PartitionedParentOf(session.catalog(), {&table, &index});

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
@@ -108,7 +109,9 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relispopulated", Datum(!table.view || table.view->populated)},
          {"relreplident",
           Datum(std::string(1, has_rows ? static_cast<char>(table.replication.identity) : 'n'))},
-         {"relhassubclass", Datum(!session.catalog().PartitionsOf(table).empty())},
+         {"relhassubclass",
+          Datum(!session.catalog().PartitionsOf(table).empty() ||
+                (rows->Wants("relhassubclass") && !ChildrenOf(session.catalog(), table).empty()))},
          {"relispartition", Datum(table.partition.has_value())},
          {"reloptions", RelationOptions(table)}});
     if (table.partition && rows->Wants("relpartbound"))
@@ -194,6 +197,11 @@ void FillAttribute(const SessionFacts& session, ViewRows* rows) {
       AddAttribute(session.catalog(), OidOf(table), NumberOf(column), column, /*of_table=*/true,
                    rows);
       if (table.partition) rows->Amend({{"attislocal", Datum(false)}, {"attinhcount", Number(1)}});
+      const int64_t parents = std::ranges::count_if(table.parents, [&](TableId id) {
+        return PassesOnColumn(*session.catalog().FindTable(id), column.name);
+      });
+      if (parents > 0)
+        rows->Amend({{"attislocal", Datum(!column.inherited)}, {"attinhcount", Number(parents)}});
       if (rows->Wants("attacl"))
         rows->Amend(
             {{"attacl", PrivilegesOf(session, SecurableOf(session.catalog(), table, column))}});

@@ -153,6 +153,22 @@ class Dump(unittest.TestCase):
         for database in (source, there, back):
             self.assertEqual(shown(original), shown(database))
 
+    def test_inheritance_restores(self):
+        source, original = self.ours.create("kin"), self.theirs.create("kin")
+        for database in (source, original):
+            database.psql(Path(HERE, "inheritance.sql").read_text(encoding="utf-8"))
+        there, back = self.theirs.create("kin_there"), self.ours.create("kin_back")
+        there.psql(source.run("pg_dump"))
+        back.psql(there.run("pg_dump"))
+        script = r"""
+            \d+ kin*
+            SELECT * FROM kin_homes JOIN kin USING (id) ORDER BY id;
+            SELECT * FROM kin_both ORDER BY id;
+            TABLE kin_alone;
+        """
+        for database in (source, there, back):
+            self.assertEqual(original.psql(script), database.psql(script))
+
     def test_keys_across_partitions_restore(self):
         source, back = self.ours.create("across"), self.ours.create("across_back")
         source.psql("""

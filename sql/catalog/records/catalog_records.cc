@@ -105,6 +105,7 @@ void Encode(const Column& column, proto::Column* out) {
   out->set_modifier(column.type.modifier);
   out->set_not_null(column.not_null);
   out->set_hidden(column.hidden);
+  out->set_inherited(column.inherited);
   out->set_default_text(column.default_value.text);
   if (IsStoredResolved(column.default_value))
     Encode(column.default_value, out->mutable_default_value());
@@ -161,6 +162,7 @@ void EncodeBody(const Table& table, proto::Table* out) {
     out_check->set_no_inherit(check.no_inherit);
     out_check->set_not_valid(!check.validated);
     out_check->set_oid(check.oid);
+    out_check->set_inherited(check.inherited);
   }
   if (table.interleave_in) out->set_interleave_in(table.interleave_in->value());
   out->set_split_at(table.split_at);
@@ -299,7 +301,8 @@ absl::StatusOr<Column> Decode(const proto::Column& in) {
                 .not_null = in.not_null(),
                 .hidden = in.hidden(),
                 .default_value = Decode(in.default_text(), in.default_value()),
-                .generation = Decode(in.generated_text(), in.generation())};
+                .generation = Decode(in.generated_text(), in.generation()),
+                .inherited = in.inherited()};
   column.type.modifier = in.modifier();
   if (in.identity()) {
     column.identity =
@@ -399,7 +402,8 @@ absl::StatusOr<Table> DecodeBody(const proto::Table& in, Object head) {
     return Garbage("a table without a primary key");
   for (const proto::Check& check : in.checks()) {
     table.checks.push_back({check.name(), Decode(check.text(), check.condition()),
-                            check.no_inherit(), !check.not_valid(), check.oid()});
+                            check.no_inherit(), !check.not_valid(), check.oid(),
+                            check.inherited()});
   }
   for (const proto::ForeignKey& key : in.foreign_keys()) {
     ASSIGN_OR_RETURN(table.foreign_keys.emplace_back(), Decode(key));

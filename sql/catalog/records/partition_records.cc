@@ -81,6 +81,7 @@ absl::StatusOr<PartitionBound> DecodeBound(const BoundRecord& in) {
 }  // namespace
 
 void EncodePartitioning(const Table& table, isochron::sql::Table* out) {
+  for (const TableId parent : table.parents) out->add_parents(parent.value());
   if (table.partition) EncodeBound(*table.partition, out->mutable_partition());
   if (!table.partitioning) return;
   isochron::sql::Partitioning* const record = out->mutable_partitioning();
@@ -95,6 +96,7 @@ void EncodePartitioning(const Table& table, isochron::sql::Table* out) {
 }
 
 absl::Status DecodePartitioning(const isochron::sql::Table& in, Table* table) {
+  for (const uint64_t parent : in.parents()) table->parents.emplace_back(parent);
   if (in.has_partition()) {
     ASSIGN_OR_RETURN(table->partition, DecodeBound(in.partition()));
   }

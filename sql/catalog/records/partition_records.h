@@ -1,4 +1,4 @@
-// The parts of a table's record that describe its partition key and its bound.
+// The parts of a table's record that describe its partition key, its bound and its parents.
 #ifndef SQL_CATALOG_RECORDS_PARTITION_RECORDS_H_
 #define SQL_CATALOG_RECORDS_PARTITION_RECORDS_H_
 

@@ -123,6 +123,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k3, "Index", 70, 70, "a vector index", /*value_max=*/7},
     {Level::k3, "Index", 90, 91, "a vector index"},
     {Level::k3, "IndexParameter", 1, 2},
+    {Level::k3, "Check", 62, 62, "table inheritance"},
+    {Level::k3, "Column", 62, 62, "table inheritance"},
+    {Level::k3, "Table", 62, 62, "table inheritance"},
     {Level::k3, "Index", 81, 81, "a key across partitions"},
     {Level::k3, "Table", 145, 145, "an extension with scripts or members"},
 });

@@ -178,7 +178,7 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
 
 // --- COPY TO ---
 
-// COPY table TO is COPY (SELECT columns FROM table) TO.
+// COPY table TO is COPY (SELECT columns FROM ONLY table) TO.
 absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
   const auto& copy = frame.node<syntax::Copy>();
   ASSIGN_OR_RETURN(const CopyTarget source, FindCopyTarget(copy, frame.catalog()));
@@ -196,7 +196,7 @@ absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
         {std::make_unique<syntax::Expression>(syntax::ColumnName{{column.name}}, copy.position)});
   }
   auto from = std::make_unique<syntax::FromItem>();
-  from->node = syntax::TableName{.name = copy.table.name};
+  from->node = syntax::TableName{.name = copy.table.name, .only = true};
   from->position = copy.position;
   select.from.push_back(std::move(from));
   return PlanStatement({.node = std::move(select)}, frame.visible_catalog(), /*parameters=*/{});

@@ -139,6 +139,7 @@ CursorRow Portal::CurrentRow(const std::string& name) {
   for (const CursorKey& key : keys) {
     const auto start = std::exchange(next, next + static_cast<ptrdiff_t>(key.columns));
     found.keys.emplace(key.table, Row(start, next));
+    if (key.of_union) found.unions.insert(key.table);
   }
   return found;
 }

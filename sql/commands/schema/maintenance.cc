@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/rights.h"
 #include "sql/define/named_objects.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -20,13 +21,15 @@ using runtime::Task;
 namespace {
 
 // Returns the stored tables that the command names, or all of the database, that the user may
-// analyze. A partitioned table stands for its partitions.
+// analyze. A partitioned table stands for its partitions, and a parent brings its descendants.
 absl::StatusOr<std::vector<const Table*>> TablesToAnalyze(const Frame& frame) {
   const Catalog& catalog = frame.catalog();
   std::vector<const Table*> tables;
   for (const syntax::Maintenance::Target& target : frame.node<syntax::Maintenance>().targets) {
     ASSIGN_OR_RETURN(const CatalogObject found, RequireRelation(target.name, frame));
-    if (found.index == nullptr) tables.push_back(found.table);
+    if (found.index != nullptr) continue;
+    tables.push_back(found.table);
+    for (const Table* const below : DescendantsOf(catalog, *found.table)) tables.push_back(below);
   }
   if (frame.node<syntax::Maintenance>().targets.empty()) {
     for (const Table* const table : catalog.tables()) {

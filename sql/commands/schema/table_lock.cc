@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/records/catalog_rows.h"
@@ -48,6 +50,7 @@ constexpr runtime::Duration kNowaitTimeout = std::chrono::milliseconds(500);
 struct TableLock {
   TableId table;
   TableLockMode mode;
+  bool only = false;  // It leaves out the tables that inherit from this one.
 };
 
 // PostgreSQL's names, in the order of TableLockMode.
@@ -75,16 +78,17 @@ bool IsLockable(const Table& table) {
 class RelationsInFrom final : public syntax::TreeVisitor {
  public:
   void Visit(syntax::FromItem* item) override {
-    if (const auto* const name = std::get_if<syntax::TableName>(&item->node)) ids.emplace(name->id);
+    const auto* const name = std::get_if<syntax::TableName>(&item->node);
+    if (name != nullptr) only.try_emplace(TableId(name->id), true).first->second &= name->only;
   }
 
-  std::set<TableId> ids;
+  std::map<TableId, bool> only;  // Whether each mention has ONLY.
 };
 
-// Returns the relations that a lock on a view locks too.
-absl::StatusOr<std::vector<const Table*>> LockedWithView(const Catalog& catalog,
-                                                         const Table& table) {
-  std::vector<const Table*> below;
+// Returns the locks that a lock on a view takes too.
+absl::StatusOr<std::vector<TableLock>> LockedWithView(const Catalog& catalog, const Table& table,
+                                                      TableLockMode mode) {
+  std::vector<TableLock> below;
   if (table.kind != Table::Kind::kView) return below;
   const Definition& query = table.view->query;
   RelationsInFrom read;
@@ -93,14 +97,15 @@ absl::StatusOr<std::vector<const Table*>> LockedWithView(const Catalog& catalog,
     syntax::Walk(&tree, &read);
   }
   for (const Dependency& used : query.uses) {
-    if (query.resolved() && !read.ids.contains(used.object)) continue;
+    if (query.resolved() && !read.only.contains(used.object)) continue;
     const Table* const inner = catalog.FindTable(used.object);
-    if (inner != nullptr && inner != &table && IsLockable(*inner)) below.push_back(inner);
+    if (inner != nullptr && inner != &table && IsLockable(*inner))
+      below.push_back({inner->id, mode, read.only[inner->id]});
   }
   return below;
 }
 
-// Locks the table, its partitions, and the relations that it reads if it is a view. `catalog` has
+// Locks the table, those below it, and the relations that it reads if it is a view. `catalog` has
 // the table, and `transaction` is not a snapshot. `draws` is for LockMarks::Note().
 Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* catalog,
                                  SqlTransaction* transaction) {
@@ -111,9 +116,10 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
     return LockExplicitly(transaction, MarkerRange(lock.table, name), how, draws);
   };
   const Table& table = *catalog->FindTable(lock.table);
-  CO_ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(*catalog, table));
-  for (const Table* inner : below)
-    CO_RETURN_IF_ERROR(co_await TakeTableLock({inner->id, lock.mode}, draws, catalog, transaction));
+  CO_ASSIGN_OR_RETURN(const std::vector<TableLock> below,
+                      LockedWithView(*catalog, table, lock.mode));
+  for (const TableLock& inner : below)
+    CO_RETURN_IF_ERROR(co_await TakeTableLock(inner, draws, catalog, transaction));
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
@@ -126,9 +132,12 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
   } else if (lock.mode >= TableLockMode::kShare) {
     CO_RETURN_IF_ERROR(co_await mark(kWritersMarker, RowLock::kShared));
   }
-  for (const Table* partition : catalog->PartitionsOf(table))
+  const std::vector<const Table*> parts = table.partitioning || lock.only
+                                              ? catalog->PartitionsOf(table)
+                                              : DescendantsOf(*catalog, table);
+  for (const Table* part : parts)
     CO_RETURN_IF_ERROR(
-        co_await TakeTableLock({partition->id, lock.mode}, draws, catalog, transaction));
+        co_await TakeTableLock({part->id, lock.mode, /*only=*/true}, draws, catalog, transaction));
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
@@ -176,8 +185,9 @@ absl::Status CheckRightsBelow(const Catalog& catalog, const Table& view, TableLo
   const Rights rights = view.view->security_invoker == true
                             ? Rights(catalog)
                             : Rights(catalog, OwnerOf(catalog, view));
-  ASSIGN_OR_RETURN(const std::vector<const Table*> below, LockedWithView(catalog, view));
-  for (const Table* inner : below) {
+  ASSIGN_OR_RETURN(const std::vector<TableLock> below, LockedWithView(catalog, view, mode));
+  for (const TableLock& lock : below) {
+    const Table* const inner = catalog.FindTable(lock.table);
     RETURN_IF_ERROR(rights.Require(*inner, PrivilegesToLock(mode)));
     RETURN_IF_ERROR(CheckRightsBelow(catalog, *inner, mode, checked));
   }
@@ -197,7 +207,8 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
   frame->UseCatalog(catalog);
   CO_RETURN_IF_ERROR(transaction == frame->transaction() ? co_await UseRightsInForce(frame)
                                                          : CheckIdentity(*frame));
-  for (const syntax::Name& name : lock.tables) {
+  for (size_t i = 0; i < lock.tables.size(); ++i) {
+    const syntax::Name& name = lock.tables[i];
     CO_ASSIGN_OR_RETURN(const Table* const table, ResolveTable(frame->catalog(), name, -1));
     if (!IsLockable(*table)) {
       co_return SqlError(sqlstate::kWrongObjectType,
@@ -211,7 +222,7 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
     CO_RETURN_IF_ERROR(CheckRightsBelow(frame->catalog(), *table, lock.mode, &checked));
     if (!needs_locks) continue;
     frame->session().inputs.NoteExplicitLock();
-    const TableLock wanted{.table = table->id, .mode = lock.mode};
+    const TableLock wanted{.table = table->id, .mode = lock.mode, .only = lock.only[i]};
     const absl::Status taken = co_await TakeShownLock(wanted, frame, transaction);
     if (lock.nowait && HasState(taken, sqlstate::kLockNotAvailable)) {
       co_return SqlError(sqlstate::kLockNotAvailable,

@@ -16,9 +16,11 @@
 #include "sql/define/namespaces.h"
 #include "sql/define/placements/placements.h"
 #include "sql/define/rights/owners.h"
+#include "sql/define/tables/alter_descendants.h"
 #include "sql/define/tables/constraints.h"
 #include "sql/define/tables/index_methods.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/inherited_parts.h"
 #include "sql/define/tables/partitions.h"
 #include "sql/define/tables/storage_hints.h"
@@ -191,7 +193,7 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
     };
     RETURN_IF_ERROR(table->partitioning || table->partition
                         ? AlterInTree(*action, written.only, table, editor, apply)
-                        : apply(table));
+                        : AlterWithDescendants(*action, written.only, table, editor, apply));
   }
   // Placement is not atomic with other actions, so an error would leave the statement half done.
   if (editor->result().placement && passes.size() > 1) {
@@ -201,6 +203,8 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
   const auto check = [editor](Table* each) { return CheckNewTypes(*editor, each); };
   for (const Table* each : TreeOf(*editor, *table))
     RETURN_IF_ERROR(editor->EditInStep(each->id, check));
+  for (const TableId id : DescendantIdsOf(*editor, table->id))
+    RETURN_IF_ERROR(editor->EditInStep(id, check));
   return absl::OkStatus();
 }
 

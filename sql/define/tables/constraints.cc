@@ -15,6 +15,7 @@
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/expression/function.h"
 
 namespace sql::define {
@@ -22,23 +23,22 @@ namespace {
 
 using syntax::Constraint;
 
-absl::Status AddCheck(const Editor& editor, const Constraint& written, Table* table) {
+absl::Status AddCheck(const Constraint& written, Table* table, Editor* editor) {
   if (written.no_inherit && table->partitioning) {
     return Error(sqlstate::kInvalidTableDefinition,
                  "cannot add NO INHERIT constraint to partitioned table ", Quoted(table->name));
   }
   ASSIGN_OR_RETURN(StoredExpression stored,
-                   StoreExpression(editor, written.check_text, table, kBooleanType));
+                   StoreExpression(*editor, written.check_text, table, kBooleanType));
   const std::vector<const Column*> inputs = ColumnsIn(*table, stored.definition);
   std::vector<std::string> columns;
   if (inputs.size() == 1 && table->kind != Table::Kind::kDomain) columns = {inputs[0]->name};
-  RETURN_IF_ERROR(CheckConstraintNameFree(*table, written.name));
-  table->checks.push_back(
-      {.name = written.name.empty() ? MakeName(editor, *table, columns, "check") : written.name,
+  return AddOrMergeCheck(
+      {.name = written.name.empty() ? MakeName(*editor, *table, columns, "check") : written.name,
        .condition = std::move(stored.definition),
        .no_inherit = written.no_inherit,
-       .validated = !written.not_valid});
-  return absl::OkStatus();
+       .validated = !written.not_valid},
+      table, editor);
 }
 
 absl::StatusOr<std::vector<ColumnId>> ForeignKeyColumns(const Table& table,
@@ -207,7 +207,7 @@ bool ReferencesNarrowerType(const Editor& editor, const Table& table) {
 }
 
 absl::Status AddConstraint(const Constraint& written, Table* table, Editor* editor) {
-  if (written.kind == Constraint::Kind::kCheck) return AddCheck(*editor, written, table);
+  if (written.kind == Constraint::Kind::kCheck) return AddCheck(written, table, editor);
   if (table->kind == Table::Kind::kDomain) {
     return Error(sqlstate::kSyntaxError, "only check constraints are possible for domains");
   }

@@ -21,6 +21,7 @@
 #include "sql/define/tables/constraints.h"
 #include "sql/define/tables/expiry.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/inherited_parts.h"
 #include "sql/define/tables/interleaving.h"
 #include "sql/define/tables/partitions.h"
@@ -153,11 +154,11 @@ class TableCopier {
     for (size_t i = 1; i < source_.indexes.size(); ++i) RETURN_IF_ERROR(Copy(source_.indexes[i]));
     if (!like_.checks) return absl::OkStatus();
     for (const Check& check : source_.checks) {
-      RETURN_IF_ERROR(CheckConstraintNameFree(*table_, check.name));
       ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor_, source_, check.condition));
       ASSIGN_OR_RETURN(StoredExpression copy,
                        StoreExpression(*editor_, text, table_, kBooleanType));
-      table_->checks.push_back({check.name, std::move(copy.definition), check.no_inherit});
+      RETURN_IF_ERROR(AddOrMergeCheck({check.name, std::move(copy.definition), check.no_inherit},
+                                      table_, editor_));
       CopyComment(CommentKey(CommentOn::kConstraint, check.name),
                   CommentKey(CommentOn::kConstraint, check.name));
     }
@@ -231,6 +232,7 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
       RETURN_IF_ERROR(DefineColumn(written.columns[i], table, editor));
     }
   }
+  RETURN_IF_ERROR(InheritFromParents(written, table, editor));
   for (Column& column : table->columns) {
     if (column.generated()) RETURN_IF_ERROR(DefineGeneration(*editor, *table, &column));
   }
@@ -271,6 +273,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
     }
     return absl::OkStatus();
   };
+  RETURN_IF_ERROR(InheritChecksOfParents(table, editor));
   const Table* const parent = ParentOf(*editor, *table);
   if (parent != nullptr) RETURN_IF_ERROR(InheritPrimaryKey(*parent, table, editor));
   RETURN_IF_ERROR(add_all(Constraint::Kind::kPrimaryKey));

@@ -14,6 +14,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/partitions.h"
 #include "sql/define/tables/triggers.h"
 #include "sql/expression/functions/object_text.h"
@@ -37,23 +38,15 @@ absl::Status ForEachPartition(const Table& table, Editor* editor,
   return absl::OkStatus();
 }
 
-bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_one,
-                  const Table& other, const Definition& of_other) {
-  return ExpressionText(editor, one, of_one) == ExpressionText(editor, other, of_other);
-}
-
 // --- Columns ---
 
 absl::Status CheckColumnFits(const Editor& editor, const Table& parent, const Column& original,
                              const Table& table) {
   const std::string name = Quoted(original.name);
   const Column* const column = PartNamed(table.columns, original.name);
-  if (column == nullptr)
+  if (column == nullptr || column->hidden)
     return Error(sqlstate::kDatatypeMismatch, "child table is missing column ", name);
-  if (column->type != original.type) {
-    return Error(sqlstate::kDatatypeMismatch, "child table ", Quoted(table.name),
-                 " has different type for column ", name);
-  }
+  RETURN_IF_ERROR(CheckTypeInChild(original, table));
   const char* problem = nullptr;
   if (original.not_null && !column->not_null) {
     problem = "must be marked NOT NULL";
@@ -82,12 +75,9 @@ absl::Status InheritCheck(const Table& parent, const Check& original, Table* tab
   if (own != nullptr && HaveSameText(*editor, parent, original.condition, *table, own->condition))
     return CheckMayBeCopy(original, *table, *own);
   RETURN_IF_ERROR(CheckConstraintNameFree(*table, original.name));
-  ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor, parent, original.condition));
-  ASSIGN_OR_RETURN(StoredExpression copy, StoreExpression(*editor, text, table, kBooleanType));
-  const bool is_empty = editor->original().FindTable(table->id) == nullptr;
-  table->checks.push_back({.name = original.name,
-                           .condition = std::move(copy.definition),
-                           .validated = original.validated || is_empty});
+  ASSIGN_OR_RETURN(Check copy, CheckForChild(*editor, parent, original, *table));
+  copy.validated |= editor->original().FindTable(table->id) == nullptr;  // A new table is empty.
+  table->checks.push_back(std::move(copy));
   return ForEachPartition(*table, editor, [&](Table* below) {
     return InheritCheck(*table, table->checks.back(), below, editor);
   });
@@ -435,6 +425,20 @@ class TreeAlteration {
 
 }  // namespace
 
+bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_one,
+                  const Table& other, const Definition& of_other) {
+  return ExpressionText(editor, one, of_one) == ExpressionText(editor, other, of_other);
+}
+
+absl::Status CheckTypeInChild(const Column& original, const Table& table) {
+  const Type& type = PartNamed(table.columns, original.name)->type;
+  if (type == original.type) return absl::OkStatus();
+  const bool same = WithCollation(type, original.type.collation) == original.type;
+  return Error(same ? sqlstate::kCollationMismatch : sqlstate::kDatatypeMismatch, "child table ",
+               Quoted(table.name), " has different ", same ? "collation" : "type", " for column ",
+               Quoted(original.name));
+}
+
 absl::Status CheckFitsParent(const Editor& editor, const Table& parent, const Table& table) {
   for (const Column& column : table.columns) {
     if (column.hidden || RequireColumn(parent, column.name).ok()) continue;
@@ -444,10 +448,15 @@ absl::Status CheckFitsParent(const Editor& editor, const Table& parent, const Ta
                                  Quoted(column.name), " not found in parent ", Quoted(parent.name)),
          .detail = "The new partition may contain only the columns present in parent."});
   }
+  return CheckHasPartsOfParent(editor, parent, table);
+}
+
+absl::Status CheckHasPartsOfParent(const Editor& editor, const Table& parent, const Table& table) {
   for (const Column& original : parent.columns) {
     if (!original.hidden) RETURN_IF_ERROR(CheckColumnFits(editor, parent, original, table));
   }
   for (const Check& original : parent.checks) {
+    if (original.no_inherit) continue;
     const Check* const check = PartNamed(table.checks, original.name);
     if (check == nullptr) {
       return Error(sqlstate::kDatatypeMismatch, "child table is missing constraint ",
@@ -466,10 +475,7 @@ absl::Status InheritColumns(const Table& parent, Table* partition, Editor* edito
   const size_t first = partition->columns.size();
   for (const Column& original : parent.columns) {
     if (original.hidden || RequireColumn(*partition, original.name).ok()) continue;
-    Column copy{{}, original.name, original.type, original.not_null};
-    // As in PostgreSQL 15, only the rows that come through the parent get its identity.
-    if (original.identity == Column::Identity::kNone) copy.default_value = original.default_value;
-    ASSIGN_OR_RETURN(copy.generation.text, ExpressionText(*editor, parent, original.generation));
+    ASSIGN_OR_RETURN(Column copy, ColumnForChild(*editor, parent, original));
     RETURN_IF_ERROR(AppendColumn(std::move(copy), partition));
   }
   if (first == partition->columns.size()) return absl::OkStatus();

@@ -16,6 +16,7 @@
 #include "sql/define/names.h"
 #include "sql/define/tables/audited_tables.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/inherited_parts.h"
 #include "sql/define/tables/interleaving.h"
 #include "sql/define/tables/triggers.h"
@@ -274,6 +275,10 @@ absl::Status RequirePartitioned(const Table& table) {
 absl::Status CheckMayBeAttached(const Editor& editor, const Table& parent, const Table& table) {
   if (table.partition)
     return Error(sqlstate::kWrongObjectType, Quoted(table.name), " is already a partition");
+  if (!table.parents.empty() || !ChildIdsOf(editor, table.id).empty()) {
+    return Error(sqlstate::kWrongObjectType, "cannot attach inheritance ",
+                 table.parents.empty() ? "parent" : "child", " as partition");
+  }
   for (const Table* above = &parent; above != nullptr; above = ParentOf(editor, *above)) {
     if (above->id != table.id) continue;
     return SqlError({.sqlstate = sqlstate::kDuplicateTable,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
@@ -67,6 +68,8 @@ class Rebuilds {
     const Catalog& catalog = editor_.original();
     if (const Table* const parent = catalog.ParentOf(table)) RefreshColumns(*parent);
     for (const Table* const partition : catalog.PartitionsOf(table)) RefreshColumns(*partition);
+    for (const TableId id : table.parents) RefreshColumns(*catalog.FindTable(id));
+    for (const Table* const child : ChildrenOf(catalog, table)) RefreshColumns(*child);
   }
 
  private:

@@ -69,9 +69,11 @@ absl::Status DefineTransitionTables(const Table& table, const syntax::CreateTrig
   if (written.transition_tables.empty()) return absl::OkStatus();
   if (table.kind == Table::Kind::kView)
     return UnfitForTrigger(table, "Triggers on views cannot have transition tables.");
-  if (trigger->for_each_row && (table.partitioning || table.partition)) {
+  if (trigger->for_each_row && (table.partitioning || table.partition || !table.parents.empty())) {
     return Error(kRefused, "ROW triggers with transition tables are not supported on ",
-                 table.partitioning ? "partitioned tables" : "partitions");
+                 table.partitioning ? "partitioned tables"
+                 : table.partition  ? "partitions"
+                                    : "inheritance children");
   }
   if (trigger->timing != Trigger::Timing::kAfter)
     return Error(kInvalid, "transition table name can only be specified for an AFTER trigger");

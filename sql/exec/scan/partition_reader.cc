@@ -11,6 +11,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/exec/memory_hold.h"
 #include "sql/exec/open_partitions.h"
+#include "sql/exec/partition_rows.h"
 #include "sql/exec/read_ahead.h"
 #include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/sort_rows.h"
@@ -45,6 +46,8 @@ void LeafRows::Convert(Batch* rows) const {
         converted[i] = Datum(int64_t{OidOf(*leaf_.table)});
       } else if (whole_.columns[i] == tree.row_key_column()) {
         converted[i] = Datum(codec_->KeyOf(stored));
+      } else if (whole_.columns[i] == tree.extras_column()) {
+        converted[i] = PackExtras(row, leaf_.extra_slots);
       }
     }
     row = std::move(converted);
@@ -182,7 +185,8 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
   // Whether the scan returns all rows of its leaves, and need not compute their keys.
   bool passes_leaves_on() const {
     return plan_.limit == nullptr && !plan_.partitions->finds_one_row() &&
-           std::ranges::count(plan_.columns, plan_.partitions->tree().row_key_column()) == 0;
+           std::ranges::count(plan_.columns, plan_.partitions->tree().row_key_column()) == 0 &&
+           std::ranges::count(plan_.columns, plan_.partitions->tree().extras_column()) == 0;
   }
 
   // Fills `order_` and `computed_keys_`.

@@ -64,9 +64,8 @@ absl::StatusOr<RowChanger*> PartitionChanger::Bind(size_t leaf, const Catalog& c
 }
 
 bool PartitionChanger::Precede(Trigger::Event event) const {
-  // An update may move the row.
-  const unsigned events =
-      event == Trigger::kUpdate ? ~unsigned{Trigger::kTruncate} : unsigned{event};
+  const bool may_move = event == Trigger::kUpdate && !tree_.table().is_union();
+  const unsigned events = may_move ? ~unsigned{Trigger::kTruncate} : unsigned{event};
   // A redefined leaf may have triggers, or checks that wait, of which the plan knows nothing.
   return (tree_.preceded_events() & events) != 0 || HasSchemaChanged(context_);
 }

@@ -65,7 +65,7 @@ bool RowChanger::goes_row_by_row(Trigger::Event event) const {
   const auto acts = [](const BoundReference& reference) {
     return reference.definition->on_update > ForeignKey::Action::kRestrict;
   };
-  return event == Trigger::kUpdate && writer_.moves_unique_keys() &&
+  return event == Trigger::kUpdate && (writer_.moves_unique_keys() || rules_.table->is_union()) &&
          (context_.constraints->keeps_order() || (rules_.ordered_events & event) != 0) &&
          std::ranges::any_of(rules_.children, acts);
 }

@@ -208,6 +208,18 @@ absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr
   });
 }
 
+absl::StatusOr<ExpressionPtr> CastToAncestor(const ExpressionPtr& row, const Type& to) {
+  return Applied(row, [&](const ExpressionPtr& record) -> absl::StatusOr<ExpressionPtr> {
+    std::vector<ExpressionPtr> fields;
+    for (const RecordField& field : FieldsOf(to)) {
+      ASSIGN_OR_RETURN(fields.emplace_back(), Resolver::MakeField(record, field.name, -1));
+    }
+    return MakeExpression(
+        to, CaseExpression{{{ValueNullTest(record, /*negated=*/true), MakeRecord(to, fields)}},
+                           MakeConstant(to, Datum())});
+  });
+}
+
 absl::StatusOr<ExpressionPtr> Resolver::MakeRow(std::vector<ExpressionPtr> fields,
                                                 const std::vector<std::string>& names,
                                                 int position) {

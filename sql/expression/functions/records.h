@@ -18,6 +18,9 @@ namespace sql {
 absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr& operand,
                                          const Type& to, CastContext context, int position);
 
+// Converts the row of a table to that of an ancestor, whose fields it has under the same names.
+absl::StatusOr<ExpressionPtr> CastToAncestor(const ExpressionPtr& row, const Type& to);
+
 // Builds a call of a function that SQL cannot name. Such a call is never sent to a shard.
 template <auto kFunction, bool kStrict>
 ExpressionPtr InternalCall(const char* name, const Type& type,

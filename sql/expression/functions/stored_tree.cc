@@ -131,7 +131,8 @@ class UseCollector final : public syntax::TreeVisitor {
   std::vector<Dependency> Finish(const std::vector<Dependency>& known) {
     for (const syntax::ColumnKey& key : keys_) {
       const auto table = tables_.find(key.range);
-      if (table != tables_.end() && key.column != syntax::ColumnKey::kWholeRow)
+      if (table != tables_.end() && key.column != syntax::ColumnKey::kWholeRow &&
+          key.column != kTableOidNumber)
         used_[table->second].emplace(key.column);
     }
     std::set<TableId> primary_keys;

@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
@@ -327,7 +328,9 @@ absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Typ
           position);
     }
     if (operand->type.id == TypeId::kRecord && to.id == TypeId::kRecord) {
-      ASSIGN_OR_RETURN(operand, CastRecord(this, operand, base, context, position));
+      const bool by_name = catalog_ != nullptr && IsRowOfDescendant(*catalog_, operand->type, base);
+      ASSIGN_OR_RETURN(operand, by_name ? CastToAncestor(operand, base)
+                                        : CastRecord(this, operand, base, context, position));
       if (base == to) return operand;
     } else {
       operand = Converted(std::move(operand), base, cut);

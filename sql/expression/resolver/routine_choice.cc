@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/newer_names.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/resolver/choose.h"
@@ -124,12 +125,14 @@ bool ConvertsImplicitly(const Type& given, const Type& taken) {
   return Resolver::CanCast(given, taken, CastContext::kImplicit);
 }
 
-bool AcceptsTypes(const CallCandidate& candidate, const std::vector<Type>& given) {
+bool AcceptsTypes(const Catalog& catalog, const CallCandidate& candidate,
+                  const std::vector<Type>& given) {
   PolymorphicTypes polymorphic;
   for (size_t i = 0; i < given.size(); ++i) {
     if (IsPolymorphic(candidate.oids[i])) {
       polymorphic.Add(candidate.oids[i], given[i]);
-    } else if (!ConvertsImplicitly(given[i], candidate.types[i])) {
+    } else if (!ConvertsImplicitly(given[i], candidate.types[i]) &&
+               !IsRowOfDescendant(catalog, given[i], candidate.types[i])) {
       return false;
     }
   }
@@ -182,7 +185,8 @@ absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog
     ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));
     AddCandidate(std::move(candidate), &candidates);
   }
-  std::erase_if(candidates, [&](const auto& one) { return !AcceptsTypes(one, call.types); });
+  std::erase_if(candidates,
+                [&](const auto& one) { return !AcceptsTypes(catalog, one, call.types); });
   const auto is_routine = [](const CallCandidate& one) { return one.match.routine != nullptr; };
   if (std::ranges::none_of(candidates, is_routine)) return std::nullopt;
   const CallCandidate* const best = BestCandidate(candidates, call.types);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/privileges.h"
 #include "sql/rows/column_coding.h"
 
@@ -21,10 +22,10 @@ bool ReadsColumn(const PlannedStatement& plan, const Catalog& catalog, const Tab
   return std::ranges::any_of(plan.needs, [&](const Need& need) {
     const Table* const read = catalog.FindTable(need.object);
     if (!(need.privilege & privilege::kSelect) || read == nullptr ||
-        TopOfPartitions(catalog, read) != top) {
+        (TopOfPartitions(catalog, read) != top && !ShareDescendant(catalog, *read, table))) {
       return false;
     }
-    const size_t position = *read->FindColumn(column.name);
+    const size_t position = read->FindColumn(column.name).value_or(need.columns.size());
     return position < need.columns.size() && need.columns[position] != 0;
   });
 }

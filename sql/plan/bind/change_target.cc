@@ -91,8 +91,7 @@ absl::Status AddRelatedTables(const Table& written, Binding* binding) {
     catalog.NoteUseOfAll();  // The rules of each leaf are bound when a row first reaches it.
     ASSIGN_OR_RETURN(const PartitionTree* const tree, PartitionTreeOf(catalog, table));
     for (const Table* partition : tree->with_own_rules()) {
-      if (!changed.insert(partition->id).second) continue;
-      open.push_back(partition);
+      if (changed.insert(partition->id).second) open.push_back(partition);
       ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(catalog, *partition));
       for (const ExpressionPtr& check : rules->checks)
         binding->resolver().AddTraits(TraitsOf(*check));
@@ -145,7 +144,10 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
                     absl::StrCat("cannot change sequence \"", named->name, "\""));
   }
   ChangeTarget target(binding, named, event);
-  ASSIGN_OR_RETURN(const Table* const table, target.ResolveViews());
+  ASSIGN_OR_RETURN(const Table* table, target.ResolveViews());
+  if (event != Trigger::kInsert && !target.IsOnly(name)) {
+    ASSIGN_OR_RETURN(table, binding->WithDescendants(*table));
+  }
   ASSIGN_OR_RETURN(target.rules_, RulesOf(binding->catalog(), *table));
   for (const ExpressionPtr& check : target.rules_->checks)
     RETURN_IF_ERROR(binding->Use(check).status());
@@ -157,7 +159,7 @@ absl::StatusOr<ChangeTarget> ChangeTarget::Find(Binding* binding, const syntax::
     if (level == 0) target.has_policies_ = HasPoliciesInForce(binding, *table);
   }
   AddTraitsOfTriggers(*target.rules_, binding);
-  if (table != named) RETURN_IF_ERROR(target.MapColumns());
+  if (!target.views_.empty()) RETURN_IF_ERROR(target.MapColumns());
   RETURN_IF_ERROR(AddRelatedTables(*table, binding));
   return target;
 }
@@ -198,7 +200,8 @@ absl::Status ChangeTarget::MapColumns() {
       const ColumnRef* const plain = As<ColumnRef>(value);
       std::optional<size_t>& position = views_[i].columns.emplace_back();
       if (plain != nullptr && row.Has(plain->slot) &&
-          binding_->Info(plain->slot).type == value->type)
+          binding_->Info(plain->slot).type == value->type &&
+          !(table().partitioning && table().columns[plain->slot - row.first].hidden))
         position = plain->slot - row.first;
     }
   }

@@ -222,6 +222,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ColumnKey
       return BindWholeRow(*range, position);
   } else if (const Scope::Column* const column = scope_.Find(node)) {
     return binding_.Ref(column->attribute);
+  } else if (node.column == kTableOidNumber) {
+    const Scope::TableEntry* const range = scope_.FindRange(node.range);
+    if (range != nullptr && range->relation != nullptr) return BindTableOid(*range);
   }
   return SqlError(sqlstate::kUndefinedColumn, "a definition reads a column that does not exist");
 }

@@ -172,7 +172,10 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::TableName& node, int pos
 
 absl::StatusOr<From> FromBinder::BindRelation(const syntax::TableName& node, int position) {
   if (node.id == 0) RETURN_IF_ERROR(UseSchemaOf(&binding_, node.name, position));
-  ASSIGN_OR_RETURN(const Table* const table, FindTable(binding_, node, position));
+  ASSIGN_OR_RETURN(const Table* table, FindTable(binding_, node, position));
+  if (!node.only) {
+    ASSIGN_OR_RETURN(table, binding_.WithDescendants(*table));
+  }
   const bool locked = IsLocked(RangeOf(node, *table).name);
   const bool filtered = HasPoliciesInForce(&binding_, *table);
   std::vector<Need>& needs = binding_.access().needs;

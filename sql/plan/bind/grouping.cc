@@ -108,7 +108,10 @@ bool Grouping::IsGrouped(Attribute attribute) {
   const AttributeInfo& info = binding_.Info(attribute);
   if (info.table == nullptr || info.table->indexes.empty()) return false;
   const Attribute first = attribute - info.column;
-  const auto& key = info.table->primary().columns;
+  // As in PostgreSQL, the key of a parent counts here, although its children may repeat a value.
+  const Table& table =
+      info.table->is_union() ? *binding_.catalog().FindTable(info.table->id) : *info.table;
+  const auto& key = table.primary().columns;
   const bool depends = std::all_of(key.begin(), key.end(), [&](const IndexColumn& column) {
     return columns_.Has(first + column.column) && !optional_.Has(first + column.column);
   });

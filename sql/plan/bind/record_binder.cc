@@ -163,22 +163,20 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWholeRow(const Scope::TableE
   return NullIfMissing(binding_, range, row);
 }
 
+ExpressionPtr ExpressionBinder::BindTableOid(const Scope::TableEntry& range) const {
+  return NullIfMissing(binding_, range,
+                       MakeConstant({TypeId::kOid}, Datum(int64_t{OidOf(*range.relation)})));
+}
+
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSystemColumn(const syntax::Name& name,
                                                                  int position) {
-  // A resolved tree has no way to name one.
-  if (binding_.resolution() != nullptr) return nullptr;
-  const std::vector<Scope::TableEntry>& all = scope_.tables();
-  const Scope::TableEntry* range = nullptr;
-  if (name.size() > 1) {
-    range = scope_.FindRange(syntax::Name(name.begin(), name.end() - 1));
-  } else if (std::ranges::count_if(all, HasStoredRows) == 1) {
-    range = &*std::ranges::find_if(all, HasStoredRows);
-  }
-  if (range == nullptr || !HasStoredRows(*range)) return nullptr;
-  if (name.back() == "tableoid" && !range->relation->partitioning) {
-    return NullIfMissing(binding_, *range,
-                         MakeConstant({TypeId::kOid}, Datum(int64_t{OidOf(*range->relation)})));
-  }
+  const Scope::TableEntry* const range = RangeOfSystemColumn(scope_, name);
+  if (range == nullptr) return nullptr;
+  // A definition can name only tableoid, and only in a query.
+  const bool is_stored = binding_.resolution() != nullptr;
+  if (name.back() == "tableoid" && !range->relation->partitioning)
+    return !is_stored || binding_.scans_tables() ? BindTableOid(*range) : nullptr;
+  if (is_stored) return nullptr;
   if (name.back() != "ctid") return nullptr;
   scope_.ColumnsOf(*range);  // The user needs SELECT on the whole table.
   if (ServesPostgresFdw(binding_.estimator().run().session))

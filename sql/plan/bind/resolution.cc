@@ -14,6 +14,7 @@
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
 #include "sql/types/text/collation.h"
@@ -372,7 +373,13 @@ ExpressionPtr Resolution::NoteValue(const syntax::Expression& node, const Scope&
   const auto* const star = std::get_if<syntax::Star>(&node.node);
   if (name != nullptr && std::ranges::count(variables_, &name->variable) == 0 && !CallFor(name)) {
     const absl::StatusOr<const Scope::Column*> column = scope.Find(name->name, -1);
-    note.key = column.ok() ? (*column)->key : syntax::ColumnKey{scope.FindRange(name->name)->range};
+    if (column.ok()) {
+      note.key = (*column)->key;
+    } else if (name->name.size() == 1 && scope.FindRange(name->name) != nullptr) {
+      note.key = {scope.FindRange(name->name)->range};
+    } else {
+      note.key = {RangeOfSystemColumn(scope, name->name)->range, kTableOidNumber};
+    }
   } else if (star != nullptr && std::ranges::count(variables_, &star->variable) == 0) {
     note.key = {scope.FindRange(star->table)->range};
   }

@@ -1,28 +1,34 @@
 #include "sql/plan/bind/row_identity.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
 
 #include "absl/hash/hash.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/row_addresses.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/types/error.h"
 #include "sql/types/value_coding.h"
 
 namespace sql {
 namespace {
 
-// The arguments are the id of a table and a position among its identifying columns.
+// The arguments are the id of a table, a position among its identifying columns, and whether the
+// statement uses its union.
 absl::Status KeyUnderCursor(const Function&, Arguments arguments, const Evaluation& in,
                             Datum* result) {
   const Table& table =
       *in.catalog()->FindTable(TableId(static_cast<uint64_t>(arguments[0].integer())));
   const auto position = static_cast<size_t>(arguments[1].integer());
-  ASSIGN_OR_RETURN(*result, in.session->KeyOfCurrentRow(table, position));
+  const runtime::OnLoop on_loop;
+  const Table& used = arguments[2].boolean() ? UnionOf(*in.catalog(), table) : table;
+  ASSIGN_OR_RETURN(*result, in.session->KeyOfCurrentRow(used, position));
   return absl::OkStatus();
 }
 
@@ -73,6 +79,17 @@ std::vector<size_t> AddressedColumns(const Table& table) {
 
 bool HasStoredRows(const Scope::TableEntry& range) {
   return range.relation != nullptr && range.relation->kind == Table::Kind::kStored;
+}
+
+const Scope::TableEntry* RangeOfSystemColumn(const Scope& scope, const syntax::Name& name) {
+  const std::vector<Scope::TableEntry>& all = scope.tables();
+  const Scope::TableEntry* range = nullptr;
+  if (name.size() > 1) {
+    range = scope.FindRange(syntax::Name(name.begin(), name.end() - 1));
+  } else if (std::ranges::count_if(all, HasStoredRows) == 1) {
+    range = &*std::ranges::find_if(all, HasStoredRows);
+  }
+  return range != nullptr && HasStoredRows(*range) ? range : nullptr;
 }
 
 std::vector<ExpressionPtr> IdentityOfRow(const Binding& binding, const Scope::TableEntry& range) {
@@ -148,7 +165,8 @@ absl::StatusOr<std::vector<ExpressionPtr>> BindCurrentOf(Binding* binding,
   for (const ExpressionPtr& column : IdentityOfRow(*binding, target)) {
     const Call key{kCurrentOf,
                    {MakeConstant(kBigintType, Datum(table)),
-                    MakeConstant(kBigintType, Datum(int64_t{std::ssize(conditions)}))}};
+                    MakeConstant(kBigintType, Datum(int64_t{std::ssize(conditions)})),
+                    MakeConstant(kBooleanType, Datum(target.relation->is_union()))}};
     ASSIGN_OR_RETURN(
         ExpressionPtr equal,
         binding->resolver().MakeOperator("=", {column, MakeExpression(column->type, key)}, -1));

@@ -13,6 +13,8 @@ namespace sql {
 
 // Whether the item of FROM is a table or a materialized view.
 bool HasStoredRows(const Scope::TableEntry& range);
+// Returns the stored table to which the name of a system column belongs, or null.
+const Scope::TableEntry* RangeOfSystemColumn(const Scope& scope, const syntax::Name& name);
 // Returns the identifying columns of such an item.
 std::vector<ExpressionPtr> IdentityOfRow(const Binding& binding, const Scope::TableEntry& range);
 // Returns the ctid that postgres_fdw sees (row_addresses.h).

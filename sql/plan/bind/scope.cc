@@ -27,7 +27,8 @@ const Scope::Column* MarkedAsRead(const Scope::Column* column) {
 
 bool CanBeNamed(const Table& table, const Column& column) {
   return !column.is_index_expression() &&
-         !(table.partitioning && column.id == table.partitioning->row_key);
+         !(table.partitioning &&
+           (column.id == table.partitioning->row_key || column.id == table.partitioning->extras));
 }
 
 void Scope::AddColumn(std::string_view name, Attribute attribute, bool in_star,

@@ -216,7 +216,7 @@ void SelectBinder::AddCursorKeys() {
     if (!HasStoredRows(range)) continue;
     const std::vector<ExpressionPtr> key = IdentityOfRow(binding_, range);
     for (const ExpressionPtr& value : key) columns_.push_back({"ctid", value});
-    binding_.cursor().keys.emplace_back(range.relation->id, key.size());
+    binding_.cursor().keys.emplace_back(range.relation, key.size());
   }
 }
 

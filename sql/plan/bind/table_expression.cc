@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/resolver/collations.h"
@@ -27,14 +28,15 @@ struct BoundTable {
   std::vector<ExpressionPtr> defaults = {};  // An entry is null until its first use.
   std::optional<TableRules> rules = {};
   std::unique_ptr<const PartitionTree> partitions = {};
+  std::optional<std::unique_ptr<const Table>> united = {};  // It holds null without descendants.
 };
 struct BoundTables final : Catalog::Kept {
-  std::map<TableId, BoundTable> tables;
+  std::map<std::pair<TableId, bool>, BoundTable> tables;  // By id and is_union().
 };
 
 BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
   if (catalog.kept() == nullptr) catalog.kept() = std::make_unique<BoundTables>();
-  return static_cast<BoundTables&>(*catalog.kept()).tables[table.id];
+  return static_cast<BoundTables&>(*catalog.kept()).tables[{table.id, table.is_union()}];
 }
 
 absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table& table,
@@ -96,6 +98,10 @@ absl::Status BindPartitionRules(const Catalog& catalog, TableRules* rules) {
     rules->partition_checks_wait |= AnyWaits(own->checks);
     for (const ComputedColumn& generated : own->generated)
       rules->partition_checks_wait |= Waits(*generated.value);
+    if (!table.is_union()) continue;
+    // These decide whether an update goes row by row.
+    rules->ordered_events |= own->ordered_events;
+    rules->children.insert(rules->children.end(), own->children.begin(), own->children.end());
   }
   return absl::OkStatus();
 }
@@ -122,7 +128,7 @@ absl::StatusOr<TableRules> BindRules(const Catalog& catalog, const Table& table)
     rules.writable.Update(CheckParentKeysAreCurrent(rules.parents.back()));
   }
   for (const Catalog::Reference& from : catalog.ReferencesToRowsOf(table)) {
-    if (!from.key->referenced_side_enabled) continue;
+    if (!from.key->referenced_side_enabled || table.is_union()) continue;
     ASSIGN_OR_RETURN(rules.children.emplace_back(),
                      BindReference(catalog, *from.table, *from.key, &table));
   }
@@ -193,6 +199,15 @@ absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, con
   ASSIGN_OR_RETURN(PartitionTree tree, PartitionTree::Make(catalog, table));
   if (kept == nullptr) kept = std::make_unique<const PartitionTree>(std::move(tree));
   return kept.get();
+}
+
+const Table& UnionOf(const Catalog& catalog, const Table& table) {
+  std::optional<std::unique_ptr<const Table>>& kept = BoundOf(catalog, table).united;
+  if (!kept.has_value()) {
+    const std::vector<const Table*> below = DescendantsOf(catalog, table);
+    kept = below.empty() ? nullptr : std::make_unique<const Table>(MakeUnion(table, below));
+  }
+  return *kept != nullptr ? **kept : table;
 }
 
 absl::Status CheckParentKeysAreCurrent(const BoundReference& reference) {

@@ -438,6 +438,7 @@ class PathChooser {
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
     path.cost = kLookupCost * match.points * PartitionsSearched() +
                 entries * (path.covering ? 1 : kLookupCost);
+    if (match.prefix > 0 || match.range) path.cost += estimator_.RowsOutside(request_.table, index);
     if (match.prefix == 0 && !match.range && entries < kTableRowsMin && !index.partial())
       path.cost += kTableRowsMin - entries;
     const bool sorted = order.empty() || path.ordering.Satisfies(order);
@@ -461,7 +462,8 @@ class PathChooser {
   double PartitionsSearched() const {
     const PartitionTree* const tree = request_.table.partitions;
     if (tree == nullptr) return 1;
-    const ColumnRef* const key = As<ColumnRef>(tree->node(0).level.keys.front());
+    const std::vector<ExpressionPtr>& keys = tree->node(0).level.keys;
+    const ColumnRef* const key = keys.empty() ? nullptr : As<ColumnRef>(keys.front());
     const bool pruned =
         key != nullptr && std::ranges::count(tests_, key->slot, &KeyTest::column) > 0;
     return pruned ? 1 : std::max(1.0, static_cast<double>(tree->leaves().size()));

@@ -101,9 +101,12 @@ bool OrderPays(const PartitionScan& ordered, const ScanPlan& whole, double rows_
   const std::vector<size_t> leaves = ordered.Leaves({});
   if (leaves.empty()) return false;
   const bool limited = std::isfinite(rows_wanted);
-  if (ordered.bounds_are_in_order() && limited) return true;
+  // The leaves of a union have different indexes, and the parent often has none.
+  const bool is_union = whole.table->is_union();
+  if ((ordered.bounds_are_in_order() || is_union) && limited) return true;
   if (!ordered.bounds_are_in_order() && !limited && leaves.size() > kMergedLeavesMax) return false;
-  const absl::StatusOr<const LeafScan*> sample = ordered.PlanOf(whole, leaves.front());
+  const absl::StatusOr<const LeafScan*> sample =
+      ordered.PlanOf(whole, is_union ? leaves.back() : leaves.front());
   return sample.ok() && std::holds_alternative<ScanPlan>((*sample)->plan->node);
 }
 
@@ -272,8 +275,10 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
     result.sources.push_back(positions[column]);
     if (positions[column] != PartitionTree::Leaf::kAbsent) wanted.attributes.Add(positions[column]);
     if (column == tree().row_key_column()) result.key_slots = table->IdentifyingColumns();
+    if (column == tree().extras_column()) result.extra_slots = tree().ExtrasOf(leaf);
   }
   for (const size_t column : result.key_slots) wanted.attributes.Add(column);
+  for (const size_t column : result.extra_slots) wanted.attributes.Add(column);
 
   PhysicalPlanner planner(&binding);
   Step step;
@@ -291,7 +296,7 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   result.plan = step.plan;
   result.is_long = step.long_scan;
-  for (std::vector<size_t>* columns : {&result.sources, &result.key_slots}) {
+  for (std::vector<size_t>* columns : {&result.sources, &result.key_slots, &result.extra_slots}) {
     for (size_t& column : *columns) {
       const auto slot = std::ranges::find(step.layout, column);
       if (slot != step.layout.end()) column = slot - step.layout.begin();

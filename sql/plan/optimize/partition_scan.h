@@ -31,7 +31,8 @@ struct LeafScan {
   std::vector<size_t> sources = {};
   // The slots of the leaf's primary key, if the scan returns the hidden row key.
   std::vector<size_t> key_slots = {};
-  bool is_long = false;  // See Step::long_scan.
+  std::vector<size_t> extra_slots = {};  // Likewise for PartitionTree::ExtrasOf().
+  bool is_long = false;                  // See Step::long_scan.
 };
 
 class PartitionScan {

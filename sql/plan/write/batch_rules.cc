@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -20,14 +21,14 @@ absl::Status CheckClausesOfBatch(const Change& change) {
   return change.current_of ? NotInBulk("WHERE CURRENT OF") : absl::OkStatus();
 }
 
-// Whether the tables share rows: they are the same, or one is a partition of the other.
+// Whether the tables share rows: they are the same, or are related by partitions or inheritance.
 bool ShareRows(const Catalog& catalog, const Table& a, const Table& b) {
   const auto is_within = [&catalog](const Table* inner, const Table& outer) {
     while (inner->id != outer.id && inner->partition)
       inner = catalog.FindTable(inner->partition->parent);
     return inner->id == outer.id;
   };
-  return is_within(&a, b) || is_within(&b, a);
+  return is_within(&a, b) || is_within(&b, a) || ShareDescendant(catalog, a, b);
 }
 
 bool AssignsKey(const UpdatePlan& update) {

@@ -10,6 +10,7 @@
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/delayed_columns.h"
 #include "sql/plan/optimize/rewrite.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/placement.h"
 #include "sql/plan/write/batch_rules.h"
 #include "sql/types/error.h"
@@ -81,7 +82,12 @@ absl::Status ChangePlanner::BindWith(const std::vector<syntax::CommonTable>& wit
 absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, Trigger::Event event,
                                        int position) {
   ASSIGN_OR_RETURN(target_, ChangeTarget::Find(&binding_, name, event, position));
-  binding_.NoteTarget(table().id);
+  if (table().is_union()) {
+    for (const PartitionTree::Leaf& leaf : target_->rules().partitions->leaves())
+      binding_.NoteTarget(leaf.table->id);
+  } else {
+    binding_.NoteTarget(table().id);
+  }
   if (table().is_materialized_view() && role_ != Role::kPopulation) {
     return SqlError(sqlstate::kWrongObjectType,
                     absl::StrCat("cannot change materialized view \"", table().name, "\""));

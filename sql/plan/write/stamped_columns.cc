@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/expression/functions/commit_timestamp.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/rows/column_coding.h"
@@ -54,6 +55,17 @@ std::string WhatNeedsValueOf(const Table& table, size_t position) {
 absl::Status CheckStampable(const Catalog& catalog, const Table& table, const Column& column) {
   // A row obeys the rules of its partition, and may be read through any table above that.
   std::vector<const Table*> related = catalog.TreeOf(table);
+  if (table.is_union()) {
+    related = DescendantsOf(catalog, table);
+    related.push_back(catalog.FindTable(table.id));
+  }
+  for (const Table* const stored : std::vector(related)) {
+    for (const Table* const ancestor : AncestorsOf(catalog, *stored)) {
+      // Only the policies of an ancestor read the rows of its descendants.
+      if (ancestor->row_security.enabled && ancestor->FindColumn(column.name))
+        related.push_back(ancestor);
+    }
+  }
   for (const Table* above = &table; above->partition; related.push_back(above))
     above = catalog.FindTable(above->partition->parent);
   for (const Table* const each : related) {

@@ -155,11 +155,15 @@ class WriteSurvey {
     ++writes_;
     const Table* root = target.table;
     while (root->partition) root = catalog_.ParentOf(*root);
-    if (events != Trigger::kInsert) changes_overlap_ |= !changed_.insert(root->id).second;
+    for (const Table* table :
+         root->is_union() ? target.partitions->with_own_rules() : std::vector{root}) {
+      if (events != Trigger::kInsert) changes_overlap_ |= !changed_.insert(table->id).second;
+    }
     std::vector<const TableRules*> all = {&target};
     if (target.partitions != nullptr) {
       // An update may move a row, which fires the triggers of the other two events.
-      if ((events & Trigger::kUpdate) != 0) events |= Trigger::kInsert | Trigger::kDelete;
+      if ((events & Trigger::kUpdate) != 0 && !root->is_union())
+        events |= Trigger::kInsert | Trigger::kDelete;
       for (const Table* const partition : target.partitions->with_own_rules()) {
         ASSIGN_OR_RETURN(all.emplace_back(), RulesOf(catalog_, *partition));
       }

@@ -14,6 +14,7 @@
 #include "runtime/experiments.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/subscriptions/message_fields.h"
@@ -115,6 +116,7 @@ class TableCopy {
     const Table* const table = frame->catalog().FindTable(id_);
     if (table == nullptr) co_return absl::UnavailableError("a table was dropped before its copy");
     name_ = {table->schema, table->name};
+    own_rows_ = WithoutChildren(*table) + QuoteTable(name_);
     const auto offered = snapshot_.offered.find(name_);
     if (offered == snapshot_.offered.end()) {
       co_return SqlError({.sqlstate = sqlstate::kUndefinedTable,
@@ -135,9 +137,9 @@ class TableCopy {
     CO_ASSIGN_OR_RETURN(const int64_t copied,
                         co_await TakeCopiedRows(subscription(), id_, transaction));
     if (copied > 0) CO_RETURN_IF_ERROR(co_await UndoCopy(frame, copied));
-    CO_ASSIGN_OR_RETURN(const int64_t rows,
-                        co_await CountRowsOf(frame, absl::StrCat("(SELECT FROM ", QuoteTable(name_),
-                                                                 " LIMIT 1) t")));
+    CO_ASSIGN_OR_RETURN(
+        const int64_t rows,
+        co_await CountRowsOf(frame, absl::StrCat("(SELECT FROM ", own_rows_, " LIMIT 1) t")));
     in_parts_ = rows == 0 && !has_triggers;
     state_.state = SubscribedTable::State::kCopying;
     ++state_.copies;
@@ -146,7 +148,7 @@ class TableCopy {
 
   // Deletes the rows of an interrupted copy, but never those of another writer.
   Task<absl::Status> UndoCopy(Frame* frame, int64_t copied) {
-    CO_ASSIGN_OR_RETURN(const int64_t rows, co_await CountRowsOf(frame, QuoteTable(name_)));
+    CO_ASSIGN_OR_RETURN(const int64_t rows, co_await CountRowsOf(frame, own_rows_));
     if (rows == 0) co_return absl::OkStatus();
     if (rows != copied) {
       co_return SqlError(
@@ -156,10 +158,10 @@ class TableCopy {
            .hint = "Save the rows of other writers, and empty the table. The copy then goes on."});
     }
     following_.world().experiments().Probe("sql.subscription_copy_undone");
-    const absl::Status emptied = co_await RunText(frame, "TRUNCATE " + QuoteTable(name_), nullptr);
+    const absl::Status emptied = co_await RunText(frame, "TRUNCATE " + own_rows_, nullptr);
     // TRUNCATE refuses a table that others refer to.
     if (!HasState(emptied, sqlstate::kFeatureNotSupported)) co_return emptied;
-    co_return co_await RunText(frame, "DELETE FROM " + QuoteTable(name_), nullptr);
+    co_return co_await RunText(frame, "DELETE FROM " + own_rows_, nullptr);
   }
 
   Task<absl::Status> CheckLatest(txn::LockMode mode, txn::Transaction* transaction) const {
@@ -256,6 +258,7 @@ class TableCopy {
   const TableId id_;
   // Begin() sets the next four members.
   TableName name_;
+  std::string own_rows_;  // Its name in a statement that leaves out its children.
   OfferedTable offered_;
   SubscribedTable state_;
   bool in_parts_ = false;

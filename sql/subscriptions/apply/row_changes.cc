@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
 #include "sql/types/error.h"
@@ -89,6 +90,7 @@ RowChanges::RowChanges(std::shared_ptr<const SourceTable> source, const Table& t
     : source_(std::move(source)),
       table_(table.id),
       name_(QuoteTable(source_->name)),
+      own_rows_(WithoutChildren(table) + name_),
       key_(LocalKeyIn(*source_, table)) {
   for (const std::string& name : source_->columns) {
     const Column& column = table.columns[*table.FindColumn(name)];
@@ -187,7 +189,7 @@ absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* stat
   }
   std::string condition = tests.empty() ? "true" : absl::StrJoin(tests, " AND ");
   if (key_is_unique_) return condition;
-  const std::string rows = absl::StrCat("(SELECT ctid FROM ", name_, " WHERE ", condition);
+  const std::string rows = absl::StrCat("(SELECT ctid FROM ", own_rows_, " WHERE ", condition);
   // Equal values may differ, as 1.0 and 1.00 do, so a row with the very same ones is preferred.
   same_texts.insert(same_texts.begin(), rows);
   return absl::StrCat(condition, " AND ctid = COALESCE(", absl::StrJoin(same_texts, " AND "),
@@ -215,7 +217,7 @@ Task<absl::StatusOr<bool>> RowChanges::Update(Frame* frame, const Tuple* old,
   if (assignments.empty() && !has_identity) co_return true;
   if (assignments.empty()) co_return co_await Replace(frame, old, now);
   CO_ASSIGN_OR_RETURN(const bool found,
-                      co_await statement.Run(frame, absl::StrCat("UPDATE ", name_, " SET ",
+                      co_await statement.Run(frame, absl::StrCat("UPDATE ", own_rows_, " SET ",
                                                                  absl::StrJoin(assignments, ", "),
                                                                  " WHERE ", condition)));
   if (found || !has_identity) co_return found;
@@ -234,7 +236,7 @@ Task<absl::StatusOr<bool>> RowChanges::Replace(Frame* frame, const Tuple* old,
   }
   co_return co_await statement.Run(
       frame,
-      absl::StrCat("WITH gone AS (DELETE FROM ", name_, " WHERE ", condition,
+      absl::StrCat("WITH gone AS (DELETE FROM ", own_rows_, " WHERE ", condition,
                    " RETURNING *) INSERT INTO ", name_, " (", absl::StrJoin(columns, ", "),
                    ") OVERRIDING SYSTEM VALUE SELECT ", absl::StrJoin(values, ", "), " FROM gone"));
 }
@@ -243,7 +245,7 @@ Task<absl::StatusOr<bool>> RowChanges::Delete(Frame* frame, const Tuple* old) co
   Statement statement;
   CO_ASSIGN_OR_RETURN(const std::string condition, Locate(*old, &statement));
   co_return co_await statement.Run(frame,
-                                   absl::StrCat("DELETE FROM ", name_, " WHERE ", condition));
+                                   absl::StrCat("DELETE FROM ", own_rows_, " WHERE ", condition));
 }
 
 }  // namespace sql::subscriptions

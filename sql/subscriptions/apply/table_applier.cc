@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/frame/run_statement.h"
 #include "sql/subscriptions/apply/first_copy.h"
@@ -215,7 +216,8 @@ Task<absl::Status> TableApplier::Truncate(Frame* frame, SourceTransaction source
   for (uint64_t i = 0; i < count && fields.ok(); ++i) {
     CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
     if (target == nullptr) continue;
-    names.push_back(QuoteTable(target->source().name));
+    names.push_back(WithoutChildren(*frame->catalog().FindTable(target->table())) +
+                    QuoteTable(target->source().name));
     emptied.insert(target->table());
   }
   if (names.empty() || !fields.ok()) co_return fields.status();

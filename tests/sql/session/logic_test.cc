@@ -1,7 +1,7 @@
 // Runs each file in tests/sql/logic as a test on a simulated cluster. With ISOCHRON_REWRITE set,
 // the files are overwritten with the actual output; review the diff.
 // All files run a second time through templates, and some with cursors that have run before, or on
-// partitioned tables.
+// partitioned tables, and on parents of empty children.
 #include <gtest/gtest.h>
 
 #include <istream>
@@ -94,7 +94,13 @@ std::string PartitionsFor(const std::string& table, const std::string& columns) 
                           table, words[0]);
 }
 
-std::string WithPartitionedTables(std::string text) {
+std::string ChildFor(const std::string& table, const std::string& /*columns*/) {
+  return absl::Substitute("; CREATE TABLE $0_leaf () INHERITS ($0)", table);
+}
+
+using TableEnding = std::string (*)(const std::string& table, const std::string& columns);
+
+std::string WithTableEndings(std::string text, TableEnding ending) {
   const std::string create = "CREATE TABLE ";
   for (size_t at = text.find(create); at != std::string::npos; at = text.find(create, at)) {
     at += create.size();
@@ -103,8 +109,7 @@ std::string WithPartitionedTables(std::string text) {
     size_t end = open + 1;
     for (int depth = 1; depth > 0; ++end) depth += text[end] == '(' ? 1 : text[end] == ')' ? -1 : 0;
     if (text[end] != ';' && text.compare(end, 2, "\n\n") != 0) continue;
-    text.insert(
-        end, PartitionsFor(text.substr(at, open - 1 - at), text.substr(open + 1, end - open - 2)));
+    text.insert(end, ending(text.substr(at, open - 1 - at), text.substr(open + 1, end - open - 2)));
   }
   return text;
 }
@@ -119,20 +124,37 @@ std::string WithoutMessages(const std::string& text) {
   return absl::StrReplaceAll(absl::StrJoin(lines, "\n"), {{"_leaf", ""}});
 }
 
-class PartitionedLogicTest : public testing::TestWithParam<std::string> {};
-
-TEST_P(PartitionedLogicTest, MatchesTheOutputForPlainTables) {
-  const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + GetParam() + ".slt";
-  tests::TellAgain(path, [](std::istream& original) {
+void ExpectOutputOfPlainTables(const std::string& name, TableEnding ending) {
+  const std::string path = std::string(ISOCHRON_LOGIC_FOLDER) + "/" + name + ".slt";
+  tests::TellAgain(path, [ending](std::istream& original) {
     std::stringstream plain;
     plain << original.rdbuf();
-    std::stringstream file(WithPartitionedTables(plain.str()));
+    std::stringstream file(WithTableEndings(plain.str(), ending));
     EXPECT_NE(file.str(), plain.str());
     SqlCluster cluster;
     const std::string told = LogicStory(&cluster).Retell(file);
     EXPECT_EQ(WithoutMessages(told), WithoutMessages(file.str()));
     return plain.str();
   });
+}
+
+class InheritedLogicTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(InheritedLogicTest, MatchesTheOutputForPlainTables) {
+  ExpectOutputOfPlainTables(GetParam(), ChildFor);
+}
+
+INSTANTIATE_TEST_SUITE_P(Writes, InheritedLogicTest,
+                         testing::Values("changed_twice", "deferred_constraints",
+                                         "foreign_key_writes", "merge", "row_by_row",
+                                         "trigger_order", "update_delete", "view_writes",
+                                         "with_changes"),
+                         [](const auto& test) { return test.param; });
+
+class PartitionedLogicTest : public testing::TestWithParam<std::string> {};
+
+TEST_P(PartitionedLogicTest, MatchesTheOutputForPlainTables) {
+  ExpectOutputOfPlainTables(GetParam(), PartitionsFor);
 }
 
 INSTANTIATE_TEST_SUITE_P(Writes, PartitionedLogicTest,

@@ -44,19 +44,18 @@ INSTANTIATE_TEST_SUITE_P(
 
 INSTANTIATE_TEST_SUITE_P(
     Lacking, ErrorTest,
-    testing::Values(
-        WrongCase{"create foreign table f (a int) server s", "0A000",
-                  "CREATE FOREIGN TABLE is not supported yet", 0},
-        WrongCase{"select 1; create or replace rule r as on insert to t do nothing", "0A000",
-                  "CREATE RULE is not supported yet", 0},
-        WrongCase{"create server s foreign data wrapper w", "0A000",
-                  "CREATE SERVER is not supported yet", 0},
-        WrongCase{"select a from t order by a using <", "0A000",
-                  "ORDER BY ... USING is not supported yet", 25},
-        WrongCase{"select 1; select a from t order by b using >", "0A000",
-                  "ORDER BY ... USING is not supported yet", 25},
-        WrongCase{"create table t () inherits (u)", "0A000", "INHERITS is not supported yet", 13},
-        WrongCase{"create table t of u", "0A000", "CREATE TABLE ... OF is not supported yet", 13}));
+    testing::Values(WrongCase{"create foreign table f (a int) server s", "0A000",
+                              "CREATE FOREIGN TABLE is not supported yet", 0},
+                    WrongCase{"select 1; create or replace rule r as on insert to t do nothing",
+                              "0A000", "CREATE RULE is not supported yet", 0},
+                    WrongCase{"create server s foreign data wrapper w", "0A000",
+                              "CREATE SERVER is not supported yet", 0},
+                    WrongCase{"select a from t order by a using <", "0A000",
+                              "ORDER BY ... USING is not supported yet", 25},
+                    WrongCase{"select 1; select a from t order by b using >", "0A000",
+                              "ORDER BY ... USING is not supported yet", 25},
+                    WrongCase{"create table t of u", "0A000",
+                              "CREATE TABLE ... OF is not supported yet", 13}));
 
 std::string Repeated(int times, absl::string_view before, absl::string_view middle,
                      absl::string_view after) {

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/inheritance.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
 #include "sql/catalog/privileges.h"
@@ -37,8 +38,13 @@ std::vector<TableLockWaits::Claim> NamedClaims(const PlannedStatement& plan,
   if (!plan.has_locking_clause) return claims;
   // A locking clause needs the right to update just the tables whose rows it locks.
   for (const Need& need : plan.needs) {
-    if (need.privilege == privilege::kUpdate && !plan.Changes(need.object))
-      add(need.object, /*changes=*/false);
+    if (need.privilege != privilege::kUpdate || plan.Changes(need.object)) continue;
+    add(need.object, /*changes=*/false);
+    for (const TableId id : plan.relations) {
+      const Table* const table = committed.FindTable(id);
+      if (table != nullptr && DescendsFrom(committed, *table, need.object))
+        add(id, /*changes=*/false);
+    }
   }
   return claims;
 }

@@ -1,0 +1,20 @@
+// ALTER TABLE on a table that inherits or has children. Afterwards, each child still has the
+// columns and checks of its parents.
+#ifndef SQL_DEFINE_TABLES_ALTER_DESCENDANTS_H_
+#define SQL_DEFINE_TABLES_ALTER_DESCENDANTS_H_
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "sql/define/editor.h"
+#include "sql/syntax/schema_statement.h"
+
+namespace sql::define {
+
+// Runs an action on the table, and on the descendants that it concerns. The user must own those.
+// `apply` runs the action on one table.
+absl::Status AlterWithDescendants(const syntax::AlterTable::Action& action, bool only, Table* table,
+                                  Editor* editor, absl::FunctionRef<absl::Status(Table*)> apply);
+
+}  // namespace sql::define
+
+#endif  // SQL_DEFINE_TABLES_ALTER_DESCENDANTS_H_
