@@ -56,7 +56,17 @@ struct Column {
 
 // What USING names. It does not decide the form of the entries: the operator classes do
 // (sql/rows/index_classes.h). The numbers are stored.
-enum class IndexMethod : uint8_t { kBtree, kGin, kHash, kGist, kSpgist, kBrin, kHnsw, kIvfflat };
+enum class IndexMethod : uint8_t {
+  kBtree,
+  kGin,
+  kHash,
+  kGist,
+  kSpgist,
+  kBrin,
+  kHnsw,
+  kIvfflat,
+  kBloom
+};
 
 struct IndexColumn {
   size_t column = 0;  // Its position in Table::columns.

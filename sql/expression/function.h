@@ -128,6 +128,7 @@ class RowSource {
 using PlainBody = absl::Status (*)(const Function& self, Arguments arguments, const Evaluation& in,
                                    Datum* result);
 // May wait for other nodes or for time to pass. The frame runs it (SessionFacts::Call).
+// If its call has a column definition list, it gets a row of that type as one more argument.
 using WaitingBody = runtime::Task<absl::StatusOr<Datum>> (*)(const Function* self, Row arguments,
                                                              Frame* frame);
 // Produces a set row by row. If the function is variadic, a row has one value for each argument.

@@ -130,6 +130,8 @@ class Frame final : public SessionFacts {
 
   // Makes this the frame of a routine's body.
   void EnterRoutine(const Routine& routine);
+  // The same for a built-in function that runs queries, and counts as a stable routine.
+  void EnterStableFunction() { in_stable_routine_ = true; }
   // Whether the innermost routine is stable or immutable. It must not write then, and its queries
   // see the rows that the query that called it sees.
   bool in_stable_routine() const { return in_stable_routine_; }

@@ -43,6 +43,7 @@ constexpr AccessMethod kAccessMethods[] = {
      .method = IndexMethod::kIvfflat,
      .takes_several_columns = false,
      .extension = "vector"},
+    {.name = "bloom", .oid = 14'934, .method = IndexMethod::kBloom, .extension = "bloom"},
 };
 
 constexpr Type kAnyArrayClassType{TypeId::kUnknown, /*array=*/true};
@@ -105,6 +106,21 @@ void AddVectorClasses(TypeId id, std::vector<IndexClass>* classes) {
   }
 }
 
+void AddModuleClasses(std::vector<IndexClass>* classes) {
+  using enum IndexMethod;
+  using enum IndexClass::Entries;
+  const Type paths{TypeId::kLtree, /*array=*/true}, integers{TypeId::kInteger, /*array=*/true};
+  classes->insert(
+      classes->end(),
+      {{"gist_ltree_ops", kGist, {TypeId::kLtree}, true, "ltree", kByTerms},
+       {"gist__ltree_ops", kGist, paths, true, "ltree", kByTerms, kPathTerms},
+       {"gist__int_ops", kGist, integers, true, "intarray", kByTerms, kElementTerms},
+       {"gist__intbig_ops", kGist, integers, false, "intarray", kByTerms, kElementTerms},
+       {"gin__int_ops", kGin, integers, false, "intarray", kByTerms, kElementTerms},
+       {"int4_ops", kBloom, kIntegerType, true, "bloom", kByTerms},
+       {"text_ops", kBloom, kTextType, true, "bloom", kByTerms}});
+}
+
 std::vector<IndexClass> ListIndexClasses() {
   using enum IndexMethod;
   using enum IndexClass::Entries;
@@ -165,6 +181,7 @@ std::vector<IndexClass> ListIndexClasses() {
   }
   for (const TypeId id : {TypeId::kVector, TypeId::kHalfvec, TypeId::kSparsevec, TypeId::kBit})
     AddVectorClasses(id, &classes);
+  AddModuleClasses(&classes);
   for (uint32_t oid = 10'000; IndexClass & each : classes) each.oid = oid++;
   return classes;
 }
@@ -191,11 +208,14 @@ Type ClassTypeOf(const Type& type) {
   return type.id == TypeId::kVarchar ? kTextType : Type{type.id};
 }
 
+bool IndexClass::Accepts(const Type& column) const {
+  return type == ClassTypeOf(column) || (type.array && column.array && type.id == column.id);
+}
+
 const IndexClass* FindIndexClass(IndexMethod method, absl::string_view name, const Type& type) {
-  const Type wanted = ClassTypeOf(type);
   const auto found = std::ranges::find_if(IndexClasses(), [&](const IndexClass& each) {
     return each.method == method &&
-           (name.empty() ? each.is_default && each.type == wanted : each.name == name);
+           (name.empty() ? each.is_default && each.Accepts(type) : each.name == name);
   });
   return found == IndexClasses().end() ? nullptr : &*found;
 }

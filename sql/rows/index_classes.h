@@ -38,6 +38,7 @@ enum TermKind : unsigned {
   kLexemeTerms = 1 << 3,
   kTrigramTerms = 1 << 4,
   kValueTerms = 1 << 5,  // The whole value.
+  kPathTerms = 1 << 6,   // The elements of an ltree[], not hashed.
 };
 
 // The distance by which a vector index finds the nearest rows.
@@ -53,7 +54,6 @@ struct IndexClass {
 
   std::string name;
   IndexMethod method = IndexMethod::kBtree;
-  // It accepts all types with the same ClassTypeOf().
   Type type = {};
   bool is_default = true;
   absl::string_view extension = {};
@@ -61,6 +61,9 @@ struct IndexClass {
   unsigned terms = kValueTerms;  // The set of TermKind that its column has in an inverted index.
   uint32_t oid = 0;
   VectorMetric metric = VectorMetric::kL2;  // For hnsw and ivfflat.
+
+  // Whether `type` is the ClassTypeOf() that column, or its very array type.
+  bool Accepts(const Type& column) const;
 };
 const std::vector<IndexClass>& IndexClasses();
 

@@ -175,6 +175,7 @@ absl::StatusOr<SchemaCommand> ToCreateRoutine(RoutineKind kind,
     if (absl::string_view(option.defname) != "as") continue;
     sources = option.arg->list->n_items;
     create.source = option.arg->list->items[0]->string->sval;
+    if (sources > 1) create.link_symbol = option.arg->list->items[1]->string->sval;
   }
   if (written.sql_body != nullptr) {
     create.atomic = written.sql_body->node_case == PG_QUERY__NODE__NODE_LIST;

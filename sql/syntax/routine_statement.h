@@ -74,7 +74,8 @@ struct CreateRoutine {
   // Exactly one of these is set.
   std::optional<std::string> source = {};
   std::optional<std::vector<BodyStatement>> statements = {};
-  bool atomic = false;  // The statements stand in BEGIN ATOMIC.
+  bool atomic = false;           // The statements stand in BEGIN ATOMIC.
+  std::string link_symbol = {};  // For the language C, where `source` names the library.
 };
 
 struct CreateAggregate {

@@ -25,6 +25,8 @@ add_floor(
     ciphers.cc
     pgp_message.cc
     trigger_functions.cc
+    module_triggers.cc
+    table_functions.cc
     search_functions.cc
     check_functions.cc
     audit_views.cc

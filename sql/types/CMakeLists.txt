@@ -34,6 +34,9 @@ add_floor(
     json/json_types.cc
     json/jsonb.cc
     json/jsonpath.cc
+    modules/boolean_query.cc
+    modules/ltree.cc
+    modules/module_types.cc
     numbers/decimal.cc
     numbers/number_text.cc
     numbers/number_types.cc

@@ -8,7 +8,7 @@ namespace sql {
 TypeRecords GatherTypeRecords() {
   const absl::Span<const TypeRecord> families[] = {
       NumberTypes(),  StringTypes(), TimeTypes(),  JsonTypes(), SearchTypes(), ContainerTypes(),
-      NetworkTypes(), VectorTypes(), ShapeTypes(), CubeTypes(), RangeTypes(),
+      NetworkTypes(), VectorTypes(), ShapeTypes(), CubeTypes(), RangeTypes(),  ModuleTypes(),
   };
   TypeRecords records = {};
   for (const absl::Span<const TypeRecord> family : families) {

@@ -127,6 +127,7 @@ absl::Span<const TypeRecord> ShapeTypes();
 absl::Span<const TypeRecord> CubeTypes();
 absl::Span<const TypeRecord> ContainerTypes();
 absl::Span<const TypeRecord> RangeTypes();
+absl::Span<const TypeRecord> ModuleTypes();
 absl::Span<const TypeRecord> NetworkTypes();
 
 using TypeRecords = std::array<const TypeRecord*, static_cast<size_t>(kLastTypeId) + 1>;

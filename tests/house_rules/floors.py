@@ -17,7 +17,7 @@ ROOMS = {
     "sql/catalog": ["records", "leases"],
     "sql/define": ["placements", "routines", "rights", "tables"],
     "sql/expression": ["batches", "patterns", "vectors", "terms", "casts", "functions", "json",
-                       "search", "geometry", "resolver"],
+                       "search", "geometry", "modules", "resolver"],
     "sql/plan": ["bind", "optimize", "write"],
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],

@@ -333,7 +333,7 @@ absl::StatusOr<Index> Decode(const proto::Index& in, const Table& table) {
               .oid = in.oid(),
               .inverted = in.inverted(),
               .nulls_not_distinct = in.nulls_not_distinct()};
-  ASSIGN_OR_RETURN(index.method, DecodeEnum(in.method(), IndexMethod::kIvfflat));
+  ASSIGN_OR_RETURN(index.method, DecodeEnum(in.method(), IndexMethod::kBloom));
   if (index.inverted && index.method == IndexMethod::kBtree) index.method = IndexMethod::kGin;
   index.placement = in.placement();
   index.parent = in.parent();

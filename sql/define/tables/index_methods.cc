@@ -32,9 +32,8 @@ absl::Status NoSuchClass(const Index& index, const std::string& name) {
 
 // citext is coercible to text, so it may name the classes of text that do not decide its order.
 bool ClassAccepts(const IndexClass& found, const Type& type) {
-  return found.type == ClassTypeOf(type) ||
-         (found.type == kTextType && found.extension == "pg_trgm" &&
-          ClassTypeOf(type) == Type{TypeId::kCitext});
+  return found.Accepts(type) || (found.type == kTextType && found.extension == "pg_trgm" &&
+                                 ClassTypeOf(type) == Type{TypeId::kCitext});
 }
 
 // The limits are pgvector's, so that PostgreSQL can load a dump.

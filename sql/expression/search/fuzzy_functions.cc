@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/search/metaphone.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
 #include "sql/types/text/utf8.h"
@@ -100,6 +101,7 @@ constexpr FunctionEntry kFuzzyFunctions[] = {
     {"levenshtein(text, text, int4, int4, int4) int4", Wrap<Levenshtein<false>>},
     {"levenshtein_less_equal(text, text, int4) int4", Wrap<Levenshtein<true>>},
     {"levenshtein_less_equal(text, text, int4, int4, int4, int4) int4", Wrap<Levenshtein<true>>},
+    {"metaphone(text, int4) text", Wrap<metaphone::Encode>},
     {"soundex(text) text", Wrap<Soundex>},
     {"text_soundex(text) text", Wrap<Soundex>},
     {"difference(text, text) int4", Wrap<SoundexAgreement>},

@@ -18,6 +18,7 @@ constexpr TermSource kTermSources[] = {
     {kElementTerms, TermsOfArray},    {kScalarTerms, TermsOfJsonbScalars},
     {kKeyTerms, TermsOfJsonbKeys},    {kLexemeTerms, TermsOfTsvector},
     {kTrigramTerms, TermsOfTrigrams}, {kValueTerms, TermsOfValue},
+    {kPathTerms, TermsOfPaths},
 };
 
 // Nodes of level 1 have only these. They are hashes that depend on the column.

@@ -21,6 +21,8 @@ Terms TermsOfJsonbScalars(size_t column, const Type& type, const Datum& value);
 // ordered_terms.cc
 Terms TermsOfValue(size_t column, const Type& type, const Datum& value);
 Terms TermsOfTsvector(size_t column, const Type& type, const Datum& value);
+// path_terms.cc
+Terms TermsOfPaths(size_t column, const Type& type, const Datum& value);
 // trigrams.cc
 Terms TermsOfTrigrams(size_t column, const Type& type, const Datum& value);
 
