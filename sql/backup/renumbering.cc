@@ -39,6 +39,9 @@ class TreeRenumberer final : public syntax::TreeVisitor {
     if (auto* const name = std::get_if<syntax::TableName>(&item->node))
       name->id = ids_.Map(ObjectId(name->id)).value();
   }
+  void VisitOperators(syntax::OperatorIds* operators) override {
+    for (uint64_t& id : operators->ids) id = ids_.Map(ObjectId(id)).value();
+  }
   void Visit(syntax::TypeName* type) override { type->resolved = ids_.Map(type->resolved); }
 
  private:

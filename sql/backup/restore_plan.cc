@@ -20,6 +20,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/routine.h"
 #include "sql/catalog/subscription.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
@@ -34,6 +35,15 @@ bool CanStandFor(const Object& existing, const Object& object, const Renumbering
   if (existing.kind != object.kind) return false;
   if (const auto* const routine = object.As<Routine>())
     return ids.Map(routine->result) == existing.As<Routine>()->result;
+  if (const auto* const cast = object.As<UserCast>()) {
+    const auto& other = *existing.As<UserCast>();
+    if (cast->method != other.method || cast->context != other.context) return false;
+  }
+  if (const auto* const calling = object.As<CallingObject>()) {
+    const Callee& other = existing.As<CallingObject>()->function;
+    return ids.Map(calling->function.routine) == other.routine &&
+           calling->function.built_in == other.built_in;
+  }
   if (const auto* const collation = object.As<CollationDefinition>()) {
     const auto& other = *existing.As<CollationDefinition>();
     return collation->locale == other.locale && collation->deterministic == other.deterministic;

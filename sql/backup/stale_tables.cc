@@ -8,6 +8,7 @@
 #include "sql/backup/renumbering.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/define/dependencies.h"
 #include "sql/types/type_definition.h"
 
@@ -144,7 +145,9 @@ const std::vector<ObjectId>& StaleFinder::UsedBy(const Object& object) {
     if (other->database != object.database || !ShapesValues(*other)) continue;
     // A quote in a name is doubled in a body.
     const std::string start = other->name.substr(0, other->name.find_first_of("\"'"));
-    if (uses_all || absl::StrContains(body, absl::AsciiStrToLower(start)))
+    // A body may use an operator or a cast without naming it.
+    if (uses_all || CallingObject::HasKind(other->kind) ||
+        absl::StrContains(body, absl::AsciiStrToLower(start)))
       used.push_back(other->id);
   }
   return used;

@@ -29,6 +29,7 @@ add_floor(
     table.cc
     table_ids.cc
     text_search.cc
+    user_operator.cc
     leases/change_announcer.cc
     leases/homes.cc
     leases/loop_lease.cc
@@ -42,6 +43,7 @@ add_floor(
     records/index_records.cc
     records/kind_bodies.cc
     records/legacy_rows.cc
+    records/operator_records.cc
     records/partition_records.cc
     records/placement_records.cc
     records/publication_records.cc

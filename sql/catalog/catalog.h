@@ -147,7 +147,8 @@ class Catalog {
   // The objects of one kind that users created in this database.
   template <typename T = Object>
   std::vector<const T*> OfKind(Object::Kind kind) const {
-    std::vector<const T*> found = objects().Listed<T>(ObjectSet::List::OfKind(kind));
+    if (uses_ != nullptr) uses_->NoteKind(kind);
+    std::vector<const T*> found = objects_.Listed<T>(ObjectSet::List::OfKind(kind));
     std::erase_if(found, [this](const T* one) { return one->database != scope_.database; });
     return found;
   }

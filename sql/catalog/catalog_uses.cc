@@ -52,12 +52,20 @@ void CatalogUses::NoteMissing(const ObjectName& name, size_t overloads) {
       {name.space, name.database, std::string(name.schema), std::string(name.name), overloads});
 }
 
+void CatalogUses::NoteKind(Object::Kind kind) {
+  if (!closed_ && std::ranges::count(kinds_, kind) == 0) kinds_.push_back(kind);
+}
+
 void CatalogUses::NoteList() {
   if (!closed_) listed_ = true;
 }
 
 bool CatalogUses::HoldIn(const Catalog& now, const Catalog& then, bool writes) const {
   if (listed_) return now.version() == then.version();
+  for (const Object::Kind kind : kinds_) {
+    const ObjectSet::List list = ObjectSet::List::OfKind(kind);
+    if (now.objects().Listed(list) != then.objects().Listed(list)) return false;
+  }
   for (const MissingName& name : missing_) {
     const ObjectName wanted{name.space, name.database, name.schema, name.name};
     if (now.objects().FindAll(wanted).size() > name.overloads) return false;

@@ -21,6 +21,8 @@ class CatalogUses {
   void NoteId(ObjectId id);
   // Records that the name has no object, or no more than `overloads` routines.
   void NoteMissing(const ObjectName& name, size_t overloads = 0);
+  // These record a use of all objects of one kind, and of all objects.
+  void NoteKind(Object::Kind kind);
   void NoteList();
   void Close() { closed_ = true; }
 
@@ -40,6 +42,7 @@ class CatalogUses {
 
   std::vector<ObjectId> ids_;
   std::vector<MissingName> missing_;
+  std::vector<Object::Kind> kinds_;
   bool listed_ = false;  // Any change may alter a list of objects.
   bool closed_ = false;
 };

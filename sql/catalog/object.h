@@ -81,6 +81,8 @@ struct Object {
     kPublication,   // In publication.h.
     kSubscription,  // In subscription.h.
     kRange,         // A range type or a multirange type (range_parts.h).
+    kOperator,      // These two are in user_operator.h.
+    kCast,
   };
 
   ObjectId id;

@@ -55,6 +55,10 @@ constexpr KindRecord kRecords[] = {
      NameSpace::kSubscription, Within::kDatabase, std::nullopt, 0, Level::k3},
     {Kind::kRange, "type", &kTableBody, ObjectClass::kType, NameSpace::kType, Within::kSchema,
      AclKind::kType, kShapesValues, Level::k3},
+    {Kind::kOperator, "operator", &kOperatorBody, ObjectClass::kOperator, NameSpace::kOperator,
+     Within::kSchema, std::nullopt, kShapesValues, Level::k3, sqlstate::kUndefinedFunction},
+    {Kind::kCast, "cast", &kCastBody, ObjectClass::kCast, NameSpace::kCast, Within::kDatabase,
+     std::nullopt, kShapesValues, Level::k3},
 };
 static_assert(std::ranges::all_of(kRecords, [](const KindRecord& record) {
   return &record == &kRecords[static_cast<size_t>(record.kind)];

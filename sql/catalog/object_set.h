@@ -38,6 +38,8 @@ enum class NameSpace : uint8_t {
   kSearchConfiguration,
   kPublication,
   kSubscription,
+  kOperator,
+  kCast,
   kNone,
 };
 

@@ -56,6 +56,7 @@ enum class ObjectClass : uint16_t {
   kRole = 1260,
   kDatabase = 1262,
   kDefault = 2604,
+  kCast = 2605,
   kConstraint = 2606,
   kLargeObject = 2613,
   kSchema = 2615,

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/rights.h"
@@ -68,10 +69,9 @@ bool IsSameView(const Table& then, const Table& now) {
          then.schema == now.schema;
 }
 
-// Routines find each other by name, so a new one can take the place of a dropped one.
-bool HasSuccessor(const Object& routine, const Catalog& newest) {
-  const ObjectName name{NameSpace::kRoutine, routine.database, routine.schema, routine.name};
-  return !newest.objects().FindAll(name).empty();
+// Routines find routines, operators and casts by name, so a new one can replace a dropped one.
+bool HasSuccessor(const Object& dropped, const Catalog& newest) {
+  return !newest.objects().FindAll(MainNameOf(dropped)).empty();
 }
 
 bool IsRedefined(const Object& then, const Object* now, const Catalog& newest) {
@@ -84,7 +84,8 @@ bool IsRedefined(const Object& then, const Object* now, const Catalog& newest) {
   }
   if (then.kind == Object::Kind::kView)
     return now == nullptr || !IsSameView(*then.As<Table>(), *now->As<Table>());
-  if (then.kind != Object::Kind::kRoutine) return false;
+  if (!IsOverloaded(then)) return false;
+  if (now != nullptr && then.kind != Object::Kind::kRoutine) return then.schema != now->schema;
   if (now != nullptr) return RecordOfCode(then) != RecordOfCode(*now);
   return LendsRights(then) || HasSuccessor(then, newest);
 }

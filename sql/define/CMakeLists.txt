@@ -33,7 +33,10 @@ add_floor(
     rights/roles_and_defaults.cc
     routines/alter_routine.cc
     routines/create_aggregate.cc
+    routines/create_cast.cc
+    routines/create_operator.cc
     routines/create_routine.cc
+    routines/operators.cc
     routines/routine_names.cc
     tables/alter.cc
     tables/alter_column.cc

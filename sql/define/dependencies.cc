@@ -18,6 +18,7 @@
 #include "sql/define/tables/interleaving.h"
 #include "sql/define/tables/partitions.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/routine_text.h"
 #include "sql/types/type_definition.h"
 
@@ -343,6 +344,8 @@ std::string Describe(const Editor& editor, const Part& part) {
   const Object& object = *editor.FindObject(part.object);
   if (const Routine* const routine = object.As<Routine>())
     return "function " + SignatureText(editor.catalog(), *routine);
+  if (const auto* const calling = object.As<CallingObject>())
+    return DescribeCallingObject(editor.catalog(), *calling);
   if (object.kind == Object::Kind::kLargeObject) return "large object " + object.name;
   const bool visible = RecordOf(object.kind).within != KindRecord::Within::kSchema ||
                        std::ranges::count(editor.catalog().lookup_path(), object.schema) > 0;

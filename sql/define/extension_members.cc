@@ -11,6 +11,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
+#include "sql/define/routines/operators.h"
 #include "sql/define/routines/routine_names.h"
 #include "sql/expression/functions/object_lookup.h"
 
@@ -38,13 +39,15 @@ bool BecomesMember(const Editor& editor, const Object& object) {
   if (object.temporary()) return false;
   // The initial schema public gets a new record when it is first changed.
   if (object.kind == Object::Kind::kSchema) return !editor.original().HasSchema(object.name);
-  return !object.schema.empty();
+  return !object.schema.empty() || object.kind == Object::Kind::kCast;
 }
 
 absl::StatusOr<const Object*> ResolveMember(const Editor& editor,
                                             const syntax::ChangeMember& written) {
   if (const auto* const routine = std::get_if<syntax::RoutineName>(&written.member))
     return ResolveRoutine(editor, *routine);
+  if (const auto* const calling = std::get_if<syntax::OperatorOrCast>(&written.member))
+    return ResolveOperatorOrCast(editor, *calling);
   if (const auto* const named = std::get_if<syntax::ChangeMember::Named>(&written.member)) {
     if (IsInSchema(named->kind)) return Require(editor, named->kind, named->name);
     return ResolvePlain(editor, named->kind, named->name);
@@ -141,7 +144,7 @@ absl::Status MoveMembers(const ExtensionDefinition& extension, const std::string
   if (!extension.relocatable) return refusal();
   for (const auto& [id, acls] : extension.members) {
     const Object& member = *editor->original().Find(id);
-    if (member.kind == Object::Kind::kSchema) continue;
+    if (member.schema.empty()) continue;
     if (member.schema != extension.schema) return refusal();
     RETURN_IF_ERROR(editor->InStep([&] { return MoveMember(member, schema, editor); }));
   }
@@ -174,7 +177,7 @@ absl::Status Apply(const syntax::ChangeMember& written, Editor* editor) {
   RETURN_IF_ERROR(RefuseSystemObject(*object));
   if (object->temporary() || editor->FindObject(object->id) != object)
     return NotSupported("a temporary or built-in object in an extension");
-  RETURN_IF_ERROR(editor->rights().RequireOwner(*object));
+  RETURN_IF_ERROR(RequireOwnerOrOwnType(*editor, *object));
   auto* const extension = editor->Edit<ExtensionDefinition>(found->id);
   if (written.add) return AddToExtension(*object, extension, editor);
   if (!extension->members.contains(object->id)) {

@@ -3,10 +3,12 @@ find_package(ICU REQUIRED COMPONENTS uc)
 add_floor(
   sql/expression
   SOURCES array_search.cc evaluator.cc expression.cc expression_text.cc fold.cc function.cc
-          letters.cc literals.cc program.cc row_addresses.cc shared_operands.cc
+          letters.cc literals.cc operator_lookup.cc
+          program.cc row_addresses.cc shared_operands.cc
           function_library.cc function_text.cc registered.cc routine_function.cc type_category.cc
           casts/cast_input.cc casts/casts.cc casts/casts_number.cc casts/casts_text.cc
           casts/casts_time.cc
+          casts/user_casts.cc
           functions/aggregates_ordered.cc
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
           functions/functions_array.cc functions/functions_bits.cc functions/functions_catalog.cc

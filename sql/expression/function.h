@@ -29,6 +29,7 @@ namespace sql {
 class Catalog;
 class Frame;  // The running statement. Only bodies on the floors above the executor can use it.
 class FunctionLibrary;
+class UserCasts;
 class WindowPlace;
 struct Evaluation;    // Defined in evaluate.h.
 struct IndexSupport;  // Defined in terms/term_query.h.
@@ -299,6 +300,10 @@ class Resolver {
   // themselves. This is for values that come from FromText() or FromBinary().
   absl::StatusOr<ExpressionPtr> WithDomainChecks(ExpressionPtr value);
 
+  // Without these, only the built-in casts apply.
+  void set_user_casts(UserCasts* casts) { user_casts_ = casts; }
+  UserCasts* user_casts() const { return user_casts_; }
+
   // Cast() reports each conversion to the observer, also one that changes nothing.
   using CastObserver = std::function<void(const Expression& operand, const Type& to, CastContext)>;
   void set_cast_observer(CastObserver observer) { cast_observer_ = std::move(observer); }
@@ -317,14 +322,17 @@ class Resolver {
   absl::StatusOr<ExpressionPtr> MakeNamedCall(const Overloads& overloads,
                                               std::vector<ExpressionPtr> arguments,
                                               const std::vector<std::string>& names, int position);
+  // Like MakeIn() and MakeArrayComparison(), it knows only the built-in operators.
   // A unary operator has one argument. array[index] is the operator "[]".
   absl::StatusOr<ExpressionPtr> MakeOperator(absl::string_view name,
                                              std::vector<ExpressionPtr> arguments, int position);
   // If `to` has no collation, a string keeps its own.
   absl::StatusOr<ExpressionPtr> Cast(ExpressionPtr operand, const Type& to, CastContext context,
                                      int position);
-  // Whether the cast exists in this context. It may still fail for particular values.
+  // Whether a built-in cast exists in this context. It may still fail for particular values.
   static bool CanCast(const Type& from, const Type& to, CastContext context);
+  // The same for all that Cast() can do, which includes the casts of users.
+  bool Converts(const Type& from, const Type& to, CastContext context) const;
   // Builds `operand IN (values)`.
   absl::StatusOr<ExpressionPtr> MakeIn(ExpressionPtr operand, std::vector<ExpressionPtr> values,
                                        int position);
@@ -396,6 +404,7 @@ class Resolver {
   const FunctionLibrary& library_;
   unsigned traits_ = 0;
   std::vector<const Function*> called_;
+  UserCasts* user_casts_ = nullptr;
   CheckBinder check_binder_;
   CastObserver cast_observer_;
   const Function* newest_function_ = nullptr;

@@ -10,7 +10,6 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
@@ -24,6 +23,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/routine_text.h"
 #include "sql/print/names.h"
 #include "sql/types/absent_types.h"
@@ -160,37 +160,6 @@ absl::StatusOr<int64_t> FindRoleOid(const SessionFacts& session, absl::string_vi
   return OidOfRole(session.catalog(), session.catalog().FindRole(name[0]), session.user());
 }
 
-// Returns a text such as +(integer,integer), or the number if no operator has this OID.
-std::string OperatorSignature(int64_t oid) {
-  const auto& operators = CoreFunctions().operators();
-  if (oid < kFirstOperator || oid - kFirstOperator >= std::ssize(operators))
-    return absl::StrCat(oid);
-  const Function& function = *operators[static_cast<size_t>(oid - kFirstOperator)];
-  return absl::StrCat(function.name, "(",
-                      function.arguments.size() == 1 ? "NONE" : TypeName(function.arguments[0]),
-                      ",", TypeName(function.arguments.back()), ")");
-}
-
-absl::StatusOr<int64_t> FindOperatorOid(const Catalog& catalog, absl::string_view text) {
-  const size_t open = text.find('(');
-  if (open == text.npos || !absl::EndsWith(text, ")"))
-    return SqlError(sqlstate::kInvalidText, "expected the operands' types in parentheses");
-  const absl::string_view name = absl::StripPrefix(text.substr(0, open), "pg_catalog.");
-  std::vector<int64_t> operands;
-  for (absl::string_view part :
-       absl::StrSplit(text.substr(open + 1, text.size() - open - 2), ',')) {
-    part = absl::StripAsciiWhitespace(part);
-    if (absl::EqualsIgnoreCase(part, "none")) continue;
-    ASSIGN_OR_RETURN(operands.emplace_back(), FindTypeOid(catalog, part));
-  }
-  const auto oid_of = [](const Type& type) -> int64_t { return OidOf(type); };
-  for (int64_t oid = kFirstOperator; const Function* const each : CoreFunctions().operators()) {
-    if (each->name == name && std::ranges::equal(each->arguments, operands, {}, oid_of)) return oid;
-    ++oid;
-  }
-  return SqlError(sqlstate::kUndefinedFunction, absl::StrCat("operator does not exist: ", text));
-}
-
 std::string SearchObjectName(const Catalog& catalog, int64_t oid) {
   const Object* const object = FindSearchObject(&catalog, oid);
   if (object == nullptr) return absl::StrCat(oid);
@@ -265,7 +234,7 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
   if (type == TypeId::kRegproc) return FindFunction(NamingCatalog(in), text);
   if (type == TypeId::kRegprocedure) return FindProcedure(NamingCatalog(in), text);
   if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
-  if (type == TypeId::kRegoperator) return FindOperatorOid(NamingCatalog(in), text);
+  if (type == TypeId::kRegoperator) return ReadOperatorSignature(NamingCatalog(in), text);
   if (type == TypeId::kRegrole) return FindRoleOid(*in.session, text);
   return FindRelation(*in.session, text);
 }
@@ -273,7 +242,7 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
 std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
   if (oid == 0) return "-";
   if (IsSearchName(type)) return SearchObjectName(catalog, oid);
-  if (type == TypeId::kRegoperator) return OperatorSignature(oid);
+  if (type == TypeId::kRegoperator) return OperatorSignatureText(catalog, oid);
   if (type == TypeId::kRegtype) {
     if (const auto name = NameOfTypeWithoutValues(catalog, oid)) return *name;
     const std::optional<Type> named = TypeOfOid(catalog, static_cast<uint32_t>(oid));
@@ -294,6 +263,12 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
     }
     for (const AbsentType& absent : AbsentTypes()) {
       if (type == TypeId::kRegproc && absent.input == oid) return std::string(absent.input_name);
+    }
+    for (const SelectivityFunction& known : SelectivityFunctions()) {
+      if (known.oid != oid) continue;
+      if (type == TypeId::kRegproc) return std::string(known.name);
+      return absl::StrCat(std::string(known.name), "(internal,oid,internal,",
+                          known.is_for_joins() ? "smallint,internal)" : "integer)");
     }
     if (const Routine* const routine = catalog.FindRoutine(ObjectId(static_cast<uint64_t>(oid)))) {
       if (type == TypeId::kRegprocedure) return SignatureText(catalog, *routine);

@@ -11,6 +11,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/routine_function.h"
 #include "sql/print/names.h"
@@ -35,8 +36,10 @@ std::string NameAndType(const Catalog& catalog, const Routine::Parameter& parame
 }
 
 PrintOptions OptionsToPrintIn(const SessionFacts& session) {
-  return {
-      .catalog = &session.catalog(), .format = session.format(), .extension_of = ExtensionOfCall};
+  return {.catalog = &session.catalog(),
+          .format = session.format(),
+          .extension_of = ExtensionOfCall,
+          .operator_schema = SchemaToPrintOperator};
 }
 
 // The schemas of a search path are stored as identifiers, and are shown as one literal each.

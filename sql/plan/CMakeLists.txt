@@ -9,9 +9,11 @@ add_floor(
           partition_pruning.cc
           partition_tree.cc
           bind/access.cc
-          bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/expression_binder.cc
+          bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/comparison_binder.cc
+          bind/expression_binder.cc
           bind/from_binder.cc bind/function_table.cc bind/grouping.cc
-          bind/grouping_sets.cc bind/ordered_set_binder.cc bind/query_binder.cc
+          bind/grouping_sets.cc bind/operator_binder.cc
+          bind/ordered_set_binder.cc bind/query_binder.cc
           bind/record_binder.cc bind/recursion_binder.cc
           bind/search_and_cycle.cc bind/table_sample.cc bind/resolution.cc
           bind/routine_aggregate.cc bind/routine_binder.cc procedure_call.cc

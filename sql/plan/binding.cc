@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/literals.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/estimates.h"
@@ -27,7 +28,9 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
       estimator_(std::make_unique<Estimator>(sizes, run)),
       isolation_(isolation),
       parameters_{std::move(parameter_types)},
+      user_casts_(&catalog, std::bind_front(BindUserCast, this)),
       resolver_(&parameters_, &catalog) {
+  resolver_.set_user_casts(&user_casts_);
   RewriteSet disabled = DisabledRewrites(run.session);
   if (sizes != nullptr && !sizes->AllowsSecondaryIndexes())
     disabled.Add(PlanRewrite::kSecondaryIndexes);

@@ -15,6 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/expression.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
@@ -58,6 +59,7 @@ class Binding {
   Isolation isolation() const { return isolation_; }
   Estimator& estimator() const { return *estimator_; }
   Resolver& resolver() { return resolver_; }
+  UserCasts& user_casts() { return user_casts_; }
   ParameterTypes& parameters() { return parameters_; }
   // Null unless the statement is a template. They must outlive the binding.
   OpenLiterals* literals() const { return literals_; }
@@ -217,6 +219,7 @@ class Binding {
   const Isolation isolation_;
   ParameterTypes parameters_;
   OpenLiterals* literals_ = nullptr;
+  UserCasts user_casts_;
   Resolver resolver_;
   std::vector<AttributeInfo> attributes_;
   std::deque<std::string> names_;

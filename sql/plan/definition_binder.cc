@@ -50,6 +50,7 @@ absl::StatusOr<ExpressionPtr> BindOnColumns(Binding* binding, const syntax::Expr
   if (!binding->parameters().types.empty())
     return SqlError(sqlstate::kUndefinedParameter, "there is no parameter $1", written.position);
   if (type == kUnknownType && (*bound)->type != kUnknownType) return bound;
+  const UserCasts::Only casts(&binding->user_casts(), written.stored_uses.get());
   return binding->resolver().Cast(*bound, type == kUnknownType ? kTextType : type,
                                   CastContext::kAssignment, written.position);
 }

@@ -58,6 +58,9 @@ class NeedFinder final : public syntax::TreeVisitor {
       See(TableId(name->id), item->range);
     }
   }
+  void VisitOperators(syntax::OperatorIds* operators) override {
+    if (!operators->ids.empty()) need_.Add(Level::k3, "a user's operator");
+  }
   void Visit(syntax::TypeName* type) override { See(type->resolved); }
 
   LevelNeed need() const {

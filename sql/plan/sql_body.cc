@@ -44,20 +44,21 @@ absl::Status ResultMismatch(const Function& function, std::string detail) {
                    .detail = std::move(detail)});
 }
 
-bool IsAssignableResult(const Type& from, const Type& to) {
+bool IsAssignableResult(const Resolver& resolver, const Type& from, const Type& to) {
   if (from.id == TypeId::kRecord && IdentityOf(from) != 0 && IdentityOf(to) != 0)
     return SameKind(from, to);
-  return Resolver::CanCast(from, to, CastContext::kAssignment);
+  return resolver.Converts(from, to, CastContext::kAssignment);
 }
 
 bool IsRowResult(const Type& result) {
   return result.id == TypeId::kRecord && !result.array && !IsDomain(result);
 }
 
-bool IsWholeResult(const Function& function, const std::vector<ExpressionPtr>& columns) {
+bool IsWholeResult(const Resolver& resolver, const Function& function,
+                   const std::vector<ExpressionPtr>& columns) {
   return columns.size() == 1 && function.routine->form != Routine::Form::kProcedure &&
          (!IsRowResult(function.result) || columns[0]->type.id == TypeId::kRecord) &&
-         IsAssignableResult(columns[0]->type, function.result);
+         IsAssignableResult(resolver, columns[0]->type, function.result);
 }
 
 absl::StatusOr<ExpressionPtr> RecordOfColumns(Resolver* resolver, const Function& function,
@@ -66,7 +67,7 @@ absl::StatusOr<ExpressionPtr> RecordOfColumns(Resolver* resolver, const Function
   for (size_t i = 0; i < columns.size(); ++i) {
     if (i == fields.size())
       return ResultMismatch(function, "Final statement returns too many columns.");
-    if (!IsAssignableResult(columns[i]->type, fields[i].type)) {
+    if (!IsAssignableResult(*resolver, columns[i]->type, fields[i].type)) {
       return ResultMismatch(
           function,
           absl::StrCat("Final statement returns ", KindName(columns[i]->type), " instead of ",
@@ -119,7 +120,7 @@ absl::StatusOr<Definition> ResolveBodyStatement(const DefinitionSource& source,
 absl::StatusOr<ExpressionPtr> BindSqlResult(Resolver* resolver, const Function& function,
                                             std::vector<ExpressionPtr> columns) {
   const Type& result = function.result;
-  if (IsWholeResult(function, columns))
+  if (IsWholeResult(*resolver, function, columns))
     return resolver->Cast(columns[0], result, CastContext::kAssignment, -1);
   if (!IsRowResult(result)) {
     return ResultMismatch(
@@ -135,8 +136,9 @@ absl::StatusOr<ExpressionPtr> BindSqlResult(Resolver* resolver, const Function& 
 }
 
 bool AreFieldsOfResult(const Function& function, const std::vector<ExpressionPtr>& columns) {
+  ParameterTypes none;
   return IsRowResult(function.result) && function.result.definition &&
-         !IsWholeResult(function, columns);
+         !IsWholeResult(Resolver(&none), function, columns);
 }
 
 absl::Status MissingSqlResult(const Function& function) {

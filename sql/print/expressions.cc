@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/print/names.h"
 #include "sql/print/printer.h"
 #include "sql/types/type_definition.h"
@@ -110,10 +111,11 @@ class NodePrinter {
 
   Piece Connective(const syntax::Expressions& terms, Shape shape) const;
   Piece Test(const syntax::Expression& operand, bool negated, const char* what) const;
-  Piece Pairwise(std::vector<Piece> left, const std::string& name, std::vector<Piece> right) const;
-  Piece Quantified(Piece left, const std::string& name, bool all, Piece array,
+  Piece Pairwise(std::vector<Piece> left, const std::string& name, std::vector<Piece> right,
+                 uint64_t id = 0) const;
+  Piece Quantified(Piece left, const std::string& name, bool all, Piece array, uint64_t id,
                    const std::string& label = "") const;
-  Piece InArray(Piece operand, bool negated, std::vector<Piece> values) const;
+  Piece InArray(Piece operand, bool negated, std::vector<Piece> values, uint64_t id) const;
   Piece InAsWritten(const syntax::InList& node, std::vector<Piece> operand) const;
 
   Printer* const printer_;
@@ -181,15 +183,16 @@ Piece NodePrinter::Test(const syntax::Expression& operand, bool negated, const c
 
 // Compares two rows field by field. They are equal if all fields are, and differ if any does.
 Piece NodePrinter::Pairwise(std::vector<Piece> left, const std::string& name,
-                            std::vector<Piece> right) const {
+                            std::vector<Piece> right, uint64_t id) const {
   for (size_t i = 0; i < left.size(); ++i)
-    left[i] = join_.Binary(std::move(left[i]), name, std::move(right[i]));
+    left[i] = join_.Binary(std::move(left[i]), name, std::move(right[i]), id);
   return join_.Connect(std::move(left), name == "=" ? Shape::kAnd : Shape::kOr);
 }
 
 Piece NodePrinter::operator()(const syntax::Operator& node) const {
+  const uint64_t id = node.operators.At(0);
   if (node.left == nullptr) {
-    return join_.Operation(absl::StrCat(join_.OperatorName(node.name, {node.right->type}), " ",
+    return join_.Operation(absl::StrCat(join_.OperatorName(node.name, {node.right->type}, id), " ",
                                         join_.Operand(Shown(*node.right), Shape::kTest)),
                            Shape::kTest);
   }
@@ -201,11 +204,11 @@ Piece NodePrinter::operator()(const syntax::Operator& node) const {
             Shape::kTest};
   }
   if (row == nullptr || other == nullptr)
-    return join_.Binary(Of(*node.left), node.name, Of(*node.right));
+    return join_.Binary(Of(*node.left), node.name, Of(*node.right), id);
   std::vector<Piece> left = Fields(*row);
   std::vector<Piece> right = Fields(*other);
   if (node.name == "=" || node.name == "<>" || left.size() == 1)
-    return Pairwise(std::move(left), node.name, std::move(right));
+    return Pairwise(std::move(left), node.name, std::move(right), id);
   for (size_t i = 0; i < left.size(); ++i) DropWidening(node.name, &left[i], &right[i]);
   return {absl::StrCat("(ROW(", List(std::move(left)), ") ", node.name, " ROW(",
                        List(std::move(right)), "))"),
@@ -221,18 +224,20 @@ Piece NodePrinter::operator()(const syntax::DistinctFrom& node) const {
   if (is_null(*node.left)) return Test(*node.right, !node.negated, "NULL");
   const auto* const left = NodeOf<syntax::RowOf>(*node.left);
   const auto* const right = NodeOf<syntax::RowOf>(*node.right);
-  Piece distinct = left != nullptr && right != nullptr && !left->elements.empty()
-                       ? Pairwise(Fields(*left), "IS DISTINCT FROM", Fields(*right))
-                       : join_.Binary(Of(*node.left), "IS DISTINCT FROM", Of(*node.right));
+  Piece distinct =
+      left != nullptr && right != nullptr && !left->elements.empty()
+          ? Pairwise(Fields(*left), "IS DISTINCT FROM", Fields(*right))
+          : join_.Binary(Of(*node.left), "IS DISTINCT FROM", Of(*node.right), node.operators.At(0));
   return node.negated ? join_.Negation(distinct) : distinct;
 }
 
 Piece NodePrinter::Quantified(Piece left, const std::string& name, bool all, Piece array,
-                              const std::string& label) const {
-  DropWidening(name, &left, &array);
+                              uint64_t id, const std::string& label) const {
+  if (id == 0) DropWidening(name, &left, &array);
   const std::string shown = join_.OperatorName(
       name,
-      {left.converted.value_or(left.type), ElementTypeOf(array.converted.value_or(array.type))});
+      {left.converted.value_or(left.type), ElementTypeOf(array.converted.value_or(array.type))},
+      id);
   return join_.Operation(
       absl::StrCat(join_.Operand(join_.Shown(std::move(left)), Shape::kLoose), " ", shown,
                    all ? " ALL (" : " ANY (",
@@ -243,7 +248,8 @@ Piece NodePrinter::Quantified(Piece left, const std::string& name, bool all, Pie
 Piece NodePrinter::operator()(const syntax::ArrayComparison& node) const {
   Piece left = Of(*node.left);
   Piece array = Of(*node.array);
-  DropWidening(node.operator_name, &left, &array);
+  const uint64_t id = node.operators.At(0);
+  if (id == 0) DropWidening(node.operator_name, &left, &array);
   // PostgreSQL reads a literal as an array of the operator's type.
   if (array.shape == Shape::kConstant && array.type == Type{TypeId::kVarchar, /*array=*/true} &&
       left.converted == kTextType) {
@@ -254,15 +260,17 @@ Piece NodePrinter::operator()(const syntax::ArrayComparison& node) const {
   const bool is_subquery = array.shape == Shape::kTest && !array.converted &&
                            array.text.starts_with("( ") && array.text.ends_with(')');
   const std::string label = is_subquery ? join_.Label(array.type) : "";
-  return Quantified(std::move(left), node.operator_name, node.all, std::move(array), label);
+  return Quantified(std::move(left), node.operator_name, node.all, std::move(array), id, label);
 }
 
 // PostgreSQL gives the array the common type of the operand and the values. It then converts the
 // array as a whole if that type has no operator of its own, like varchar.
-Piece NodePrinter::InArray(Piece operand, bool negated, std::vector<Piece> values) const {
+Piece NodePrinter::InArray(Piece operand, bool negated, std::vector<Piece> values,
+                           uint64_t id) const {
   Type compared = values[0].converted.value_or(values[0].type);
   const Type own = PlainTypeOf(operand.type);
-  if (IsInteger(compared.id) && IsInteger(own.id)) {  // A column of the list may have widened it.
+  if (id == 0 && IsInteger(compared.id) &&
+      IsInteger(own.id)) {  // A column of the list may have widened it.
     compared = own;
     for (const Piece& value : values) compared.id = std::max(compared.id, value.type.id);
     for (Piece& value : values)
@@ -288,7 +296,7 @@ Piece NodePrinter::InArray(Piece operand, bool negated, std::vector<Piece> value
   Piece array{absl::StrCat("ARRAY[", List(std::move(values)), "]"), Shape::kDelimited,
               ArrayTypeOf(converts ? own : compared)};
   if (converts) array.converted = ArrayTypeOf(compared);
-  return Quantified(std::move(operand), negated ? "<>" : "=", negated, std::move(array));
+  return Quantified(std::move(operand), negated ? "<>" : "=", negated, std::move(array), id);
 }
 
 Piece NodePrinter::InAsWritten(const syntax::InList& node, std::vector<Piece> operand) const {
@@ -313,8 +321,11 @@ Piece NodePrinter::operator()(const syntax::InList& node) const {
   const auto fits = [&](const syntax::ExpressionPtr& value) {
     return !is_row || NodeOf<syntax::RowOf>(*value) != nullptr;
   };
-  if (printer_->options.portable || std::ranges::any_of(operand, is_long) ||
-      !std::ranges::all_of(node.values, fits))
+  const std::string name = node.negated ? "<>" : "=";
+  // IN has no place for the schema of its operator.
+  const PrintOptions& options = printer_->options;
+  if ((options.portable && !HasUserOperator(*options.catalog, name)) ||
+      std::ranges::any_of(operand, is_long) || !std::ranges::all_of(node.values, fits))
     return InAsWritten(node, std::move(operand));
 
   std::vector<std::vector<Piece>> rows;
@@ -324,7 +335,8 @@ Piece NodePrinter::operator()(const syntax::InList& node) const {
     rows.push_back(is_row ? FieldsOrWhole(*value) : std::vector<Piece>{Of(*value)});
     const Type& type = rows.back()[0].type;
     if (!is_row && !type.array && type.id != TypeId::kRecord &&
-        columns_read == printer_->level->columns_read)
+        columns_read == printer_->level->columns_read &&
+        (fixed.empty() || node.operators.At(fixed[0]) == node.operators.At(rows.size() - 1)))
       fixed.push_back(rows.size() - 1);
   }
   std::vector<Piece> terms;
@@ -332,14 +344,15 @@ Piece NodePrinter::operator()(const syntax::InList& node) const {
     std::vector<Piece> values;
     values.reserve(fixed.size());
     for (const size_t i : fixed) values.push_back(std::move(std::exchange(rows[i], {})[0]));
-    terms.push_back(InArray(operand[0], node.negated, std::move(values)));
+    terms.push_back(
+        InArray(operand[0], node.negated, std::move(values), node.operators.At(fixed[0])));
   }
   // PostgreSQL nests the terms in pairs. Beyond this many, a flat list keeps the text parsable.
   constexpr size_t kNestedMax = 100;
   const Shape connective = node.negated ? Shape::kAnd : Shape::kOr;
-  for (std::vector<Piece>& row : rows) {
-    if (row.empty()) continue;
-    terms.push_back(Pairwise(operand, node.negated ? "<>" : "=", std::move(row)));
+  for (size_t i = 0; i < rows.size(); ++i) {
+    if (rows[i].empty()) continue;
+    terms.push_back(Pairwise(operand, name, std::move(rows[i]), node.operators.At(i)));
     if (rows.size() <= kNestedMax) terms = {join_.Connect(std::move(terms), connective)};
   }
   return join_.Connect(std::move(terms), connective);
@@ -374,7 +387,8 @@ Piece NodePrinter::operator()(const syntax::Case& node) const {
 Piece NodePrinter::operator()(const syntax::Special& node) const {
   constexpr const char* kNames[] = {"COALESCE", "GREATEST", "LEAST", "NULLIF", "GROUPING"};
   std::vector<Piece> arguments = All(node.arguments);
-  if (node.kind == syntax::Special::Kind::kNullIf) DropWidening("=", &arguments[0], &arguments[1]);
+  if (node.kind == syntax::Special::Kind::kNullIf && node.operators.ids.empty())
+    DropWidening("=", &arguments[0], &arguments[1]);
   return {kNames[static_cast<size_t>(node.kind)] + Parenthesized(List(std::move(arguments)))};
 }
 
@@ -401,17 +415,20 @@ Piece NodePrinter::operator()(const syntax::Subquery& node) const {
   if (node.kind == Kind::kArray) return {"ARRAY" + query, Shape::kTest};
   if (node.kind == Kind::kExists) return {Parenthesized("EXISTS " + query), Shape::kTest};
   std::vector<Piece> fields = FieldsOrWhole(*node.left);
+  const uint64_t id = node.operators.At(0);
   for (Piece& field : fields) {
     Piece output{.text = {}, .type = field.converted.value_or(field.type)};
-    DropWidening(node.operator_name, &field, &output);
+    if (id == 0) DropWidening(node.operator_name, &field, &output);
   }
   // PostgreSQL's pretty form omits these parentheses, even where that changes the meaning.
   const bool binds_weakly =
       !fields.empty() && fields[0].shape >= Shape::kTest && fields[0].type == kBooleanType;
   const bool enclosed = fields.size() > 1 || (binds_weakly && printer_->options.pretty);
   const Type compared = fields.empty() ? Type() : fields[0].converted.value_or(fields[0].type);
+  const syntax::Select& select = *node.select;
+  const Type other = id == 0 || select.items.empty() ? compared : select.items[0].expression->type;
   const std::string name = fields.size() == 1
-                               ? join_.OperatorName(node.operator_name, {compared, compared})
+                               ? join_.OperatorName(node.operator_name, {compared, other}, id)
                                : node.operator_name;
   const std::string left = List(std::move(fields));
   const std::string how = node.kind == Kind::kAll ? name + " ALL"

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/print/names.h"
 
 namespace sql::print {
@@ -128,24 +129,34 @@ Piece Joiner::Operation(std::string text, Shape shape) const {
   return {options_.pretty ? std::move(text) : Parenthesized(text), shape, kBooleanType};
 }
 
-std::string Joiner::OperatorName(absl::string_view name, absl::Span<const Type> operands) const {
-  if (options_.portable || options_.extension_of == nullptr) return std::string(name);
+std::string Joiner::OperatorName(absl::string_view name, absl::Span<const Type> operands,
+                                 uint64_t id) const {
   const Catalog& catalog = *options_.catalog;
-  const std::string prefix = SchemaPrefix(catalog, options_.extension_of(catalog, name, operands));
-  return prefix.empty() ? std::string(name) : absl::StrCat("OPERATOR(", prefix, name, ")");
+  std::string bare(name);
+  std::string schema;
+  if (options_.operator_schema != nullptr) {
+    schema = options_.operator_schema(catalog, id, bare, operands);
+  } else if (HasUserOperator(catalog, bare)) {
+    // The text may be read with any search path.
+    const Object* const own = catalog.Find(ObjectId(id));
+    schema = own != nullptr ? own->schema : "pg_catalog";
+  }
+  return schema.empty() ? bare : absl::StrCat("OPERATOR(", QuoteIdentifier(schema), ".", name, ")");
 }
 
-Piece Joiner::Binary(Piece left, absl::string_view name, Piece right) const {
-  DropWidening(name == "IS DISTINCT FROM" ? "=" : name, &left, &right);
-  const Shape shape = name == "+" || name == "-"                  ? Shape::kSum
-                      : name == "*" || name == "/" || name == "%" ? Shape::kProduct
-                                                                  : Shape::kTest;
+Piece Joiner::Binary(Piece left, absl::string_view name, Piece right, uint64_t id) const {
+  const bool distinct = name == "IS DISTINCT FROM";
+  if (id == 0) DropWidening(distinct ? "=" : name, &left, &right);
   left = Shown(std::move(left));
   right = Shown(std::move(right));
-  return Operation(
-      absl::StrCat(Operand(left, shape), " ", OperatorName(name, {left.type, right.type}), " ",
-                   Operand(right, shape, /*is_first=*/false)),
-      shape);
+  const std::string shown =
+      distinct ? std::string(name) : OperatorName(name, {left.type, right.type}, id);
+  const Shape shape = shown == "+" || shown == "-"                   ? Shape::kSum
+                      : shown == "*" || shown == "/" || shown == "%" ? Shape::kProduct
+                                                                     : Shape::kTest;
+  return Operation(absl::StrCat(Operand(left, shape), " ", shown, " ",
+                                Operand(right, shape, /*is_first=*/false)),
+                   shape);
 }
 
 Piece Joiner::Negation(const Piece& term) const {

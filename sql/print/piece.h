@@ -59,8 +59,10 @@ class Joiner {
   // Returns an operation, in parentheses unless the output is pretty.
   Piece Operation(std::string text, Shape shape) const;
   // Returns the name of an operator, as OPERATOR(schema.name) if the search path does not find it.
-  std::string OperatorName(absl::string_view name, absl::Span<const Type> operands) const;
-  Piece Binary(Piece left, absl::string_view name, Piece right) const;
+  // `id` is that of a user's operator, or 0.
+  std::string OperatorName(absl::string_view name, absl::Span<const Type> operands,
+                           uint64_t id) const;
+  Piece Binary(Piece left, absl::string_view name, Piece right, uint64_t id = 0) const;
   Piece Negation(const Piece& term) const;
   // Joins the terms with AND or OR. A single term is returned as it is.
   Piece Connect(std::vector<Piece> terms, Shape connective) const;

@@ -2,6 +2,7 @@
 #ifndef SQL_PRINT_PRINT_H_
 #define SQL_PRINT_PRINT_H_
 
+#include <cstdint>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -32,6 +33,10 @@ struct PrintOptions {
   // Returns the extension of the function or operator for these argument types, or an empty name.
   absl::string_view (*extension_of)(const Catalog& catalog, absl::string_view name,
                                     absl::Span<const Type> arguments) = nullptr;
+  // Returns the schema that an operator's name needs on this search path, or an empty one. `id` is 0
+  // for a built-in operator.
+  std::string (*operator_schema)(const Catalog& catalog, uint64_t id, const std::string& name,
+                                 absl::Span<const Type> operands) = nullptr;
   // The routine whose body the tree belongs to. It names the parameters.
   const Routine* routine = nullptr;
 };

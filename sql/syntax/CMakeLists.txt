@@ -27,6 +27,7 @@ add_floor(
     pg_tree.cc
     convert_role.cc
     convert_routine.cc
+    convert_operator.cc
     convert_privilege.cc
     convert_publication.cc
     convert_utility.cc

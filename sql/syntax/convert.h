@@ -138,6 +138,9 @@ absl::StatusOr<DeclareCursor> ToDeclareCursor(const PgQuery__DeclareCursorStmt& 
 absl::StatusOr<Fetch> ToFetch(const PgQuery__FetchStmt& fetch);
 absl::StatusOr<Statement::Node> ToRoleStatement(const PgQuery__Node& statement,
                                                 Conversion* conversion);
+// Returns the kind of object of DROP, COMMENT, RENAME, SET SCHEMA and OWNER TO, and of the other
+// statements on routines, operators, casts and text search.
+PgQuery__ObjectType ObjectTypeOf(const PgQuery__Node& node);
 // These two are for all statements about a dictionary or a configuration of text search.
 bool ConcernsTextSearch(const PgQuery__Node& node);
 absl::StatusOr<Statement::Node> ToSearchStatement(const PgQuery__Node& node,

@@ -57,6 +57,11 @@ std::string OperatorName(PgNodes nodes) {
   return absl::StrCat(name[name.size() - 2], ".", name.back());
 }
 
+OperatorIds OperatorsOfName(PgNodes name) {
+  return {.fixed = name.size() > 1 &&
+                   absl::string_view(name[name.size() - 2]->string->sval) == "pg_catalog"};
+}
+
 // The operand and the two bounds of a BETWEEN. Each use after the first converts the part again.
 struct BetweenParts {
   std::array<const PgQuery__Node*, 3> written;
@@ -120,6 +125,7 @@ Converted FromOperator(const PgQuery__AExpr& written, Conversion* conversion) {
     return FromBetween(written, conversion);
   }
   std::string name = OperatorName(List(written.n_name, written.name));
+  const OperatorIds operators = OperatorsOfName(List(written.n_name, written.name));
   ASSIGN_OR_RETURN(ExpressionPtr left, ToExpression(written.lexpr, conversion));
   if (written.kind == PG_QUERY__A__EXPR__KIND__AEXPR_IN) {
     const PgQuery__List& list = *written.rexpr->list;
@@ -136,7 +142,8 @@ Converted FromOperator(const PgQuery__AExpr& written, Conversion* conversion) {
           ArrayComparison{.operator_name = std::move(name),
                           .all = written.kind == PG_QUERY__A__EXPR__KIND__AEXPR_OP_ALL,
                           .left = std::move(left),
-                          .array = std::move(right)},
+                          .array = std::move(right),
+                          .operators = operators},
           position);
     case PG_QUERY__A__EXPR__KIND__AEXPR_DISTINCT:
     case PG_QUERY__A__EXPR__KIND__AEXPR_NOT_DISTINCT:
@@ -152,9 +159,8 @@ Converted FromOperator(const PgQuery__AExpr& written, Conversion* conversion) {
       return MakeExpression(std::move(null_if), position);
     }
     default:
-      return MakeExpression(
-          Operator{.name = std::move(name), .left = std::move(left), .right = std::move(right)},
-          position);
+      return MakeExpression(Operator{std::move(name), std::move(left), std::move(right), operators},
+                            position);
   }
 }
 
@@ -234,6 +240,7 @@ Converted FromSubquery(const PgQuery__SubLink& written, Conversion* conversion) 
     result.operator_name = "=";  // IN means = ANY.
     if (written.n_oper_name > 0) {
       result.operator_name = OperatorName(List(written.n_oper_name, written.oper_name));
+      result.operators = OperatorsOfName(List(written.n_oper_name, written.oper_name));
     }
   }
   ASSIGN_OR_RETURN(result.select, ToSelect(written.subselect, "an expression", conversion));

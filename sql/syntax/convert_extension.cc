@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/syntax/convert_operator.h"
 #include "sql/syntax/convert_routine.h"
 #include "sql/syntax/convert_table.h"
 #include "sql/types/error.h"
@@ -44,6 +45,10 @@ absl::StatusOr<ChangeMember> ToChangeMember(const PgQuery__AlterExtensionContent
   if (const std::optional<RoutineKind> kind = ToRoutineKind(written.objtype)) {
     ASSIGN_OR_RETURN(change.member,
                      ToRoutineName(*kind, *written.object->object_with_args, conversion));
+    return change;
+  }
+  if (IsOperatorOrCast(written.objtype)) {
+    ASSIGN_OR_RETURN(change.member, ToOperatorOrCast(*written.object, conversion));
     return change;
   }
   const bool dictionary = written.objtype == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;

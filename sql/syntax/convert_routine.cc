@@ -20,30 +20,6 @@ absl::Status BadRoutine(absl::string_view message, int position = -1) {
   return SqlError(sqlstate::kInvalidFunctionDefinition, message, position);
 }
 
-std::optional<RoutineKind> KindOfRoutineStatement(const PgQuery__Node& node) {
-  switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_CREATE_FUNCTION_STMT:
-      return node.create_function_stmt->is_procedure ? RoutineKind::kProcedure
-                                                     : RoutineKind::kFunction;
-    case PG_QUERY__NODE__NODE_DEFINE_STMT:
-      return ToRoutineKind(node.define_stmt->kind);
-    case PG_QUERY__NODE__NODE_ALTER_FUNCTION_STMT:
-      return ToRoutineKind(node.alter_function_stmt->objtype);
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-      return ToRoutineKind(node.rename_stmt->rename_type);
-    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-      return ToRoutineKind(node.alter_object_schema_stmt->object_type);
-    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
-      return ToRoutineKind(node.alter_owner_stmt->object_type);
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-      return ToRoutineKind(node.drop_stmt->remove_type);
-    case PG_QUERY__NODE__NODE_COMMENT_STMT:
-      return ToRoutineKind(node.comment_stmt->objtype);
-    default:
-      return std::nullopt;
-  }
-}
-
 // SETOF is left to the caller.
 absl::StatusOr<RoutineType> ToRoutineType(PgQuery__TypeName written, Conversion* conversion) {
   const bool of_column = std::exchange(written.pct_type, 0) != 0;
@@ -292,12 +268,12 @@ absl::StatusOr<SchemaCommand> ToDropRoutine(RoutineKind kind, const PgQuery__Dro
 }  // namespace
 
 bool ConcernsRoutines(const PgQuery__Node& statement) {
-  return KindOfRoutineStatement(statement).has_value();
+  return ToRoutineKind(ObjectTypeOf(statement)).has_value();
 }
 
 absl::StatusOr<Statement::Node> ToRoutineStatement(const PgQuery__Node& statement,
                                                    absl::string_view text, Conversion* conversion) {
-  const RoutineKind kind = KindOfRoutineStatement(statement).value_or(RoutineKind::kRoutine);
+  const RoutineKind kind = ToRoutineKind(ObjectTypeOf(statement)).value_or(RoutineKind::kRoutine);
   const auto tagged =
       [kind](const char* verb,
              absl::StatusOr<SchemaCommand> command) -> absl::StatusOr<Statement::Node> {

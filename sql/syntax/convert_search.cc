@@ -10,29 +10,6 @@
 namespace sql::syntax {
 namespace {
 
-PgQuery__ObjectType SearchTypeOf(const PgQuery__Node& node) {
-  switch (node.node_case) {
-    case PG_QUERY__NODE__NODE_DEFINE_STMT:
-      return node.define_stmt->kind;
-    case PG_QUERY__NODE__NODE_ALTER_TSCONFIGURATION_STMT:
-      return PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION;
-    case PG_QUERY__NODE__NODE_ALTER_TSDICTIONARY_STMT:
-      return PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
-    case PG_QUERY__NODE__NODE_RENAME_STMT:
-      return node.rename_stmt->rename_type;
-    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
-      return node.alter_object_schema_stmt->object_type;
-    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
-      return node.alter_owner_stmt->object_type;
-    case PG_QUERY__NODE__NODE_COMMENT_STMT:
-      return node.comment_stmt->objtype;
-    case PG_QUERY__NODE__NODE_DROP_STMT:
-      return node.drop_stmt->remove_type;
-    default:
-      return PG_QUERY__OBJECT_TYPE__OBJECT_TYPE_UNDEFINED;
-  }
-}
-
 std::vector<Name> ToSearchNames(PgNodes lists) {
   std::vector<Name> names;
   for (const PgQuery__Node* const name : lists)
@@ -112,15 +89,15 @@ absl::StatusOr<SearchCommand> ToSearchCommand(const PgQuery__Node& node, Convers
 }  // namespace
 
 bool ConcernsTextSearch(const PgQuery__Node& node) {
-  return SearchTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION ||
-         SearchTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
+  return ObjectTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION ||
+         ObjectTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
 }
 
 absl::StatusOr<Statement::Node> ToSearchStatement(const PgQuery__Node& node,
                                                   Conversion* conversion) {
   using enum SearchCommand::Action;
   ASSIGN_OR_RETURN(SearchCommand command, ToSearchCommand(node, conversion));
-  command.dictionary = SearchTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
+  command.dictionary = ObjectTypeOf(node) == PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
   for (Name& name : command.names) {
     ASSIGN_OR_RETURN(name, ToRelationName(name, conversion));
   }

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/convert_operator.h"
 #include "sql/syntax/convert_routine.h"
 #include "sql/types/error.h"
 
@@ -143,6 +144,7 @@ absl::StatusOr<Statement::Node> ToStatement(const PgQuery__Node* node, absl::str
     case PG_QUERY__NODE__NODE_EXPLAIN_STMT:
       return ToExplain(*node->explain_stmt, text, conversion);
     default:
+      if (ConcernsOperatorOrCast(*node)) return ToOperatorStatement(*node, conversion);
       return ConcernsRoutines(*node) ? ToRoutineStatement(*node, text, conversion)
                                      : ToSchemaChange(*node, text, conversion);
   }

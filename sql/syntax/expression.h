@@ -8,6 +8,7 @@
 #ifndef SQL_SYNTAX_EXPRESSION_H_
 #define SQL_SYNTAX_EXPRESSION_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -151,12 +152,28 @@ struct FunctionCall {
   bool within_group = false;  // `order_by` is that of WITHIN GROUP.
 };
 
+// Which operators the names in a node mean.
+struct OperatorIds {
+  // In a resolved tree: for each operator that the node applies, in order, the id of a user's
+  // operator, or 0 for a built-in one. Zeros at the end are left out.
+  std::vector<uint64_t> ids = {};
+  // The search path does not count. This holds in a resolved tree, and for OPERATOR(pg_catalog.+).
+  bool fixed = false;
+
+  uint64_t At(size_t place) const { return place < ids.size() ? ids[place] : 0; }
+};
+
+// The objects that a stored definition uses, or null in a parsed tree. Of the casts that users have
+// created, only these apply to its nodes.
+using StoredUses = std::shared_ptr<const std::vector<uint64_t>>;
+
 // Unary operators have no `left`. LIKE, ILIKE and SIMILAR TO appear as PostgreSQL's operators (~~,
 // ~~* and so on). Parse() rewrites BETWEEN to comparisons.
 struct Operator {
   std::string name;  // The operator's symbol, such as "+", "<>" or "~~".
   ExpressionPtr left;
   ExpressionPtr right;
+  OperatorIds operators = {};
 };
 
 // A comparison with an array's elements: `left op ANY (array)` or `left op ALL (array)`.
@@ -165,6 +182,7 @@ struct ArrayComparison {
   bool all = false;
   ExpressionPtr left;
   ExpressionPtr array;
+  OperatorIds operators = {};
 };
 
 // `operand BETWEEN low AND high`. As in PostgreSQL, BETWEEN usually becomes two comparisons. Only
@@ -174,6 +192,7 @@ struct Between {
   ExpressionPtr low;
   ExpressionPtr high;
   bool symmetric = false;
+  OperatorIds operators = {};
 };
 
 struct And {
@@ -198,6 +217,7 @@ struct DistinctFrom {
   bool negated = false;
   ExpressionPtr left;
   ExpressionPtr right;
+  OperatorIds operators = {};
 };
 
 // The membership test `operand [NOT] IN (values)`.
@@ -205,6 +225,7 @@ struct InList {
   bool negated = false;
   ExpressionPtr operand;
   Expressions values;
+  OperatorIds operators = {};
 };
 
 struct Case {
@@ -215,6 +236,7 @@ struct Case {
   ExpressionPtr operand;  // The x of CASE x WHEN ...; null in a searched CASE.
   std::vector<When> whens;
   ExpressionPtr otherwise;  // The ELSE branch. If null, the result is NULL.
+  OperatorIds operators = {};
 };
 
 // COALESCE, GREATEST, LEAST, NULLIF and GROUPING, which are grammar and not functions.
@@ -222,6 +244,7 @@ struct Special {
   enum class Kind : uint8_t { kCoalesce, kGreatest, kLeast, kNullIf, kGrouping };
   Kind kind = Kind::kCoalesce;
   Expressions arguments;
+  OperatorIds operators = {};
 };
 
 // CURRENT_TIMESTAMP, CURRENT_USER and similar keywords. `name` is in lower case.
@@ -255,6 +278,7 @@ struct Subquery {
   ExpressionPtr left = {};  // A RowOf where several columns are compared.
   std::string operator_name = {};
   std::unique_ptr<Select> select;
+  OperatorIds operators = {};
 };
 
 // An array constructor: `ARRAY[a, b]`.
@@ -300,6 +324,7 @@ struct Expression {
   // In a resolved tree, the type of the result. It is unknown for a node that is bound as a part of
   // its parent, such as a row in a comparison or a function in FROM.
   Type type = {};
+  StoredUses stored_uses = {};
 };
 
 }  // namespace sql::syntax

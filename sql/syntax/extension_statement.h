@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "sql/syntax/operator_statement.h"
 #include "sql/syntax/routine_statement.h"
 #include "sql/syntax/statement.h"
 
@@ -58,7 +59,7 @@ struct ChangeMember {
 
   std::string extension;
   bool add = false;
-  std::variant<Named, OfTextSearch, RoutineName> member = {};
+  std::variant<Named, OfTextSearch, RoutineName, OperatorOrCast> member = {};
 };
 
 }  // namespace sql::syntax

@@ -1,4 +1,4 @@
-// The kinds of objects that ALTER, DROP and COMMENT name by a plain name.
+// The kinds of objects that statements name.
 #include <algorithm>
 #include <optional>
 
@@ -33,6 +33,38 @@ constexpr ObjectWords kObjectWords[] = {
 };
 
 }  // namespace
+
+PgQuery__ObjectType ObjectTypeOf(const PgQuery__Node& node) {
+  switch (node.node_case) {
+    case PG_QUERY__NODE__NODE_DEFINE_STMT:
+      return node.define_stmt->kind;
+    case PG_QUERY__NODE__NODE_ALTER_TSCONFIGURATION_STMT:
+      return PG_QUERY__OBJECT_TYPE__OBJECT_TSCONFIGURATION;
+    case PG_QUERY__NODE__NODE_ALTER_TSDICTIONARY_STMT:
+      return PG_QUERY__OBJECT_TYPE__OBJECT_TSDICTIONARY;
+    case PG_QUERY__NODE__NODE_RENAME_STMT:
+      return node.rename_stmt->rename_type;
+    case PG_QUERY__NODE__NODE_ALTER_OBJECT_SCHEMA_STMT:
+      return node.alter_object_schema_stmt->object_type;
+    case PG_QUERY__NODE__NODE_ALTER_OWNER_STMT:
+      return node.alter_owner_stmt->object_type;
+    case PG_QUERY__NODE__NODE_COMMENT_STMT:
+      return node.comment_stmt->objtype;
+    case PG_QUERY__NODE__NODE_DROP_STMT:
+      return node.drop_stmt->remove_type;
+    case PG_QUERY__NODE__NODE_CREATE_FUNCTION_STMT:
+      return node.create_function_stmt->is_procedure ? PG_QUERY__OBJECT_TYPE__OBJECT_PROCEDURE
+                                                     : PG_QUERY__OBJECT_TYPE__OBJECT_FUNCTION;
+    case PG_QUERY__NODE__NODE_ALTER_FUNCTION_STMT:
+      return node.alter_function_stmt->objtype;
+    case PG_QUERY__NODE__NODE_ALTER_OPERATOR_STMT:
+      return PG_QUERY__OBJECT_TYPE__OBJECT_OPERATOR;
+    case PG_QUERY__NODE__NODE_CREATE_CAST_STMT:
+      return PG_QUERY__OBJECT_TYPE__OBJECT_CAST;
+    default:
+      return PG_QUERY__OBJECT_TYPE__OBJECT_TYPE_UNDEFINED;
+  }
+}
 
 absl::StatusOr<ObjectKind> ToObjectKind(PgQuery__ObjectType type, absl::string_view text) {
   for (const ObjectWords& words : kObjectWords) {

@@ -39,22 +39,28 @@ auto Members(FunctionCall& n) {
   return std::tie(n.name, n.arguments, n.star, n.distinct, n.order_by, n.filter, n.over,
                   n.argument_names, n.sql_syntax, n.variadic, n.routine, n.within_group);
 }
-auto Members(Operator& n) { return std::tie(n.name, n.left, n.right); }
-auto Members(ArrayComparison& n) { return std::tie(n.operator_name, n.all, n.left, n.array); }
+auto Members(Operator& n) { return std::tie(n.name, n.left, n.right, n.operators.ids); }
+auto Members(ArrayComparison& n) {
+  return std::tie(n.operator_name, n.all, n.left, n.array, n.operators.ids);
+}
 auto Members(And& n) { return std::tie(n.terms); }
 auto Members(Or& n) { return std::tie(n.terms); }
 auto Members(Not& n) { return std::tie(n.term); }
 auto Members(IsTest& n) { return std::tie(n.kind, n.negated, n.operand); }
-auto Members(DistinctFrom& n) { return std::tie(n.negated, n.left, n.right); }
-auto Members(InList& n) { return std::tie(n.negated, n.operand, n.values); }
+auto Members(DistinctFrom& n) { return std::tie(n.negated, n.left, n.right, n.operators.ids); }
+auto Members(InList& n) { return std::tie(n.negated, n.operand, n.values, n.operators.ids); }
 auto Members(Case::When& n) { return std::tie(n.condition, n.result); }
-auto Members(Case& n) { return std::tie(n.operand, n.whens, n.otherwise); }
-auto Members(Between& n) { return std::tie(n.operand, n.low, n.high, n.symmetric); }
-auto Members(Special& n) { return std::tie(n.kind, n.arguments); }
+auto Members(Case& n) { return std::tie(n.operand, n.whens, n.otherwise, n.operators.ids); }
+auto Members(Between& n) {
+  return std::tie(n.operand, n.low, n.high, n.symmetric, n.operators.ids);
+}
+auto Members(Special& n) { return std::tie(n.kind, n.arguments, n.operators.ids); }
 auto Members(CurrentValue& n) { return std::tie(n.name, n.precision); }
 auto Members(Cast& n) { return std::tie(n.operand, n.type, n.implicit); }
 auto Members(Collate& n) { return std::tie(n.operand, n.collation, n.id); }
-auto Members(Subquery& n) { return std::tie(n.kind, n.left, n.operator_name, n.select); }
+auto Members(Subquery& n) {
+  return std::tie(n.kind, n.left, n.operator_name, n.select, n.operators.ids);
+}
 auto Members(ArrayOf& n) { return std::tie(n.elements); }
 auto Members(RowOf& n) { return std::tie(n.elements, n.field_ids); }
 auto Members(Subscript& n) { return std::tie(n.array, n.index, n.lower, n.slice, n.continues); }
@@ -68,7 +74,7 @@ auto Members(FunctionTable& n) {
 }
 auto Members(Join& n) {
   return std::tie(n.kind, n.left, n.right, n.on, n.using_columns, n.natural, n.alias,
-                  n.column_aliases, n.left_keys, n.right_keys);
+                  n.column_aliases, n.left_keys, n.right_keys, n.operators.ids);
 }
 auto Members(RangeColumn& n) { return std::tie(n.key, n.name); }
 auto Members(SampleClause& n) { return std::tie(n.method, n.percent, n.seed); }
@@ -101,7 +107,7 @@ static_assert(
                Case, Between, Special, CurrentValue, Cast, Collate, Subquery, ArrayOf, RowOf,
                Subscript, Field, DefaultValue, TableName, SubqueryTable, FunctionTable, Join,
                RangeColumn, FromItem, SelectItem, CommonTable, GroupingElement, Select,
-               SampleClause, SearchClause, CycleClause> == 186);
+               SampleClause, SearchClause, CycleClause> == 195);
 static_assert(std::variant_size_v<Expression::Node> == 27);
 static_assert(std::variant_size_v<decltype(FromItem::node)> == 4);
 
@@ -135,6 +141,7 @@ class TreeWalker {
   void operator()(T& node) {
     if constexpr (HasMembers<T>)
       std::apply([&](auto&... members) { ((*this)(members), ...); }, Members(node));
+    if constexpr (requires { node.operators; }) visitor_.VisitOperators(&node.operators);
     if constexpr (requires { visitor_.Visit(&node); }) visitor_.Visit(&node);
   }
 
@@ -304,9 +311,23 @@ class TreeReader {
   absl::Status status_;
 };
 
+struct StoredMarker final : TreeVisitor {
+  void Visit(ExpressionPtr* expression) override { (*expression)->stored_uses = uses; }
+  void Visit(Select* query) override { query->stored_uses = uses; }
+  void VisitOperators(OperatorIds* operators) override { operators->fixed = true; }
+
+  StoredUses uses;
+};
+
 }  // namespace
 
 void Walk(Tree* tree, TreeVisitor* visitor) { TreeWalker{visitor}(*tree); }
+
+void MarkAsStored(Tree* tree, std::vector<uint64_t> uses) {
+  StoredMarker marker;
+  marker.uses = std::make_shared<const std::vector<uint64_t>>(std::move(uses));
+  Walk(tree, &marker);
+}
 
 std::string EncodeTree(Tree* tree, const LeafCoding& leaves) {
   std::string bytes;

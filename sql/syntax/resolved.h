@@ -12,6 +12,7 @@
 //                USING has to compute.
 //                The name of a routine's parameter is a Parameter.
 //   FunctionCall Has the id of a user's routine, and otherwise the schema of the function.
+//   Operator     Has the id of a user's operator. So do IN, NULLIF and the like (OperatorIds).
 //   Star         Is expanded, or is the ColumnKey of a whole row. So is `(row).*`.
 //   Cast         Is added for each implicit conversion of an operand or an argument, so a name and
 //                the types of the arguments select exactly one function. A cast that changes
@@ -78,8 +79,12 @@ class TreeVisitor {
   virtual void Visit(FromItem* /*item*/) {}
   virtual void Visit(Select* /*query*/) {}
   virtual void Visit(TypeName* /*type*/) {}
+  virtual void VisitOperators(OperatorIds* /*operators*/) {}
 };
 void Walk(Tree* tree, TreeVisitor* visitor);
+
+// Hides from the tree all operators and casts of users, apart from those that it uses already.
+void MarkAsStored(Tree* tree, std::vector<uint64_t> uses);
 
 // Encodes the types and values in a tree, which takes the catalog.
 class LeafCoding {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "sql/syntax/extension_statement.h"
+#include "sql/syntax/operator_statement.h"
 #include "sql/syntax/privilege_statement.h"
 #include "sql/syntax/role_statement.h"
 #include "sql/syntax/routine_statement.h"
@@ -534,7 +535,7 @@ struct SchemaCommand {
                    AlterDefaults, ChangeRole, RenameRole, DropRole, PrivilegeStatement, Comment,
                    CreateRoutine, CreateAggregate, AlterRoutine, DropRoutine, CommentOnRoutine,
                    SearchCommand, ChangePublication, ChangeSubscription, AlterLargeObject, Reindex,
-                   ExtensionStep, ChangeMember>;
+                   ExtensionStep, ChangeMember, CreateOperator, CreateCast, ChangeOperatorOrCast>;
   Node node;
 };
 

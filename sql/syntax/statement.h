@@ -60,6 +60,7 @@ struct Join {
   // In a resolved tree, the inputs of each of `using_columns`, which also lists those of NATURAL.
   std::vector<ColumnKey> left_keys = {};
   std::vector<ColumnKey> right_keys = {};
+  OperatorIds operators = {};
 };
 
 // A column of a FROM item, with the name that it had when the tree was resolved.
@@ -163,6 +164,7 @@ struct Select {
   LockWait lock_wait = LockWait::kWait;
   std::vector<std::string> locked_names = {};  // The list of FOR UPDATE OF.
   int position = -1;
+  StoredUses stored_uses = {};
 
   bool has_group_by() const { return !group_by.empty() || !grouping.empty(); }
 };

@@ -11,6 +11,7 @@
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/text_search.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/wrap.h"
 #include "sql/rows/index_classes.h"
@@ -126,6 +127,7 @@ Description DescribeNamed(const Catalog& catalog, const char* noun, ObjectClass 
     if (object == nullptr && OidOf(*schema) == oid) object = schema;
   }
   if (object == nullptr || ListingOf(*object) != kind) return std::nullopt;
+  if (const auto* const cast = object->As<UserCast>()) return DescribeCallingObject(catalog, *cast);
   return absl::StrCat(noun, " ", object->name);
 }
 
@@ -151,8 +153,6 @@ absl::StatusOr<Description> DescribeAddress(const Evaluation& in, int64_t listin
   for (const auto kind : {ObjectClass::kConstraint, ObjectClass::kTrigger, ObjectClass::kRule}) {
     if (is(kind)) return DescribePart(catalog, kind, oid);
   }
-  if (is(ObjectClass::kOperator))
-    return DescribeNamed(catalog, "operator", ObjectClass::kOperator, oid);
   for (const KindRecord& record : KindRecords()) {
     if (is(record.listing) && record.within != KindRecord::Within::kNothing)
       return DescribeNamed(catalog, record.noun, record.listing, oid);

@@ -14,6 +14,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/resolver/range_calls.h"
@@ -284,6 +285,28 @@ const Object* SchemaObjectOf(const Catalog& catalog, const Function& function) {
   return catalog.FindSchema(std::string(SchemaOf(catalog, function)));
 }
 
+void AddUserOperators(const SessionFacts& session, ViewRows* rows) {
+  const Catalog& catalog = session.catalog();
+  for (const auto* const own : catalog.OfKind<UserOperator>(Object::Kind::kOperator)) {
+    const bool is_prefix = own->types.size() == 1;
+    rows->Add({{"oid", Number(OidOf(*own))},
+               {"oprname", Text(own->name)},
+               {"oprnamespace", SchemaOidOf(session, *own)},
+               {"oprowner", OwnerOidOf(session, *own)},
+               {"oprkind", Datum(is_prefix ? "l" : "b")},
+               {"oprcanmerge", Datum(own->merges)},
+               {"oprcanhash", Datum(own->hashes)},
+               {"oprleft", Number(is_prefix ? 0 : own->types.front())},
+               {"oprright", Number(own->types.back())},
+               {"oprresult", Number(own->result)},
+               {"oprcom", Number(CommutatorOf(catalog, *own))},
+               {"oprnegate", Number(NegatorOf(catalog, *own))},
+               {"oprcode", Number(OidOfCallee(catalog, own->function))},
+               {"oprrest", Number(own->restriction)},
+               {"oprjoin", Number(own->join)}});
+  }
+}
+
 void FillOperator(const SessionFacts& session, ViewRows* rows) {
   int64_t oid = kFirstOperator - 1;
   for (const Function* const listed : CoreFunctions().operators()) {
@@ -302,6 +325,7 @@ void FillOperator(const SessionFacts& session, ViewRows* rows) {
                {"oprright", Number(OidOf(function.arguments.back()))},
                {"oprresult", Number(OidOf(function.result))}});
   }
+  AddUserOperators(session, rows);
 }
 
 const char* ContextOf(CastContext context) {
@@ -324,7 +348,7 @@ void FillCast(const SessionFacts& session, ViewRows* rows) {
   for (const TypeId from : ElementTypes()) {
     for (const TypeId to : ElementTypes()) {
       const CastPath& path = FindCast({from}, {to});
-      if (from == to || path.kind == CastPath::Kind::kNone || is_absent(from) || is_absent(to))
+      if (from == to || !HasSpecificCast({from}, {to}) || is_absent(from) || is_absent(to))
         continue;
       const bool is_relabel = path.kind == CastPath::Kind::kRelabel;
       rows->Add({{"oid", Number(kFirstOperator + number++)},
@@ -333,6 +357,14 @@ void FillCast(const SessionFacts& session, ViewRows* rows) {
                  {"castcontext", Datum(ContextOf(path.context))},
                  {"castmethod", Datum(is_relabel ? "b" : "f")}});
     }
+  }
+  for (const auto* const cast : session.catalog().OfKind<UserCast>(Object::Kind::kCast)) {
+    rows->Add({{"oid", Number(OidOf(*cast))},
+               {"castsource", Number(cast->source())},
+               {"casttarget", Number(cast->target())},
+               {"castfunc", Number(OidOfCallee(session.catalog(), cast->function))},
+               {"castcontext", Text(std::string(1, static_cast<char>(cast->context)))},
+               {"castmethod", Text(std::string(1, static_cast<char>(cast->method)))}});
   }
 }
 
@@ -396,7 +428,7 @@ constexpr SystemView kTypeViews[] = {
      "oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind char, oprcanmerge bool, "
      "oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid, "
      "oprcode regproc, oprrest regproc, oprjoin regproc",
-     FillOperator},
+     FillOperator, kReadsOwners},
     {2605, "pg_catalog", "pg_cast",
      "oid oid, castsource oid, casttarget oid, castfunc oid, castcontext char, castmethod char",
      FillCast},

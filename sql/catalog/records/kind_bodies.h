@@ -18,6 +18,8 @@ extern const KindBody kDictionaryBody;
 extern const KindBody kConfigurationBody;
 extern const KindBody kPublicationBody;
 extern const KindBody kSubscriptionBody;
+extern const KindBody kOperatorBody;  // These two are in operator_records.cc.
+extern const KindBody kCastBody;
 
 }  // namespace sql
 

@@ -89,7 +89,8 @@ class ConversionBuilder {
     if (IsRowType(to) && !to.definition && IsRowType(from)) return value;
     if (IsRowType(from) && IsRowType(to) && from.definition && BaseTypeOf(from) != BaseTypeOf(to)) {
       ASSIGN_OR_RETURN(value, CastFields(value, BaseTypeOf(to)));
-    } else if (!Resolver::CanCast(from, to, CastContext::kAssignment)) {
+    } else if (!resolver.Converts(from, to, CastContext::kAssignment)) {
+      const UserCasts::Only built_in(&binding_.user_casts(), UserCasts::None());
       ASSIGN_OR_RETURN(value, resolver.Cast(value, kTextType, CastContext::kExplicit, -1));
       ASSIGN_OR_RETURN(value, resolver.Cast(value, PlainTypeOf(to), CastContext::kExplicit, -1));
     }

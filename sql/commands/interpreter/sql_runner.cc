@@ -10,6 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/conditions.h"
 #include "sql/frame/query_run.h"
@@ -57,12 +58,13 @@ ExpressionPtr OnlyExpressionOf(const PlannedStatement& planned) {
   return computed.size() == 1 && !HasSubquery(computed.front()) ? computed.front() : nullptr;
 }
 
-// Whether a user's routine may take the place of a built-in function that appends.
+// Whether a user's routine or operator may take the place of a built-in one that appends.
 bool MayHideAppend(const PlannedStatement& plan) {
   const auto hides = [](const Routine* routine) {
     return routine != nullptr && std::ranges::count(kAppendingFunctions, routine->name) > 0;
   };
-  return std::ranges::any_of(plan.called, hides, &Function::routine) ||
+  return HasUserOperator(*plan.catalog, "||") ||
+         std::ranges::any_of(plan.called, hides, &Function::routine) ||
          std::ranges::any_of(plan.routines,
                              [&](ObjectId id) { return hides(plan.catalog->FindRoutine(id)); });
 }

@@ -21,6 +21,7 @@
 #include "sql/expression/function.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/binding.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/modifier.h"
 #include "sql/types/type_definition.h"
@@ -119,6 +120,13 @@ absl::StatusOr<TypeConversion> ConversionOf(const Editor& editor, const AlterTab
   const bool literal = std::holds_alternative<syntax::Literal>(parsed->node);  // It takes the type.
   ASSIGN_OR_RETURN(StoredExpression value,
                    StoreExpression(editor, text, &old, literal ? type : kUnknownType));
+  if (Binding(editor.catalog(), {})
+          .user_casts()
+          .Allow(value.bound->type, type, CastContext::kAssignment)) {
+    // A definition sees a user's cast only if it was made with it.
+    ASSIGN_OR_RETURN(value, StoreExpression(editor, text, &old, type));
+    return TypeConversion{std::move(value.definition)};
+  }
   const Type& from = value.bound->type;
   if (!Resolver::CanCast(from, type, CastContext::kAssignment)) {
     return SqlError(

@@ -122,10 +122,9 @@ class CastTable {
     for (const Relabel& relabel : kRelabels) {
       At({relabel.from}, {relabel.to}) = {CastPath::Kind::kRelabel, relabel.context};
     }
-    for (const auto& entries :
-         {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
-          CitextCasts(), HstoreCasts(), FormerTypeCasts(), ShapeCasts(), EmbeddingCasts(),
-          RangeCasts()}) {
+    for (const auto& entries : {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(),
+                                NetworkCasts(), BitCasts(), CitextCasts(), HstoreCasts(),
+                                FormerTypeCasts(), ShapeCasts(), EmbeddingCasts(), RangeCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -265,6 +264,13 @@ Volatility TextVolatility(const Type& type) {
 }
 
 const CastPath& FindCast(const Type& from, const Type& to) { return Casts().Find(from, to); }
+
+bool HasSpecificCast(const Type& from, const Type& to) {
+  const CastPath& path = FindCast(from, to);
+  if (path.kind == CastPath::Kind::kNone || (from.array && to.array)) return false;
+  const PlainBody body = path.function != nullptr ? path.function->plain() : nullptr;
+  return body != PlainBody{Wrap<Input>} && body != PlainBody{Wrap<Output>};
+}
 
 const Function* ModifierFunction(const Type& type) { return Casts().Modifier(type); }
 

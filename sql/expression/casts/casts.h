@@ -31,6 +31,8 @@ struct CastPath {
 
 // Looks up the cast between two types, ignoring type modifiers.
 const CastPath& FindCast(const Type& from, const Type& to);
+// Whether a cast exists other than an automatic one: through text, or of each element.
+bool HasSpecificCast(const Type& from, const Type& to);
 // The text of some types depends on the session's time zone, catalog or settings.
 Volatility TextVolatility(const Type& type);
 

@@ -20,6 +20,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/trigger_text.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -160,8 +161,13 @@ bool IsOtherTemporarySchema(const Evaluation& in, int64_t oid) {
          oid != OwnTemporarySchema(in);
 }
 
-// All functions and operators are in pg_catalog.
+// For the kinds of objects that users cannot create.
 bool IsVisible(int64_t) { return true; }
+
+bool OperatorIsVisible(const Evaluation& in, int64_t oid) {
+  const UserOperator* const own = UserOperatorWithOid(*in.catalog(), oid);
+  return own == nullptr || IsOnSearchPath(*in.catalog(), *own);
+}
 
 std::optional<bool> SearchObjectIsVisible(const Evaluation& in, int64_t oid) {
   const Object* const object = FindSearchObject(in.catalog(), oid);
@@ -390,7 +396,7 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_type_is_visible(oid) bool", Wrap<TypeIsVisible>, kStable},
     {"pg_my_temp_schema() oid", Wrap<OwnTemporarySchema>, kStable},
     {"pg_is_other_temp_schema(oid) bool", Wrap<IsOtherTemporarySchema>, kStable},
-    {"pg_operator_is_visible(oid) bool", Wrap<IsVisible>, kStable},
+    {"pg_operator_is_visible(oid) bool", Wrap<OperatorIsVisible>, kStable},
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_collation_is_visible(oid) bool", Wrap<CollationIsVisible>, kStable},

@@ -11,6 +11,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
 #include "sql/print/print.h"
 #include "sql/rows/index_classes.h"
@@ -177,7 +178,8 @@ std::string ShownText(const Display& display, const Table* owner, const Definiti
                            .pretty = display.pretty,
                            .wrap_column = display.wrap_column,
                            .assigned_to = assigned_to,
-                           .extension_of = ExtensionOfCall});
+                           .extension_of = ExtensionOfCall,
+                           .operator_schema = SchemaToPrintOperator});
 }
 
 std::string ShownDefault(const Display& display, const Table& table, const Column& column) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/functions/range_constructors.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
@@ -186,6 +187,7 @@ absl::StatusOr<ExpressionPtr> CastRecord(Resolver* resolver, const ExpressionPtr
   if (!to.definition || PlainTypeOf(operand->type) == to) return Relabelled(operand, to);
   if (!operand->type.definition) {
     // Only the values know their fields, so the conversion goes through text.
+    const UserCasts::Only built_in(resolver->user_casts(), UserCasts::None());
     ASSIGN_OR_RETURN(ExpressionPtr text,
                      resolver->Cast(operand, kTextType, CastContext::kExplicit, position));
     return resolver->Cast(std::move(text), to, CastContext::kExplicit, position);

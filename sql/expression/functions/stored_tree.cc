@@ -171,6 +171,7 @@ class UseCollector final : public syntax::TreeVisitor {
       if (call->name.front() == "pg_catalog")
         AddExtension(ExtensionOfCall(catalog_, call->name.back(), types));
     } else if (const auto* const operation = std::get_if<syntax::Operator>(&node)) {
+      if (!operation->operators.ids.empty()) return;
       if (operation->left != nullptr) types.push_back(operation->left->type);
       types.push_back(operation->right->type);
       AddExtension(ExtensionOfCall(catalog_, operation->name, types));
@@ -181,7 +182,8 @@ class UseCollector final : public syntax::TreeVisitor {
     if (constant.type.array || constant.value.is_null() || !IsRegistered(constant.type.id)) return;
     const auto oid = static_cast<uint32_t>(constant.value.integer());
     if (constant.type.id == TypeId::kRegnamespace || constant.type.id == TypeId::kRegproc ||
-        constant.type.id == TypeId::kRegprocedure || IsSearchName(constant.type.id)) {
+        constant.type.id == TypeId::kRegprocedure || constant.type.id == TypeId::kRegoperator ||
+        IsSearchName(constant.type.id)) {
       Add(ObjectId(oid));
     }
     if (constant.type.id == TypeId::kRegtype) Add(TypeOfOid(catalog_, oid).value_or(kUnknownType));
@@ -227,6 +229,10 @@ absl::StatusOr<syntax::Tree> OpenTree(const Catalog& catalog, const Definition& 
   ASSIGN_OR_RETURN(syntax::Tree tree, syntax::DecodeTree(definition.tree, CatalogLeaves(&catalog)));
   RowAdapter rows;
   syntax::Walk(&tree, &rows);
+  std::vector<uint64_t> uses;
+  uses.reserve(definition.uses.size());
+  for (const Dependency& use : definition.uses) uses.push_back(use.object.value());
+  syntax::MarkAsStored(&tree, std::move(uses));
   return tree;
 }
 

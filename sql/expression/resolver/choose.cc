@@ -9,6 +9,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/string_view.h"
 #include "sql/expression/casts/casts.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/range_calls.h"
@@ -32,9 +33,9 @@ class Chooser {
     return std::nullopt;
   }
 
-  Choice Best() {
+  Choice Best(bool all_fit = false) {
     for (size_t i = 0; i < signatures_.size(); ++i) {
-      if (Takes(signatures_[i], arguments_)) left_.push_back(i);
+      if (all_fit || Takes(signatures_[i], arguments_)) left_.push_back(i);
     }
     if (left_.empty()) return {};
     if (left_.size() == 1) return Found();
@@ -175,6 +176,28 @@ Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vect
   return found && !EnumsAgree(signatures[choice.index], types) ? Choice() : choice;
 }
 
+Choice ChooseWithUserCasts(absl::Span<const Function* const> candidates,
+                           const std::vector<Type>& types, const UserCasts& casts) {
+  std::vector<Signature> fitting;
+  std::vector<size_t> places;
+  for (size_t place = 0; place < candidates.size(); ++place) {
+    const Signature signature{candidates[place]->arguments, candidates[place]->variadic};
+    if (!signature.Takes(types.size())) continue;
+    std::vector<Type> converted = types;
+    for (size_t i = 0; i < types.size(); ++i) {
+      if (casts.Allow(types[i], signature[i], CastContext::kImplicit)) converted[i] = signature[i];
+    }
+    if (converted == types ||
+        ChooseAmong({candidates[place]}, converted, false).result != Choice::Result::kFound)
+      continue;
+    fitting.push_back(signature);
+    places.push_back(place);
+  }
+  Choice choice = ChooseInexact(fitting, types, /*all_fit=*/true);
+  if (choice.result == Choice::Result::kFound) choice.index = places[choice.index];
+  return choice;
+}
+
 // Whether the text of a position is a valid input for the type.
 bool TakesTextOfLsn(TypeId id) {
   return IsText(id) || id == TypeId::kChar || id == TypeId::kBytea || id == TypeId::kTsvector ||
@@ -214,14 +237,17 @@ Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arg
   return former ? Choose(signatures, *former, is_operator) : best;
 }
 
-Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments) {
-  return Chooser(signatures, arguments).Best();
+Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
+                     bool all_fit) {
+  return Chooser(signatures, arguments).Best(all_fit);
 }
 
 Choice ChooseFunction(absl::Span<const Function* const> candidates,
                       const std::vector<ExpressionPtr>& arguments, const std::vector<Type>& types,
-                      bool is_operator) {
+                      bool is_operator, const UserCasts* casts) {
   const Choice choice = ChooseAmong(candidates, types, is_operator);
+  if (choice.result == Choice::Result::kNone && casts != nullptr)
+    return ChooseWithUserCasts(candidates, types, *casts);
   const std::optional<std::vector<Type>> former = FormerTypesOf(types);
   if (!former || choice.result != Choice::Result::kFound) return choice;
   // A pg_lsn also counts as a text if it meets a literal that is no position.

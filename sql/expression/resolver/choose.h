@@ -35,12 +35,15 @@ struct Choice {
 // assumed to have the other operand's type.
 Choice Choose(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
               bool is_operator);
-// Does the work of Choose() for a caller that has found no exact match.
-Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments);
-// Picks the best built-in function or operator for the arguments, which have the `types`.
+// Does the work of Choose() for a caller that has found no exact match. With `all_fit`, the caller
+// has also found that each signature accepts the arguments.
+Choice ChooseInexact(absl::Span<const Signature> signatures, absl::Span<const Type> arguments,
+                     bool all_fit = false);
+// Picks the best built-in function or operator for the arguments, which have the `types`. The
+// `casts` of users count only if no candidate fits without them.
 Choice ChooseFunction(absl::Span<const Function* const> candidates,
                       const std::vector<ExpressionPtr>& arguments, const std::vector<Type>& types,
-                      bool is_operator);
+                      bool is_operator, const UserCasts* casts = nullptr);
 
 // Whether PostgreSQL declares the function with anycompatible. Of two types that convert to each
 // other, such as varchar and text, it then takes the first.

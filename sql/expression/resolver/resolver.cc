@@ -15,6 +15,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/expression/casts/casts.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
@@ -321,13 +322,15 @@ absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Typ
   } else {
     // As in PostgreSQL, a subquery's result of unknown type is text.
     if (unknown) operand = Relabelled(std::move(operand), kTextType);
-    if (!CanCast(operand->type, to, context)) {
+    if (!Converts(operand->type, to, context)) {
       return SqlError(
           sqlstate::kCannotCoerce,
           absl::StrCat("cannot cast type ", KindName(operand->type), " to ", KindName(to)),
           position);
     }
-    if (operand->type.id == TypeId::kRecord && to.id == TypeId::kRecord) {
+    if (const UserCast* const own = user_casts_ ? user_casts_->Find(operand->type, to) : nullptr) {
+      ASSIGN_OR_RETURN(operand, user_casts_->binder()(*own, operand, base, context));
+    } else if (operand->type.id == TypeId::kRecord && to.id == TypeId::kRecord) {
       const bool by_name = catalog_ != nullptr && IsRowOfDescendant(*catalog_, operand->type, base);
       ASSIGN_OR_RETURN(operand, by_name ? CastToAncestor(operand, base)
                                         : CastRecord(this, operand, base, context, position));
@@ -427,7 +430,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeCall(const Overloads& overloads,
   }
   if (types.size() == 1 && !candidates.empty() && IsCastToShape(*candidates[0], arguments[0]))
     return Cast(std::move(arguments[0]), candidates[0]->result, CastContext::kExplicit, position);
-  const Choice choice = ChooseFunction(candidates, arguments, types, false);
+  const Choice choice = ChooseFunction(candidates, arguments, types, false, user_casts_);
   if (choice.result == Choice::Result::kFound) {
     // int4multirange('{}') is a cast, although the constructor could take the literal.
     const Function& chosen = *candidates[choice.index];
@@ -498,7 +501,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
     AddExtensionFunctions(*catalog_, "pg_catalog", name, &extended);
     candidates = extended;
   }
-  const Choice choice = ChooseFunction(candidates, arguments, types, true);
+  const Choice choice = ChooseFunction(candidates, arguments, types, true, user_casts_);
   if (choice.result != Choice::Result::kFound) {
     return OperatorError(choice.result, name, types, position);
   }
@@ -510,7 +513,7 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   const auto& [name, candidates, routines] = overloads;
   for (ExpressionPtr& argument : arguments) argument = Decided(std::move(argument));
   const std::vector<Type> types = TypesOf(arguments);
-  const Choice choice = ChooseFunction(candidates, arguments, types, false);
+  const Choice choice = ChooseFunction(candidates, arguments, types, false, user_casts_);
   if (choice.result != Choice::Result::kFound) {
     return FunctionError(choice.result, name, types, position);
   }

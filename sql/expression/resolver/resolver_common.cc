@@ -69,8 +69,8 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
                       absl::StrCat(of_what, " types ", KindName(*common), " and ", KindName(type),
                                    " cannot be matched"),
                       expression->position >= 0 ? expression->position : position);
-    } else if (!IsPreferred(*common) && CanCast(*common, type, CastContext::kImplicit) &&
-               !CanCast(type, *common, CastContext::kImplicit)) {
+    } else if (!IsPreferred(*common) && Converts(*common, type, CastContext::kImplicit) &&
+               !Converts(type, *common, CastContext::kImplicit)) {
       common = PlainTypeOf(type);
     } else {
       common = PlainTypeOf(*common);

@@ -8,7 +8,9 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/newer_names.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/function_library.h"
+#include "sql/expression/operator_lookup.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/polymorphism.h"
@@ -28,6 +30,7 @@ struct CallCandidate {
   std::vector<Type> types = {};
   size_t rank = 0;         // The position of its schema in the lookup path.
   bool ambiguous = false;  // Another candidate is just as good for every call of this shape.
+  const UserOperator* user_operator = nullptr;
 };
 
 size_t RankOfSchema(const Catalog& catalog, absl::string_view schema) {
@@ -125,14 +128,16 @@ bool ConvertsImplicitly(const Type& given, const Type& taken) {
   return Resolver::CanCast(given, taken, CastContext::kImplicit);
 }
 
-bool AcceptsTypes(const Catalog& catalog, const CallCandidate& candidate,
-                  const std::vector<Type>& given) {
+bool AcceptsTypes(const Catalog& catalog, const CallCandidate& candidate, const CallShape& call) {
+  const std::vector<Type>& given = call.types;
   PolymorphicTypes polymorphic;
   for (size_t i = 0; i < given.size(); ++i) {
     if (IsPolymorphic(candidate.oids[i])) {
       polymorphic.Add(candidate.oids[i], given[i]);
     } else if (!ConvertsImplicitly(given[i], candidate.types[i]) &&
-               !IsRowOfDescendant(catalog, given[i], candidate.types[i])) {
+               !IsRowOfDescendant(catalog, given[i], candidate.types[i]) &&
+               (call.casts == nullptr ||
+                !call.casts->Allow(given[i], candidate.types[i], CastContext::kImplicit))) {
       return false;
     }
   }
@@ -141,7 +146,7 @@ bool AcceptsTypes(const Catalog& catalog, const CallCandidate& candidate,
 
 // Applies the rules for candidates that all accept the call. Returns null if none is best.
 const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
-                                   std::vector<Type> given) {
+                                   std::vector<Type> given, bool all_fit = true) {
   const auto has_oid = [](const Type& type, uint32_t oid) { return OidOf(type) == oid; };
   for (const CallCandidate& candidate : candidates) {
     if (std::ranges::equal(given, candidate.oids, has_oid)) return &candidate;
@@ -160,10 +165,49 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
   signatures.reserve(taken.size());
   for (const std::vector<Type>& types : taken) signatures.push_back({types});
   for (Type& type : given) type.definition = {};
-  const Choice choice = ChooseInexact(signatures, given);
+  const Choice choice = ChooseInexact(signatures, given, all_fit);
   if (choice.result == Choice::Result::kFound) return &candidates[choice.index];
   std::optional<std::vector<Type>> former = FormerTypesOf(given);
-  return former ? BestCandidate(candidates, *std::move(former)) : nullptr;
+  return former ? BestCandidate(candidates, *std::move(former), /*all_fit=*/false) : nullptr;
+}
+
+// Adds the built-in operator that fits best, or all that fit if none is best.
+void AddBuiltInOperators(const Catalog& catalog, const std::string& written, const CallShape& call,
+                         std::vector<CallCandidate>* candidates) {
+  const auto [schema, name] = SplitOperatorName(written);
+  const FunctionLibrary::List core = LibraryOf(&catalog).Operators(written);
+  std::vector<const Function*> functions(core.begin(), core.end());
+  AddExtensionFunctions(catalog, schema, name, &functions);
+  const Choice choice = ChooseFunction(functions, {}, call.types, /*is_operator=*/true, call.casts);
+  if (choice.result == Choice::Result::kNone) return;
+  if (choice.result == Choice::Result::kFound) functions = {functions[choice.index]};
+  for (const Function* const function : functions) {
+    const absl::string_view home = SchemaOf(catalog, *function);
+    if (function->arguments.size() != call.types.size() || home.empty()) continue;
+    CallCandidate candidate{.oids = std::vector<uint32_t>(call.types.size()),
+                            .types = function->arguments,
+                            .rank = RankOfSchema(catalog, home)};
+    if (choice.result != Choice::Result::kFound && !AcceptsTypes(catalog, candidate, call))
+      continue;
+    for (size_t i = 0; i < call.types.size(); ++i) {
+      if (StandsForPolymorphic(*function)) candidate.types[i] = kUnknownType;
+      if (!IsUnknown(candidate.types[i])) candidate.oids[i] = OidOf(candidate.types[i]);
+    }
+    AddCandidate(std::move(candidate), candidates);
+  }
+}
+
+// A literal is first taken to have the type of the other operand, or the base type of that.
+const CallCandidate* BestOperator(const std::vector<CallCandidate>& candidates,
+                                  const std::vector<Type>& given) {
+  if (IsUnknown(given.front()) != IsUnknown(given.back())) {
+    const Type& known = IsUnknown(given.front()) ? given.back() : given.front();
+    for (const uint32_t oid : {OidOf(known), OidOf(BaseTypeOf(known))}) {
+      const auto exact = std::ranges::find(candidates, std::vector{oid, oid}, &CallCandidate::oids);
+      if (exact != candidates.end()) return &*exact;
+    }
+  }
+  return BestCandidate(candidates, given);
 }
 
 }  // namespace
@@ -185,8 +229,7 @@ absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog
     ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));
     AddCandidate(std::move(candidate), &candidates);
   }
-  std::erase_if(candidates,
-                [&](const auto& one) { return !AcceptsTypes(catalog, one, call.types); });
+  std::erase_if(candidates, [&](const auto& one) { return !AcceptsTypes(catalog, one, call); });
   const auto is_routine = [](const CallCandidate& one) { return one.match.routine != nullptr; };
   if (std::ranges::none_of(candidates, is_routine)) return std::nullopt;
   const CallCandidate* const best = BestCandidate(candidates, call.types);
@@ -199,6 +242,36 @@ absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog
        .hint = absl::StrCat("Could not choose a best candidate ", kind,
                             ". You might need to add explicit type casts."),
        .position = call.position});
+}
+
+absl::StatusOr<const UserOperator*> ChooseUserOperator(
+    const Catalog& catalog, const std::string& name, const std::vector<const UserOperator*>& users,
+    const CallShape& call) {
+  std::vector<CallCandidate> candidates;
+  for (const UserOperator* const own : users) {
+    if (own->types.size() != call.types.size()) continue;
+    CallCandidate candidate{
+        .oids = own->types, .rank = RankOfSchema(catalog, own->schema), .user_operator = own};
+    for (const uint32_t oid : own->types) {
+      ASSIGN_OR_RETURN(candidate.types.emplace_back(), DeclaredType(catalog, oid));
+    }
+    if (AcceptsTypes(catalog, candidate, call)) AddCandidate(std::move(candidate), &candidates);
+  }
+  if (candidates.empty()) return nullptr;
+  AddBuiltInOperators(catalog, name, call, &candidates);
+  const CallCandidate* const best = BestOperator(candidates, call.types);
+  if (best != nullptr && (best->user_operator == nullptr || !best->user_operator->is_shell()))
+    return best->user_operator;
+  const std::string text = absl::StrCat(call.types.size() == 1 ? "" : KindName(call.types[0]) + " ",
+                                        name, " ", KindName(call.types.back()));
+  if (best != nullptr)
+    return SqlError(sqlstate::kUndefinedFunction, "operator is only a shell: " + text,
+                    call.position);
+  return SqlError({.sqlstate = sqlstate::kAmbiguousFunction,
+                   .message = "operator is not unique: " + text,
+                   .hint = "Could not choose a best candidate operator. You might need to add "
+                           "explicit type casts.",
+                   .position = call.position});
 }
 
 uint32_t PolymorphicElementOf(uint32_t array) {

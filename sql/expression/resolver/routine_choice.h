@@ -1,4 +1,5 @@
-// Chooses among the routines and the built-in functions of a name (PostgreSQL's manual, 10.3).
+// Chooses among the routines and the built-in functions of a name, and likewise among operators
+// (PostgreSQL's manual, 10.2 and 10.3).
 #ifndef SQL_EXPRESSION_RESOLVER_ROUTINE_CHOICE_H_
 #define SQL_EXPRESSION_RESOLVER_ROUTINE_CHOICE_H_
 
@@ -11,6 +12,7 @@
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/expression/function.h"
 
 namespace sql {
@@ -22,6 +24,7 @@ struct CallShape {
   bool variadic = false;                // The last argument follows the keyword VARIADIC.
   bool of_procedure = false;            // It is a CALL, which lists the output parameters too.
   int position = -1;
+  const UserCasts* casts = nullptr;  // Those that may convert the arguments.
 };
 
 struct RoutineMatch {
@@ -37,6 +40,12 @@ struct RoutineMatch {
 absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,
                                                           const Overloads& overloads,
                                                           const CallShape& call);
+
+// The same for an operator: null means a built-in one, or none. `name` may start with a schema, and
+// `users` are the operators that it finds.
+absl::StatusOr<const UserOperator*> ChooseUserOperator(
+    const Catalog& catalog, const std::string& name, const std::vector<const UserOperator*>& users,
+    const CallShape& call);
 
 // Returns the polymorphic type of the elements of a polymorphic array. Other types stay.
 uint32_t PolymorphicElementOf(uint32_t array);

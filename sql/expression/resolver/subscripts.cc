@@ -14,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/casts/user_casts.h"
 #include "sql/expression/functions/records.h"
 #include "sql/expression/json/hstore_functions.h"
 #include "sql/expression/json/jsonb_edits.h"
@@ -187,6 +188,7 @@ absl::StatusOr<ExpressionPtr> JsonbPathOf(Resolver* resolver, const Subscripts& 
   std::vector<ExpressionPtr> steps;
   for (const BoundSubscript& subscript : subscripts) {
     const Type& type = subscript.upper->type;
+    const UserCasts::Only built_in(resolver->user_casts(), UserCasts::None());
     if (!Resolver::CanCast(type, kIntegerType, CastContext::kImplicit) &&
         !Resolver::CanCast(type, kTextType, CastContext::kImplicit)) {
       return SqlError(sqlstate::kDatatypeMismatch,
@@ -335,7 +337,7 @@ absl::StatusOr<ExpressionPtr> Resolver::AssignSubscripts(ExpressionPtr container
   if (!type.array && !is_shape && type != kJsonbType) return NoSubscripts(type, position);
   if (is_shape && slice) return NotSupported("a slice of a geometric value", position);
   const Type wanted = is_shape ? PartTypeOf(type) : slice ? type : ElementTypeOf(type);
-  if (!CanCast(value->type, wanted, CastContext::kAssignment)) {
+  if (!Converts(value->type, wanted, CastContext::kAssignment)) {
     return SqlError(sqlstate::kDatatypeMismatch,
                     absl::StrCat("subscripted assignment requires type ", KindName(wanted),
                                  " but expression is of type ", KindName(value->type)),

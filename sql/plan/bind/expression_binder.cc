@@ -14,6 +14,7 @@
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/plan/bind/access.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/type_name.h"
@@ -70,6 +71,7 @@ absl::Status UseSearchObject(Binding* binding, const syntax::Expression& written
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Bind(const syntax::Expression& expression) {
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   RETURN_IF_ERROR(CheckStackDepth());
+  const UserCasts::Only casts(&binding_.user_casts(), expression.stored_uses.get());
   Bound bound = std::visit([&](const auto& node) { return BindNode(node, expression.position); },
                            expression.node);
   // A named type was checked when it was defined.
@@ -366,8 +368,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctF
     SharedOperands shared;
     left[i] = shared.Share(left[i]);
     right[i] = shared.Share(right[i]);
-    ASSIGN_OR_RETURN(ExpressionPtr equal,
-                     binding_.resolver().MakeOperator("=", {left[i], right[i]}, position));
+    ASSIGN_OR_RETURN(ExpressionPtr equal, OperatorBinder(&binding_, "=", &node.operators, position)
+                                              .Test({left[i], right[i]}, i, "IS DISTINCT FROM"));
     // Resolving may have decided the types of literals and parameters.
     const Call* const call = As<Call>(equal);
     const ExpressionPtr a = call != nullptr ? call->arguments[0] : left[i];
@@ -393,8 +395,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
     ASSIGN_OR_RETURN(ExpressionPtr condition, Bind(*when.condition));
     if (operand != nullptr) {
       ASSIGN_OR_RETURN(condition,
-                       binding_.resolver().MakeOperator("=", {operand, std::move(condition)},
-                                                        when.condition->position));
+                       OperatorBinder(&binding_, "=", &node.operators, when.condition->position)
+                           .Test({operand, std::move(condition)}, whens.size(), "CASE"));
     } else {
       ASSIGN_OR_RETURN(condition,
                        ToCondition(std::move(condition), "CASE/WHEN", when.condition->position));
@@ -438,13 +440,21 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
   }
   SharedOperands shared;
   arguments[0] = shared.Share(arguments[0]);
-  ASSIGN_OR_RETURN(ExpressionPtr equal, binding_.resolver().MakeOperator("=", arguments, position));
+  ASSIGN_OR_RETURN(
+      ExpressionPtr equal,
+      OperatorBinder(&binding_, "=", &node.operators, position).Test(arguments, 0, "NULLIF"));
+  const Call call = *As<Call>(equal);
+  if (!call.function->strict) {
+    // NULLIF never gives its operator a null.
+    const std::vector pair = {call.arguments[0], shared.Share(call.arguments[1])};
+    equal = MakeAnd({Not(IsNull(pair[0])), Not(IsNull(pair[1])), WithParts(*equal, pair)});
+  }
   // The result has the type used for the comparison: nullif(1, 2.5) is a numeric. The types below
   // are exceptions, because PostgreSQL compares them with wider types without a cast.
   const TypeId id = arguments[0]->type.id;
   const bool stays =
       id == TypeId::kDate || id == TypeId::kTimestamp || id == TypeId::kReal || id == TypeId::kName;
-  ExpressionPtr value = stays ? arguments[0] : As<Call>(equal)->arguments[0];
+  ExpressionPtr value = stays && call.function->is_operator ? arguments[0] : call.arguments[0];
   const Type type = value->type;
   return shared.Around(MakeExpression(
       type, CaseExpression{{{std::move(equal), MakeConstant(type, Datum())}}, std::move(value)}));
@@ -481,119 +491,6 @@ absl::Status ExpressionBinder::BindSides(const syntax::Expression& a, const synt
     ASSIGN_OR_RETURN(right->emplace_back(), Bind(b));
   }
   return absl::OkStatus();
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
-                                                        const std::vector<ExpressionPtr>& left,
-                                                        const std::vector<ExpressionPtr>& right,
-                                                        int position) {
-  Resolver& resolver = binding_.resolver();
-  if (left.size() != right.size()) {
-    return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
-                    position);
-  }
-  if (left.empty())
-    return SqlError(sqlstate::kFeatureNotSupported, "cannot compare rows of zero length", position);
-  if (left.size() == 1) return resolver.MakeOperator(name, {left[0], right[0]}, position);
-  if (name == "=" || name == "<>") {
-    std::vector<ExpressionPtr> terms;
-    for (size_t i = 0; i < left.size(); ++i) {
-      ASSIGN_OR_RETURN(ExpressionPtr term,
-                       resolver.MakeOperator(name, {left[i], right[i]}, position));
-      terms.push_back(std::move(term));
-    }
-    return name == "=" ? MakeAnd(std::move(terms))
-                       : MakeExpression(kBooleanType, OrExpression{std::move(terms)});
-  }
-  if (name != "<" && name != "<=" && name != ">" && name != ">=")
-    return NotSupported(absl::StrCat("operator ", name, " between rows"), position);
-  // Rows compare lexicographically: the first unequal pair of columns decides.
-  const std::string strict = name.substr(0, 1);
-  ASSIGN_OR_RETURN(ExpressionPtr decided,
-                   resolver.MakeOperator(name, {left.back(), right.back()}, position));
-  for (size_t i = left.size() - 1; i-- > 0;) {
-    SharedOperands shared;
-    const std::vector<ExpressionPtr> pair = {shared.ShareUnlessSmall(left[i]),
-                                             shared.ShareUnlessSmall(right[i])};
-    ASSIGN_OR_RETURN(ExpressionPtr here, resolver.MakeOperator(strict, pair, position));
-    ASSIGN_OR_RETURN(ExpressionPtr equal, resolver.MakeOperator("=", pair, position));
-    decided = MakeExpression(
-        kBooleanType,
-        OrExpression{{std::move(here), MakeAnd({std::move(equal), std::move(decided)})}});
-    if (i == 0) {
-      // This redundant bound on the first column lets the planner use an index range.
-      ASSIGN_OR_RETURN(ExpressionPtr range, resolver.MakeOperator(strict + "=", pair, position));
-      decided = MakeAnd({std::move(range), std::move(decided)});
-    }
-    decided = shared.Around(std::move(decided));
-  }
-  return decided;
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator& node,
-                                                         int position) {
-  if (node.left == nullptr) {
-    ASSIGN_OR_RETURN(ExpressionPtr operand, Bind(*node.right));
-    return binding_.resolver().MakeOperator(node.name, {std::move(operand)}, position);
-  }
-  if (!IsRow(*node.left) && !IsRow(*node.right)) {
-    ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
-    ASSIGN_OR_RETURN(ExpressionPtr right, Bind(*node.right));
-    const Bound call = binding_.resolver().MakeOperator(node.name, {left, right}, position);
-    return call.ok() ? WithKeyOfAddress(&binding_, *call) : call;
-  }
-  std::vector<ExpressionPtr> left;
-  std::vector<ExpressionPtr> right;
-  RETURN_IF_ERROR(BindSides(*node.left, *node.right, &left, &right));
-  return Compare(node.name, left, right, position);
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayComparison& node,
-                                                         int position) {
-  ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
-  ASSIGN_OR_RETURN(ExpressionPtr array, Bind(*node.array));
-  return binding_.resolver().MakeArrayComparison(node.operator_name, node.all, std::move(left),
-                                                 std::move(array), position);
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Between& node,
-                                                         int position) {
-  SharedOperands shared;
-  std::vector<ExpressionPtr> parts;
-  for (const syntax::ExpressionPtr* part : {&node.operand, &node.low, &node.high}) {
-    ASSIGN_OR_RETURN(const ExpressionPtr bound, Bind(**part));
-    parts.push_back(parts.empty() || node.symmetric ? shared.Share(bound) : bound);
-  }
-  const auto within = [&](const ExpressionPtr& low, const ExpressionPtr& high) -> Bound {
-    ASSIGN_OR_RETURN(ExpressionPtr above, Compare(">=", {parts[0]}, {low}, position));
-    ASSIGN_OR_RETURN(ExpressionPtr below, Compare("<=", {parts[0]}, {high}, position));
-    return MakeAnd({std::move(above), std::move(below)});
-  };
-  ASSIGN_OR_RETURN(const ExpressionPtr as_written, within(parts[1], parts[2]));
-  if (!node.symmetric) return shared.Around(as_written);
-  ASSIGN_OR_RETURN(const ExpressionPtr turned, within(parts[2], parts[1]));
-  return shared.Around(MakeExpression(kBooleanType, OrExpression{{as_written, turned}}));
-}
-
-absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::InList& node, int position) {
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> operand, BindRow(*node.operand));
-  ExpressionPtr in;
-  if (operand.size() == 1) {
-    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> values, BindAll(node.values));
-    ASSIGN_OR_RETURN(
-        in, binding_.resolver().MakeIn(std::move(operand[0]), std::move(values), position));
-  } else {
-    SharedOperands shared;
-    for (ExpressionPtr& field : operand) field = shared.ShareUnlessSmall(field);
-    std::vector<ExpressionPtr> terms;
-    for (const syntax::ExpressionPtr& value : node.values) {
-      ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> row, BindRow(*value));
-      ASSIGN_OR_RETURN(ExpressionPtr term, Compare("=", operand, row, position));
-      terms.push_back(std::move(term));
-    }
-    in = shared.Around(MakeExpression(kBooleanType, OrExpression{std::move(terms)}));
-  }
-  return node.negated ? Not(std::move(in)) : std::move(in);
 }
 
 }  // namespace sql

@@ -83,7 +83,7 @@ class ExpressionBinder {
   absl::StatusOr<std::vector<SortKey>> BindOrder(const std::vector<syntax::OrderBy>& order);
 
   // Builds a comparison with the operator `name`, column by column if both sides are rows.
-  absl::StatusOr<ExpressionPtr> Compare(const std::string& name,
+  absl::StatusOr<ExpressionPtr> Compare(const std::string& name, const syntax::OperatorIds& ids,
                                         const std::vector<ExpressionPtr>& left,
                                         const std::vector<ExpressionPtr>& right, int position);
   // Binds the SELECT of a subquery in this clause.
@@ -118,15 +118,11 @@ class ExpressionBinder {
   Bound BindNode(const syntax::ColumnName& node, int position);
   Bound BindNode(const syntax::ColumnKey& node, int position);
   Bound BindNode(const syntax::Parameter& node, int position);
-  Bound BindNode(const syntax::Operator& node, int position);
-  Bound BindNode(const syntax::ArrayComparison& node, int position);
-  Bound BindNode(const syntax::Between& node, int position);
   Bound BindNode(const syntax::And& node, int position);
   Bound BindNode(const syntax::Or& node, int position);
   Bound BindNode(const syntax::Not& node, int position);
   Bound BindNode(const syntax::IsTest& node, int position);
   Bound BindNode(const syntax::DistinctFrom& node, int position);
-  Bound BindNode(const syntax::InList& node, int position);
   Bound BindNode(const syntax::Case& node, int position);
   Bound BindNode(const syntax::Special& node, int position);
   Bound BindNode(const syntax::Cast& node, int position);
@@ -134,6 +130,11 @@ class ExpressionBinder {
   Bound BindNode(const syntax::ArrayOf& node, int position);
 
   Bound BindNode(const syntax::DefaultValue& node, int position);
+  // Defined in comparison_binder.cc.
+  Bound BindNode(const syntax::Operator& node, int position);
+  Bound BindNode(const syntax::ArrayComparison& node, int position);
+  Bound BindNode(const syntax::Between& node, int position);
+  Bound BindNode(const syntax::InList& node, int position);
   // Defined in record_binder.cc.
   Bound BindNode(const syntax::Star& node, int position);
   Bound BindNode(const syntax::RowOf& node, int position);

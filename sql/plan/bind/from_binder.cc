@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/function_table.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/table_sample.h"
@@ -118,7 +119,8 @@ class FromBinder {
   using ColumnPairs = std::vector<std::pair<const Scope::Column*, const Scope::Column*>>;
   absl::StatusOr<ColumnPairs> SharedColumns(const syntax::Join& node, const Scope& left,
                                             const Scope& right, int position) const;
-  absl::Status MergeColumns(const ColumnPairs& pairs, JoinKind kind, int position, Scope* both,
+  absl::Status MergeColumns(const ColumnPairs& pairs, const syntax::OperatorIds& operators,
+                            JoinKind kind, int position, Scope* both,
                             std::vector<ExpressionPtr>* conditions,
                             std::vector<logical::Computed>* merged);
 
@@ -390,7 +392,8 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
   std::vector<logical::Computed> merged;
   ASSIGN_OR_RETURN(const ColumnPairs shared,
                    SharedColumns(node, left.scope, right.scope, position));
-  RETURN_IF_ERROR(MergeColumns(shared, kind, position, &both, &conditions, &merged));
+  RETURN_IF_ERROR(
+      MergeColumns(shared, node.operators, kind, position, &both, &conditions, &merged));
   if (node.on != nullptr && kind != JoinKind::kInner) {
     Found found{.reach = Found::Reach::kSometimes};  // Only pairs of rows reach the condition.
     ExpressionBinder binder(&binding_, &both, kJoinConditions, &found);
@@ -470,15 +473,17 @@ absl::StatusOr<FromBinder::ColumnPairs> FromBinder::SharedColumns(const syntax::
   return pairs;
 }
 
-absl::Status FromBinder::MergeColumns(const ColumnPairs& pairs, JoinKind kind, int position,
-                                      Scope* both, std::vector<ExpressionPtr>* conditions,
+absl::Status FromBinder::MergeColumns(const ColumnPairs& pairs,
+                                      const syntax::OperatorIds& operators, JoinKind kind,
+                                      int position, Scope* both,
+                                      std::vector<ExpressionPtr>* conditions,
                                       std::vector<logical::Computed>* merged) {
   uint32_t place = 0;
   for (const auto& [a, b] : pairs) {
     const ExpressionPtr in_left = binding_.Ref(a->attribute);
     const ExpressionPtr in_right = binding_.Ref(b->attribute);
-    ASSIGN_OR_RETURN(ExpressionPtr equal,
-                     binding_.resolver().MakeOperator("=", {in_left, in_right}, position));
+    ASSIGN_OR_RETURN(ExpressionPtr equal, OperatorBinder(&binding_, "=", &operators, position)
+                                              .Test({in_left, in_right}, place, "JOIN/USING"));
     conditions->push_back(std::move(equal));
     // The merged column has the common type of both.
     ASSIGN_OR_RETURN(const ExpressionPtr either,

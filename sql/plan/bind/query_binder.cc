@@ -243,6 +243,7 @@ absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, 
                                 const CommonTables* with) {
   RETURN_IF_ERROR(CheckStackDepth());
   RETURN_IF_ERROR(binding->CountQuery());
+  const UserCasts::Only casts(&binding->user_casts(), select.stored_uses.get());
   RETURN_IF_ERROR(CheckCommonTables(binding, select.with));
   DependentQueries dependent;
   const CommonTables own{.tables = &select.with,

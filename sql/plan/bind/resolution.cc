@@ -52,7 +52,7 @@ void RemoveImplicitCast(syntax::ExpressionPtr* expression) {
   if (cast != nullptr && cast->implicit) *expression = std::exchange(cast->operand, nullptr);
 }
 
-// The name of an operator and the types of its operands select it, in whichever schema it is.
+// The id of an operator, or else its name and the types of its operands, select it in any schema.
 void RemoveOperatorSchema(syntax::Expression::Node* node) {
   std::string* name = nullptr;
   if (auto* const plain = std::get_if<syntax::Operator>(node)) name = &plain->name;
@@ -97,6 +97,11 @@ class Resolution::Rewriter final : public syntax::TreeVisitor {
   void Visit(syntax::ExpressionPtr* expression) override;
   void Visit(syntax::FromItem* item) override;
   void Visit(syntax::Select* query) override;
+  void VisitOperators(syntax::OperatorIds* operators) override {
+    for (const auto& [node, ids] : notes_.operators_) {
+      if (node == operators) operators->ids = ids;
+    }
+  }
   void Visit(syntax::TypeName* type) override {
     const absl::StatusOr<Type> bound = BindType(binding_.catalog(), *type);
     status_.Update(bound.status());
@@ -356,6 +361,8 @@ Resolution::Resolution(syntax::Tree* tree, const DefinitionSource& source)
     : tree_(*tree),
       level_(source.level),
       has_former_types_(source.former_types == DefinitionSource::FormerTypes::kOnly) {
+  // A text of an earlier release is older than all operators and casts of users.
+  if (source.catalog != nullptr && source.session == nullptr) syntax::MarkAsStored(tree, {});
   NodeNumbering numbering;
   // The subqueries of a policy must not hide the columns of its table.
   if (tree->expression != nullptr) numbering.ranges = syntax::kOwnRange;
@@ -411,6 +418,22 @@ void Resolution::NoteCast(const Expression& operand, const Type& to, CastContext
   const Type type = WithCollation(to, {});
   note.casts_differ |= note.cast.has_value() && *note.cast != type;
   if (!std::exchange(note.cast, type)) note.context = context;
+}
+
+void Resolution::NoteOperator(const syntax::OperatorIds& operators, size_t place,
+                              const UserOperator& own) {
+  auto known =
+      std::ranges::find_if(operators_, [&](const auto& one) { return one.first == &operators; });
+  if (known == operators_.end()) known = operators_.insert(known, {&operators, {}});
+  std::vector<uint64_t>& ids = known->second;
+  ids.resize(std::max(ids.size(), place + 1));
+  ids[place] = own.id.value();
+  NoteCalling(own);
+}
+
+void Resolution::NoteCalling(const CallingObject& object) {
+  uses_.push_back({object.id});
+  if (object.function.routine != ObjectId()) uses_.push_back({object.function.routine});
 }
 
 void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding,

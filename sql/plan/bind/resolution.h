@@ -16,6 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "runtime/release.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/expression/function.h"
 #include "sql/plan/bind/scope.h"
 #include "sql/plan/definition_binder.h"
@@ -48,6 +49,10 @@ class Resolution {
   void NoteRoutine(const syntax::FunctionCall& call, const Routine& routine) {
     routines_.emplace_back(&call, &routine);
   }
+  // Records which operator a node means at one place of its `operators`.
+  void NoteOperator(const syntax::OperatorIds& operators, size_t place, const UserOperator& own);
+  // Records the use of an operator or a cast, and of its routine.
+  void NoteCalling(const CallingObject& object);
   // Records that `written`, a ColumnName or a Field, means a call. The call for a Field lacks its
   // argument. Returns the call to bind, which is the same each time.
   std::shared_ptr<syntax::FunctionCall> NoteCall(const void* written,
@@ -101,6 +106,7 @@ class Resolution {
   std::vector<RangeNote> ranges_;  // By FromItem::range.
   std::vector<Dependency> uses_;   // Those that the tree and the catalog do not show.
   std::vector<std::pair<const syntax::FunctionCall*, const Routine*>> routines_;
+  std::vector<std::pair<const syntax::OperatorIds*, std::vector<uint64_t>>> operators_;
   std::vector<const syntax::VariableUse*> variables_;
   std::set<int> used_;  // The positions of WITH queries.
   std::vector<std::pair<const void*, std::shared_ptr<syntax::FunctionCall>>> calls_;

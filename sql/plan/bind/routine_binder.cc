@@ -136,8 +136,11 @@ absl::StatusOr<Overloads> FindCalled(Binding* binding, const syntax::FunctionCal
 
 CallShape ShapeOfCall(Binding* binding, const syntax::FunctionCall& node,
                       const std::vector<ExpressionPtr>& arguments, int position) {
-  CallShape shape{
-      .types = {}, .names = node.argument_names, .variadic = node.variadic, .position = position};
+  CallShape shape{.types = {},
+                  .names = node.argument_names,
+                  .variadic = node.variadic,
+                  .position = position,
+                  .casts = &binding->user_casts()};
   for (const ExpressionPtr& argument : arguments)
     shape.types.push_back(binding->resolver().Decided(argument)->type);
   return shape;

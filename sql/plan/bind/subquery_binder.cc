@@ -12,6 +12,7 @@
 #include "sql/expression/literals.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/hashed_subquery.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
@@ -262,9 +263,12 @@ class WhereBinder {
       // A join would compute the left side for each pair of rows.
       if (std::ranges::any_of(left, IsVolatile)) joins = false;
       if (joins) {
-        ASSIGN_OR_RETURN(ExpressionPtr equal,
-                         binder_.Compare(node.operator_name, left, right, position));
+        ASSIGN_OR_RETURN(ExpressionPtr equal, binder_.Compare(node.operator_name, node.operators,
+                                                              left, right, position));
         RETURN_IF_ERROR(CheckComparison(*equal, position));
+        // A user's operator may give null for any operands, and true for nulls.
+        const Call* const call = As<Call>(equal);
+        joins = !membership.negated || call == nullptr || call->function->is_operator;
         join.conditions.push_back(std::move(equal));
       }
     }
@@ -515,9 +519,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareWithAny(const syntax::Sub
   ASSIGN_OR_RETURN(ExpressionPtr all,
                    AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation),
                                std::move(value), type, "array"));
-  return binding_.resolver().MakeArrayComparison(node.operator_name,
-                                                 node.kind == syntax::Subquery::Kind::kAll,
-                                                 std::move(left), std::move(all), position);
+  return OperatorBinder(&binding_, node.operator_name, &node.operators, position)
+      .Quantify(std::move(left), node.kind == syntax::Subquery::Kind::kAll, std::move(all));
 }
 
 // ANY is true if any row's comparison is true. Otherwise it is null if any comparison is null.
@@ -530,7 +533,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CompareRowWithAny(const syntax::
   ComputeVolatileColumns(&binding_, &query);
   const std::vector<ExpressionPtr> right = ValuesOf(query);
   RETURN_IF_ERROR(OneColumn(right.size(), left.size(), position));
-  ASSIGN_OR_RETURN(ExpressionPtr equal, Compare(node.operator_name, left, right, position));
+  ASSIGN_OR_RETURN(ExpressionPtr equal,
+                   Compare(node.operator_name, node.operators, left, right, position));
   RETURN_IF_ERROR(CheckComparison(*equal, position));
   const auto with_passed = [&](const ExpressionPtr& part) -> ExpressionPtr {
     const ColumnRef* const column = As<ColumnRef>(part);

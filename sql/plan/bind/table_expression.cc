@@ -291,7 +291,7 @@ absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, uint32_t d
 absl::StatusOr<ExpressionPtr> CastForColumn(Binding* binding, const Column& column,
                                             ExpressionPtr value, int position) {
   if (value->type.id != TypeId::kUnknown &&
-      !Resolver::CanCast(value->type, column.type, CastContext::kAssignment)) {
+      !binding->resolver().Converts(value->type, column.type, CastContext::kAssignment)) {
     return SqlError(
         {.sqlstate = sqlstate::kDatatypeMismatch,
          .message = absl::StrCat("column \"", column.name, "\" is of type ", TypeName(column.type),

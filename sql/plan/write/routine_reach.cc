@@ -10,6 +10,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/setting_calls.h"
@@ -46,6 +47,7 @@ class ReachFinder final : private syntax::TreeVisitor {
       if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
       reach_.varies |= routine.volatility == Routine::Volatility::kVolatile;
       Read(routine.source);
+      OpenOperatorsAndCasts(routine.source);
     }
     return reach_;
   }
@@ -53,6 +55,24 @@ class ReachFinder final : private syntax::TreeVisitor {
  private:
   void Open(const Routine* routine) {
     if (seen_.insert(routine->id).second) open_.push_back(routine);
+  }
+
+  void Open(const Callee& callee) {
+    const Catalog& catalog = binding_.catalog();
+    if (const Routine* const routine = catalog.FindRoutine(callee.routine)) Open(routine);
+    if (!callee.built_in.empty()) NoteCall({"pg_catalog", callee.built_in});
+  }
+
+  // A text may use any cast, and the operators behind IN, LIKE and so on, without naming them.
+  void OpenOperatorsAndCasts(const std::string& text) {
+    const Catalog& catalog = binding_.catalog();
+    for (const auto* const cast : catalog.OfKind<UserCast>(Object::Kind::kCast))
+      Open(cast->function);
+    for (const auto* const own : catalog.OfKind<UserOperator>(Object::Kind::kOperator)) {
+      if (own->name.find_first_not_of("<=>!~*") == std::string::npos ||
+          text.find(own->name) != std::string::npos)
+        Open(own->function);
+    }
   }
 
   // A query runs the definition of a view, and the policies of a table. `relation` may be null.
@@ -70,6 +90,8 @@ class ReachFinder final : private syntax::TreeVisitor {
     const Catalog& catalog = binding_.catalog();
     for (const Dependency& use : definition.uses) {
       if (const Routine* const routine = catalog.FindRoutine(use.object)) Open(routine);
+      if (const auto* const own = ObjectAs<CallingObject>(catalog.Find(use.object)))
+        Open(own->function);
       Open(catalog.FindTable(use.object));
     }
     absl::StatusOr<syntax::Tree> tree = OpenTree(catalog, definition);

@@ -1,0 +1,60 @@
+// Binds the operators that a statement names, and the casts of users.
+//
+// A user's operator or cast becomes a call of its function, or the inlined body of that. The planner
+// therefore never sees its name, and cannot take a user's `=` for the built-in one.
+#ifndef SQL_PLAN_BIND_OPERATOR_BINDER_H_
+#define SQL_PLAN_BIND_OPERATOR_BINDER_H_
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "sql/catalog/user_operator.h"
+#include "sql/plan/binding.h"
+#include "sql/syntax/expression.h"
+
+namespace sql {
+
+// Binds one name of an operator for one node. `place` is that in the node's OperatorIds.
+class OperatorBinder {
+ public:
+  using Bound = absl::StatusOr<ExpressionPtr>;
+
+  // The pointer arguments must outlive this object.
+  OperatorBinder(Binding* binding, std::string name, const syntax::OperatorIds* ids, int position);
+
+  // Returns null if the operator is built in, or if none fits.
+  absl::StatusOr<const UserOperator*> Choose(const std::vector<ExpressionPtr>& operands,
+                                             size_t place = 0);
+  // Applies the operator. The result is a Call, unless `inlines` is set.
+  Bound Apply(std::vector<ExpressionPtr> operands, size_t place = 0, bool inlines = false);
+  // The same for an operator that must be boolean. `construct` is for the error.
+  Bound Test(std::vector<ExpressionPtr> operands, size_t place, const char* construct);
+  // Builds `operand op ANY (array)`, or ALL.
+  Bound Quantify(ExpressionPtr operand, bool all, ExpressionPtr array);
+  // Builds IN if the name is "=", and NOT IN if it is "<>".
+  Bound In(ExpressionPtr operand, std::vector<ExpressionPtr> values);
+
+ private:
+  Bound CallOf(const UserOperator& own, std::vector<ExpressionPtr> operands, bool inlines);
+  Bound AsBoolean(Bound call, const char* construct) const;
+  // Returns the type as which each value of an IN list is compared.
+  std::vector<Type> TypesInList(const ExpressionPtr& operand,
+                                const std::vector<ExpressionPtr>& values) const;
+
+  Binding& binding_;
+  const std::string name_;
+  const syntax::OperatorIds& ids_;
+  const int position_;
+  std::vector<const UserOperator*> users_;  // Those that the name finds.
+};
+
+// Implements UserCasts::Binder.
+absl::StatusOr<ExpressionPtr> BindUserCast(Binding* binding, const UserCast& cast,
+                                           const ExpressionPtr& operand, const Type& to,
+                                           CastContext context);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_BIND_OPERATOR_BINDER_H_
