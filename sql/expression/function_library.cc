@@ -242,6 +242,7 @@ absl::string_view ExtensionOfCall(const Catalog& catalog, absl::string_view name
       !library.Named("pg_catalog", name).empty() || !library.Operators(name).empty();
   for (const Function* const function : library.OfExtensions(name)) {
     if (!NeedsItsExtension(*function)) return function->extension;
+    if (shares_name && CreatedExtension(catalog, function->extension) == nullptr) continue;
     if (shares_name && std::ranges::none_of(arguments, is_typed)) continue;
     if (std::ranges::equal(function->arguments, arguments, takes)) return function->extension;
   }

@@ -90,7 +90,10 @@ std::string SearchAndCycleText(Printer* printer, const syntax::CommonTable& tabl
 
 std::string SampleText(Printer* printer, const syntax::SampleClause* sample) {
   if (sample == nullptr) return "";
-  std::string text = absl::StrCat(" TABLESAMPLE ", sample->method, " ",
+  const std::string schema = sample->method == "system_rows"
+                                 ? SchemaPrefix(*printer->options.catalog, "tsm_system_rows")
+                                 : "";
+  std::string text = absl::StrCat(" TABLESAMPLE ", schema, sample->method, " ",
                                   Parenthesized(WithoutCast(printer, *sample->percent)));
   if (sample->seed != nullptr)
     text += " REPEATABLE " + Parenthesized(WithoutCast(printer, *sample->seed));

@@ -76,10 +76,12 @@ absl::StatusOr<FromItemPtr> ToFromItem(const PgQuery__Node& node, Conversion* co
 absl::StatusOr<FromItemPtr> FromSample(const PgQuery__RangeTableSample& written,
                                        Conversion* conversion) {
   Name name = ToStrings(List(written.n_method, written.method));
-  if (name.size() == 2 && name[0] == "pg_catalog") name.erase(name.begin());
+  // A method of an extension is found in any schema, as its operators are.
+  if (name.size() == 2 && (name[0] == "pg_catalog" || name[1] == "system_rows"))
+    name.erase(name.begin());
   const std::string method = absl::StrJoin(name, ".");
   const int position = conversion->At(written.location);
-  if (method != "bernoulli" && method != "system") {
+  if (method != "bernoulli" && method != "system" && method != "system_rows") {
     return SqlError(sqlstate::kUndefinedObject,
                     absl::StrCat("tablesample method ", method, " does not exist"), position);
   }

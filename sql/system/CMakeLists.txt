@@ -27,6 +27,7 @@ add_floor(
     trigger_functions.cc
     module_triggers.cc
     table_functions.cc
+    relation_scans.cc
     search_functions.cc
     check_functions.cc
     audit_views.cc

@@ -14,6 +14,8 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/check/problems.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
 #include "sql/jobs/jobs.h"
 #include "sql/print/names.h"
@@ -115,16 +117,50 @@ Task<absl::StatusOr<Datum>> ListCheckProblems(const Function* self, Row argument
   co_return RowsOfCheck(*self, result, frame->catalog());
 }
 
-Task<absl::StatusOr<Datum>> RunCheck(const Function* self, Row arguments, Frame* frame) {
+// Returns the result of the job.
+Task<absl::StatusOr<std::string>> StartAndAwaitCheck(const Function* self, Row arguments,
+                                                     Frame* frame) {
   constexpr runtime::Duration kCancelMax = std::chrono::seconds(5);
   CO_ASSIGN_OR_RETURN(const Datum id, co_await StartCheck(self, std::move(arguments), frame));
   Jobs& jobs = frame->session().database.jobs();
-  const absl::StatusOr<std::string> result = co_await jobs.Await(id.integer());
-  if (result.ok()) co_return RowsOfCheck(*self, *result, frame->catalog());
+  absl::StatusOr<std::string> result = co_await jobs.Await(id.integer());
+  if (result.ok()) co_return result;
   // If the statement was cancelled, the job is still running.
   std::ignore =
       co_await runtime::Shielded(runtime::WithTimeout(kCancelMax, jobs.Cancel(id.integer())));
   co_return result.status();
+}
+
+Task<absl::StatusOr<Datum>> RunCheck(const Function* self, Row arguments, Frame* frame) {
+  CO_ASSIGN_OR_RETURN(const std::string result,
+                      co_await StartAndAwaitCheck(self, std::move(arguments), frame));
+  co_return RowsOfCheck(*self, result, frame->catalog());
+}
+
+// The functions of amcheck. They check the whole table, which covers what their options ask for.
+Task<absl::StatusOr<Datum>> CheckOneIndex(const Function* self, Row arguments, Frame* frame) {
+  const CatalogObject found =
+      FindObject(frame->catalog(), static_cast<uint32_t>(arguments[0].integer()));
+  if (!IsInPgClass(found) || found.index == nullptr)
+    co_return SqlError(sqlstate::kWrongObjectType, self->name + "() takes an index");
+  if (found.index->method != IndexMethod::kBtree || found.table->partitioning) {
+    co_return SqlError(sqlstate::kFeatureNotSupported,
+                       self->name + "() takes only a B-tree index that is not partitioned");
+  }
+  const std::string index = "index " + QuoteIdentifier(found.index->name);
+  Row tables(1, Datum(Array{{Datum(static_cast<int64_t>(found.table->id.value()))}}));
+  CO_ASSIGN_OR_RETURN(const std::string result,
+                      co_await StartAndAwaitCheck(self, std::move(tables), frame));
+  check::pb::Report report;
+  if (!report.ParseFromString(result)) co_return absl::DataLossError("a job's result is damaged");
+  for (const check::pb::Problem& one : report.problems()) {
+    if (one.object() != index && one.object() != "rows") continue;
+    co_return SqlError({.sqlstate = "XX002",
+                        .message = index + " has failed its check",
+                        .detail = one.problem(),
+                        .hint = "isochron.check() lists the problems and their remedies."});
+  }
+  co_return VoidValue();
 }
 
 constexpr unsigned kStartsCheck = kLastingEffect | kUnrepeatable;
@@ -137,9 +173,16 @@ constexpr FunctionEntry kCheckFunctions[] = {
      "problem text, detail text, remedy text",
      ListCheckProblems},
 };
+constexpr FunctionEntry kAmcheckFunctions[] = {
+    {"bt_index_check(index regclass, heapallindexed bool?) void", CheckOneIndex,
+     kStartsCheck | kForSuperusers},
+    {"bt_index_parent_check(index regclass, heapallindexed bool?, rootdescend bool?) void",
+     CheckOneIndex, kStartsCheck | kForSuperusers},
+};
 
 }  // namespace
 
 FunctionEntries CheckFunctions() { return kCheckFunctions; }
+FunctionEntries AmcheckFunctions() { return kAmcheckFunctions; }
 
 }  // namespace sql

@@ -271,13 +271,14 @@ void FillOperatorClasses(const SessionFacts& session, ViewRows* rows) {
     const Object* const schema =
         catalog.FindSchema(std::string(SchemaOfMember(catalog, each.extension)));
     if (schema == nullptr) continue;
-    rows->Add({{"oid", Number(each.oid)},
-               {"opcmethod", Number(AccessMethodOf(each.method).oid)},
-               {"opcname", Text(each.name)},
-               {"opcnamespace", Number(OidOf(*schema))},
-               {"opcowner", Number(kOwnerOid)},
-               {"opcintype", Number(each.type.array ? kAnyArray : OidOf(each.type))},
-               {"opcdefault", Datum(each.is_default)}});
+    rows->Add(
+        {{"oid", Number(each.oid)},
+         {"opcmethod", Number(AccessMethodOf(each.method).oid)},
+         {"opcname", Text(each.name)},
+         {"opcnamespace", Number(OidOf(*schema))},
+         {"opcowner", Number(kOwnerOid)},
+         {"opcintype", Number(each.type.id == TypeId::kUnknown ? kAnyArray : OidOf(each.type))},
+         {"opcdefault", Datum(each.is_default)}});
   }
 }
 

@@ -23,6 +23,7 @@
 #include "sql/expression/routine_text.h"
 #include "sql/expression/type_category.h"
 #include "sql/plan/sql_body.h"
+#include "sql/print/names.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
@@ -43,6 +44,29 @@ absl::StatusOr<Routine::Language> FindLanguage(const std::string& name) {
   if (name == "c" || name == "internal" || name.starts_with("pl"))
     return NotSupported("the language " + name);
   return Error(sqlstate::kUndefinedObject, "language ", Quoted(name), " does not exist");
+}
+
+// Schemas declare the C function of unaccent() again, in order to have an IMMUTABLE one.
+bool NamesUnaccentInC(const syntax::CreateRoutine& written) {
+  return written.language == "c" && written.link_symbol == "unaccent_dict" &&
+         (written.source == "$libdir/unaccent" || written.source == "unaccent");
+}
+
+// Such a declaration becomes a function in SQL.
+absl::Status DefineLanguage(const syntax::CreateRoutine& written, const Editor& editor,
+                            RoutineBody* body) {
+  if (written.language == "c")
+    RETURN_IF_ERROR(editor.rights().RequireSuperuser("create a function in the language c"));
+  const ExtensionDefinition* const unaccent = CreatedExtension(editor.catalog(), "unaccent");
+  if (unaccent != nullptr && NamesUnaccentInC(written)) {
+    body->language = Routine::Language::kSql;
+    body->source = absl::StrCat("SELECT ", QuoteQualified(unaccent->schema, "unaccent"),
+                                written.parameters.size() == 1 ? "($1)" : "($1, $2)");
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(body->language, FindLanguage(written.language));
+  return editor.rights().Require(
+      BuiltInSecurable(editor.catalog(), AclKind::kLanguage, written.language), privilege::kUsage);
 }
 
 // Refuses the pseudo-types that the language has no values for.
@@ -319,10 +343,7 @@ absl::Status Apply(const syntax::CreateRoutine& written, Editor* editor) {
                    .returns_set = written.returns_set,
                    .source = written.source.value_or(""),
                    .rows = written.returns_set ? kDefaultRoutineRows : 0};
-  ASSIGN_OR_RETURN(body.language, FindLanguage(written.language));
-  RETURN_IF_ERROR(editor->rights().Require(
-      BuiltInSecurable(editor->catalog(), AclKind::kLanguage, written.language),
-      privilege::kUsage));
+  RETURN_IF_ERROR(DefineLanguage(written, *editor, &body));
   RETURN_IF_ERROR(DefineParameters(written.parameters, editor, &body));
   RETURN_IF_ERROR(DefineResult(written, editor, &body));
   RETURN_IF_ERROR(SetRoutineOptions(written.options, *editor, &body));

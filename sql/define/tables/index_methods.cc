@@ -75,13 +75,19 @@ absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const In
   return found;
 }
 
+// An exclusion constraint finds equal paths by their order, so it needs no terms for them.
+bool NeedsInvertedIndex(const IndexClass& chosen, const std::string& exclusion_operator) {
+  return chosen.entries == IndexClass::Entries::kByTerms &&
+         (chosen.terms != kValueTerms || exclusion_operator != "=");
+}
+
 // An exclusion operator must be commutative, and one that the class can search for.
 absl::Status CheckExclusionOperator(const Catalog& catalog, const IndexClass& chosen,
                                     const std::string& name, const Type& type) {
   ParameterTypes none;
   const ExpressionPtr operand = MakeColumnRef(type, 0, {});
   RETURN_IF_ERROR(Resolver(&none, &catalog).MakeOperator(name, {operand, operand}, -1).status());
-  if (chosen.entries == IndexClass::Entries::kByTerms)
+  if (NeedsInvertedIndex(chosen, name))
     return NotSupported(
         absl::StrCat("an exclusion constraint with the operator class ", chosen.name));
   const bool is_range = !type.array && HasBounds(type.id);
@@ -197,10 +203,10 @@ absl::Status ChooseClasses(const Editor& editor, const Table& table, Index* inde
     key.extension = std::string(chosen->extension);
     key.by_extent =
         chosen->entries == IndexClass::Entries::kByExtent && operation != "=" && operation != "<>";
-    index->inverted |= chosen->entries == IndexClass::Entries::kByTerms;
+    index->inverted |= NeedsInvertedIndex(*chosen, operation);
   }
   if (index->inverted && std::ranges::any_of(index->columns, &IndexColumn::by_extent))
-    return NotSupported("a GiST index on both a range or shape and a text search");
+    return NotSupported("a GiST index on both a range or shape and a text search, path or array");
   if (index->excludes()) OrderForExclusion(index);
   return absl::OkStatus();
 }

@@ -88,7 +88,10 @@ constexpr Hint kHnswHints[] = {
     {"ef_construction", HintKind::kInteger, 4, 1000},
 };
 constexpr Hint kIvfflatHints[] = {{"lists", HintKind::kInteger, 1, 32'768}};
-constexpr Hint kGistClassHints[] = {{"siglen", HintKind::kInteger, 1, 2024}};
+constexpr Hint kGistClassHints[] = {
+    {"siglen", HintKind::kInteger, 1, 2024},
+    {"numranges", HintKind::kInteger, 1, 252},
+};
 constexpr Hint kBrinClassHints[] = {
     {"values_per_range", HintKind::kInteger, 8, 256},
     {"n_distinct_per_range", HintKind::kReal, -1},
@@ -137,6 +140,15 @@ absl::Status CheckHint(const Hint* hint, const syntax::StorageParameter& paramet
                    .position = parameter.position});
 }
 
+// These are `length`, and `col1` to `col32`.
+absl::Status CheckBloomHint(const syntax::StorageParameter& parameter) {
+  bool known = parameter.name == "length";
+  const Hint hint{parameter.name, HintKind::kInteger, 1, known ? 4096.0 : 4095.0};
+  for (int column = 1; column <= 32; ++column)
+    known |= parameter.name == absl::StrCat("col", column);
+  return CheckHint(known ? &hint : nullptr, parameter);
+}
+
 absl::Span<const Hint> HintsOf(IndexMethod method) {
   switch (method) {
     case IndexMethod::kBtree:
@@ -179,7 +191,9 @@ absl::Status CheckIndexHints(const std::vector<syntax::StorageParameter>& parame
                              IndexMethod method) {
   for (const syntax::StorageParameter& parameter : parameters) {
     if (parameter.name == define::kPlacementParameter) continue;  // PlaceIndex() reads it.
-    RETURN_IF_ERROR(CheckHint(FindHint(HintsOf(method), parameter.name), parameter));
+    RETURN_IF_ERROR(method == IndexMethod::kBloom
+                        ? CheckBloomHint(parameter)
+                        : CheckHint(FindHint(HintsOf(method), parameter.name), parameter));
   }
   return absl::OkStatus();
 }

@@ -117,6 +117,8 @@ class UseCollector final : public syntax::TreeVisitor {
       keys_.insert(join->left_keys.begin(), join->left_keys.end());
       keys_.insert(join->right_keys.begin(), join->right_keys.end());
     }
+    if (item->sample != nullptr && item->sample->method == "system_rows")
+      AddExtension("tsm_system_rows");
     const auto* const name = std::get_if<syntax::TableName>(&item->node);
     if (name != nullptr && Add(ObjectId(name->id))) tables_[item->range] = TableId(name->id);
   }

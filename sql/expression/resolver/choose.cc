@@ -153,6 +153,20 @@ bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
   return identity != 0U;
 }
 
+// The operators for all types or all arrays have an overload for each type here. In PostgreSQL they
+// are polymorphic, and so lose to those that the operand's extension defines, such as ltree || text.
+Choice ChooseOfExtension(absl::Span<const Function* const> candidates,
+                         const std::vector<Type>& types) {
+  absl::string_view extension = ExtensionOf(types.front().id);
+  if (extension.empty()) extension = ExtensionOf(types.back().id);
+  if (extension.empty()) return {};
+  std::vector<Signature> signatures(candidates.size());
+  for (size_t i = 0; i < candidates.size(); ++i) {
+    if (candidates[i]->extension == extension) signatures[i] = {candidates[i]->arguments};
+  }
+  return Choose(signatures, types, /*is_operator=*/true);
+}
+
 Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vector<Type>& types,
                    bool is_operator) {
   std::vector<Signature> signatures;
@@ -163,6 +177,10 @@ Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vect
   }
   std::vector<Type> generic = types;
   for (Type& type : generic) type.definition = {};
+  if (is_operator) {
+    const Choice own = ChooseOfExtension(candidates, generic);
+    if (own.result == Choice::Result::kFound) return own;
+  }
   const Choice choice = Choose(signatures, generic, is_operator);
   for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
     const bool follows_first =

@@ -14,7 +14,10 @@ constexpr char kMissingFunctions[] =
     // PostgreSQL also refuses this one in a database whose encoding is UTF8.
     "to_ascii "
     // The extension fuzzystrmatch has these in PostgreSQL.
-    "dmetaphone dmetaphone_alt metaphone "
+    "dmetaphone dmetaphone_alt "
+    // These functions of pgstattuple, amcheck and pg_prewarm concern PostgreSQL's pages.
+    "pgstatindex pgstatginindex pgstathashindex verify_heapam autoprewarm_dump_now "
+    "autoprewarm_start_worker "
     // No outcome is stored under the number of a transaction.
     "pg_xact_status txid_status "
     // The log of notifications drops its oldest entries, so it never fills.

@@ -62,6 +62,16 @@ absl::StatusOr<ExpressionPtr> RoutineCallReturning(const Type& record, const Cal
       Call{FunctionOfRoutine(*function.routine, function.arguments, record), call.arguments});
 }
 
+// A built-in function that waits learns them from one more argument.
+ExpressionPtr WithRowOfNulls(const ExpressionPtr& expression, const Type& record) {
+  const Call* const called = As<Call>(expression);
+  if (called == nullptr || !called->function->waits()) return expression;
+  Call call = *called;
+  call.arguments.push_back(
+      MakeConstant(record, Datum(Record{record, Row(FieldsOf(record).size())})));
+  return MakeExpression(expression->type, std::move(call));
+}
+
 // Gives a function that returns `record` the fields of its column definition list.
 absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
                           RowFunction* function) {
@@ -99,7 +109,9 @@ absl::Status DefineRecord(Binding* binding, const syntax::FunctionTable& node,
     return SqlError(sqlstate::kDatatypeMismatch,
                     "function return row and query-specified return row do not match");
   }
+  const bool has_own_fields = static_cast<bool>(type.definition);
   type = AnonymousRecordType(std::move(fields));
+  if (!has_own_fields) call = WithRowOfNulls(call, type);
   ASSIGN_OR_RETURN(call, binding->resolver().WithDomainChecks(
                              Relabelled(call, call->type.array ? ArrayTypeOf(type) : type)));
   return absl::OkStatus();

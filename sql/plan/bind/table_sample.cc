@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/extensions.h"
 #include "sql/expression/functions/records.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/types/error.h"
@@ -21,6 +22,11 @@ absl::StatusOr<Datum> CheckedSamplePercent(const Datum& percent) {
   if (percent.is_null()) return SqlError("2202H", "TABLESAMPLE parameter cannot be null");
   if (percent.real() >= 0 && percent.real() <= 100) return percent;
   return SqlError("2202H", "sample percentage must be between 0 and 100");
+}
+
+absl::StatusOr<Datum> CheckedSampleSize(const Datum& rows) {
+  if (!rows.is_null() && rows.integer() >= 0) return rows;
+  return SqlError("2202H", "sample size must not be negative or null");
 }
 
 absl::StatusOr<Datum> CheckedSampleSeed(const Datum& seed) {
@@ -63,6 +69,31 @@ absl::StatusOr<logical::Subquery> BindSampleArgument(Binding* binding, const Sco
                            .result = binding->Add(name, type)};
 }
 
+// SYSTEM_ROWS takes the first rows in a random order.
+absl::Status KeepNumberOfRows(Binding* binding, const syntax::FromItem& item, const Scope& scope,
+                              From* table) {
+  if (CreatedExtension(binding->catalog(), "tsm_system_rows") == nullptr) {
+    return SqlError(sqlstate::kUndefinedObject, "tablesample method system_rows does not exist",
+                    item.position);
+  }
+  if (item.sample->seed != nullptr) {
+    return SqlError(sqlstate::kFeatureNotSupported,
+                    "tablesample method system_rows does not support REPEATABLE", item.position);
+  }
+  ASSIGN_OR_RETURN(const logical::Subquery size,
+                   BindSampleArgument<CheckedSampleSize>(binding, scope, item.sample->percent.get(),
+                                                         kBigintType, "size"));
+  ASSIGN_OR_RETURN(const ExpressionPtr random, binding->resolver().MakeCall("random", {}, -1));
+  binding->CountVolatileCall();
+  const Attribute place = binding->Add("place", kDoubleType);
+  logical::RelationPtr rows = logical::Make(logical::Extend{table->relation, {{place, random}}});
+  rows = logical::Make(logical::Sort{rows, {{.expression = binding->Ref(place), .order = {}}}});
+  rows = logical::Make(logical::Limit{rows, binding->Ref(size.result), /*offset=*/nullptr});
+  table->relation =
+      logical::Make(logical::PairJoin{JoinKind::kInner, logical::Make(size), rows, {}});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status KeepSample(Binding* binding, const syntax::FromItem& item, const Scope& scope,
@@ -80,6 +111,7 @@ absl::Status KeepSample(Binding* binding, const syntax::FromItem& item, const Sc
                     "TABLESAMPLE clause can only be applied to tables and materialized views",
                     item.position);
   }
+  if (clause.method == "system_rows") return KeepNumberOfRows(binding, item, scope, table);
   ASSIGN_OR_RETURN(const logical::Subquery percent,
                    BindSampleArgument<CheckedSamplePercent>(binding, scope, clause.percent.get(),
                                                             {TypeId::kReal}, "percentage"));

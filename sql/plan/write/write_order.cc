@@ -190,6 +190,8 @@ class WriteSurvey {
       checks->Add(bound.condition);
       if (trigger.timing == Trigger::Timing::kAfter) continue;
       has_statement_trigger_ |= !trigger.for_each_row;
+      // It draws from sequences, which other stages may use too.
+      calls_volatile_routine_ |= trigger.built_in_function == "autoinc";
       if (trigger.for_each_row && trigger.built_in_function.empty())
         row_triggers_.insert(trigger.function);
     }
