@@ -15,6 +15,9 @@ namespace sql {
 // A role may lower this in its session. It may not change the value that is stored for itself.
 inline constexpr char kPrioritySetting[] = "isochron.priority";
 
+// Only a database has this one (sql/frame/transaction/transaction_ids.h). It needs level 3.
+inline constexpr char kTrackingSetting[] = "isochron.track_transactions";
+
 // With these, a role could hide its statements from the node's log, or flood it.
 inline bool IsStatementLogSetting(absl::string_view name) {
   return absl::EqualsIgnoreCase(name, "log_statement") ||

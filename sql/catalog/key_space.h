@@ -55,6 +55,7 @@ enum class SystemRows : uint8_t {
   kStatistics = 15,      // The statistics of tables, for the planner.
   kSlots = 40,           // One row per replication slot.
   kLearnedLocks = 45,    // One row: the kinds of SELECT that lock for update.
+  kIdLedgers = 46,       // For each database that tracks them: its open transaction ids.
   kSubscriptions = 55,   // The position and the tables of each subscription.
   kShards = 16,          // The shard directory.
   kNodes = 17,           // One row per node.

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "runtime/check.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "storage/crc32c.h"
@@ -115,7 +116,8 @@ std::vector<ObjectId> Table::UsedObjects() const {
     if (trigger.from_table != TableId()) ids.insert(trigger.from_table);
   }
   for (const Column& column : columns) {
-    if (column.type.definition) ids.emplace(column.type.definition->oid);
+    if (column.type.definition && !IsStandardDomain(column.type))
+      ids.emplace(column.type.definition->oid);
     if (const ObjectId collation = CollationObjectOf(column.type); collation != ObjectId())
       ids.insert(collation);
   }

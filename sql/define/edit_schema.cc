@@ -30,6 +30,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/plan/write/stamped_columns.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 
 namespace sql {
@@ -76,9 +77,13 @@ void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
   for (const Column& column : changed.columns) {
     if (SinceOf(column.type.id) > need.level)
       need.Add(SinceOf(column.type.id), "the type " + TypeName({column.type.id}));
+    if (IsStandardDomain(column.type))
+      need.Add(SinceOfType(column.type), "the type " + TypeName(column.type));
     if (column.type.collation) {
-      need.Add(runtime::feature::kCollations.level,
-               "the collation " + column.type.collation->spec().name);
+      const CollationSpec& spec = column.type.collation->spec();
+      const bool is_libc = spec.oid == 0 && IsLibcCollationName(spec.name);
+      need.Add(is_libc ? runtime::Level::k3 : runtime::feature::kCollations.level,
+               "the collation " + spec.name);
     }
   }
   for (const Index& index : changed.indexes) {
@@ -102,7 +107,7 @@ void NoteNeedOfTypes(const Routine& routine, LevelNeed* need) {
     if (IsAnyRange(oid)) continue;  // It is older than the range types of users.
     const Type type =
         IsAnyMultirange(oid) ? Type{TypeId::kMultirange} : TypeOfOid(oid).value_or(kUnknownType);
-    need->Add(SinceOf(type.id), "the type " + TypeName(type));
+    need->Add(SinceOfType(type), "the type " + TypeName(type));
   }
 }
 

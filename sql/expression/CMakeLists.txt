@@ -20,6 +20,8 @@ add_floor(
           functions/functions_number_text.cc functions/functions_privilege.cc
           functions/functions_range.cc functions/functions_regex.cc functions/functions_row_id.cc
           functions/commit_timestamp.cc
+          functions/functions_macaddr.cc functions/functions_money.cc functions/functions_xid.cc
+          functions/functions_xml.cc
           functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc

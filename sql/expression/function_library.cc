@@ -95,6 +95,12 @@ std::vector<FunctionTable> CoreTables() {
        .since = runtime::Level::k2},
       {"Windows", WindowFunctions()},
       {"Change streams", LsnFunctions()},
+      {.subject = "Money", .entries = MoneyFunctions(), .since = runtime::Level::k3},
+      {.subject = "Network addresses", .entries = MacaddrFunctions(), .since = runtime::Level::k3},
+      {.subject = "Transaction ids",
+       .entries = TransactionIdFunctions(),
+       .since = runtime::Level::k3},
+      {.subject = "XML", .entries = XmlFunctions(), .since = runtime::Level::k3},
   };
 }
 

@@ -28,6 +28,7 @@
 #include "sql/print/names.h"
 #include "sql/types/absent_types.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {
@@ -53,6 +54,15 @@ constexpr KnownFunction kKnownFunctions[] = {
     {42, "int4in"},
     {44, "regprocin"},
     {46, "textin"},
+    {48, "tidin"},
+    {50, "xidin"},
+    {886, "cash_in"},
+    {2214, "regoperin"},
+    {2893, "xml_in"},
+    {2939, "txid_snapshot_in"},
+    {4110, "macaddr8_in"},
+    {4193, "regcollationin"},
+    {5055, "pg_snapshot_in"},
     {109, "unknownin"},
     {117, "point_in"},
     {119, "lseg_in"},
@@ -168,6 +178,47 @@ std::string SearchObjectName(const Catalog& catalog, int64_t oid) {
   return QuoteIdentifier(std::string(SchemaOfSearchObject(catalog, *object))) + "." + name;
 }
 
+absl::StatusOr<int64_t> FindOnlyOperator(const Catalog& catalog, absl::string_view text) {
+  const absl::string_view name = absl::StripPrefix(text, "pg_catalog.");
+  std::vector<int64_t> found;
+  for (int64_t oid = kFirstOperator; const Function* const each : CoreFunctions().operators()) {
+    if (each->name == name && !SchemaOf(catalog, *each).empty()) found.push_back(oid);
+    ++oid;
+  }
+  if (found.size() == 1) return found.front();
+  if (found.empty())
+    return SqlError(sqlstate::kUndefinedFunction, absl::StrCat("operator does not exist: ", text));
+  return SqlError(sqlstate::kAmbiguousFunction,
+                  absl::StrCat("more than one operator named ", text));
+}
+
+// regoper shows the schema if the name is overloaded.
+std::string NameOfOperator(const Catalog& catalog, int64_t oid) {
+  const std::string signature = OperatorSignatureText(catalog, oid);
+  const std::string name = signature.substr(0, signature.find('('));
+  return name == signature || FindOnlyOperator(catalog, name).ok() ? name : "pg_catalog." + name;
+}
+
+absl::StatusOr<int64_t> FindCollationOid(const Catalog& catalog, absl::string_view text) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> name, SplitIdentifiers(text));
+  ASSIGN_OR_RETURN(const CollationPtr collation, RequireCollation(name, catalog));
+  return CollationOidOf(WithCollation(kTextType, collation));
+}
+
+std::string NameOfCollation(const Catalog& catalog, int64_t oid) {
+  for (const BuiltInCollation& built_in : BuiltInCollations()) {
+    if (built_in.oid == oid) return QuoteIdentifier(built_in.spec.name);
+  }
+  for (const CollationDefinition* const created : catalog.collations()) {
+    if (OidOf(*created) != oid) continue;
+    const std::string name = QuoteIdentifier(created->name);
+    return FindCollationOid(catalog, name).value_or(0) == oid
+               ? name
+               : QuoteQualified(created->schema, created->name);
+  }
+  return absl::StrCat(oid);
+}
+
 std::string RelationName(const Catalog& catalog, int64_t oid) {
   const CatalogObject object = FindObject(catalog, static_cast<uint32_t>(oid));
   return IsInPgClass(object) ? ShownName(catalog, object) : absl::StrCat(oid);
@@ -231,6 +282,8 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
     return oid;
   }
   if (type == TypeId::kRegtype) return FindTypeOid(NamingCatalog(in), text);
+  if (type == TypeId::kRegoper) return FindOnlyOperator(NamingCatalog(in), text);
+  if (type == TypeId::kRegcollation) return FindCollationOid(NamingCatalog(in), text);
   if (type == TypeId::kRegproc) return FindFunction(NamingCatalog(in), text);
   if (type == TypeId::kRegprocedure) return FindProcedure(NamingCatalog(in), text);
   if (type == TypeId::kRegnamespace) return FindSchema(NamingCatalog(in), text);
@@ -240,7 +293,9 @@ absl::StatusOr<int64_t> ReadRegistered(TypeId type, absl::string_view text, cons
 }
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
-  if (oid == 0) return "-";
+  if (oid == 0) return type == TypeId::kRegoper || type == TypeId::kRegoperator ? "0" : "-";
+  if (type == TypeId::kRegoper) return NameOfOperator(catalog, oid);
+  if (type == TypeId::kRegcollation) return NameOfCollation(catalog, oid);
   if (IsSearchName(type)) return SearchObjectName(catalog, oid);
   if (type == TypeId::kRegoperator) return OperatorSignatureText(catalog, oid);
   if (type == TypeId::kRegtype) {

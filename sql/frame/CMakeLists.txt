@@ -12,6 +12,7 @@ add_floor(
     query_run.cc
     replayer.cc
     routine_call.cc
+    row_versions.cc
     run_statement.cc
     session_sequences.cc
     session_state.cc
@@ -52,6 +53,7 @@ add_floor(
     transaction/sql_transaction.cc
     transaction/step_inputs.cc
     transaction/transaction_block.cc
+    transaction/transaction_ids.cc
     transaction/readers/altered_tables.cc
     transaction/readers/exported_snapshot.cc
     transaction/readers/locking_reader.cc

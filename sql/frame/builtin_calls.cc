@@ -7,6 +7,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/expression/functions/function_rights.h"
+#include "sql/frame/row_versions.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_builtins.h"
 #include "sql/views/view_rows.h"
@@ -16,6 +17,8 @@ namespace sql {
 using runtime::Task;
 
 Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, Row arguments) {
+  if (const std::optional<VersionFact> fact = VersionFactOf(*function))
+    co_return co_await ReadFactOfVersion(frame, *fact, std::move(arguments));
   SessionState& session = frame->session();
   SqlTransaction* const transaction = frame->transaction();
   if (!function->Has(kOnAnyNode)) CO_RETURN_IF_ERROR(session.StayHome());

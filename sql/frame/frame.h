@@ -95,6 +95,7 @@ class Frame final : public SessionFacts {
   bool ServesViewOrPolicy() const;
   // Makes this the frame of a query, whose plan must outlive it.
   void set_plan(const PlannedStatement* plan) { plan_ = plan; }
+  const PlannedStatement* plan() const { return plan_; }
   // Whether the frame runs a plan that changes the table.
   bool IsChanging(TableId table) const {
     return plan_ != nullptr && std::ranges::count(plan_->targets, table) > 0;
@@ -102,6 +103,9 @@ class Frame final : public SessionFacts {
   // The same, but the partitions of a changed table count too.
   bool IsChangingRowsOf(TableId table) const { return plan_ != nullptr && plan_->Changes(table); }
   bool has_locking_clause() const { return plan_ != nullptr && plan_->has_locking_clause; }
+  // What the frame's query sees: the writes before this point, and at the weaker levels this time.
+  const txn::ReadPoint& read_point() const { return read_point_; }
+  runtime::Timestamp snapshot() const { return snapshot_; }
 
   // The call of the trigger whose function runs in this frame. It is null for a function that a
   // query calls, also inside a trigger.

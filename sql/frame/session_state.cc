@@ -59,6 +59,7 @@ void SessionState::ApplySettings() {
   format.interval_style = effects.interval_style;
   format.date_order = effects.date_order;
   format.bytea_escape = effects.bytea_escape;
+  format.xml_documents = effects.xml_documents;
   format.extra_float_digits = effects.extra_float_digits;
 }
 

@@ -359,7 +359,12 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
   }
   if (!lease) {
     CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
-    if (uses_names() || watches_mark) CO_RETURN_IF_ERROR(co_await LockNames(transaction));
+    // A database that the cluster starts with may have no record to lock.
+    const bool uses_first_database = std::ranges::any_of(uses_, [](const Usage& usage) {
+      return usage.id == kInitialDatabase || usage.id == kPostgresDatabase;
+    });
+    if (uses_names() || watches_mark || uses_first_database)
+      CO_RETURN_IF_ERROR(co_await LockNames(transaction));
     CO_RETURN_IF_ERROR(CheckStandby());
     co_return Timestamp::Max();
   }

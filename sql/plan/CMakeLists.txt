@@ -18,7 +18,7 @@ add_floor(
           bind/search_and_cycle.cc bind/table_sample.cc bind/resolution.cc
           bind/routine_aggregate.cc bind/routine_binder.cc procedure_call.cc
           resolved_change.cc sql_body.cc
-          bind/row_function.cc bind/row_identity.cc
+          bind/row_function.cc bind/row_identity.cc bind/row_version.cc
           bind/same_subquery.cc
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc

@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -102,6 +103,8 @@ class Binding {
   const AttributeInfo& Info(Attribute attribute) const { return attributes_[attribute]; }
   size_t attributes() const { return attributes_.size(); }
   ExpressionPtr Ref(Attribute attribute, int position = -1) const;
+  // Like FormerTypeOf() of its type. In release 0.2.0, pg_stat_activity.client_addr was a text too.
+  std::optional<Type> FormerTypeOfAttribute(Attribute attribute) const;
 
   // Stores a generated name for the lifetime of the binding.
   std::string_view Keep(std::string name) { return names_.emplace_back(std::move(name)); }
@@ -120,6 +123,9 @@ class Binding {
   // Records that a query has ROLLUP, CUBE or GROUPING SETS.
   void UsesGroupingSets() { has_grouping_sets_ = true; }
   bool has_grouping_sets() const { return has_grouping_sets_; }
+  // Records that the one row of an INSERT's VALUES calls a set-returning function.
+  void UsesSetInValues() { has_set_in_values_ = true; }
+  bool has_set_in_values() const { return has_set_in_values_; }
 
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
@@ -196,6 +202,16 @@ class Binding {
   };
   Access& access() { return access_; }
 
+  // Which version of its row a table's xmin describes (bind/row_version.h). The tables are known by
+  // their first attributes. Any other table gives the version that a plain read finds.
+  struct RowVersions {
+    std::map<Attribute, RowLock> locked;  // The version that the statement finds under this lock.
+    AttributeSet written;                 // The one that it has just written.
+    AttributeSet unstored;                // None, as for the row `excluded`.
+    AttributeSet read_plainly;            // The other tables whose xmin was bound.
+  };
+  RowVersions& row_versions() { return row_versions_; }
+
   // See PlannedStatement::cursor_keys.
   struct Cursor {
     const syntax::Select* query = nullptr;
@@ -230,6 +246,7 @@ class Binding {
   bool locks_rows_ = false;
   bool needs_read_point_ = false;
   bool has_grouping_sets_ = false;
+  bool has_set_in_values_ = false;
   std::vector<TableId> targets_;
   std::vector<std::pair<TableId, ColumnId>> stamped_columns_;
   std::deque<Materialized> materialized_;
@@ -242,6 +259,7 @@ class Binding {
   std::vector<std::shared_ptr<const Function>> own_functions_;
   Access access_;
   Cursor cursor_;
+  RowVersions row_versions_;
   Resolution* resolution_ = nullptr;
   bool reads_old_text_ = false;
   size_t working_tables_ = 0;

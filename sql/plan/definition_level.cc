@@ -2,14 +2,19 @@
 
 #include <algorithm>
 #include <map>
+#include <memory>
 #include <set>
+#include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/binding.h"
+#include "sql/plan/resolved_change.h"
 #include "sql/plan/system_view.h"
+#include "sql/types/standard_domains.h"
+#include "sql/types/text/collation.h"
 
 namespace sql {
 namespace {
@@ -30,6 +35,8 @@ class NeedFinder final : public syntax::TreeVisitor {
       const std::string& name = collate->collation.back();
       if (name != "C" && name != "POSIX" && name != "default" && name != "ucs_basic")
         need_.Add(Level::k2, "the collation " + name);
+      if (collate->id == 0 && IsLibcCollationName(name))
+        need_.Add(Level::k3, "the collation " + name);
     }
     const auto* const call = std::get_if<syntax::FunctionCall>(&node);
     if (call != nullptr && call->over != nullptr &&
@@ -75,7 +82,7 @@ class NeedFinder final : public syntax::TreeVisitor {
 
  private:
   void See(const Type& type) {
-    need_.Add(IsVector(type) ? Level::k2 : SinceOf(type.id), "the type " + TypeName(type));
+    need_.Add(IsVector(type) ? Level::k2 : SinceOfType(type), "the type " + TypeName(type));
   }
   void See(const syntax::TypedValue& constant) {
     See(constant.type);
@@ -103,6 +110,16 @@ class NeedFinder final : public syntax::TreeVisitor {
   std::map<syntax::ColumnKey, LevelNeed> columns_of_views_;
 };
 
+LevelNeed NeedOfCalls(Binding* binding) {
+  LevelNeed need;
+  if (const Function* const function = binding->resolver().newest_function()) {
+    need.Add(function->since, function->is_operator ? "the operator " + function->name
+                                                    : QualifiedName(*function) + "()");
+  }
+  if (binding->has_set_in_values()) need.Add(Level::k3, "a set-returning function in VALUES");
+  return need;
+}
+
 }  // namespace
 
 absl::StatusOr<LevelNeed> NeedOfDefinition(const Catalog& catalog, const Definition& definition,
@@ -110,13 +127,28 @@ absl::StatusOr<LevelNeed> NeedOfDefinition(const Catalog& catalog, const Definit
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenTree(catalog, definition));
   Binding binding(catalog, {});
   RETURN_IF_ERROR(BindDefinition(&binding, tree, place));
-  LevelNeed need;
-  if (const Function* const function = binding.resolver().newest_function()) {
-    need.Add(function->since, function->is_operator ? "the operator " + function->name
-                                                    : QualifiedName(*function) + "()");
-  }
+  LevelNeed need = NeedOfCalls(&binding);
   NeedFinder finder(&catalog);
   syntax::Walk(&tree, &finder);
+  need.Add(finder.need());
+  return need;
+}
+
+absl::StatusOr<LevelNeed> NeedOfBodyStatement(const DefinitionSource& source,
+                                              const Definition& definition) {
+  const Catalog& catalog = *source.catalog;
+  ASSIGN_OR_RETURN(syntax::Tree tree, OpenTree(catalog, definition));
+  NeedFinder finder(&catalog);
+  syntax::Walk(&tree, &finder);
+  if (tree.expression != nullptr) {
+    tree.query = std::make_unique<syntax::Select>();
+    tree.query->items.push_back({std::move(tree.expression)});
+  }
+  Binding binding(catalog, source.parameters);
+  RETURN_IF_ERROR(tree.change != nullptr
+                      ? BindChange(&binding, StatementOfChange(catalog, std::move(*tree.change)))
+                      : BindDefinition(&binding, tree, {}));
+  LevelNeed need = NeedOfCalls(&binding);
   need.Add(finder.need());
   return need;
 }

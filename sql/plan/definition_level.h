@@ -12,6 +12,9 @@ namespace sql {
 // `definition` must be resolved.
 absl::StatusOr<LevelNeed> NeedOfDefinition(const Catalog& catalog, const Definition& definition,
                                            const ExpressionPlace& place);
+// The same for a statement of BEGIN ATOMIC, or the expression of RETURN.
+absl::StatusOr<LevelNeed> NeedOfBodyStatement(const DefinitionSource& source,
+                                              const Definition& definition);
 
 }  // namespace sql
 

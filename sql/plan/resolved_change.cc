@@ -121,13 +121,13 @@ void ListInsertedColumns(const Table& table, ResolvedChange* change) {
   }
 }
 
+}  // namespace
+
 absl::Status BindChange(Binding* binding, const syntax::Statement& statement) {
   return Guarded([&] {
     return ChangePlanner(binding, ChangePlanner::Role::kStatement).Plan(statement).status();
   });
 }
-
-}  // namespace
 
 absl::StatusOr<Definition> ResolveChange(const DefinitionSource& source,
                                          syntax::Statement statement) {

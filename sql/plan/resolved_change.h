@@ -13,6 +13,8 @@ namespace sql {
 // Resolves a parsed statement. Fails with 0A000 for what the stored form cannot express.
 absl::StatusOr<Definition> ResolveChange(const DefinitionSource& source,
                                          syntax::Statement statement);
+// Binds an INSERT, UPDATE or DELETE, and drops its plan.
+absl::Status BindChange(Binding* binding, const syntax::Statement& statement);
 // Returns the statement to plan, with the names that its table and columns have in `catalog`.
 syntax::Statement StatementOfChange(const Catalog& catalog, syntax::ResolvedChange change);
 

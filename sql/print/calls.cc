@@ -49,6 +49,7 @@ constexpr KeywordForm kKeywordForms[] = {
 };
 
 std::optional<std::string> WithKeywords(Printer* printer, const syntax::FunctionCall& call) {
+  if (call.sql_syntax && call.name.back().starts_with("xml")) return PrintXmlCall(printer, call);
   const auto* const form = std::ranges::find_if(kKeywordForms, [&](const KeywordForm& known) {
     return known.function == call.name.back() && known.arguments == call.arguments.size();
   });

@@ -54,6 +54,7 @@ std::string WithoutCast(Printer* printer, const syntax::Expression& expression);
 Piece PrintItem(Printer* printer, const syntax::Expression& expression);
 
 // In calls.cc.
+std::string PrintXmlCall(Printer* printer, const syntax::FunctionCall& call);
 Piece PrintCall(Printer* printer, const syntax::FunctionCall& call, const Type& type);
 // Prints a key of ORDER BY, GROUP BY, DISTINCT ON or PARTITION BY.
 std::string PrintKey(Printer* printer, const syntax::Expression& key);

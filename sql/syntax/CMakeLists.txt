@@ -36,6 +36,7 @@ add_floor(
     tokens.cc
     convert_objects.cc
     convert_view.cc
+    convert_xml.cc
     keywords.cc
     convert_search.cc
     secret_text.cc

@@ -93,6 +93,9 @@ class Conversion {
 absl::StatusOr<ExpressionPtr> ToExpression(const PgQuery__Node* node, Conversion* conversion);
 absl::StatusOr<Expressions> ToExpressions(PgNodes nodes, Conversion* conversion);
 absl::StatusOr<ExpressionPtr> ToFunctionCall(const PgQuery__FuncCall& call, Conversion* conversion);
+absl::StatusOr<ExpressionPtr> ToXmlCall(const PgQuery__XmlExpr& written, Conversion* conversion);
+absl::StatusOr<ExpressionPtr> ToXmlCall(const PgQuery__XmlSerialize& written,
+                                        Conversion* conversion);
 absl::StatusOr<TypeName> ToTypeName(const PgQuery__TypeName& type, Conversion* conversion);
 absl::StatusOr<std::vector<OrderBy>> ToOrderBy(PgNodes nodes, Conversion* conversion);
 std::optional<bool> NullsFirst(PgQuery__SortByNulls nulls);

@@ -317,9 +317,9 @@ Converted FromOther(const PgQuery__Node& node, Conversion* conversion) {
     case PG_QUERY__NODE__NODE_SET_TO_DEFAULT:
       return MakeExpression(DefaultValue{}, conversion->At(node.set_to_default->location));
     case PG_QUERY__NODE__NODE_XML_EXPR:
-      return NotSupported("XML", conversion->At(node.xml_expr->location));
+      return ToXmlCall(*node.xml_expr, conversion);
     case PG_QUERY__NODE__NODE_XML_SERIALIZE:
-      return NotSupported("XML", conversion->At(node.xml_serialize->location));
+      return ToXmlCall(*node.xml_serialize, conversion);
     case PG_QUERY__NODE__NODE_GROUPING_FUNC:
       return FromSpecial(Special::Kind::kGrouping,
                          List(node.grouping_func->n_args, node.grouping_func->args),

@@ -20,6 +20,7 @@ add_floor(
     session_facts.cc
     session_views.cc
     sizes.cc
+    xml_queries.cc
     statistics_functions.cc
     cipher_functions.cc
     ciphers.cc

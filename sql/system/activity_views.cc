@@ -51,15 +51,15 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
     if (!IsShown(*frame, session)) continue;
     const bool is_running = session.state != "idle";
     const bool has_transaction = is_running && session.began != runtime::Timestamp::Min();
-    rows->Amend(
-        {{"client_addr", session.client_address.empty() ? Datum() : Datum(session.client_address)},
-         {"backend_start", Datum(ToTimestamptz(session.connected))},
-         {"xact_start", has_transaction ? Datum(ToTimestamptz(session.began)) : Datum()},
-         {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
-         {"state_change", Datum(ToTimestamptz(session.since))},
-         {"state", Datum(session.state)},
-         {"query", Datum(session.query)},
-         {"backend_type", Datum("client backend")}});
+    rows->Amend({{"client_addr", PartOfAddress({TypeId::kInet}, session.client_address)},
+                 {"client_port", PartOfAddress(kIntegerType, session.client_address)},
+                 {"backend_start", Datum(ToTimestamptz(session.connected))},
+                 {"xact_start", has_transaction ? Datum(ToTimestamptz(session.began)) : Datum()},
+                 {"query_start", is_running ? Datum(ToTimestamptz(session.since)) : Datum()},
+                 {"state_change", Datum(ToTimestamptz(session.since))},
+                 {"state", Datum(session.state)},
+                 {"query", Datum(session.query)},
+                 {"backend_type", Datum("client backend")}});
     if (session.wait == AdmissionWait::kNone) continue;
     rows->Amend({{"wait_event_type", Datum("Admission")},
                  {"wait_event", Datum(session.wait == AdmissionWait::kQueue ? "Queue" : "Rest")}});
@@ -127,7 +127,7 @@ constexpr SystemView kActivityViews[] = {
      FillSessions, 0, {}, runtime::Level::k1, {{1, runtime::Level::k2}}},
     {12012, "pg_catalog", "pg_stat_activity",
      "datid oid, datname name, pid int4, leader_pid int4, usesysid oid, usename name, "
-     "application_name text, client_addr text, client_hostname text, client_port int4, "
+     "application_name text, client_addr inet, client_hostname text, client_port int4, "
      "backend_start timestamptz, xact_start timestamptz, query_start timestamptz, "
      "state_change timestamptz, wait_event_type text, wait_event text, state text, "
      "backend_xid int8, backend_xmin int8, query_id int8, query text, backend_type text",

@@ -21,6 +21,7 @@ const Builtins& SessionBuiltins() {
        {"History and jobs", CommitTimestampFunctions(), "isochron", {}, 0, runtime::Level::k2},
        {"History and jobs", AuditFunctions(), "isochron", {}, 0, runtime::Level::k3},
        {"Text search", SearchFunctions()},
+       {.subject = "XML", .entries = XmlQueryFunctions(), .since = runtime::Level::k3},
        {.subject = "Change streams",
         .entries = ReplicationFunctions(),
         .since = runtime::Level::k2},

@@ -24,13 +24,11 @@ using runtime::Task;
 
 namespace {
 
-// The number is a row id, so a replay keeps it or draws it anew like one (TX-REPLAY).
 Task<absl::StatusOr<Datum>> NumberOfTransaction(const Function*, Row, Frame* frame) {
   SqlTransaction& transaction = *frame->transaction();
   if (frame->block().open()) CO_RETURN_IF_ERROR(co_await transaction.reader().FixSnapshot());
-  transaction.Begin();
-  if (transaction.number() == 0) transaction.set_number(frame->NewRowId());
-  co_return Datum(transaction.number());
+  CO_ASSIGN_OR_RETURN(const uint64_t id, co_await transaction.ids().Assign(frame));
+  co_return Datum(static_cast<int64_t>(id));
 }
 
 Task<absl::StatusOr<Datum>> NumberIfAssigned(const Function* self, Row arguments, Frame* frame) {
@@ -44,6 +42,28 @@ template <WaitingBody kNumber>
 Task<absl::StatusOr<Datum>> AsXid8(const Function* self, Row arguments, Frame* frame) {
   CO_ASSIGN_OR_RETURN(const Datum number, co_await kNumber(self, std::move(arguments), frame));
   co_return number.is_null() ? Datum() : UnsignedDatum(static_cast<uint64_t>(number.integer()));
+}
+
+// A serializable transaction reads at this snapshot from now on (TX-EXPORT).
+Task<absl::StatusOr<Datum>> SnapshotOfIds(const Function*, Row, Frame* frame) {
+  SqlTransaction& transaction = *frame->transaction();
+  runtime::Timestamp time = frame->snapshot();
+  if (time == runtime::Timestamp::Min()) {
+    CO_ASSIGN_OR_RETURN(time, co_await transaction.reader().ExportSnapshot());
+  }
+  // At the weaker levels, a schema change may evaluate a default before any query.
+  if (time == runtime::Timestamp::Min())
+    time = frame->session().database.catalogs().truetime().Now().latest;
+  CO_ASSIGN_OR_RETURN(const IdSnapshot snapshot,
+                      co_await transaction.ids().SnapshotAt(frame, time));
+  co_return Datum(snapshot.ToText());
+}
+
+Task<absl::StatusOr<Datum>> StatusOfTransaction(const Function* self, Row arguments, Frame* frame) {
+  const uint64_t id = self->arguments[0].id == TypeId::kXid8
+                          ? UnsignedOf(arguments[0])
+                          : static_cast<uint64_t>(arguments[0].integer());
+  co_return co_await frame->transaction()->ids().StatusOf(frame, id);
 }
 
 Task<absl::StatusOr<Datum>> NameOfSnapshot(const Function*, Row, Frame* frame) {
@@ -64,15 +84,6 @@ Task<absl::StatusOr<Datum>> TextOfClient(const Function*, Row, Frame* frame) {
   const std::string* const source = statement.parsed->source();
   co_return Datum(source != nullptr ? syntax::WithoutSecretSettings(*source)
                                     : frame->session().record.query);
-}
-
-// Returns the host or the port of "host:port" or "[host]:port". Both are null for a Unix socket.
-Datum PartOfAddress(const Type& wanted, absl::string_view address) {
-  const size_t colon = address.rfind(':');
-  if (int64_t port = 0; wanted == kIntegerType)
-    return absl::SimpleAtoi(address.substr(colon + 1), &port) ? Datum(port) : Datum();
-  address = absl::StripSuffix(absl::StripPrefix(address.substr(0, colon), "["), "]");
-  return FromText(wanted, address, {}).value_or(Datum());
 }
 
 Task<absl::StatusOr<Datum>> AddressOfClient(const Function* self, Row, Frame* frame) {
@@ -110,6 +121,12 @@ constexpr FunctionEntry kSessionFactFunctions[] = {
     // These two stay at home, because a node of release 0.2.0 would misread their results.
     {"pg_current_xact_id() xid8", AsXid8<NumberOfTransaction>, kInTransaction},
     {"pg_current_xact_id_if_assigned() xid8", AsXid8<NumberIfAssigned>, kInTransaction},
+    {"pg_current_snapshot() pg_snapshot", SnapshotOfIds, kInTransaction | kReadsRows,
+     runtime::Level::k3},
+    {"txid_current_snapshot() txid_snapshot", SnapshotOfIds, kInTransaction | kReadsRows,
+     runtime::Level::k3},
+    {"pg_xact_status(xid8) text", StatusOfTransaction, kInTransaction, runtime::Level::k3},
+    {"txid_status(int8) text", StatusOfTransaction, kInTransaction, runtime::Level::k3},
     {"pg_export_snapshot() text", NameOfSnapshot, kInTransaction | kReadsRows},
     {"current_query() text", TextOfClient},
     {"inet_client_addr() inet", AddressOfClient},
@@ -123,6 +140,14 @@ constexpr FunctionEntry kSessionFactFunctions[] = {
 };
 
 }  // namespace
+
+Datum PartOfAddress(const Type& wanted, absl::string_view address) {
+  const size_t colon = address.rfind(':');
+  if (int64_t port = 0; wanted == kIntegerType)
+    return absl::SimpleAtoi(address.substr(colon + 1), &port) ? Datum(port) : Datum();
+  address = absl::StripSuffix(absl::StripPrefix(address.substr(0, colon), "["), "]");
+  return FromText(wanted, address, {}).value_or(Datum());
+}
 
 FunctionEntries SessionFactFunctions() { return kSessionFactFunctions; }
 

@@ -1,8 +1,10 @@
-// pg_stat_get_live_tuples() and its relatives. Each reads one value of a statistics view, so it
+// pg_stat_get_live_tuples() and its relatives. Each reads a statistics view, so it
 // shows and hides what that view does.
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <numeric>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,6 +15,7 @@
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/frame.h"
 #include "sql/system/system_tables.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 
@@ -33,11 +36,15 @@ constexpr StatisticsSource kOfConflicts = {"pg_stat_database_conflicts", "datid"
 constexpr StatisticsSource kOfFunction = {"pg_stat_user_functions", "funcid"};
 constexpr StatisticsSource kOfWriter = {"pg_stat_bgwriter"};
 constexpr StatisticsSource kOfBackend = {"pg_stat_activity", "pid"};
+constexpr StatisticsSource kOfArchiver = {"pg_stat_archiver"};
+constexpr StatisticsSource kOfSenders = {"pg_stat_replication"};
+constexpr StatisticsSource kOfReceiver = {"pg_stat_wal_receiver"};
+constexpr StatisticsSource kOfSubscription = {"pg_stat_subscription", "subid"};
 
 struct StatisticsFunction {
   const char* signature;
   const StatisticsSource* source;
-  const char* column;
+  const char* column = nullptr;        // Null for a function that returns rows.
   const char* index_column = nullptr;  // For the OID of an index, it reads this one of kOfIndex.
 };
 
@@ -126,6 +133,35 @@ constexpr StatisticsFunction kStatisticsFunctions[] = {
     {"pg_stat_get_backend_start(int4) timestamptz", &kOfBackend, "backend_start"},
     {"pg_stat_get_backend_wait_event(int4) text", &kOfBackend, "wait_event"},
     {"pg_stat_get_backend_wait_event_type(int4) text", &kOfBackend, "wait_event_type"},
+    {"pg_stat_get_backend_client_addr(int4) inet", &kOfBackend, "client_addr"},
+    {"pg_stat_get_backend_client_port(int4) int4", &kOfBackend, "client_port"},
+
+    {"pg_stat_get_activity(int4) setof datid oid, pid int4, usesysid oid, application_name text, "
+     "state text, query text, wait_event_type text, wait_event text, xact_start timestamptz, "
+     "query_start timestamptz, backend_start timestamptz, state_change timestamptz, client_addr "
+     "inet, client_hostname text, client_port int4, backend_xid xid, backend_xmin xid, "
+     "backend_type text, ssl bool, sslversion text, sslcipher text, sslbits int4, ssl_client_dn "
+     "text, ssl_client_serial numeric, ssl_issuer_dn text, gss_auth bool, gss_princ text, gss_enc "
+     "bool, leader_pid int4, query_id int8",
+     &kOfBackend},
+    {"pg_stat_get_archiver() archived_count int8, last_archived_wal text, last_archived_time "
+     "timestamptz, failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
+     "stats_reset timestamptz",
+     &kOfArchiver},
+    {"pg_stat_get_wal_senders() setof pid int4, state text, sent_lsn pg_lsn, write_lsn pg_lsn, "
+     "flush_lsn pg_lsn, replay_lsn pg_lsn, write_lag interval, flush_lag interval, replay_lag "
+     "interval, sync_priority int4, sync_state text, reply_time timestamptz",
+     &kOfSenders},
+    {"pg_stat_get_wal_receiver() pid int4, status text, receive_start_lsn pg_lsn, "
+     "receive_start_tli int4, written_lsn pg_lsn, flushed_lsn pg_lsn, received_tli int4, "
+     "last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, "
+     "latest_end_time timestamptz, slot_name text, sender_host text, sender_port int4, conninfo "
+     "text",
+     &kOfReceiver},
+    {"pg_stat_get_subscription(oid) setof subid oid, relid oid, pid int4, received_lsn pg_lsn, "
+     "last_msg_send_time timestamptz, last_msg_receipt_time timestamptz, latest_end_lsn pg_lsn, "
+     "latest_end_time timestamptz",
+     &kOfSubscription},
 };
 
 // Returns the column's values in the rows with the key. Without a key, it takes all rows.
@@ -171,10 +207,38 @@ Task<absl::StatusOr<Datum>> ReadStatistic(const Function* self, Row arguments, F
   co_return IsInteger(self->result.id) ? Datum(int64_t{0}) : Datum(0.0);
 }
 
+// A null argument selects all rows. A field is null unless the view has it with the same type.
+Task<absl::StatusOr<Datum>> ReadStatisticsRows(const Function* self, Row arguments, Frame* frame) {
+  const StatisticsSource& source = *StatisticsFunctionOf(*self, arguments, frame->catalog()).source;
+  const Table* const view = frame->catalog().FindTable("pg_catalog", source.view);
+  std::vector<size_t> columns(view->columns.size());
+  std::iota(columns.begin(), columns.end(), 0);
+  const ViewRequest request{.view = view, .columns = &columns};
+  CO_ASSIGN_OR_RETURN(const std::vector<Row> rows, co_await ReadViewInFrame(frame, &request));
+  const bool all = arguments.empty() || arguments[0].is_null();
+  Array records;
+  for (const Row& row : rows) {
+    if (!all && row[*view->FindColumn(source.key)].integer() != arguments[0].integer()) continue;
+    Row fields;
+    for (const RecordField& field : FieldsOf(self->result)) {
+      const std::optional<size_t> column = view->FindColumn(field.name);
+      fields.push_back(column && view->columns[*column].type == field.type ? row[*column]
+                                                                           : Datum());
+    }
+    records.elements.emplace_back(Record{self->result, std::move(fields)});
+  }
+  if (self->returns_set) co_return Datum(std::move(records));
+  co_return records.elements.empty() ? Datum() : records.elements.front();
+}
+
 std::vector<FunctionEntry> StatisticsEntries() {
   std::vector<FunctionEntry> entries;
-  for (const StatisticsFunction& each : kStatisticsFunctions)
-    entries.push_back({each.signature, ReadStatistic, kRecorded});
+  for (const StatisticsFunction& each : kStatisticsFunctions) {
+    entries.push_back(
+        each.column != nullptr
+            ? FunctionEntry{each.signature, ReadStatistic, kRecorded}
+            : FunctionEntry{each.signature, ReadStatisticsRows, kRecorded | kTakesNulls});
+  }
   return entries;
 }
 

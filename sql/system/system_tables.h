@@ -2,6 +2,7 @@
 #ifndef SQL_SYSTEM_SYSTEM_TABLES_H_
 #define SQL_SYSTEM_SYSTEM_TABLES_H_
 
+#include "absl/strings/string_view.h"
 #include "sql/expression/registry.h"
 #include "sql/plan/system_view.h"
 
@@ -36,6 +37,7 @@ FunctionEntries StandbyFunctions();
 FunctionEntries RecoveryFunctions();
 FunctionEntries UsageFunctions();
 FunctionEntries StatisticsFunctions();
+FunctionEntries XmlQueryFunctions();
 FunctionEntries CipherFunctions();
 
 SystemViews SequenceViews();
@@ -56,6 +58,9 @@ SystemViews SubscriptionViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }
+
+// Returns the host or the port of "host:port" or "[host]:port". Both are null for a Unix socket.
+Datum PartOfAddress(const Type& wanted, absl::string_view address);
 
 }  // namespace sql
 

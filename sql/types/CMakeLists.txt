@@ -1,4 +1,5 @@
 find_package(ICU REQUIRED COMPONENTS uc i18n)
+find_package(LibXml2 REQUIRED)
 
 add_floor(
   sql/types
@@ -15,6 +16,7 @@ add_floor(
     network.cc
     network_types.cc
     partition_hash.cc
+    standard_domains.cc
     type.cc
     type_definition.cc
     type_record.cc
@@ -38,8 +40,10 @@ add_floor(
     modules/ltree.cc
     modules/module_types.cc
     numbers/decimal.cc
+    numbers/money.cc
     numbers/number_text.cc
     numbers/number_types.cc
+    numbers/transaction_types.cc
     numbers/unsigned_value.cc
     search/search_types.cc
     search/tsquery.cc
@@ -49,6 +53,8 @@ add_floor(
     text/collation.cc
     text/string_types.cc
     text/utf8.cc
+    text/xml.cc
+    text/xml_parser.cc
     time/calendar.cc
     time/datetime.cc
     time/datetime_input.cc
@@ -69,4 +75,4 @@ add_floor(
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span
-           absl::inlined_vector ICU::uc ICU::i18n)
+           absl::inlined_vector ICU::uc ICU::i18n LibXml2::LibXml2)

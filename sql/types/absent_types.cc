@@ -14,8 +14,6 @@ constexpr AbsentType kAbsentTypes[] = {
     {"cstring", 2275, 1263, -2, 'p', 'P', 'c', 'p', 2292, "cstring_in"},
     {"gtsvector", 3642, 3644, -1, 'b', 'U', 'i', 'p', 3646, "gtsvectorin"},
     {"int2vector", 22, 1006, -1, 'b', 'A', 'i', 'p', 40, "int2vectorin", 21},
-    {"macaddr8", 774, 775, 8, 'b', 'U', 'i', 'p', 4110, "macaddr8_in"},
-    {"money", 790, 791, 8, 'b', 'N', 'd', 'p', 886, "cash_in"},
     {"oidvector", 30, 1013, -1, 'b', 'A', 'i', 'p', 54, "oidvectorin", 26},
     {"pg_brin_bloom_summary", 4600, 0, -1, 'b', 'Z', 'i', 'x', 4596, "brin_bloom_summary_in"},
     {"pg_brin_minmax_multi_summary", 4601, 0, -1, 'b', 'Z', 'i', 'x', 4638,
@@ -25,13 +23,6 @@ constexpr AbsentType kAbsentTypes[] = {
     {"pg_mcv_list", 5017, 0, -1, 'b', 'Z', 'i', 'x', 5018, "pg_mcv_list_in"},
     {"pg_ndistinct", 3361, 0, -1, 'b', 'Z', 'i', 'x', 3355, "pg_ndistinct_in"},
     {"pg_node_tree", 194, 0, -1, 'b', 'Z', 'i', 'x', 195, "pg_node_tree_in"},
-    {"pg_snapshot", 5038, 5039, -1, 'b', 'U', 'd', 'x', 5055, "pg_snapshot_in"},
-    {"regcollation", 4191, 4192, 4, 'b', 'N', 'i', 'p', 4193, "regcollationin"},
-    {"regoper", 2203, 2208, 4, 'b', 'N', 'i', 'p', 2214, "regoperin"},
-    {"tid", 27, 1010, 6, 'b', 'U', 's', 'p', 48, "tidin"},
-    {"txid_snapshot", 2970, 2949, -1, 'b', 'U', 'd', 'x', 2939, "txid_snapshot_in"},
-    {"xid", 28, 1011, 4, 'b', 'U', 'i', 'p', 50, "xidin"},
-    {"xml", 142, 143, -1, 'b', 'U', 'i', 'x', 2893, "xml_in"},
 };
 
 }  // namespace

@@ -40,6 +40,7 @@ struct FormatOptions {
   const ObjectNames* names = nullptr;  // If null, the reg* types are plain numbers.
   IntervalStyle interval_style = IntervalStyle::kPostgres;
   DateOrder date_order = DateOrder::kMdy;
+  bool xml_documents = false;  // Whether xmloption is 'document' instead of 'content'.
 };
 
 // Formats a non-null value as text.

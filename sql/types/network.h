@@ -42,6 +42,11 @@ std::string HostText(const Inet& inet);
 inline constexpr size_t kMacaddrBytes = 6;
 absl::StatusOr<std::string> ParseMacaddr(absl::string_view text);
 std::string MacaddrText(absl::string_view bytes);
+// A macaddr8 holds an address of six bytes with FF FE in its middle.
+inline std::string WidenedMacaddr(std::string bytes) {
+  if (bytes.size() == kMacaddrBytes) bytes.insert(kMacaddrBytes / 2, "\xff\xfe");
+  return bytes;
+}
 
 }  // namespace sql
 

@@ -1,6 +1,9 @@
-// The records of inet, cidr and macaddr (type_record.h).
+// The records of inet, cidr, macaddr and macaddr8 (type_record.h).
 #include <string>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/types/binary_format.h"
@@ -36,6 +39,34 @@ absl::StatusOr<Datum> ReadMacaddr(const Type& /*type*/, BinaryReader* in) {
   return Datum(std::string(bytes));
 }
 
+constexpr size_t kMacaddr8Bytes = 8;
+
+absl::StatusOr<Datum> ReadMacaddr8(const Type& /*type*/, BinaryReader* in) {
+  ASSIGN_OR_RETURN(const absl::string_view bytes,
+                   in->ReadBytes(in->left() == kMacaddrBytes ? kMacaddrBytes : kMacaddr8Bytes));
+  return Datum(WidenedMacaddr(std::string(bytes)));
+}
+
+// A separator may follow any pair of digits, but all separators must be the same.
+absl::StatusOr<std::string> ParseMacaddr8(absl::string_view text) {
+  absl::string_view rest = absl::StripAsciiWhitespace(text);
+  std::string bytes;
+  char separator = 0;
+  while (bytes.size() < kMacaddr8Bytes && rest.size() >= 2 && absl::ascii_isxdigit(rest[0]) &&
+         absl::ascii_isxdigit(rest[1])) {
+    bytes += absl::HexStringToBytes(rest.substr(0, 2));
+    rest.remove_prefix(2);
+    if (rest.empty() || !absl::StrContains(":-.", rest[0])) continue;
+    if (separator == 0) separator = rest[0];
+    if (rest[0] == separator) rest.remove_prefix(1);
+  }
+  bytes = WidenedMacaddr(bytes);
+  if (rest.empty() && bytes.size() == kMacaddr8Bytes) return bytes;
+  RETURN_IF_ERROR(CheckText(text));
+  return SqlError(sqlstate::kInvalidText,
+                  absl::StrCat("invalid input syntax for type macaddr8: \"", text, "\""));
+}
+
 constexpr TextFormat kInetText = {
     [](auto& type, auto text, auto&) { return ParseInet(type.id, text); },
     [](auto& type, auto& value, auto&, auto* out) {
@@ -61,6 +92,12 @@ constexpr TypeRecord kNetworkTypeRecords[] = {
      .text = {ParseWith<ParseMacaddr>,
               [](auto&, auto& value, auto&, auto* out) { out->append(MacaddrText(value.text())); }},
      .binary = {ReadMacaddr, SendHeldBytes},
+     .order = kByteOrder},
+    {.id = TypeId::kMacaddr8,
+     .listing = {"macaddr8", 774, 775, 4110, 8, 'i'},
+     .text = {ParseWith<ParseMacaddr8>,
+              [](auto&, auto& value, auto&, auto* out) { out->append(MacaddrText(value.text())); }},
+     .binary = {ReadMacaddr8, SendHeldBytes},
      .order = kByteOrder},
 };
 

@@ -163,7 +163,8 @@ bool HasPartitionHash(const Type& type) {
   // TypeId starts with the numbers, the strings, the times and uuid.
   return (type.id > TypeId::kUnknown && type.id <= TypeId::kUuid) || type.id == TypeId::kOid ||
          type.id == TypeId::kEnum || type.id == TypeId::kInet || type.id == TypeId::kCidr ||
-         type.id == TypeId::kMacaddr || type.id == TypeId::kPgLsn || type.id == TypeId::kXid8;
+         type.id == TypeId::kMacaddr || type.id == TypeId::kMacaddr8 || type.id == TypeId::kXid ||
+         type.id == TypeId::kPgLsn || type.id == TypeId::kXid8;
 }
 
 uint64_t PartitionHash(const std::vector<Type>& types, const Row& key) {

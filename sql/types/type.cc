@@ -4,6 +4,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "sql/types/modifier.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/type_record.h"
 
@@ -56,6 +57,10 @@ std::optional<Type> TypeOfOid(uint32_t oid) {
   for (const TypeRecord* record : AllTypeRecords()) {
     if (record->listing.oid == oid) return Type{record->id};
     if (record->listing.array_oid == oid) return Type{record->id, /*array=*/true};
+  }
+  for (const Type& domain : StandardDomains()) {
+    if (domain.definition->oid == oid) return domain;
+    if (domain.definition->array_oid == oid) return ArrayTypeOf(domain);
   }
   return std::nullopt;
 }
@@ -120,7 +125,7 @@ bool IsRegistered(TypeId id) {
   return id == TypeId::kOid || id == TypeId::kRegclass || id == TypeId::kRegtype ||
          id == TypeId::kRegproc || id == TypeId::kRegprocedure || id == TypeId::kRegnamespace ||
          id == TypeId::kRegrole || id == TypeId::kRegconfig || id == TypeId::kRegdictionary ||
-         id == TypeId::kRegoperator;
+         id == TypeId::kRegoperator || id == TypeId::kRegoper || id == TypeId::kRegcollation;
 }
 
 std::optional<Type> FormerTypeOf(const Type& type) {

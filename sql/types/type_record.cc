@@ -7,8 +7,9 @@ namespace sql {
 
 TypeRecords GatherTypeRecords() {
   const absl::Span<const TypeRecord> families[] = {
-      NumberTypes(),  StringTypes(), TimeTypes(),  JsonTypes(), SearchTypes(), ContainerTypes(),
-      NetworkTypes(), VectorTypes(), ShapeTypes(), CubeTypes(), RangeTypes(),  ModuleTypes(),
+      NumberTypes(),    StringTypes(),  TimeTypes(),  JsonTypes(),        SearchTypes(),
+      ContainerTypes(), NetworkTypes(), MoneyTypes(), TransactionTypes(), XmlTypes(),
+      VectorTypes(),    ShapeTypes(),   CubeTypes(),  RangeTypes(),       ModuleTypes(),
   };
   TypeRecords records = {};
   for (const absl::Span<const TypeRecord> family : families) {

@@ -118,6 +118,9 @@ struct TypeRecord {
 
 // The records, by family. Each list stands beside the code of its types.
 absl::Span<const TypeRecord> NumberTypes();
+absl::Span<const TypeRecord> MoneyTypes();
+absl::Span<const TypeRecord> TransactionTypes();
+absl::Span<const TypeRecord> XmlTypes();
 absl::Span<const TypeRecord> StringTypes();
 absl::Span<const TypeRecord> TimeTypes();
 absl::Span<const TypeRecord> VectorTypes();

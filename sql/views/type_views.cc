@@ -22,6 +22,7 @@
 #include "sql/rows/index_classes.h"
 #include "sql/types/absent_types.h"
 #include "sql/types/containers/range.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/type_record.h"
@@ -72,7 +73,7 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
              {"typnamespace", Number(OidOfSchema("pg_catalog"))},
              {"typowner", Number(kOwnerOid)},
              {"typlen", Number(length)},
-             {"typbyval", Datum(length > 0 && length <= 8)},
+             {"typbyval", Datum(length > 0 && length <= (AlignmentOf(type) == 'd' ? 8 : 4))},
              {"typtype", LetterOf(TypeKindCode(type))},
              {"typcategory", LetterOf(use.category)},
              {"typispreferred", Datum(use.preferred)},
@@ -89,7 +90,7 @@ void AddType(const Type& type, const std::string& name, const TypeUse& use, View
 
 char CategoryCode(const Type& type) { return static_cast<char>(CategoryOf(type)); }
 
-constexpr int64_t kRecordInput = 2290;
+constexpr int64_t kRecordInput = 2290, kDomainInput = 2597;
 
 // No value has this type, but tools expect every relation to have one.
 void AddRowOfSystemView(const SessionFacts& session, const Table& view, ViewRows* rows) {
@@ -125,7 +126,7 @@ void AddAbsentType(const AbsentType& type, bool array, ViewRows* rows) {
 
 // Adds the type that `object` defines, and its array type.
 void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* rows) {
-  constexpr int64_t kDomainInput = 2597, kEnumInput = 3506;
+  constexpr int64_t kEnumInput = 3506;
   const Type type = object.is_type() ? object.type : Type{TypeId::kRecord};
   const std::initializer_list<ViewRows::Field> place = {
       {"typnamespace", SchemaOidOf(session, object)}, {"typowner", OwnerOidOf(session, object)}};
@@ -159,6 +160,20 @@ void AddDefinedType(const SessionFacts& session, const Table& object, ViewRows* 
   rows->Amend({{"oid", Number(OidOfArrayType(object))},
                {"typtype", Datum("b")},
                {"typelem", Number(OidOf(object))}});
+}
+
+// `type` is such a domain, or its array type.
+void AddStandardDomain(const Type& type, ViewRows* rows) {
+  const TypeDefinition& domain = *type.definition;
+  AddType(type, InternalNameOf(type),
+          {CategoryCode(type), false, type.array ? kArrayInput : kDomainInput}, rows);
+  rows->Amend({{"typnamespace", Number(OidOfSchema(domain.schema))},
+               {"typelem", Number(type.array ? domain.oid : 0)}});
+  if (type.array) return;
+  rows->Amend({{"typtype", Datum("d")},
+               {"typarray", Number(domain.array_oid)},
+               {"typbasetype", Number(OidOf(domain.base))},
+               {"typtypmod", Number(domain.base.modifier)}});
 }
 
 ViewLookup::Objects TypeWithOid(const Catalog& catalog, const Datum& oid) {
@@ -209,6 +224,11 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
     if (wanted(type.oid, name)) AddAbsentType(type, /*array=*/false, rows);
     if (type.array_oid != 0 && wanted(type.array_oid, "_" + name))
       AddAbsentType(type, /*array=*/true, rows);
+  }
+  for (const Type& domain : StandardDomains()) {
+    for (const Type& type : {domain, ArrayTypeOf(domain)}) {
+      if (wanted(OidOf(type), InternalNameOf(type))) AddStandardDomain(type, rows);
+    }
   }
   for (const SignatureType& type : kSignatureTypes) {
     const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});

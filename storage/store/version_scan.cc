@@ -146,7 +146,10 @@ void VersionPage::ContinueAt(const VersionQuery& query, const Key& key) {
 
 absl::StatusOr<VersionPage> ScanVersions(View* view, const VersionQuery& query,
                                          runtime::Timestamp through) {
-  RETURN_IF_ERROR(view->CheckHorizon(query.after));
+  // The version that a read at `through` finds is kept, however old it is.
+  const bool wants_current = query.after == runtime::Timestamp::Min() && query.rows_max == 1 &&
+                             query.first_key_through == through;
+  RETURN_IF_ERROR(view->CheckHorizon(wants_current ? through : query.after));
   for (const KeyRange& range : query.ranges) {
     RETURN_IF_ERROR(CheckRows(view->database().recorded_damage(), range));
   }

@@ -42,6 +42,7 @@ LIBRARY_HOMES = [
     ("boost/asio", {"runtime/real", "server"}),
     ("boost/beast", {"server/http"}),
     ("curl/", {"runtime/real"}),
+    ("libxml/", {"sql/types"}),
     ("toml++/", {"cli"}),
     ("prometheus/", {"runtime"}),
     ("CLI/", {"cli"}),

@@ -370,6 +370,7 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   editor->result().need.Add(
       runtime::feature::kStoredSettings.level,
       written.role || written.database.empty() ? "ALTER ROLE ... SET" : "ALTER DATABASE ... SET");
+  if (setting.name == kTrackingSetting) editor->result().need.Add(runtime::Level::k3, setting.name);
   std::vector<StoredSetting>& settings = editor->Edit<DatabaseDefinition>(keeper->id)->settings;
   const auto old = std::ranges::find_if(settings, is_named);
   (old != settings.end() ? *old : settings.emplace_back()) = setting;

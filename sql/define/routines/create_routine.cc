@@ -22,8 +22,10 @@
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
 #include "sql/expression/type_category.h"
+#include "sql/plan/definition_level.h"
 #include "sql/plan/sql_body.h"
 #include "sql/print/names.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {
@@ -165,22 +167,26 @@ absl::Status DefineResult(const syntax::CreateRoutine& written, Editor* editor, 
   return CheckTypeInLanguage(*editor, *body, body->result, /*is_result=*/true);
 }
 
-absl::Status DefineStatements(const syntax::CreateRoutine& written, const Editor& editor,
+absl::Status DefineStatements(const syntax::CreateRoutine& written, Editor* editor,
                               RoutineBody* body) {
   const Routine named{{.id = {}, .name = written.name.back(), .kind = Object::Kind::kRoutine},
                       *body};
-  DefinitionSource source = SourceOf(editor);
+  DefinitionSource source = SourceOf(*editor);
   for (const uint32_t type : named.InputTypes()) {
     if (IsPolymorphic(type))
       return InvalidRoutine(
           "SQL function with unquoted function body cannot have polymorphic arguments");
-    ASSIGN_OR_RETURN(source.parameters.emplace_back(), DeclaredType(editor.catalog(), type));
+    ASSIGN_OR_RETURN(source.parameters.emplace_back(), DeclaredType(editor->catalog(), type));
   }
   body->atomic = written.atomic;
   body->statements.emplace();
   for (const syntax::BodyStatement& statement : *written.statements) {
     absl::StatusOr<Definition> resolved = ResolveBodyStatement(source, named, statement);
     if (!resolved.ok()) return Relocated(resolved.status(), statement.position);
+    if (editor->context().level < runtime::kNewestLevel) {
+      ASSIGN_OR_RETURN(const LevelNeed need, NeedOfBodyStatement(source, *resolved));
+      editor->result().need.Add(need.level, need.what + " in a definition");
+    }
     body->statements->push_back(*std::move(resolved));
   }
   return absl::OkStatus();
@@ -246,7 +252,7 @@ absl::Status NoteUsedTypes(const Catalog& catalog, RoutineBody* body) {
   std::set<ObjectId> used;
   for (const uint32_t oid : oids) {
     ASSIGN_OR_RETURN(const Type type, DeclaredType(catalog, oid));
-    if (type.definition) used.emplace(type.definition->oid);
+    if (type.definition && !IsStandardDomain(type)) used.emplace(type.definition->oid);
     if (const Object* const extension = CreatedExtension(catalog, ExtensionOf(type)))
       used.insert(extension->id);
   }
@@ -347,7 +353,7 @@ absl::Status Apply(const syntax::CreateRoutine& written, Editor* editor) {
   RETURN_IF_ERROR(DefineParameters(written.parameters, editor, &body));
   RETURN_IF_ERROR(DefineResult(written, editor, &body));
   RETURN_IF_ERROR(SetRoutineOptions(written.options, *editor, &body));
-  if (written.statements) RETURN_IF_ERROR(DefineStatements(written, *editor, &body));
+  if (written.statements) RETURN_IF_ERROR(DefineStatements(written, editor, &body));
   ASSIGN_OR_RETURN(const Routine* const routine,
                    StoreRoutine(written.name, written.replace, std::move(body), editor));
   editor->result().new_body = routine->id;

@@ -79,7 +79,9 @@ bool NeedsFormerTypes(const Editor& editor, const Table& view, const DefiningQue
       return false;
   }
   for (size_t i = 0; i < std::min(view.columns.size(), query.columns.size()); ++i) {
-    const std::optional<Type> former = FormerTypeOf(query.columns[i].type);
+    const Type& type = query.columns[i].type;
+    // An inet may be pg_stat_activity.client_addr.
+    const std::optional<Type> former = type.id == TypeId::kInet ? kTextType : FormerTypeOf(type);
     if (former && SameKind(*former, view.columns[i].type)) return true;
   }
   return false;

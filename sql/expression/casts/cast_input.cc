@@ -82,6 +82,8 @@ std::string TextOf(const Type& type, const Datum& value, const Evaluation& in) {
 
 bool IsFixedText(const Type& type, absl::string_view text) {
   if (HasObjectNames(type)) return false;
+  if (type.id == TypeId::kXml)
+    return FromText(type, text, {.xml_documents = true}).ok() || !FromText(type, text, {}).ok();
   if (!MayDependOnSession(type)) return true;
   // The text is fixed if it parses to the same value with other settings and at another time.
   const absl::StatusOr<Datum> here = FromText(type, text, FormatOptions());

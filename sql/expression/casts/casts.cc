@@ -68,6 +68,14 @@ constexpr Relabel kRelabels[] = {
     {TypeId::kOid, TypeId::kRegoperator, kImplicit},
     {TypeId::kRegoperator, TypeId::kOid, kImplicit},
     {TypeId::kRegoperator, TypeId::kBigint, kAssignment},
+    {TypeId::kOid, TypeId::kRegoper, kImplicit},
+    {TypeId::kRegoper, TypeId::kOid, kImplicit},
+    {TypeId::kRegoper, TypeId::kBigint, kAssignment},
+    {TypeId::kRegoper, TypeId::kRegoperator, kImplicit},
+    {TypeId::kRegoperator, TypeId::kRegoper, kImplicit},
+    {TypeId::kOid, TypeId::kRegcollation, kImplicit},
+    {TypeId::kRegcollation, TypeId::kOid, kImplicit},
+    {TypeId::kRegcollation, TypeId::kBigint, kAssignment},
     {TypeId::kOid, TypeId::kRegconfig, kImplicit},
     {TypeId::kRegconfig, TypeId::kOid, kImplicit},
     {TypeId::kRegconfig, TypeId::kBigint, kAssignment},
@@ -122,9 +130,10 @@ class CastTable {
     for (const Relabel& relabel : kRelabels) {
       At({relabel.from}, {relabel.to}) = {CastPath::Kind::kRelabel, relabel.context};
     }
-    for (const auto& entries : {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(),
-                                NetworkCasts(), BitCasts(), CitextCasts(), HstoreCasts(),
-                                FormerTypeCasts(), ShapeCasts(), EmbeddingCasts(), RangeCasts()}) {
+    for (const auto& entries :
+         {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
+          CitextCasts(), HstoreCasts(), FormerTypeCasts(), MoneyCasts(), MacaddrCasts(),
+          TransactionIdCasts(), XmlCasts(), ShapeCasts(), EmbeddingCasts(), RangeCasts()}) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -252,6 +261,8 @@ Volatility TextVolatility(const Type& type) {
     case TypeId::kRegnamespace:
     case TypeId::kRegrole:
     case TypeId::kRegoperator:
+    case TypeId::kRegoper:
+    case TypeId::kRegcollation:
     case TypeId::kRegconfig:
     case TypeId::kRegdictionary:
     case TypeId::kReal:

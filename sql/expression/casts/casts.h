@@ -54,6 +54,10 @@ struct CastEntry {
   unsigned traits = 0;
 };
 absl::Span<const CastEntry> NumberCasts();
+absl::Span<const CastEntry> MoneyCasts();
+absl::Span<const CastEntry> MacaddrCasts();
+absl::Span<const CastEntry> TransactionIdCasts();
+absl::Span<const CastEntry> XmlCasts();
 absl::Span<const CastEntry> TextCasts();
 absl::Span<const CastEntry> TimeCasts();
 absl::Span<const CastEntry> JsonCasts();

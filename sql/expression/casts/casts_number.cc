@@ -167,6 +167,18 @@ constexpr CastEntry kNumberCasts[] = {
     {"int4(regproc) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regnamespace) int4", Wrap<OidToInteger>, kAssignment},
     {"int4(regrole) int4", Wrap<OidToInteger>, kAssignment},
+    {"regoper(int2) regoper", Wrap<IntegerToOid>},
+    {"regoper(int4) regoper", Wrap<IntegerToOid>},
+    {"regoper(int8) regoper", Wrap<BigintToOid>},
+    {"int4(regoper) int4", Wrap<OidToInteger>, kAssignment},
+    {"regoperator(int2) regoperator", Wrap<IntegerToOid>},
+    {"regoperator(int4) regoperator", Wrap<IntegerToOid>},
+    {"regoperator(int8) regoperator", Wrap<BigintToOid>},
+    {"int4(regoperator) int4", Wrap<OidToInteger>, kAssignment},
+    {"regcollation(int2) regcollation", Wrap<IntegerToOid>},
+    {"regcollation(int4) regcollation", Wrap<IntegerToOid>},
+    {"regcollation(int8) regcollation", Wrap<BigintToOid>},
+    {"int4(regcollation) int4", Wrap<OidToInteger>, kAssignment},
 };
 
 constexpr LoopEntry kNumberCastLoops[] = {

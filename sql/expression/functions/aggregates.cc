@@ -134,7 +134,7 @@ class IntegerSum : public OfValues {
     return absl::OkStatus();
   }
   absl::StatusOr<Datum> Result() override {
-    if (result_ == TypeId::kBigint) {
+    if (result_ != TypeId::kNumeric) {
       if (static_cast<int64_t>(sum_) != sum_) return IntegerOutOfRange<int64_t>();
       return Datum(static_cast<int64_t>(sum_));
     }
@@ -414,6 +414,7 @@ constexpr FunctionEntry kAggregates[] = {
     {"sum(int2) int8", Make<IntegerSum>, kIgnoresOrder},
     {"sum(int4) int8", Make<IntegerSum>, kIgnoresOrder},
     {"sum(int8) numeric", Make<IntegerSum>, kIgnoresOrder},
+    {"sum(money) money", Make<IntegerSum>, kIgnoresOrder, runtime::Level::k3},
     {"sum(numeric) numeric", Make<DecimalSum>, kIgnoresOrder},
     {"sum(float4) float4", Make<RealSum<float>>},
     {"sum(float8) float8", Make<RealSum<double>>},
@@ -439,6 +440,8 @@ constexpr FunctionEntry kAggregates[] = {
     {"min(timestamp) timestamp", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(timestamptz) timestamptz", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(interval) interval", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
+    {"min(money) money", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast, runtime::Level::k3},
+    {"min(tid) tid", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast, runtime::Level::k3},
     {"min(oid) oid", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(timetz) timetz", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
     {"min(inet) inet", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
@@ -459,6 +462,8 @@ constexpr FunctionEntry kAggregates[] = {
     {"max(timestamp) timestamp", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(timestamptz) timestamptz", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(interval) interval", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
+    {"max(money) money", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest, runtime::Level::k3},
+    {"max(tid) tid", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest, runtime::Level::k3},
     {"max(oid) oid", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(timetz) timetz", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
     {"max(inet) inet", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},

@@ -384,6 +384,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"to_regprocedure(text) regprocedure", Wrap<ToRegistered>, kStable},
     {"to_regnamespace(text) regnamespace", Wrap<ToRegistered>, kStable},
     {"to_regrole(text) regrole", Wrap<ToRegistered>, kStable | kReadsRoles, runtime::Level::k2},
+    {"to_regcollation(text) regcollation", Wrap<ToRegistered>, kStable, runtime::Level::k3},
+    {"to_regoper(text) regoper", Wrap<ToRegistered>, kStable, runtime::Level::k3},
     {"to_regoperator(text) regoperator", Wrap<ToRegistered>, kStable, runtime::Level::k3},
     {"pg_get_userbyid(oid) name", Wrap<UserOfId>, kStable | kReadsRoles},
     {"acldefault(char, oid) text[]", Wrap<DefaultPrivileges>, kStable | kReadsRoles},

@@ -115,6 +115,9 @@ absl::StatusOr<int64_t> AgeOfTransactionId(int64_t id) {
   return 0;
 }
 
+// The log of notifications drops its oldest entries, so no listener can make it fill up.
+double UsageOfNotificationQueue(Arguments /*none*/) { return 0; }
+
 constexpr std::array<const char*, 6> kSizeUnits = {"bytes", "kB", "MB", "GB", "TB", "PB"};
 
 // Implements pg_size_pretty(), using the largest unit in which the size is at least 10.
@@ -202,6 +205,8 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"pg_column_size(T[]) int4", Wrap<BytesOfColumnValue>, kStable, runtime::Level::k3},
     {"age(int8) int4", Wrap<AgeOfTransactionId>, kStable, runtime::Level::k3},
     {"mxid_age(int8) int4", Wrap<AgeOfTransactionId>, kStable, runtime::Level::k3},
+    {"pg_notification_queue_usage() float8", Wrap<UsageOfNotificationQueue>, kStable,
+     runtime::Level::k3},
     {"pg_size_bytes(text) int8", Wrap<BytesOfSize>, 0, runtime::Level::k2},
     {"pg_size_pretty(int8) text", Wrap<PrettySize>},
     {"pg_size_pretty(numeric) text", Wrap<PrettyDecimalSize>},

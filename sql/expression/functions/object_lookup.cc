@@ -1,5 +1,6 @@
 #include "sql/expression/functions/object_lookup.h"
 
+#include <algorithm>
 #include <optional>
 #include <variant>
 
@@ -19,6 +20,7 @@
 #include "sql/types/absent_types.h"
 #include "sql/types/error.h"
 #include "sql/types/modifier.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
@@ -37,6 +39,18 @@ std::string SchemaPart(const syntax::Name& name) {
 absl::Status RequireUsage(const std::string& schema, const Catalog& catalog) {
   if (schema.empty() || schema == "pg_catalog") return absl::OkStatus();
   return Rights(catalog).RequireOnSchema(schema, privilege::kUsage);
+}
+
+std::optional<Type> FindStandardDomain(const std::string& schema, absl::string_view name,
+                                       const Catalog* catalog) {
+  for (const Type& domain : StandardDomains()) {
+    if (domain.definition->name != name) continue;
+    const std::string& own = domain.definition->schema;
+    if (schema == own || (schema.empty() && catalog != nullptr &&
+                          std::ranges::count(catalog->search_path(), own) > 0))
+      return domain;
+  }
+  return std::nullopt;
 }
 
 // Finds an absent type or the row type of a system view. Returns 0 if there is none.
@@ -136,7 +150,7 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
     const std::optional<TypeId> id = FindExtensionType(wanted);
     if (id && catalog != nullptr && HasExtensionIn(*catalog, ExtensionOf(*id), schema))
       return Type{*id};
-    return std::nullopt;
+    return FindStandardDomain(schema, wanted, catalog);
   };
   absl::string_view element = name.name.back();
   if (const std::optional<Type> type = find(element)) {
@@ -161,7 +175,9 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
 
 absl::StatusOr<CollationPtr> RequireCollation(const syntax::Name& name, const Catalog& catalog) {
   const std::string schema = SchemaPart(name);
-  if (schema.empty() || schema == "pg_catalog") {
+  const bool yields =
+      IsLibcCollationName(name.back()) && catalog.FindCollation(schema, name.back()) != nullptr;
+  if (!yields && (schema.empty() || schema == "pg_catalog")) {
     if (name.back() == "default" && catalog.default_collation()) return catalog.default_collation();
     if (const BuiltInCollation* const built_in = FindBuiltInCollation(name.back()))
       return Collation::Of(built_in->spec);

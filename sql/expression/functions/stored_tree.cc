@@ -185,6 +185,7 @@ class UseCollector final : public syntax::TreeVisitor {
     const auto oid = static_cast<uint32_t>(constant.value.integer());
     if (constant.type.id == TypeId::kRegnamespace || constant.type.id == TypeId::kRegproc ||
         constant.type.id == TypeId::kRegprocedure || constant.type.id == TypeId::kRegoperator ||
+        constant.type.id == TypeId::kRegoper || constant.type.id == TypeId::kRegcollation ||
         IsSearchName(constant.type.id)) {
       Add(ObjectId(oid));
     }

@@ -15,6 +15,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/functions/aggregates.h"
+#include "sql/expression/functions/functions_xml.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/containers/array_shape.h"
@@ -25,16 +26,6 @@
 
 namespace sql {
 namespace {
-
-// Changes the text of a timestamp to the form of XML Schema: 2020-01-01T00:00:00+00:00.
-void ToSchemaTimestamp(std::string* text) {
-  const size_t blank = text->find(' ');
-  if (blank == std::string::npos) return;
-  (*text)[blank] = 'T';
-  const size_t sign = text->find_first_of("+-", blank);
-  if (sign != std::string::npos && text->find(':', sign) == std::string::npos)
-    text->insert(sign + 3, ":00");
-}
 
 absl::Status AppendLimitedString(absl::string_view text, std::string* out) {
   constexpr size_t kPieceBytes = 4096;

@@ -446,6 +446,8 @@ constexpr SettingDefinition kSettings[] = {
      "Whether new serial and identity columns count from 1 or spread over shards", Choice, false,
      "sequence, spread"},
     {"isochron.replay", "on", "Whether the node runs an aborted transaction block again", Boolean},
+    {"isochron.track_transactions", "auto",
+     "Whether the database lists its open transaction ids; ALTER DATABASE sets it", nullptr},
     {"isochron.transaction_id", "", "The ID of the current or last transaction", nullptr},
     {"ivfflat.iterative_scan", "off", kForVectors, Choice, false, "off, relaxed_order"},
     {"ivfflat.max_probes", "32768", kForVectors, Integer<1, 32768>},
@@ -524,6 +526,8 @@ constexpr SettingDefinition kSettings[] = {
     {"temp_tablespaces", "", "The only tablespace is pg_default", Tablespace},
     {"TimeZone", "UTC", "The zone in which timestamptz is read and written", Zone, true},
     {"track_activities", "on", "pg_stat_activity shows each statement", FixedBoolean},
+    {"track_commit_timestamp", "off", "Only the xmin of a row has a commit timestamp",
+     FixedBoolean},
     {"track_counts", "on", "pg_stat_user_tables counts scans and rows", FixedBoolean},
     {"track_functions", "none", "Calls of functions are not counted", Fixed},
     {"track_io_timing", "off", kForStorage, Boolean},
@@ -539,7 +543,9 @@ constexpr SettingDefinition kSettings[] = {
     {"wal_sender_timeout", "1min",
      "How long the consumer of a slot may be silent; 0 turns the limit off", Time},
     {"work_mem", "4MB", "Memory of a sort or hash table before it uses a temporary file", Memory},
-    {"xmloption", "content", "No effect: there is no XML type", Choice, false, "content, document"},
+    {"xmlbinary", "base64", "How XML shows a bytea", Choice, false, "base64, hex"},
+    {"xmloption", "content", "What the input of the type xml must be", Choice, false,
+     "content, document"},
 };
 
 }  // namespace

@@ -102,6 +102,7 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.date_order = DateOrderOf(Known(values, "DateStyle"));
   effects.replica = Known(values, "session_replication_role") == "replica";
   effects.bytea_escape = Known(values, "bytea_output") == "escape";
+  effects.xml_documents = Known(values, "xmloption") == "document";
   CHECK(absl::SimpleAtoi(Known(values, "extra_float_digits"), &effects.extra_float_digits));
   effects.read_only = Known(values, "default_transaction_read_only") == "on";
   effects.isolation = FindIsolation(Known(values, "default_transaction_isolation"))
@@ -217,7 +218,8 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
       return SqlError(
           {.sqlstate = "55P02",
            .message = absl::StrCat("parameter \"", setting.name, "\" cannot be changed"),
-           .hint = IsHistorySetting(std::string(setting.name)) || setting.name == kPlacementSetting
+           .hint = IsHistorySetting(std::string(setting.name)) ||
+                           setting.name == kPlacementSetting || setting.name == kTrackingSetting
                        ? "Use ALTER DATABASE ... SET."
                        : ""});
     }

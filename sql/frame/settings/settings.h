@@ -40,6 +40,7 @@ struct SettingEffects {
   bool send_notices = true;  // Derived from the setting client_min_messages.
   bool send_warnings = true;
   bool bytea_escape = false;
+  bool xml_documents = false;
   IntervalStyle interval_style = IntervalStyle::kPostgres;
   DateOrder date_order = DateOrder::kMdy;
   bool replica = false;  // The setting session_replication_role.

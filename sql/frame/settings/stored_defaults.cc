@@ -15,6 +15,7 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/types/numbers/number_text.h"
 
 namespace sql {
 namespace {
@@ -103,6 +104,12 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
     return stored;
   }
   if (stored.name == kPlacementSetting && !written.role && !written.database.empty()) return stored;
+  if (stored.name == kTrackingSetting && !written.role && !written.database.empty()) {
+    if (written.resets()) return stored;
+    ASSIGN_OR_RETURN(const bool on, ParseBoolean(stored.value));
+    stored.value = on ? "on" : "off";
+    return stored;
+  }
   Settings trial;
   trial.Fix("session_authorization", session->user());
   RETURN_IF_ERROR(written.resets() ? trial.Set(stored.name, std::nullopt, /*local=*/true)
@@ -122,8 +129,9 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
     if (const auto value = FindHistorySetting(catalog, database, name)) settings->Fix(name, *value);
     defaults.erase(name);
   }
-  if (const auto placement = defaults.extract(kPlacementSetting))
-    settings->Fix(kPlacementSetting, placement.mapped().value);
+  for (const char* const name : {kPlacementSetting, kTrackingSetting}) {
+    if (const auto stored = defaults.extract(name)) settings->Fix(name, stored.mapped().value);
+  }
   // To store an isolation level is to opt in to the weaker levels.
   if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {
     StoredSetting opt_in = level->second;

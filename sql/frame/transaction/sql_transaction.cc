@@ -114,6 +114,12 @@ Migration& SqlTransaction::migration() {
   return *core_.migration;
 }
 
+TransactionIds& SqlTransaction::ids() {
+  if (ids_ == nullptr)
+    ids_ = std::make_unique<Joined<TransactionIds>>(&core_.parts, &core_, reader_.get());
+  return *ids_;
+}
+
 Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(LargeObjectCalls::Method method,
                                                               LargeObjectCalls::Call call) {
   std::unique_ptr<SqlTransaction> present;

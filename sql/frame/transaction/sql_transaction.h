@@ -36,6 +36,7 @@
 #include "sql/frame/transaction/pending_stamps.h"
 #include "sql/frame/transaction/readers/reader.h"
 #include "sql/frame/transaction/transaction_core.h"
+#include "sql/frame/transaction/transaction_ids.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -74,12 +75,12 @@ class SqlTransaction final : public RowAccess {
   std::optional<txn::TransactionId> id() const;
   const txn::WriteBuffer* writes() const;
   // The result of txid_current(), or 0 before its first call.
-  int64_t number() const { return number_; }
-  void set_number(int64_t number) { number_ = number; }
+  uint64_t number() const { return ids_ != nullptr ? ids_->own() : 0; }
 
   // These pass the locks from one attempt to the next, as in LazyTransaction. A schema change
   // belongs to the id of its transaction, so an attempt that has made one leaves no locks.
   std::unique_ptr<txn::Transaction> LeaveLocks() {
+    if (ids_ != nullptr && ids_->may_hold_ledger()) return nullptr;
     return core_.migration == nullptr ? core_.transaction.LeaveLocks() : nullptr;
   }
   void InheritLocks(std::unique_ptr<txn::Transaction> holder) {
@@ -133,6 +134,7 @@ class SqlTransaction final : public RowAccess {
   bool may_change_schema() const { return core_.migration != nullptr; }
   TableChanges& changes() { return changes_; }
   PendingStamps& stamps() { return stamps_; }
+  TransactionIds& ids();
   LockMarks& lock_marks() { return lock_marks_; }
   ChannelCommands& channel_commands() { return channel_commands_; }
   runtime::Task<absl::StatusOr<Datum>> CallOnLargeObject(LargeObjectCalls::Method method,
@@ -197,7 +199,7 @@ class SqlTransaction final : public RowAccess {
   bool writes_refused_ = false;
   bool queried_ = false;
   bool has_deletions_ = false;
-  int64_t number_ = 0;
+  std::unique_ptr<TransactionIds> ids_;  // Null until a statement uses it.
   uint64_t mark_number_ = 0;
   std::unique_ptr<TransactionPart> cursors_;  // Their queries refer to all of the above.
 };

@@ -12,6 +12,7 @@
 #include "sql/plan/bind/routine_aggregate.h"
 #include "sql/plan/bind/routine_binder.h"
 #include "sql/plan/bind/row_function.h"
+#include "sql/plan/bind/row_version.h"
 #include "sql/plan/placement.h"
 #include "sql/types/error.h"
 
@@ -229,7 +230,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::CallWith(const syntax::FunctionC
   const Call* const call = As<Call>(bound);
   if (call != nullptr && call->function->volatility == Volatility::kVolatile)
     binding_.CountVolatileCall();
-  return bound;
+  return WithFactOfVersion(std::move(bound));
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::CurrentValue& node,
@@ -270,6 +271,8 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindAggregate(const syntax::Func
     ASSIGN_OR_RETURN(plan.order, binder.BindOrder(node.order_by));
   }
   plan.aggregate = bound.call.aggregate;
+  if (plan.aggregate->Has(kLeast) || plan.aggregate->Has(kGreatest))
+    RETURN_IF_ERROR(CheckNotOrderOfXmin(*bound.call.arguments[0]));
   plan.arguments = std::move(bound.call.arguments);
   if (node.filter != nullptr) {
     ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &inside);

@@ -9,6 +9,7 @@
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/row_identity.h"
+#include "sql/plan/bind/row_version.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -81,6 +82,10 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Operator&
   if (!std::holds_alternative<syntax::RowOf>(node.left->node)) {
     ASSIGN_OR_RETURN(ExpressionPtr left, Bind(*node.left));
     ASSIGN_OR_RETURN(ExpressionPtr right, Bind(*node.right));
+    if (node.name == "<" || node.name == "<=" || node.name == ">" || node.name == ">=") {
+      RETURN_IF_ERROR(CheckNotOrderOfXmin(*left));
+      RETURN_IF_ERROR(CheckNotOrderOfXmin(*right));
+    }
     const Bound call = operation.Apply({left, right}, 0, /*inlines=*/true);
     return call.ok() ? WithKeyOfAddress(&binding_, *call) : call;
   }
@@ -104,6 +109,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Between& 
   std::vector<ExpressionPtr> parts;
   for (const syntax::ExpressionPtr* part : {&node.operand, &node.low, &node.high}) {
     ASSIGN_OR_RETURN(const ExpressionPtr bound, Bind(**part));
+    RETURN_IF_ERROR(CheckNotOrderOfXmin(*bound));
     parts.push_back(parts.empty() || node.symmetric ? shared.Share(bound) : bound);
   }
   size_t place = 0;

@@ -17,6 +17,7 @@
 #include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_identity.h"
+#include "sql/plan/bind/row_version.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -463,6 +464,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
 // --- Comparisons ---
 
 absl::Status CheckComparable(const Expression& value, const char* operation) {
+  if (std::string_view(operation) == "ordering") RETURN_IF_ERROR(CheckNotOrderOfXmin(value));
   if (value.type.collation && value.type.collation.get() == Collation::Undetermined().get()) {
     return SqlError({.sqlstate = sqlstate::kCollationMismatch,
                      .message = "collation mismatch between implicit collations",

@@ -142,7 +142,7 @@ class ExpressionBinder {
   Bound BindNode(const syntax::Field& node, int position);
   Bound BindWholeRow(const Scope::TableEntry& range, int position);
   ExpressionPtr BindTableOid(const Scope::TableEntry& range) const;
-  // Binds `ctid`, and `tableoid` for a table that is not partitioned. Returns null for the rest.
+  // Binds `ctid`, `xmin`, and the `tableoid` of an unpartitioned table. Returns null for the rest.
   Bound BindSystemColumn(const syntax::Name& name, int position);
   absl::StatusOr<std::vector<Scope::Column>> ExpandStar(const syntax::Star& star,
                                                         int position) const;

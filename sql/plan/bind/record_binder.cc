@@ -15,6 +15,7 @@
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/row_identity.h"
+#include "sql/plan/bind/row_version.h"
 #include "sql/plan/estimates.h"
 #include "sql/types/error.h"
 #include "sql/types/type_definition.h"
@@ -35,10 +36,15 @@ ExpressionPtr NullIfMissing(const Binding& binding, const Scope::TableEntry& ran
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::WithTypeOfDefinition(
     const syntax::Expression& written, ExpressionPtr value) {
-  const std::optional<Type> former = FormerTypeOf(value->type);
+  const auto* const address = value->type.id == TypeId::kInet ? As<ColumnRef>(value) : nullptr;
+  const std::optional<Type> former = address != nullptr && address->slot < binding_.attributes()
+                                         ? binding_.FormerTypeOfAttribute(address->slot)
+                                         : FormerTypeOf(value->type);
   const bool resolves =
-      binding_.resolution() != nullptr && binding_.resolution()->has_former_types();
+      binding_.resolution() != nullptr && (binding_.resolution()->has_former_types() ||
+                                           (address != nullptr && binding_.reads_old_text()));
   if (!former || (!resolves && *former != written.type)) return value;
+  if (address != nullptr) return binding_.resolver().MakeCall("host", {value}, written.position);
   const Call* const call = As<Call>(value);
   if (resolves &&
       (std::holds_alternative<syntax::Cast>(written.node) || As<Constant>(value) != nullptr ||
@@ -177,8 +183,9 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSystemColumn(const syntax::N
   if (name.back() == "tableoid" && !range->relation->partitioning)
     return !is_stored || binding_.scans_tables() ? BindTableOid(*range) : nullptr;
   if (is_stored) return nullptr;
-  if (name.back() != "ctid") return nullptr;
+  if (name.back() != "ctid" && name.back() != "xmin") return nullptr;
   scope_.ColumnsOf(*range);  // The user needs SELECT on the whole table.
+  if (name.back() == "xmin") return XminOfRow(&binding_, *range);
   if (ServesPostgresFdw(binding_.estimator().run().session))
     return NullIfMissing(binding_, *range, AddressOfRow(binding_, *range));
   std::vector<ExpressionPtr> key = IdentityOfRow(binding_, *range);

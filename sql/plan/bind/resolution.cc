@@ -442,7 +442,9 @@ void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding
   for (const Scope::Column& column : columns) {
     const Type& type = binding.Info(column.attribute).type;
     expanded.push_back({{column.key, std::string(column.name)},
-                        has_former_types_ ? FormerTypeOf(type).value_or(type) : type});
+                        has_former_types_ || binding.reads_old_text()
+                            ? binding.FormerTypeOfAttribute(column.attribute).value_or(type)
+                            : type});
   }
 }
 

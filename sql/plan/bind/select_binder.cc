@@ -86,6 +86,33 @@ LockRowsPlan::Wait LockWaitOf(const syntax::Select& select) {
                                                              : LockRowsPlan::Wait::kError;
 }
 
+// Whether the locking clause may return a newer version of a row than the scan has found.
+bool TakesNewerVersions(const syntax::Select& select, Isolation isolation) {
+  return isolation == Isolation::kReadCommitted &&
+         select.locking != syntax::Select::Locking::kNone &&
+         select.locking != syntax::Select::Locking::kKeyShare;
+}
+
+// Makes xmin describe that version.
+void LockForXmin(const syntax::Select& select, const Scope& scope, Binding* binding) {
+  if (!TakesNewerVersions(select, binding->isolation())) return;
+  for (const Scope::TableEntry& range : scope.tables()) {
+    if (HasStoredRows(range) &&
+        (select.locked_names.empty() || std::ranges::count(select.locked_names, range.name) > 0))
+      binding->row_versions().locked[range.first] = LockOfClause(select, binding->isolation());
+  }
+}
+
+absl::Status CheckXminIsLocked(const syntax::Select& select,
+                               const std::vector<TableColumns>& tables, Binding* binding) {
+  for (const TableColumns& table : tables) {
+    if (TakesNewerVersions(select, binding->isolation()) &&
+        binding->row_versions().read_plainly.Has(table.first))
+      return NotSupported("xmin in this part of a query that locks rows at READ COMMITTED");
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Query> SelectBinder::Bind() {
@@ -100,6 +127,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
       select_.distinct || !select_.distinct_on.empty() || select_.has_group_by();
   scope_ = std::move(from.scope);
   relation_ = std::move(from.relation);
+  LockForXmin(select_, scope_, &binding_);
   ASSIGN_OR_RETURN(
       columns_,
       BindItems(&binding_, scope_, select_.items,
@@ -111,6 +139,7 @@ absl::StatusOr<Query> SelectBinder::Bind() {
                      BindWhere(&binding_, scope_, *select_.where, kWhere, std::move(relation_)));
   }
   RETURN_IF_ERROR(BindKeys());
+  RETURN_IF_ERROR(CheckXminIsLocked(select_, tables, &binding_));
   if (binding_.cursor().query == &select_) AddCursorKeys();
   RETURN_IF_ERROR(Group());
   RETURN_IF_ERROR(CheckDistinct());
@@ -158,6 +187,8 @@ std::vector<TableColumns> SelectBinder::LockTables() {
     };
     if (!select_.locked_names.empty() && std::ranges::any_of(scope_.columns(), left_out)) continue;
     if (!relation_->attributes.Has(scan->table.first)) continue;
+    // A condition on xmin would wait for the row.
+    if (select_.lock_wait != Wait::kWait) binding_.row_versions().locked.erase(scan->table.first);
     const bool in_scan = LocksInScans(select_, binding_.isolation());
     if (!in_scan || lock != of_clause || binding_.cursor().query != nullptr)
       tables.push_back(scan->table);

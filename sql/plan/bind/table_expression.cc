@@ -18,6 +18,7 @@
 #include "sql/plan/partition_tree.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/standard_domains.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -283,6 +284,14 @@ absl::StatusOr<ExpressionPtr> BindDomainCheck(const Catalog& catalog, uint32_t d
   if (const Table* const object = catalog.FindTable(TableId(domain))) {
     const auto found = std::ranges::find(object->checks, check, &Check::name);
     if (found != object->checks.end()) return BindDomainCondition(catalog, found->condition, value);
+  }
+  ParameterTypes none;
+  if (domain == kCardinalNumberOid)
+    return Resolver(&none).MakeOperator(
+        ">=", {value, MakeConstant(kIntegerType, Datum(int64_t{0}))}, -1);
+  if (domain == kYesOrNoOid) {
+    return Resolver(&none).MakeIn(
+        value, {MakeConstant(kTextType, Datum("YES")), MakeConstant(kTextType, Datum("NO"))}, -1);
   }
   // The type of a prepared statement's parameter may still list a check that was dropped.
   return MakeConstant(kBooleanType, Datum(true));

@@ -94,6 +94,7 @@ absl::Status ChangePlanner::FindTarget(const syntax::TableName& name, Trigger::E
   }
   first_ = binding_.AddTableAsRange(table(), name.alias);
   stamped_.emplace(&binding_, &table());
+  binding_.row_versions().locked[first_] = RowLock::kExclusive;
   return absl::OkStatus();
 }
 
@@ -147,6 +148,7 @@ absl::StatusOr<ChangePlanner::Returning> ChangePlanner::BindReturning(
   if (xmax) scope.AddColumn("xmax", *xmax, /*in_star=*/false);
   RETURN_IF_ERROR(scope.Append(others_, -1));
   if (new_rows) {
+    binding_.row_versions().written.Add(first_);
     ASSIGN_OR_RETURN(returning.checks, target_->BindCheckOptions(views, first_, &returning.found));
   }
   ASSIGN_OR_RETURN(returning.columns,

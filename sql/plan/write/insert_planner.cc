@@ -307,6 +307,7 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
     ASSIGN_OR_RETURN(values.rows.emplace_back(), BindNewRow(insert, written, &binder, &columns));
   }
   if (!found.row_functions.empty()) {
+    binding_.UsesSetInValues();
     // The values are computed for each row of the set-returning functions, as in a select list.
     ASSIGN_OR_RETURN(
         logical::RelationPtr sets,
@@ -384,6 +385,8 @@ absl::StatusOr<InsertPlan::Conflict> ChangePlanner::PlanConflict(const syntax::I
   const syntax::OnConflict& conflict = *insert.on_conflict;
   const Attribute existing = binding_.AddTable(table());
   const Attribute excluded = binding_.AddTable(table());
+  binding_.row_versions().locked[existing] = RowLock::kExclusive;
+  binding_.row_versions().unstored.Add(excluded);
   Found found{.reach = Found::Reach::kSometimes};  // Only the rows with a conflict reach these.
   Scope scope(nullptr, &with_);
   // As in PostgreSQL, the existing row may be one that a view hides.
@@ -506,6 +509,7 @@ absl::StatusOr<Step> ChangePlanner::Plan(const syntax::Copy& copy) {
 }
 
 absl::StatusOr<ExpressionPtr> ChangePlanner::BindCopyCondition(const syntax::Copy& copy) {
+  binding_.row_versions().unstored.Add(first_);
   Scope scope(nullptr, &with_);
   Found found;
   RETURN_IF_ERROR(target_->AddTo(&scope, copy.table, first_, &found).status());

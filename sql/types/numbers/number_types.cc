@@ -131,7 +131,7 @@ void AppendRegistered(const Type& type, const Datum& value, const FormatOptions&
   if (type.id == TypeId::kOid || options.names == nullptr) {
     absl::StrAppend(out, oid);
   } else {
-    out->append(oid == 0 ? "-" : options.names->NameOf(type.id, static_cast<uint32_t>(oid)));
+    out->append(options.names->NameOf(type.id, static_cast<uint32_t>(oid)));
   }
 }
 
@@ -246,6 +246,8 @@ constexpr TypeRecord kNumberTypeRecords[] = {
     OidTypeRecord(TypeId::kRegconfig, "regconfig", 3734, 3735, 3736),
     OidTypeRecord(TypeId::kRegdictionary, "regdictionary", 3769, 3770, 3771),
     OidTypeRecord(TypeId::kRegoperator, "regoperator", 2204, 2209, 2216),
+    OidTypeRecord(TypeId::kRegoper, "regoper", 2203, 2208, 2214),
+    OidTypeRecord(TypeId::kRegcollation, "regcollation", 4191, 4192, 4193),
 };
 
 }  // namespace

@@ -54,6 +54,13 @@ std::vector<BuiltInCollation> ListBuiltInCollations() {
     uloc_toLanguageTag(uloc_getAvailable(i), tag, sizeof(tag), /*strict=*/1, &status);
     if (status == U_ZERO_ERROR) add(absl::StrCat(tag, "-x-icu"), tag, /*icu=*/true);
   }
+  // The C library's names stand for ICU's order too. They have a language and a country.
+  for (int32_t i = 0; i < uloc_countAvailable(); ++i) {
+    const std::string name = uloc_getAvailable(i);
+    if (name.size() == 5 && name[2] == '_')
+      add(name + ".utf8", name.substr(0, 2) + "-" + name.substr(3), /*icu=*/true);
+  }
+  add("en_US", "en-US", /*icu=*/true);
   return all;
 }
 
@@ -152,6 +159,10 @@ const BuiltInCollation* FindBuiltInCollation(absl::string_view name) {
   const auto found = std::ranges::find_if(
       BuiltInCollations(), [name](const BuiltInCollation& each) { return each.spec.name == name; });
   return found == BuiltInCollations().end() ? nullptr : &*found;
+}
+
+bool IsLibcCollationName(absl::string_view name) {
+  return name.size() > 2 && name[2] == '_' && FindBuiltInCollation(name) != nullptr;
 }
 
 bool MayHoldStrings(const Type& type) {

@@ -78,6 +78,8 @@ inline constexpr uint32_t kDefaultCollationOid = 100, kBytesCollationOid = 950;
 const std::vector<BuiltInCollation>& BuiltInCollations();
 // Returns null if there is none.
 const BuiltInCollation* FindBuiltInCollation(absl::string_view name);
+// Whether this is a built-in name like "en_US.utf8". It needs level 3, and yields to a user's own.
+bool IsLibcCollationName(absl::string_view name);
 // Whether the values are documents or records, or arrays of them. The strings inside them sort in
 // the database's order. Only the type of an operand that is being sorted has that as its collation.
 bool MayHoldStrings(const Type& type);

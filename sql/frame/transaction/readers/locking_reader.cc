@@ -39,6 +39,17 @@ Task<absl::StatusOr<Timestamp>> LockingReader::ExportSnapshot() {
   co_return exported_->timestamp();
 }
 
+Task<absl::StatusOr<Timestamp>> LockingReader::TimeOfRead(txn::Key key, RowLock lock) {
+  // The scan may have locked only some columns, or none yet.
+  if (lock == RowLock::kPlain && exported_ == nullptr) lock = RowLock::kShared;
+  std::vector<txn::Key> keys = {std::move(key)};
+  CO_RETURN_IF_ERROR((co_await Get(std::move(keys), lock)).status());
+  if (exported_ != nullptr) co_return exported_->timestamp();
+  const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
+  CO_RETURN_IF_ERROR(co_await underlying().HoldLocksThrough(now));
+  co_return std::max(now, underlying().newest_read());
+}
+
 // --- The catalog ---
 
 void LockingReader::ForgetIdleUses() {

@@ -38,6 +38,7 @@ class LockingReader : public Reader {
 
   runtime::Task<absl::Status> Admit(const PlannedStatement* plan) override;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot() override;
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> TimeOfRead(txn::Key key, RowLock lock) override;
   void ReadForUpdate(bool on) override;
   bool reads_for_update() const override { return for_update_; }
 

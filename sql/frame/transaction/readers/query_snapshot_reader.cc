@@ -93,6 +93,14 @@ std::optional<Timestamp> QuerySnapshotReader::statement_snapshot() const {
 
 Task<absl::StatusOr<Timestamp>> QuerySnapshotReader::ExportSnapshot() { co_return query_snapshot_; }
 
+Task<absl::StatusOr<Timestamp>> QuerySnapshotReader::TimeOfRead(txn::Key key, RowLock lock) {
+  // At REPEATABLE READ, a statement fails if it locks a newer version than that of the snapshot.
+  if ((lock == RowLock::kPlain || block_snapshot_.has_value()) &&
+      SourceOf({&key, 1}) != AlteredTables::Source::kNewest)
+    co_return read_at_;
+  co_return co_await LockingReader::TimeOfRead(std::move(key), lock);
+}
+
 // --- Tables that the transaction has altered (TX-ALTERED) ---
 
 // An online build commits its entries. Among the rows, they would count as changes by others.

@@ -37,6 +37,7 @@ class QuerySnapshotReader final : public LockingReader {
   CatalogTask BeginQuery() override;
   runtime::Task<absl::Status> Admit(const PlannedStatement* plan) override;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot() override;
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> TimeOfRead(txn::Key key, RowLock lock) override;
   void ReadForUpdate(bool /*on*/) override {}
 
   runtime::Timestamp query_snapshot() const override { return query_snapshot_; }

@@ -64,6 +64,9 @@ class Reader : public RowAccess, public runtime::Recycled {
   // Returns a timestamp at which others see what this transaction sees, without its own writes.
   // History is held from there until the transaction ends.
   virtual runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot() = 0;
+  // Returns a timestamp at which the row has the committed version that a read with `lock` finds.
+  virtual runtime::Task<absl::StatusOr<runtime::Timestamp>> TimeOfRead(txn::Key key,
+                                                                       RowLock lock) = 0;
 
   // --- These concern only a SnapshotReader ---
 

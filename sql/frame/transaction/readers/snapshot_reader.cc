@@ -144,6 +144,11 @@ Task<absl::StatusOr<Timestamp>> SnapshotReader::ExportSnapshot() {
   co_return *snapshot_->timestamp();
 }
 
+Task<absl::StatusOr<Timestamp>> SnapshotReader::TimeOfRead(txn::Key /*key*/, RowLock /*lock*/) {
+  if (snapshot_ != nullptr && snapshot_->timestamp()) co_return *snapshot_->timestamp();
+  co_return co_await ExportSnapshot();
+}
+
 // --- Rows ---
 
 Task<absl::StatusOr<txn::Values>> SnapshotReader::Get(std::vector<txn::Key> keys, RowLock lock) {

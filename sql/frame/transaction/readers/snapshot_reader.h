@@ -32,6 +32,7 @@ class SnapshotReader final : public Reader {
 
   runtime::Task<absl::Status> Admit(const PlannedStatement* plan) override;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot() override;
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> TimeOfRead(txn::Key key, RowLock lock) override;
 
   bool wants_tables() const override;
   void ExpectTables(const std::vector<TableId>& tables) override { expected_tables_ = tables; }

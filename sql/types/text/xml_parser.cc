@@ -1,0 +1,180 @@
+#include "sql/types/text/xml_parser.h"
+
+#include <libxml/parser.h>
+#include <libxml/parserInternals.h>
+#include <libxml/xpath.h>
+#include <libxml/xpathInternals.h>
+#include <unicode/utf8.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/string_view.h"
+#include "runtime/interrupt.h"
+#include "runtime/status_macros.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
+#include "sql/types/text/utf8.h"
+#include "sql/types/text/xml.h"
+#include "sql/types/value_limit.h"
+
+namespace sql {
+namespace {
+
+constexpr char kInvalidXmlDocument[] = "2200M", kInvalidXmlContent[] = "2200N";
+// A search cannot be interrupted. This many steps take about a second.
+constexpr uint64_t kXpathStepsMax = 50'000'000;
+
+template <typename T>
+using XmlOwner = std::unique_ptr<T, void (*)(T*)>;
+
+const xmlChar* ToLibxml(const std::string& text) {
+  return reinterpret_cast<const xmlChar*>(text.c_str());
+}
+absl::string_view FromLibxml(const xmlChar* text) {
+  return absl::NullSafeStringView(reinterpret_cast<const char*>(text));
+}
+
+// The handlers belong to the thread. Without them, the library would print its errors.
+void PrepareLibxml() {
+  [[maybe_unused]] static const bool kPrepared = [] {
+    xmlInitParser();
+    xmlSetExternalEntityLoader([](const char*, const char*, xmlParserCtxt* parser) {
+      return xmlNewStringInputStream(parser, reinterpret_cast<const xmlChar*>(""));
+    });
+    return true;
+  }();
+  xmlSetStructuredErrorFunc(nullptr, [](void*, auto*) {});
+  xmlSetGenericErrorFunc(nullptr, [](void*, const char*, ...) {});
+}
+
+struct ParsedXml {
+  XmlOwner<xmlDoc> tree;
+  bool has_valid_namespaces = false;
+};
+
+// Content is parsed inside an added element.
+absl::StatusOr<ParsedXml> ParseWithLibxml(absl::string_view text, bool document) {
+  constexpr size_t kChunkBytes = 16 << 10;
+  PrepareLibxml();
+  const XmlOwner<xmlParserCtxt> parser(
+      xmlCreatePushParserCtxt(nullptr, nullptr, nullptr, 0, nullptr), xmlFreeParserCtxt);
+  xmlCtxtUseOptions(parser.get(), XML_PARSE_NONET | XML_PARSE_IGNORE_ENC);
+  absl::string_view body = text;
+  XmlDeclaration::Take(&body);
+  const absl::string_view parts[] = {text.substr(0, text.size() - body.size()),
+                                     document ? "" : "<content>", body,
+                                     document ? "" : "</content>"};
+  bool stopped = false;
+  const auto feed = [&](absl::string_view chunk, bool last) {
+    xmlParseChunk(parser.get(), chunk.data(), static_cast<int>(chunk.size()), last ? 1 : 0);
+    stopped = parser->wellFormed == 0 || parser->disableSAX != 0 || runtime::Interrupted();
+  };
+  for (const absl::string_view part : parts) {
+    for (size_t at = 0; at < part.size() && !stopped; at += kChunkBytes)
+      feed(part.substr(at, kChunkBytes), /*last=*/false);
+  }
+  if (!stopped) feed("", /*last=*/true);
+  XmlOwner<xmlDoc> tree(parser->myDoc, xmlFreeDoc);
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (!stopped && xmlDocGetRootElement(tree.get()) != nullptr)
+    return ParsedXml{std::move(tree), parser->nsWellFormed != 0};
+  const absl::string_view why =
+      absl::StripAsciiWhitespace(absl::NullSafeStringView(parser->lastError.message));
+  return SqlError({.sqlstate = document ? kInvalidXmlDocument : kInvalidXmlContent,
+                   .message = document ? "invalid XML document" : "invalid XML content",
+                   .detail = absl::StrCat("line ", parser->lastError.line, ": ",
+                                          CheckText(why).ok() ? why : "")});
+}
+
+absl::Status AppendXmlNode(xmlNode* node, std::string* out) {
+  if (node->type == XML_ATTRIBUTE_NODE || node->type == XML_TEXT_NODE ||
+      node->type == XML_NAMESPACE_DECL) {
+    const XmlOwner<xmlChar> text(xmlXPathCastNodeToString(node),
+                                 [](xmlChar* own) { xmlFree(own); });
+    return AppendEscapedXml(FromLibxml(text.get()), out);
+  }
+  // A copy declares the namespaces that the node inherits.
+  const XmlOwner<xmlNode> copy(node->type == XML_ELEMENT_NODE ? xmlCopyNode(node, 1) : nullptr,
+                               xmlFreeNode);
+  const XmlOwner<xmlBuffer> buffer(xmlBufferCreate(), xmlBufferFree);
+  xmlNodeDump(buffer.get(), nullptr, copy != nullptr ? copy.get() : node, 0, 0);
+  return AppendLimited(out, {FromLibxml(xmlBufferContent(buffer.get()))});
+}
+
+absl::StatusOr<Array> ValuesOfXpathResult(const xmlXPathObject& found) {
+  if (found.type != XPATH_NODESET) {
+    std::string text;
+    if (found.type == XPATH_BOOLEAN) text = found.boolval != 0 ? "true" : "false";
+    if (found.type == XPATH_NUMBER) text = ToText(kDoubleType, Datum(found.floatval), {});
+    if (found.type == XPATH_STRING)
+      RETURN_IF_ERROR(AppendEscapedXml(FromLibxml(found.stringval), &text));
+    return Array{{Datum(std::move(text))}};
+  }
+  ArrayBuilder values;
+  for (int i = 0; found.nodesetval != nullptr && i < found.nodesetval->nodeNr; ++i) {
+    RETURN_IF_ERROR(runtime::CheckInterrupt());
+    std::string text;
+    RETURN_IF_ERROR(AppendXmlNode(found.nodesetval->nodeTab[i], &text));
+    RETURN_IF_ERROR(values.Add(Datum(std::move(text))));
+  }
+  return values.Finish();
+}
+
+}  // namespace
+
+absl::Status CheckXml(absl::string_view text, bool document) {
+  // Only a document can have a DTD, but every document counts as content.
+  if (!document && absl::StrContains(text, "<!DOCTYPE") &&
+      ParseWithLibxml(text, /*document=*/true).ok())
+    return absl::OkStatus();
+  return ParseWithLibxml(text, document).status();
+}
+
+absl::StatusOr<Array> SearchXml(const std::string& path, absl::string_view document,
+                                const XmlNamespaces& namespaces) {
+  if (path.empty()) return SqlError("22000", "empty XPath expression");
+  ASSIGN_OR_RETURN(const ParsedXml parsed, ParseWithLibxml(document, /*document=*/true));
+  if (!parsed.has_valid_namespaces)
+    return SqlError(kInvalidXmlDocument, "the XML document has an invalid namespace");
+  const XmlOwner<xmlXPathContext> context(xmlXPathNewContext(parsed.tree.get()),
+                                          xmlXPathFreeContext);
+  context->node = reinterpret_cast<xmlNode*>(parsed.tree.get());
+  context->opLimit = kXpathStepsMax;
+  for (const auto& [prefix, uri] : namespaces) {
+    if (xmlXPathRegisterNs(context.get(), ToLibxml(prefix), ToLibxml(uri)) != 0)
+      return SqlError(sqlstate::kInvalidParameter, "an XML namespace needs a name");
+  }
+  const XmlOwner<xmlXPathObject> found(xmlXPathEval(ToLibxml(path), context.get()),
+                                       xmlXPathFreeObject);
+  if (context->opCount >= kXpathStepsMax)
+    return SqlError(sqlstate::kLimitExceeded, "the XPath expression takes too many steps");
+  if (found == nullptr) return SqlError(sqlstate::kInvalidParameter, "invalid XPath expression");
+  return ValuesOfXpathResult(*found);
+}
+
+std::string XmlNameOf(absl::string_view identifier, bool fully) {
+  std::string name;
+  for (size_t end = 0; end < identifier.size();) {
+    const size_t start = end;
+    UChar32 code = 0;
+    U8_NEXT_UNSAFE(identifier, end, code);
+    const std::string character(identifier.substr(start, end - start));
+    const bool reserved = (code == ':' && (fully || start == 0)) ||
+                          identifier.substr(start, 2) == "_x" ||
+                          (fully && start == 0 && absl::StartsWithIgnoreCase(identifier, "xml"));
+    const bool valid = xmlValidateName(ToLibxml(start == 0 ? character : "a" + character), 0) == 0;
+    name += valid && !reserved ? character : absl::StrFormat("_x%04X_", code);
+  }
+  return name;
+}
+
+}  // namespace sql
