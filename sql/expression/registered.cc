@@ -179,10 +179,16 @@ std::string SearchObjectName(const Catalog& catalog, int64_t oid) {
 }
 
 absl::StatusOr<int64_t> FindOnlyOperator(const Catalog& catalog, absl::string_view text) {
-  const absl::string_view name = absl::StripPrefix(text, "pg_catalog.");
+  ASSIGN_OR_RETURN(const std::vector<std::string> parts, SplitIdentifiers(text));
+  const std::string& name = parts.back();
+  const std::string schema = parts.size() > 1 ? parts[parts.size() - 2] : "";
+  if (!schema.empty()) RETURN_IF_ERROR(Rights(catalog).RequireOnSchema(schema, privilege::kUsage));
   std::vector<int64_t> found;
+  for (const UserOperator* const own : FindUserOperators(catalog, schema, name))
+    found.push_back(OidOf(*own));
   for (int64_t oid = kFirstOperator; const Function* const each : CoreFunctions().operators()) {
-    if (each->name == name && !SchemaOf(catalog, *each).empty()) found.push_back(oid);
+    const absl::string_view home = each->name == name ? SchemaOf(catalog, *each) : "";
+    if (!home.empty() && (schema.empty() || schema == home)) found.push_back(oid);
     ++oid;
   }
   if (found.size() == 1) return found.front();
@@ -194,6 +200,10 @@ absl::StatusOr<int64_t> FindOnlyOperator(const Catalog& catalog, absl::string_vi
 
 // regoper shows the schema if the name is overloaded.
 std::string NameOfOperator(const Catalog& catalog, int64_t oid) {
+  if (const UserOperator* const own = UserOperatorWithOid(catalog, oid)) {
+    if (FindOnlyOperator(catalog, own->name).value_or(0) == oid) return own->name;
+    return absl::StrCat(QuoteIdentifier(own->schema), ".", own->name);
+  }
   const std::string signature = OperatorSignatureText(catalog, oid);
   const std::string name = signature.substr(0, signature.find('('));
   return name == signature || FindOnlyOperator(catalog, name).ok() ? name : "pg_catalog." + name;

@@ -217,7 +217,7 @@ constexpr FunctionEntry kNumberFunctions[] = {
     {"round(float8) float8", Wrap<Real<std::nearbyint>>},
     {"round(numeric) numeric", Wrap<RoundWhole>},
     {"round(numeric, int4) numeric", Wrap<Round>},
-    {"trunc(float8) float8", Wrap<Real<std::trunc>>},
+    {"trunc(float8) float8", Wrap<Real<std::trunc>>, kPreferred},
     {"trunc(numeric) numeric", Wrap<TruncateWhole>},
     {"trunc(numeric, int4) numeric", Wrap<Truncate>},
     {"sign(float8) float8", Wrap<Sign>},

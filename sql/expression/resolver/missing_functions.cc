@@ -7,6 +7,10 @@ namespace sql {
 namespace {
 
 constexpr char kMissingFunctions[] =
+    // These are not written yet.
+    "cash_words cursor_to_xml schema_to_xml database_to_xml cursor_to_xmlschema query_to_xmlschema "
+    "table_to_xmlschema schema_to_xmlschema database_to_xmlschema query_to_xml_and_xmlschema "
+    "table_to_xml_and_xmlschema schema_to_xml_and_xmlschema database_to_xml_and_xmlschema "
     // PostgreSQL also refuses this one in a database whose encoding is UTF8.
     "to_ascii "
     // The extension fuzzystrmatch has these in PostgreSQL.

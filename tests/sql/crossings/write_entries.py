@@ -107,6 +107,11 @@ CHANGES: Entries = [
         "(SELECT ctid FROM t x WHERE {plain} ORDER BY id LIMIT 2)",
         0.5, unless="partitioned rights", marks=_OPEN,
     ),
+    Entry(
+        "{UPDATE t x SET {assignment} | DELETE FROM t x} WHERE {plain} AND "
+        "x.xmin = (SELECT y.xmin FROM t y WHERE y.id = x.id)",
+        0.5, unless="rights", marks=_OPEN,
+    ),
     Entry("UPDATE {leaf} x SET {assignment} WHERE {chosen}", needs="partitioned"),
 ]
 
