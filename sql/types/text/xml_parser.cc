@@ -29,6 +29,8 @@
 namespace sql {
 namespace {
 
+void IgnoreXmlMessage(void* /*context*/, const char* /*format*/, ...) {}
+
 constexpr char kInvalidXmlDocument[] = "2200M", kInvalidXmlContent[] = "2200N";
 // A search cannot be interrupted. This many steps take about a second.
 constexpr uint64_t kXpathStepsMax = 50'000'000;
@@ -53,7 +55,7 @@ void PrepareLibxml() {
     return true;
   }();
   xmlSetStructuredErrorFunc(nullptr, [](void*, auto*) {});
-  xmlSetGenericErrorFunc(nullptr, [](void*, const char*, ...) {});
+  xmlSetGenericErrorFunc(nullptr, IgnoreXmlMessage);
 }
 
 struct ParsedXml {
