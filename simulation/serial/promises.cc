@@ -26,9 +26,9 @@ bool LocksConflict(const std::string& a, const std::string& b) {
 }
 
 // Checks the values of one column, in commit order.
-class BatchOrder {
+class ValueOrder {
  public:
-  BatchOrder(const History* history, std::string column, runtime::Experiments* experiments)
+  ValueOrder(const History* history, std::string column, runtime::Experiments* experiments)
       : history_(*history), column_(std::move(column)), experiments_(*experiments) {}
 
   absl::Status Check(const Transaction& transaction) {
@@ -139,8 +139,8 @@ absl::Status CheckExplicitLocks(const History& history, runtime::Experiments* ex
 
 absl::Status CheckDrawnValues(const History& history, bool one_node,
                               runtime::Experiments* experiments) {
-  BatchOrder ticks(&history, "tick", experiments);
-  BatchOrder tickets(&history, "ticket", experiments);
+  ValueOrder ticks(&history, "tick", experiments);
+  ValueOrder tickets(&history, "ticket", experiments);
   for (const Transaction* transaction : history.InCommitOrder()) {
     RETURN_IF_ERROR(ticks.Check(*transaction));
     if (one_node) RETURN_IF_ERROR(tickets.Check(*transaction));
