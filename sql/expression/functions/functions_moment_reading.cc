@@ -37,6 +37,7 @@ struct Parts {
   int year_digits = 0;
   int second_digits = 6;
   bool twelve_hours = false;
+  bool has_date = false, has_time = false;  // Whether the template has such fields.
 };
 
 constexpr const char* kHalves[] = {"AM", "PM"};
@@ -101,6 +102,12 @@ bool BeginsWithDigit(const MomentItem& item) {
   return rule != nullptr && rule->names.empty() && item.field != kZoneHour;
 }
 
+bool IsPartOfTime(int64_t Parts::* part) {
+  return part == &Parts::hour || part == &Parts::afternoon || part == &Parts::minute ||
+         part == &Parts::second || part == &Parts::second_of_day || part == &Parts::millisecond ||
+         part == &Parts::microsecond;
+}
+
 bool IsSeparator(char c) { return absl::ascii_isspace(c) || absl::ascii_ispunct(c); }
 
 template <typename... Words>
@@ -110,15 +117,18 @@ absl::Status BadMoment(const Words&... words) {
 
 class Reader {
  public:
-  explicit Reader(absl::string_view text) : text_(text), rest_(text) {}
+  explicit Reader(absl::string_view text, bool strict = false)
+      : text_(text), strict_(strict), rest_(text), exact_(strict) {}
 
   absl::StatusOr<Parts> Run(absl::string_view format) {
     ASSIGN_OR_RETURN(const std::vector<MomentItem> items, ParseMomentFormat(format));
-    for (size_t i = 0; i < items.size() && !rest_.empty(); ++i) {
+    for (size_t i = 0; i < items.size() && (strict_ || !rest_.empty()); ++i) {
+      if (rest_.empty()) return BadMoment("input string is too short for datetime format");
       const MomentItem& item = items[i];
       exact_ |= item.field == kExact;
       if (i == 0 || item.field != kLiteral) SkipBlanks();
       if (item.field == kLiteral) {
+        if (strict_) RETURN_IF_ERROR(CheckLiteral(item));
         SkipLiteral(item);
       } else if (item.field != kExact) {
         const bool tight = i + 1 < items.size() && BeginsWithDigit(items[i + 1]) &&
@@ -128,6 +138,8 @@ class Reader {
         SkipBlanks();
       }
     }
+    if (strict_ && !absl::StripLeadingAsciiWhitespace(rest_).empty())
+      return BadMoment("trailing characters remain in input string after datetime format");
     return parts_;
   }
 
@@ -135,6 +147,13 @@ class Reader {
   void Skip(size_t characters) { rest_.remove_prefix(OffsetOf(rest_, characters)); }
   void SkipBlanks() {
     for (; !exact_ && !rest_.empty() && absl::ascii_isspace(rest_[0]); ++surplus_) Skip(1);
+  }
+
+  absl::Status CheckLiteral(const MomentItem& item) const {
+    if (!item.quoted && !absl::StrContains("-./,':; ", item.text))
+      return BadMoment("invalid datetime format separator: \"", item.text, "\"");
+    if (absl::StartsWith(rest_, item.text)) return absl::OkStatus();
+    return BadMoment("unmatched format character \"", item.text, "\"");
   }
 
   // A separator matches any separator or nothing. Other text matches any character.
@@ -166,6 +185,8 @@ class Reader {
         return BadMoment("invalid combination of date conventions");
       }
     }
+    if (item.field != kZoneHour && item.field != kZoneMinute)
+      (IsPartOfTime(rule->target) ? parts_.has_time : parts_.has_date) = true;
     if (item.field == kZoneHour) ReadZoneSign();
     if (item.field == kZoneMinute && parts_.zone_sign == 0) parts_.zone_sign = 1;
     if (item.field == kFraction) parts_.second_digits = item.digits;
@@ -249,9 +270,10 @@ class Reader {
   }
 
   const absl::string_view text_;
+  const bool strict_;
   absl::string_view rest_;
   Parts parts_;
-  bool exact_ = false;  // Whether the template has `FX` (fixed format).
+  bool exact_;  // Whether the template has `FX` (fixed format).
   // The number of characters skipped since the last field, minus the number in the template.
   int64_t surplus_ = 0;
 };
@@ -364,6 +386,24 @@ constexpr FunctionEntry kMomentReadingFunctions[] = {
 };
 
 }  // namespace
+
+absl::StatusOr<WrittenMoment> ReadMomentStrictly(absl::string_view text, absl::string_view format) {
+  ASSIGN_OR_RETURN(const Parts parts, Reader(text, /*strict=*/true).Run(format));
+  ASSIGN_OR_RETURN(const int64_t time, TimeOf(parts, text));
+  ASSIGN_OR_RETURN(const int64_t date, DateOf(parts, text));
+  if (!parts.has_time) {
+    if (!parts.has_date) return BadMoment("datetime format is not dated and not timed");
+    if (parts.zone_sign != 0) return BadMoment("datetime format is zoned but not timed");
+    return WrittenMoment{TypeId::kDate, date};
+  }
+  ASSIGN_OR_RETURN(const int64_t midnight, TimestampOfDate(parts.has_date ? date : 0));
+  WrittenMoment moment{parts.has_date ? TypeId::kTimestamp : TypeId::kTime,
+                       RoundSeconds(midnight + time, parts.second_digits)};
+  if (parts.zone_sign != 0) {
+    ASSIGN_OR_RETURN(moment.offset, ZoneOffsetOf(parts, text));
+  }
+  return moment;
+}
 
 FunctionEntries MomentReadingFunctions() { return kMomentReadingFunctions; }
 

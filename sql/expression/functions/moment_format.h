@@ -3,11 +3,13 @@
 #define SQL_EXPRESSION_FUNCTIONS_MOMENT_FORMAT_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/types/type.h"
 
 namespace sql {
 
@@ -66,6 +68,14 @@ struct MomentItem {
 };
 
 absl::StatusOr<std::vector<MomentItem>> ParseMomentFormat(absl::string_view format);
+
+struct WrittenMoment {
+  TypeId type = TypeId::kDate;  // kDate, kTime or kTimestamp, by the fields of the template.
+  int64_t local = 0;
+  std::optional<int> offset = {};  // Seconds east of UTC, if the template has a zone.
+};
+// Reads as the SQL standard demands: the whole text must match the whole template.
+absl::StatusOr<WrittenMoment> ReadMomentStrictly(absl::string_view text, absl::string_view format);
 
 // Takes one literal character of a template, or all characters of a text in double quotes.
 std::vector<absl::string_view> TakeTemplateText(absl::string_view* rest);

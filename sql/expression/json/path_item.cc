@@ -1,5 +1,6 @@
 #include "sql/expression/json/path_item.h"
 
+#include <algorithm>
 #include <cmath>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/moment_format.h"
 #include "sql/expression/functions/number_functions.h"
 #include "sql/expression/patterns/regex.h"
 #include "sql/types/error.h"
@@ -105,6 +107,24 @@ absl::StatusOr<PathTruth> MatchItem(const PathItem& item, absl::string_view patt
                                                                          has('i') ? "i" : "")));
   ASSIGN_OR_RETURN(const bool matches, matcher.MatchesAnywhere());
   return matches;
+}
+
+absl::StatusOr<PathItem> ReadMomentItem(const PathItem& item, absl::string_view format) {
+  if (!item.is_string())
+    return SqlError("22031", "jsonpath item method .datetime() can only be applied to a string");
+  ASSIGN_OR_RETURN(const WrittenMoment read, ReadMomentStrictly(item.json.text(), format));
+  std::string text = ToText({read.type}, Datum(read.local), {});
+  if (read.type == TypeId::kTimestamp) text[text.find(' ')] = 'T';
+  TypeId type = read.type;
+  if (read.offset) {
+    const bool whole_hours = *read.offset % 3600 == 0;
+    text.insert(std::min(text.find(" BC"), text.size()),
+                OffsetText(*read.offset) + (whole_hours ? ":00" : ""));
+    type = type == TypeId::kTime ? TypeId::kTimetz : TypeId::kTimestamptz;
+  }
+  PathItem moment = PathItem::Computed(JsonbString(text));
+  moment.moment_type = type;
+  return moment;
 }
 
 absl::StatusOr<PathItem> ApplyItemMethod(const std::string& method, const PathItem& item) {

@@ -40,6 +40,8 @@ absl::StatusOr<PathTruth> MatchItem(const PathItem& item, absl::string_view patt
                                     absl::string_view flags);
 // Applies any method but size() and keyvalue().
 absl::StatusOr<PathItem> ApplyItemMethod(const std::string& method, const PathItem& item);
+// Applies datetime() with a template.
+absl::StatusOr<PathItem> ReadMomentItem(const PathItem& item, absl::string_view format);
 
 }  // namespace sql
 

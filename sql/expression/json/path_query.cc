@@ -186,7 +186,10 @@ class PathEvaluator {
       return truth == true ? sink(item) : absl::OkStatus();
     }
     if (step.text == "keyvalue") return EachKeyValue(item, sink);
-    ASSIGN_OR_RETURN(const PathItem result, ApplyItemMethod(step.text, item));
+    ASSIGN_OR_RETURN(const PathItem result,
+                     step.operands.empty()
+                         ? ApplyItemMethod(step.text, item)
+                         : ReadMomentItem(item, Jsonb(step.operands[0].text).text()));
     return sink(result);
   }
 

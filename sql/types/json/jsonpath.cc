@@ -255,10 +255,12 @@ class PathParser {
     ASSIGN_OR_RETURN(std::string name, ParseName());
     if (!Take("(")) return PathNode{PathKind::kMember, std::move(name)};
     absl::AsciiStrToLower(&name);
-    if (name == "datetime" && Peek() == '"')
-      return NotSupported("a template in the jsonpath method datetime()");
+    std::vector<PathNode> arguments;
+    if (name == "datetime" && Peek() == '"') {
+      ASSIGN_OR_RETURN(arguments.emplace_back(), ParsePrimary());
+    }
     if (!absl::c_linear_search(kPathMethods, name) || !Take(")")) return Unexpected();
-    return PathNode{PathKind::kMethod, std::move(name)};
+    return PathNode{PathKind::kMethod, std::move(name), std::move(arguments)};
   }
 
   ParsedNode ParseSubscripts() {
@@ -352,7 +354,7 @@ std::string TextWithoutSteps(const PathNode& node) {
     case PathKind::kFilter:
       return "?(" + operands() + ")";
     case PathKind::kMethod:
-      return "." + node.text + "()";
+      return "." + node.text + "(" + operands() + ")";
     case PathKind::kNot:
       return "!(" + operands() + ")";
     case PathKind::kIsUnknown:

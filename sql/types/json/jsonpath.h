@@ -30,7 +30,7 @@ struct PathNode {
     kSubscript,  // One operand, or two for "a to b".
     kDescendants,
     kFilter,
-    kMethod,
+    kMethod,  // The template of datetime() is its operand.
     // Predicates, which are true, false or unknown.
     kComparison,  // Includes "starts with".
     kLogical,
