@@ -49,6 +49,7 @@ add_floor(
     search/tsquery.cc
     search/tsvector.cc
     text/bytes_text.cc
+    text/charset.cc
     text/citext.cc
     text/collation.cc
     text/string_types.cc

@@ -202,6 +202,12 @@ absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
   return PlanStatement({.node = std::move(select)}, frame.visible_catalog(), /*parameters=*/{});
 }
 
+absl::Status EncodeCopyLine(const CopyOptions& options, std::string* line) {
+  if (options.charset == nullptr) return absl::OkStatus();
+  ASSIGN_OR_RETURN(*line, options.charset->Encode(std::move(*line)));
+  return absl::OkStatus();
+}
+
 Task<absl::Status> SendCopyData(Frame* frame, ResultSink* sink) {
   const auto& copy = frame->node<syntax::Copy>();
   CopyProgress& progress = frame->session().record.copy;
@@ -226,12 +232,14 @@ Task<absl::Status> SendCopyData(Frame* frame, ResultSink* sink) {
   // The binary header shares a message with what follows it: drivers expect one message per row.
   std::string header = writer.Header();
   if (!format.binary && !header.empty()) {
+    CO_RETURN_IF_ERROR(EncodeCopyLine(options, &header));
     CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::exchange(header, {})));
   }
   progress.rows = progress.bytes = 0;  // An earlier attempt may have counted some.
   while (!batch.empty()) {
     for (const Row& row : batch) {
       std::string data = std::exchange(header, {}) + writer.Write(row);
+      CO_RETURN_IF_ERROR(EncodeCopyLine(options, &data));
       progress.bytes += std::ssize(data);
       CO_RETURN_IF_ERROR(co_await sink->PutCopyData(std::move(data)));
     }

@@ -14,6 +14,7 @@
 #include "sql/syntax/statement.h"
 #include "sql/types/datum.h"
 #include "sql/types/format.h"
+#include "sql/types/text/charset.h"
 
 namespace sql {
 
@@ -25,7 +26,8 @@ struct CopyOptions {
   char quote = '"';
   char escape = '"';
   bool header = false;
-  bool match_header = false;  // Whether the option HEADER MATCH was given.
+  bool match_header = false;         // Whether the option HEADER MATCH was given.
+  const Charset* charset = nullptr;  // Null without the option ENCODING, and in the binary format.
 };
 // Parses and checks the options as PostgreSQL does. Fails with 42601, 22023 or 0A000.
 absl::StatusOr<CopyOptions> ReadCopyOptions(const syntax::Copy& copy);

@@ -76,9 +76,8 @@ absl::Status ReadOption(const std::string& name, const std::string& value, CopyO
     // A hint for PostgreSQL's vacuum. Rows here never need freezing.
     RETURN_IF_ERROR(BooleanOption(name, value).status());
   } else if (name == "encoding") {
-    if (!absl::EqualsIgnoreCase(value, "utf8") && !absl::EqualsIgnoreCase(value, "utf-8")) {
-      return NotSupported(absl::StrCat("COPY in the encoding ", value));
-    }
+    ASSIGN_OR_RETURN(const Charset* const charset, Charset::Find(value));
+    if (options->format != CopyOptions::Format::kBinary) options->charset = charset;
   } else {
     return BadOption(name);
   }

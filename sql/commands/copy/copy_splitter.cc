@@ -22,6 +22,11 @@ absl::Status BadCopyData(uint64_t line, absl::string_view message) {
 }
 
 absl::Status CopySplitter::Add(absl::string_view piece, CopyRecords* records) {
+  std::string decoded;
+  if (options_.charset != nullptr) {
+    ASSIGN_OR_RETURN(decoded, options_.charset->Decode(std::string(piece)));
+    piece = decoded;
+  }
   if (ended_ && options_.format != CopyOptions::Format::kBinary) return absl::OkStatus();
   buffer_.append(piece.data(), piece.size());
   RETURN_IF_ERROR(options_.format == CopyOptions::Format::kBinary ? SplitBinary(records)

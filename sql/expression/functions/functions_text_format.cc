@@ -24,6 +24,7 @@
 #include "sql/types/internal_error.h"
 #include "sql/types/numbers/number_text.h"
 #include "sql/types/text/bytes_text.h"
+#include "sql/types/text/charset.h"
 #include "sql/types/text/utf8.h"
 #include "sql/types/value_limit.h"
 #include "storage/coding.h"
@@ -247,13 +248,16 @@ absl::StatusOr<std::string> Decode(const std::string& text, const std::string& e
   return bytes;
 }
 
-// Implements convert_to() and convert_from().
-absl::StatusOr<std::string> AsUtf8(const std::string& bytes, const std::string& encoding) {
-  if (!absl::EqualsIgnoreCase(encoding, "utf8") && !absl::EqualsIgnoreCase(encoding, "utf-8")) {
-    return NotSupported(absl::StrCat("the encoding \"", encoding, "\""));
-  }
-  RETURN_IF_ERROR(CheckText(bytes));
-  return bytes;
+absl::StatusOr<std::string> ConvertTo(const std::string& text, const std::string& encoding) {
+  ASSIGN_OR_RETURN(const Charset* const charset, Charset::Find(encoding));
+  return charset->Encode(text);
+}
+
+absl::StatusOr<std::string> ConvertFrom(const std::string& bytes, const std::string& encoding) {
+  ASSIGN_OR_RETURN(const Charset* const charset, Charset::Find(encoding));
+  ASSIGN_OR_RETURN(std::string text, charset->Decode(bytes));
+  RETURN_IF_ERROR(CheckText(text));
+  return text;
 }
 
 // --- Digests ---
@@ -299,8 +303,8 @@ constexpr FunctionEntry kTextFormatFunctions[] = {
 
     {"encode(bytea, text) text", Wrap<Encode>},
     {"decode(text, text) bytea", Wrap<Decode>},
-    {"convert_to(text, name) bytea", Wrap<AsUtf8>},
-    {"convert_from(bytea, name) text", Wrap<AsUtf8>},
+    {"convert_to(text, name) bytea", Wrap<ConvertTo>},
+    {"convert_from(bytea, name) text", Wrap<ConvertFrom>},
     {"hashtext(text) int4", Wrap<HashText>},
     {"hashtextextended(text, int8) int8", Wrap<HashText>},
     {"md5(text) text", Wrap<Md5>},
