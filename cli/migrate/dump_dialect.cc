@@ -54,13 +54,10 @@ class DumpAdapter {
 
   // Leaves `text` empty if nothing remains of the statement.
   void Adapt(std::string* text) {
-    constexpr std::string_view kUnlogged = "CREATE UNLOGGED SEQUENCE ";
     constexpr std::string_view kAlterRole = "ALTER ROLE ";
     DumpedStatement statement(text);
     if (statement.StartsWith("SET transaction_timeout = 0;")) {
       text->clear();
-    } else if (statement.StartsWith(kUnlogged)) {
-      statement.Replace(0, kUnlogged.size(), "CREATE SEQUENCE ");
     } else if (statement.StartsWith("CREATE TABLE ") ||
                statement.StartsWith("CREATE UNLOGGED TABLE ")) {
       StoreVirtualColumns(&statement);

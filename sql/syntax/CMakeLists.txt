@@ -21,6 +21,7 @@ add_floor(
     text_template.cc
     nesting.cc
     object_words.cc
+    with_order.cc
     parse.cc
     resolved.cc
     schema_statement.cc

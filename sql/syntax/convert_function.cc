@@ -172,10 +172,14 @@ absl::StatusOr<std::vector<OrderBy>> ToOrderBy(PgNodes nodes, Conversion* conver
     const PgQuery__SortBy& written = *node->sort_by;
     OrderBy& order = result.emplace_back();
     ASSIGN_OR_RETURN(order.expression, ToExpression(written.node, conversion));
-    if (written.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
-      return NotSupported("ORDER BY ... USING", order.expression->position);
-    }
     order.descending = written.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
+    if (written.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
+      Name name = ToStrings(List(written.n_use_op, written.use_op));
+      if (name.front() == "pg_catalog") name.erase(name.begin());
+      order.descending = name == Name{">"};
+      if (!order.descending && name != Name{"<"})
+        return NotSupported("ORDER BY with this operator", order.expression->position);
+    }
     order.nulls_first = NullsFirst(written.sortby_nulls);
   }
   return result;

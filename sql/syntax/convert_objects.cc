@@ -38,10 +38,10 @@ absl::StatusOr<Truncate> ToTruncate(const PgQuery__TruncateStmt& written, Conver
 
 absl::StatusOr<CreateSequence> ToCreateSequence(const PgQuery__CreateSeqStmt& written,
                                                 Conversion* conversion) {
-  if (*written.sequence->relpersistence == 'u') return NotSupported("an unlogged sequence");
   CreateSequence create{.sequence = ToName(*written.sequence, conversion),
                         .if_not_exists = written.if_not_exists != 0,
-                        .temporary = *written.sequence->relpersistence == 't'};
+                        .temporary = *written.sequence->relpersistence == 't',
+                        .unlogged = *written.sequence->relpersistence == 'u'};
   ASSIGN_OR_RETURN(create.options,
                    ToSequenceOptions(List(written.n_options, written.options), conversion));
   return create;

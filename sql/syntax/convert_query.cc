@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/syntax/convert.h"
+#include "sql/syntax/with_order.h"
 #include "sql/types/error.h"
 
 namespace sql::syntax {
@@ -103,7 +104,7 @@ absl::StatusOr<FromItemPtr> FromJoin(const PgQuery__JoinExpr& written, Conversio
   ASSIGN_OR_RETURN(join.left, ToFromItem(*written.larg, conversion));
   ASSIGN_OR_RETURN(join.right, ToFromItem(*written.rarg, conversion));
   const int position = join.left->position;
-  if (written.join_using_alias != nullptr) return NotSupported("an alias of USING", position);
+  join.using_alias = ToAlias(written.join_using_alias).name;
   Alias alias = ToAlias(written.alias);
   join.alias = std::move(alias.name);
   join.column_aliases = std::move(alias.columns);
@@ -451,8 +452,8 @@ absl::StatusOr<std::vector<CommonTable>> ToCommonTables(const PgQuery__WithClaus
   std::vector<CommonTable> result;
   if (with == nullptr) return result;
   result.reserve(with->n_ctes);  // Conversion::with points to the elements.
-  for (const PgQuery__Node* node : List(with->n_ctes, with->ctes)) {
-    const PgQuery__CommonTableExpr& written = *node->common_table_expr;
+  for (const PgQuery__CommonTableExpr* query : InOrderOfUse(*with)) {
+    const PgQuery__CommonTableExpr& written = *query;
     CommonTable& table = result.emplace_back();
     table.name = written.ctename;
     table.column_aliases = ToStrings(List(written.n_aliascolnames, written.aliascolnames));

@@ -197,6 +197,7 @@ struct CreateSequence {
   SequenceOptions options = {};
   bool if_not_exists = false;
   bool temporary = false;
+  bool unlogged = false;
 };
 
 struct CreateEnum {

@@ -61,6 +61,7 @@ struct Join {
   std::vector<ColumnKey> left_keys = {};
   std::vector<ColumnKey> right_keys = {};
   OperatorIds operators = {};
+  std::string using_alias = {};  // The name in USING (...) AS name. A resolved tree has none.
 };
 
 // A column of a FROM item, with the name that it had when the tree was resolved.

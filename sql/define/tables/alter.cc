@@ -80,6 +80,9 @@ absl::Status CheckActionAllowed(const AlterTable::Action& action, const Table& o
   if (const auto* const hint = std::get_if<AlterTable::Hint>(&action)) {
     allowed |= object.is_materialized_view() ||
                (object.view && hint->kind == AlterTable::Hint::Kind::kResetParameters);
+    allowed |=
+        object.kind == Table::Kind::kSequence && (hint->kind == AlterTable::Hint::Kind::kUnlogged ||
+                                                  hint->kind == AlterTable::Hint::Kind::kNothing);
   }
   if (object.is_materialized_view()) allowed |= IsAnyOf<AlterTable::SetReplicaIdentity>(action);
   if (object.kind == Table::Kind::kView) allowed |= IsAnyOf<AlterTable::SetDefault>(action);

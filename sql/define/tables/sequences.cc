@@ -173,6 +173,7 @@ absl::Status Apply(const syntax::CreateSequence& written, Editor* editor) {
       CreateRelation(written.sequence,
                      {Table::Kind::kSequence, written.temporary, written.if_not_exists}, editor));
   if (object == nullptr) return absl::OkStatus();
+  if (written.unlogged) editor->Notice("UNLOGGED has no effect: every sequence is replicated");
   return InitializeSequence(written.options, {}, object, editor);
 }
 

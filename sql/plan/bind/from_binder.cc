@@ -59,7 +59,7 @@ absl::Status CheckNotBeingDefined(const CommonTables& with, const std::string& n
   }
   for (size_t i = with.visible; i < with.tables->size(); ++i) {
     if ((*with.tables)[i].name == name)
-      return NotSupported("a reference to a later query of WITH RECURSIVE", position);
+      return NotSupported("mutual recursion between WITH queries", position);
   }
   return absl::OkStatus();
 }
@@ -394,6 +394,10 @@ absl::StatusOr<From> FromBinder::BindNode(const syntax::Join& node, int position
                    SharedColumns(node, left.scope, right.scope, position));
   RETURN_IF_ERROR(
       MergeColumns(shared, node.operators, kind, position, &both, &conditions, &merged));
+  if (!node.using_alias.empty()) {
+    if (binding_.resolution()) return NotSupported("an alias of USING in a definition", position);
+    RETURN_IF_ERROR(both.NameMerged(node.using_alias, shared.size(), position));
+  }
   if (node.on != nullptr && kind != JoinKind::kInner) {
     Found found{.reach = Found::Reach::kSometimes};  // Only pairs of rows reach the condition.
     ExpressionBinder binder(&binding_, &both, kJoinConditions, &found);

@@ -123,6 +123,16 @@ void Scope::Merge(const Column& merged, const Column& left, const Column& right,
   columns_.insert(columns_.begin() + static_cast<ptrdiff_t>(place), merged);
 }
 
+absl::Status Scope::NameMerged(std::string_view alias, size_t count, int position) {
+  Scope named;
+  named.AddTable({.name = alias});
+  for (size_t i = 0; i < count; ++i) {
+    named.AddColumn(columns_[i].name, columns_[i].attribute, /*in_star=*/false, columns_[i].key);
+    named.columns_.back().alone = false;
+  }
+  return Append(named, position);
+}
+
 absl::StatusOr<const Scope::Column*> Scope::FindHere(std::string_view column, int position) const {
   const Column* found = nullptr;
   for (const Column& candidate : columns_) {

@@ -110,6 +110,8 @@ class Scope {
   // For JOIN ... USING, inserts the merged column at `place`. It hides `left` and `right` from
   // unqualified names.
   void Merge(const Column& merged, const Column& left, const Column& right, size_t place);
+  // Lets `alias` qualify the first `count` columns. Fails with 42712 if a table has that name.
+  absl::Status NameMerged(std::string_view alias, size_t count, int position);
 
   const std::vector<Column>& columns() const { return columns_; }
   const std::vector<TableEntry>& tables() const { return tables_; }

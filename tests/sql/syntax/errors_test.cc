@@ -50,10 +50,10 @@ INSTANTIATE_TEST_SUITE_P(
                               "0A000", "CREATE RULE is not supported yet", 0},
                     WrongCase{"create server s foreign data wrapper w", "0A000",
                               "CREATE SERVER is not supported yet", 0},
-                    WrongCase{"select a from t order by a using <", "0A000",
-                              "ORDER BY ... USING is not supported yet", 25},
-                    WrongCase{"select 1; select a from t order by b using >", "0A000",
-                              "ORDER BY ... USING is not supported yet", 25},
+                    WrongCase{"select a from t order by a using ~<~", "0A000",
+                              "ORDER BY with this operator is not supported yet", 25},
+                    WrongCase{"select 1; select a from t order by b using ~>~", "0A000",
+                              "ORDER BY with this operator is not supported yet", 25},
                     WrongCase{"create table t of u", "0A000",
                               "CREATE TABLE ... OF is not supported yet", 13}));
 
