@@ -80,10 +80,10 @@ class CommandTable {
   Command operator()(const syntax::Show&) const {
     return {.run = &RunShow, .describe = &DescribeShow, .gate = Gate::kNone};
   }
-  Command operator()(const syntax::Explain&) const {
-    return {.run = &RunExplain,
+  Command operator()(const syntax::Explain& explain) const {
+    return {.run = std::bind_front(&RunExplain, statements_),
             .describe = &DescribeExplain,
-            .on_any_node = true,
+            .on_any_node = syntax::IsQuery(*explain.statement),
             .gate = Gate::kInSteps};
   }
   Command operator()(const syntax::Do&) const {

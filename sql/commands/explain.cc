@@ -4,14 +4,17 @@
 #include <cmath>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/commands/cursors/prepare_commands.h"
 #include "sql/commands/remote_estimate.h"
 #include "sql/expression/row_addresses.h"
 #include "sql/frame/cursor_row.h"
@@ -108,13 +111,19 @@ std::vector<std::string> ExplainedLines(const syntax::Explain& explain,
 
 // The plan's lines and the execution time that EXPLAIN ANALYZE measured.
 struct Explanation {
+  BoundStatement QueryIn(const Frame& frame) const {
+    return prepared ? *prepared
+                    : frame.statement().Within(*frame.node<syntax::Explain>().statement);
+  }
+
+  std::optional<BoundStatement> prepared;  // The statement of EXPLAIN EXECUTE.
   std::vector<std::string> lines;
   runtime::Duration execution{};
 };
 
 Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
   const auto& explain = frame->node<syntax::Explain>();
-  const BoundStatement query = frame->statement().Within(*explain.statement);
+  const BoundStatement query = result->QueryIn(*frame);
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
   CountedTables& sizes = frame->session().database.sizes();
   const Isolation isolation = frame->transaction()->isolation();
@@ -132,7 +141,7 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
 
 Task<absl::Status> ExplainRun(Explanation* result, Frame* frame, ResultSink*) {
   const auto& explain = frame->node<syntax::Explain>();
-  const BoundStatement query = frame->statement().Within(*explain.statement);
+  const BoundStatement query = result->QueryIn(*frame);
   const runtime::MonotonicTime begun = runtime::Now();
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, &query, {.measure = true}));
@@ -164,16 +173,19 @@ void ExplainCommit(const SessionState& session, runtime::Duration length,
 
 }  // namespace
 
-Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink) {
+Task<absl::Status> RunExplain(PreparedStatements* statements, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const auto& explain = frame->node<syntax::Explain>();
-  const BoundStatement query = frame->statement().Within(*explain.statement);
-  if (!query.IsQuery()) {
+  Explanation result;
+  if (const auto* const execute = std::get_if<syntax::Execute>(&explain.statement->node)) {
+    CO_ASSIGN_OR_RETURN(result.prepared, co_await BindExecuted(statements, frame, execute));
+  }
+  const BoundStatement query = result.QueryIn(*frame);
+  if (query.statement == nullptr || !query.IsQuery()) {
     co_return NotSupported(
         "EXPLAIN of other statements than SELECT, INSERT, UPDATE, DELETE and MERGE");
   }
   const bool writes = explain.analyze && !query.IsPlainSelect();
-  Explanation result;
   using Kind = BlockStep::Kind;
   BlockStep step{.work = std::bind_front(explain.analyze ? &ExplainRun : &ExplainPlan, &result),
                  .statement = &frame->statement(),

@@ -5,11 +5,13 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
+#include "sql/commands/cursors/prepared_statements.h"
 #include "sql/frame/frame.h"
 
 namespace sql {
 
-runtime::Task<absl::Status> RunExplain(Frame* frame, ResultSink* sink);
+runtime::Task<absl::Status> RunExplain(PreparedStatements* statements, Frame* frame,
+                                       ResultSink* sink);
 runtime::Task<absl::StatusOr<StatementDescription>> DescribeExplain(Frame* frame);
 
 }  // namespace sql

@@ -276,9 +276,11 @@ bool MayForward(const Frame& frame) {
                                                   frame.ClientStatement().statement->node);
   if ((frame.depth() > 1 && !executes) || statement.nested || statement.cursor_row != nullptr)
     return false;
+  // EXPLAIN EXECUTE names a statement that only this node has.
+  const auto* const explain = std::get_if<syntax::Explain>(&node);
   return (statement.IsQuery() || std::holds_alternative<syntax::CallProcedure>(node) ||
           std::holds_alternative<syntax::Do>(node) ||
-          std::holds_alternative<syntax::Explain>(node)) &&
+          (explain != nullptr && syntax::IsQuery(*explain->statement))) &&
          !forwarder.KeepsHome(statement.parsed->fingerprint().id);
 }
 

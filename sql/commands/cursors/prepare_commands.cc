@@ -69,22 +69,22 @@ absl::StatusOr<Datum> ToParameter(size_t number, Type from, Datum value, const T
   return Evaluate(**cast, {.session = &frame});
 }
 
-// Evaluates the arguments of the frame's EXECUTE, and makes them the parameters of `prepared`.
-Task<absl::Status> BindArguments(Frame* frame, BoundStatement* prepared) {
-  const auto& execute = frame->node<syntax::Execute>();
+// Evaluates the arguments of `execute`, and makes them the parameters of `prepared`.
+Task<absl::Status> BindArguments(Frame* frame, const syntax::Execute* execute,
+                                 BoundStatement* prepared) {
   std::vector<Type> types = prepared->described->parameters;
-  const size_t count = execute.arguments == nullptr
+  const size_t count = execute->arguments == nullptr
                            ? 0
-                           : std::get<syntax::Select>(execute.arguments->node).items.size();
+                           : std::get<syntax::Select>(execute->arguments->node).items.size();
   if (count != types.size()) {
     co_return SqlError(
         {.sqlstate = sqlstate::kSyntaxError,
          .message = absl::StrCat("wrong number of parameters for prepared statement \"",
-                                 execute.name, "\""),
+                                 execute->name, "\""),
          .detail = absl::StrCat("Expected ", types.size(), " parameters but got ", count, ".")});
   }
   if (count == 0) co_return absl::OkStatus();
-  const BoundStatement query = frame->statement().Within(*execute.arguments);
+  const BoundStatement query = frame->statement().Within(*execute->arguments);
   ArgumentRow arguments;
   CO_RETURN_IF_ERROR(co_await RunStatement(frame, &query, &arguments));
   if (HasDefinedType(types)) {
@@ -188,8 +188,17 @@ Task<absl::Status> RunExecute(PreparedStatements* statements, Frame* frame, Resu
     co_return NotSupported("EXECUTE of a prepared EXECUTE");
   }
   ++statement->uses;
-  CO_RETURN_IF_ERROR(co_await BindArguments(frame, &inner));
+  CO_RETURN_IF_ERROR(co_await BindArguments(frame, &frame->node<syntax::Execute>(), &inner));
   co_return co_await RunStatement(frame, &inner, sink);
+}
+
+Task<absl::StatusOr<BoundStatement>> BindExecuted(PreparedStatements* statements, Frame* frame,
+                                                  const syntax::Execute* execute) {
+  CO_ASSIGN_OR_RETURN(const PreparedPtr statement,
+                      StatementsFor(statements, *frame, execute->name)->Find(execute->name));
+  BoundStatement inner = statement->bound;
+  CO_RETURN_IF_ERROR(co_await BindArguments(frame, execute, &inner));
+  co_return inner;
 }
 
 Task<absl::StatusOr<StatementDescription>> DescribeExecute(PreparedStatements* statements,

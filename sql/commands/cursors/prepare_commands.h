@@ -17,6 +17,10 @@ runtime::Task<absl::Status> RunExecute(PreparedStatements* statements, Frame* fr
                                        ResultSink* sink);
 runtime::Task<absl::StatusOr<StatementDescription>> DescribeExecute(PreparedStatements* statements,
                                                                     Frame* frame);
+// Returns the statement that an EXECUTE within the frame's statement would run.
+runtime::Task<absl::StatusOr<BoundStatement>> BindExecuted(PreparedStatements* statements,
+                                                           Frame* frame,
+                                                           const syntax::Execute* execute);
 
 runtime::Task<absl::Status> RunDeallocate(PreparedStatements* statements, Frame* frame,
                                           ResultSink* sink);
