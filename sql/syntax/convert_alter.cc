@@ -103,7 +103,12 @@ absl::StatusOr<AlterTable::Action> ToHint(const PgQuery__AlterTableCmd& command,
   };
   switch (command.subtype) {
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetStatistics:
-      if (*command.name == '\0') return NotSupported("SET STATISTICS by column number", position);
+      if (*command.name == '\0') {
+        return Hint{Hint::Kind::kStatistics,
+                    "",
+                    absl::StrCat(command.def->integer->ival),
+                    {{"column number", absl::StrCat(command.num), position}}};
+      }
       return Hint{Hint::Kind::kStatistics, command.name, absl::StrCat(command.def->integer->ival)};
     case PG_QUERY__ALTER_TABLE_TYPE__AT_SetOptions:
       return with_parameters(Hint::Kind::kColumnOptions);

@@ -441,7 +441,7 @@ struct AlterTable {
   // An action that only tunes PostgreSQL's planner or storage. It is checked and has no effect.
   struct Hint {
     enum class Kind : uint8_t {
-      kStatistics,
+      kStatistics,  // Without `column`, its one parameter is the number of a column of an index.
       kColumnOptions,
       kStorage,
       kCompression,

@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/inheritance.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
@@ -25,8 +24,10 @@ std::vector<std::string> TablesWithClause(const Catalog& catalog, Table::OnCommi
   std::vector<std::string> names;
   for (const Table* table : catalog.objects().Listed<Table>(ObjectSet::List::WithCommitAction())) {
     if (table->schema != catalog.scope().temporary_schema || table->on_commit != clause) continue;
-    names.push_back(absl::StrCat(clause == Table::OnCommit::kDrop ? "" : WithoutChildren(*table),
-                                 "pg_temp.", QuoteIdentifier(table->name)));
+    // Each partition keeps or loses its rows by its own clause.
+    if (table->partitioning && clause == Table::OnCommit::kDeleteRows) continue;
+    names.push_back(absl::StrCat(clause == Table::OnCommit::kDrop ? "" : "ONLY ", "pg_temp.",
+                                 QuoteIdentifier(table->name)));
   }
   return names;
 }

@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "sql/commands/extensions/script.h"
 #include "sql/expression/functions/identifier.h"
@@ -13,7 +14,8 @@ namespace sql {
 runtime::Task<absl::Status> RunSchemaElements(Frame* frame, const syntax::CreateSchema* written,
                                               const Object* schema) {
   const std::string name = QuoteIdentifier(schema->name);
-  const std::string path = frame->Setting("search_path").value_or("");
+  std::string path = frame->Setting("search_path").value_or("");
+  absl::StripAsciiWhitespace(&path);
   SqlScript script{
       .settings = {{"search_path", path.empty() ? name : absl::StrCat(name, ", ", path)}},
       .as_owner_of = schema};

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/numbers.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/across_partitions.h"
 #include "sql/define/columns.h"
@@ -142,6 +143,25 @@ absl::Status RefuseFixedParameters(const std::vector<syntax::StorageParameter>& 
   return absl::OkStatus();
 }
 
+// pg_dump writes ALTER INDEX ... ALTER COLUMN 1 SET STATISTICS for an index on an expression.
+absl::Status SetIndexStatistics(AlterTable::Hint hint, const Index& index, Table* table,
+                                Editor* editor) {
+  size_t number = 0;
+  if (hint.parameters.empty() || !absl::SimpleAtoi(hint.parameters[0].value, &number))
+    return NotSupported("SET STATISTICS by the name of an index's column");
+  if (number - 1 >= index.columns.size()) {
+    return Error(sqlstate::kUndefinedColumn, "index ", Quoted(index.name), " has no key column ",
+                 number);
+  }
+  if (!table->columns[index.columns[number - 1].column].is_index_expression()) {
+    return Error(sqlstate::kFeatureNotSupported,
+                 "cannot alter statistics on a non-expression column of index ",
+                 Quoted(index.name));
+  }
+  hint.parameters.clear();
+  return Apply(hint, table, editor);
+}
+
 absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor) {
   if (const auto* const attach = std::get_if<AlterTable::AttachPartition>(&written.actions.front()))
     return AttachIndex(written.table.back(), attach->partition, table, editor);
@@ -158,6 +178,8 @@ absl::Status AlterIndex(const AlterTable& written, Table* table, Editor* editor)
       RETURN_IF_ERROR(RefuseFixedParameters(set->storage));
       RETURN_IF_ERROR(SetIndexParameters(set->storage, &index));
       RETURN_IF_ERROR(PlaceIndex(set->storage, &index == &table->primary(), &index, editor));
+    } else if (hint != nullptr && hint->kind == AlterTable::Hint::Kind::kStatistics) {
+      RETURN_IF_ERROR(SetIndexStatistics(*hint, index, table, editor));
     } else if (hint == nullptr || (hint->kind != AlterTable::Hint::Kind::kResetParameters &&
                                    hint->kind != AlterTable::Hint::Kind::kNothing)) {
       return NotSupported("this form of ALTER INDEX");

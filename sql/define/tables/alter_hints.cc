@@ -78,6 +78,8 @@ absl::Status Apply(const AlterTable::Hint& action, Table* table, Editor* editor)
   }
   switch (action.kind) {
     case Kind::kStatistics:
+      if (!action.parameters.empty())
+        return Error(sqlstate::kFeatureNotSupported, "cannot refer to non-index column by number");
       if (int target = 0; absl::SimpleAtoi(action.value, &target) && target < -1) {
         return Error(sqlstate::kInvalidParameter, "statistics target ", target, " is too low");
       }

@@ -119,6 +119,9 @@ class UseCollector final : public syntax::TreeVisitor {
     }
     if (item->sample != nullptr && item->sample->method == "system_rows")
       AddExtension("tsm_system_rows");
+    const auto* const function = std::get_if<syntax::FunctionTable>(&item->node);
+    if (function != nullptr && function->call != nullptr && !function->call->type.array)
+      row_types_[item->range] = function->call->type;
     const auto* const name = std::get_if<syntax::TableName>(&item->node);
     if (name != nullptr && Add(ObjectId(name->id))) tables_[item->range] = TableId(name->id);
   }
@@ -132,6 +135,10 @@ class UseCollector final : public syntax::TreeVisitor {
 
   std::vector<Dependency> Finish(const std::vector<Dependency>& known) {
     for (const syntax::ColumnKey& key : keys_) {
+      const Type& row = row_types_[key.range];
+      if (std::ranges::count(FieldsOf(row), key.column, &RecordField::id) > 0 &&
+          Add(ObjectId(IdentityOf(row))))
+        used_[ObjectId(IdentityOf(row))].emplace(key.column);
       const auto table = tables_.find(key.range);
       if (table != tables_.end() && key.column != syntax::ColumnKey::kWholeRow &&
           key.column != kTableOidNumber)
@@ -197,6 +204,7 @@ class UseCollector final : public syntax::TreeVisitor {
 
   const Catalog& catalog_;
   std::map<uint32_t, TableId> tables_;  // By range.
+  std::map<uint32_t, Type> row_types_;  // The results of the functions in FROM, by their range.
   std::set<syntax::ColumnKey> keys_;
   std::map<ObjectId, std::set<ColumnId>> used_;
 };
