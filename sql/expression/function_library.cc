@@ -112,13 +112,19 @@ struct OperatorFunction {
   runtime::Level since = runtime::Level::k2;
 };
 constexpr OperatorFunction kOperatorFunctions[] = {
-    {"int4pl", "+", TypeId::kInteger},       {"int4mul", "*", TypeId::kInteger},
-    {"int4and", "&", TypeId::kInteger},      {"int4or", "|", TypeId::kInteger},
-    {"int8pl", "+", TypeId::kBigint},        {"int8mul", "*", TypeId::kBigint},
-    {"float8pl", "+", TypeId::kDouble},      {"float8mul", "*", TypeId::kDouble},
-    {"numeric_add", "+", TypeId::kNumeric},  {"numeric_mul", "*", TypeId::kNumeric},
-    {"interval_pl", "+", TypeId::kInterval}, {"textcat", "||", TypeId::kText},
-    {"jsonb_concat", "||", TypeId::kJsonb},  {"float8mi", "-", TypeId::kDouble, runtime::Level::k3},
+    {"int4pl", "+", TypeId::kInteger},
+    {"int4mul", "*", TypeId::kInteger},
+    {"int4and", "&", TypeId::kInteger},
+    {"int4or", "|", TypeId::kInteger},
+    {"int8pl", "+", TypeId::kBigint},
+    {"int8mul", "*", TypeId::kBigint},
+    {"float8pl", "+", TypeId::kDouble},
+    {"float8mul", "*", TypeId::kDouble},
+    {"numeric_add", "+", TypeId::kNumeric},
+    {"numeric_mul", "*", TypeId::kNumeric},
+    {"interval_pl", "+", TypeId::kInterval},
+    {"textcat", "||", TypeId::kText},
+    {"float8mi", "-", TypeId::kDouble, runtime::Level::k3},
 };
 
 void AddOperatorFunctions(const FunctionEntry& entry, std::vector<Function>* functions) {

@@ -19,6 +19,28 @@ absl::StatusOr<ExpressionPtr> ToAssignedPart(const PgQuery__ResTarget& target,
                        List(target.n_indirection, target.indirection), conversion);
 }
 
+// Whether the row has only columns and stars, and at least one star.
+bool ExpandsToColumns(const PgQuery__RowExpr& row) {
+  bool has_star = false;
+  for (const PgQuery__Node* node : List(row.n_args, row.args)) {
+    if (node->node_case != PG_QUERY__NODE__NODE_COLUMN_REF) return false;
+    const PgNodes name = List(node->column_ref->n_fields, node->column_ref->fields);
+    has_star |= name.back()->node_case == PG_QUERY__NODE__NODE_A_STAR;
+  }
+  return has_star;
+}
+
+// Turns ROW(t.*) into (SELECT t.*), because only the binder knows how many columns it has.
+absl::StatusOr<ExpressionPtr> RowAsSubquery(const PgQuery__RowExpr& row, Conversion* conversion) {
+  Subquery subquery;
+  subquery.select = std::make_unique<Select>();
+  for (const PgQuery__Node* node : List(row.n_args, row.args)) {
+    ASSIGN_OR_RETURN(subquery.select->items.emplace_back().expression,
+                     ToExpression(node, conversion));
+  }
+  return MakeExpression(std::move(subquery), conversion->At(row.location));
+}
+
 // Extracts one column's value from SET (a, b) = (1, 2). In PostgreSQL's tree, each column refers to
 // the whole row.
 absl::StatusOr<ExpressionPtr> FromRow(const PgQuery__MultiAssignRef& part, Assignment* assignment,
@@ -36,6 +58,11 @@ absl::StatusOr<ExpressionPtr> FromRow(const PgQuery__MultiAssignRef& part, Assig
         assignment->position);
   }
   const PgQuery__RowExpr& row = *part.source->row_expr;
+  if (ExpandsToColumns(row)) {
+    assignment->row_size = static_cast<size_t>(part.ncolumns);
+    assignment->row_position = static_cast<size_t>(part.colno - 1);
+    return part.colno == 1 ? RowAsSubquery(row, conversion) : ExpressionPtr();
+  }
   if (row.n_args != static_cast<size_t>(part.ncolumns)) {
     return SqlError(sqlstate::kSyntaxError, "number of columns does not match number of values",
                     conversion->At(row.location));

@@ -1,4 +1,5 @@
 // Operators of texts: ||, LIKE, ILIKE and regular expressions.
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -66,6 +67,11 @@ absl::StatusOr<bool> Matches(const std::string& text, const std::string& pattern
   ASSIGN_OR_RETURN(const bool matches, matcher.MatchesAnywhere());
   return matches == kWanted;
 }
+// Ignores the collation.
+template <typename Order>
+bool InByteOrder(const std::string& a, const std::string& b) {
+  return Order()(a, b);
+}
 bool BeginsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;
 }
@@ -97,6 +103,10 @@ constexpr FunctionEntry kTextOperators[] = {
     {"!~*(text, text) bool", Wrap<Matches<false, true>>},
     {"~*(bpchar, text) bool", Wrap<Matches<true, true>>},
     {"!~*(bpchar, text) bool", Wrap<Matches<false, true>>},
+    {"~<~(text, text) bool", Wrap<InByteOrder<std::less<>>>, 0, runtime::Level::k3},
+    {"~<=~(text, text) bool", Wrap<InByteOrder<std::less_equal<>>>, 0, runtime::Level::k3},
+    {"~>~(text, text) bool", Wrap<InByteOrder<std::greater<>>>, 0, runtime::Level::k3},
+    {"~>=~(text, text) bool", Wrap<InByteOrder<std::greater_equal<>>>, 0, runtime::Level::k3},
     {"^@(text, text) bool", Wrap<BeginsWith>, 0, runtime::Level::k1, &kStartsWithSupport},
 };
 

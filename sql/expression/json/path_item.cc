@@ -37,9 +37,14 @@ absl::StatusOr<int> CompareMoments(const PathItem& a, const PathItem& b, const T
   }
   const Type common{HasZone(a.moment_type) || b.moment_type == TypeId::kDate ? a.moment_type
                                                                              : b.moment_type};
-  ASSIGN_OR_RETURN(const Datum x, FromText(common, a.json.text(), {.time_zone = zone}));
-  ASSIGN_OR_RETURN(const Datum y, FromText(common, b.json.text(), {.time_zone = zone}));
-  return Compare(common, x, y);
+  const absl::StatusOr<Datum> x = FromText(common, a.json.text(), {.time_zone = zone});
+  const absl::StatusOr<Datum> y = FromText(common, b.json.text(), {.time_zone = zone});
+  // A date may lie after the last timestamp.
+  if (!x.ok() && a.moment_type == TypeId::kDate) return 1;
+  if (!y.ok() && b.moment_type == TypeId::kDate) return -1;
+  RETURN_IF_ERROR(x.status());
+  RETURN_IF_ERROR(y.status());
+  return Compare(common, *x, *y);
 }
 
 // Recognizes the ISO 8601 forms of dates, times and timestamps.
@@ -51,7 +56,7 @@ absl::StatusOr<PathItem> ToMomentItem(const PathItem& item) {
       RegexMatcher matcher,
       RegexMatcher::Make(
           item.json.text(),
-          R"(^(\d{4}-\d\d?-\d\d?)?(?:(?:^|[ T])(\d\d?:\d\d?:\d\d?(?:\.\d+)?)([-+]\d\d?(?::\d\d)?)?)?$)",
+          R"(^(\d{4,}-\d\d?-\d\d?)?(?:(?:^|[ T])(\d\d?:\d\d?:\d\d?(?:\.\d+)?)([-+]\d\d?(?::\d\d)?)?)?$)",
           ""));
   ASSIGN_OR_RETURN(const bool found, matcher.Next());
   if (!found) return refusal;

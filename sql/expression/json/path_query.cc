@@ -41,8 +41,11 @@ class PathEvaluator {
       : path_(path), root_{root}, variables_(variables), zone_(zone), lax_(!path.strict) {}
 
   // After an error, `out` has the items that were found before it.
-  absl::Status Run(PathItems* out) {
-    return Collect(path_.root, {.current = &root_, .tolerant = lax_}, out);
+  absl::Status Run(bool only_existence, PathItems* out) {
+    return Collect(
+        path_.root,
+        {.current = &root_, .tolerant = lax_, .probed = only_existence ? &path_.root : nullptr},
+        out);
   }
 
  private:
@@ -54,6 +57,7 @@ class PathEvaluator {
     const PathItem* current = nullptr;  // The value of @.
     int64_t last = 0;                   // The last index of the innermost subscripted array.
     bool tolerant = false;              // Whether an accessor that does not fit yields nothing.
+    const PathNode* probed = nullptr;   // The node that is only tested for having an item.
   };
 
   static absl::Status Mismatch(Scope scope, const char* state, absl::string_view message) {
@@ -118,6 +122,7 @@ class PathEvaluator {
     PathItems items;
     RETURN_IF_ERROR(Collect(node.operands[0], scope, &items, /*unwrap=*/true));
     for (const PathItem& item : items) {
+      if (!item.is_number() && lax_ && scope.probed == &node && node.steps.empty()) continue;
       if (!item.is_number())
         return SqlError("2203B", absl::StrCat("operand of unary jsonpath operator ", node.text,
                                               " is not a numeric value"));
@@ -263,6 +268,7 @@ class PathEvaluator {
     if (node.kind == Kind::kComparison || node.kind == Kind::kLikeRegex)
       return TestPairs(node, scope);
     if (node.kind == Kind::kExists) {
+      scope.probed = node.operands.data();
       PathItems items;
       const absl::Status status = Collect(node.operands[0], scope, &items);
       RETURN_IF_ERROR(WithoutDataError(status));
@@ -342,7 +348,8 @@ absl::StatusOr<Datum> QueryPath(const Function& self, const Evaluation& in,
   const TimeZone* const zone = self.Has(kStable) ? &ZoneOf(in) : nullptr;
   ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(text));
   PathItems items;
-  const absl::Status status = PathEvaluator(path, Jsonb(document), variables, zone).Run(&items);
+  const absl::Status status = PathEvaluator(path, Jsonb(document), variables, zone)
+                                  .Run(kWanted == PathResult::kExists, &items);
   // In lax mode, the first item settles existence, whatever follows it.
   const bool settled = kWanted == PathResult::kExists && !path.strict && !items.empty();
   RETURN_IF_ERROR(silent || settled ? WithoutDataError(status) : status);

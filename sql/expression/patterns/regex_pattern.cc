@@ -440,8 +440,11 @@ class Parser {
 }  // namespace
 
 bool CharacterSet::Contains(char32_t character) const {
-  const char32_t lower = any_case ? LowerCharacter(character) : character;
-  const char32_t upper = any_case ? UpperCharacter(character) : character;
+  char32_t lower = any_case ? LowerCharacter(character) : character;
+  char32_t upper = any_case ? UpperCharacter(character) : character;
+  // The pattern's letter must lead to this one: I matches i, but not the dotless i.
+  if (lower != character && UpperCharacter(lower) != character) lower = character;
+  if (upper != character && LowerCharacter(upper) != character) upper = character;
   for (const auto& [low, high] : ranges) {
     for (const char32_t variant : {character, lower, upper}) {
       if (variant >= low && variant <= high) return !negated;

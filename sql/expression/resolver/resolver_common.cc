@@ -153,6 +153,14 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
     const bool compares = std::ranges::any_of(library_.Operators(name), [](const Function* one) {
       return one->comparison != Comparison::kNone;
     });
+    if (!compares && !as_text) {
+      // The operator may take another type on its right, as @@ does.
+      const auto probe = MakeOperator(
+          name, {MakeConstant(element, Datum()), MakeConstant(kUnknownType, Datum())}, position);
+      const Call* const found = probe.ok() ? As<Call>(*probe) : nullptr;
+      if (found != nullptr && !found->arguments.back()->type.array)
+        element = found->arguments.back()->type;
+    }
     if (element.id == TypeId::kPgLsn &&
         ((!compares && name != "!=") ||
          (IsLiteralButNoLsn(array, ArrayTypeOf(element)) && !IsMeantAsLsn(array))))
@@ -185,6 +193,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArray(std::vector<ExpressionPtr> ele
   std::vector<ExpressionPtr*> all;
   for (ExpressionPtr& element : elements) all.push_back(&element);
   ASSIGN_OR_RETURN(const Type type, Unite(std::move(all), "ARRAY", position));
+  if (IsVector(type)) return NotSupported("an array of " + TypeName(type), position);
   if (type.array)
     return InternalCall<NestArrays, false>("ARRAY", BaseTypeOf(type), std::move(elements));
   return MakeExpression(ArrayTypeOf(type), ArrayExpression{std::move(elements)});
