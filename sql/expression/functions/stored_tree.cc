@@ -119,9 +119,12 @@ class UseCollector final : public syntax::TreeVisitor {
     }
     if (item->sample != nullptr && item->sample->method == "system_rows")
       AddExtension("tsm_system_rows");
-    const auto* const function = std::get_if<syntax::FunctionTable>(&item->node);
-    if (function != nullptr && function->call != nullptr && !function->call->type.array)
-      row_types_[item->range] = function->call->type;
+    if (const auto* const function = std::get_if<syntax::FunctionTable>(&item->node)) {
+      if (function->call != nullptr) NoteFields(function->call->type, {item->range, 0});
+      for (uint32_t i = 0; i < function->rows_from.size(); ++i)
+        NoteFields(function->rows_from[i].call->type,
+                   {item->range, i * syntax::kColumnsPerFunction});
+    }
     const auto* const name = std::get_if<syntax::TableName>(&item->node);
     if (name != nullptr && Add(ObjectId(name->id))) tables_[item->range] = TableId(name->id);
   }
@@ -135,10 +138,10 @@ class UseCollector final : public syntax::TreeVisitor {
 
   std::vector<Dependency> Finish(const std::vector<Dependency>& known) {
     for (const syntax::ColumnKey& key : keys_) {
-      const Type& row = row_types_[key.range];
-      if (std::ranges::count(FieldsOf(row), key.column, &RecordField::id) > 0 &&
-          Add(ObjectId(IdentityOf(row))))
-        used_[ObjectId(IdentityOf(row))].emplace(key.column);
+      if (const auto field = fields_.find(key); field != fields_.end()) {
+        const auto [type, column] = field->second;
+        if (Add(type)) used_[type].insert(column);
+      }
       const auto table = tables_.find(key.range);
       if (table != tables_.end() && key.column != syntax::ColumnKey::kWholeRow &&
           key.column != kTableOidNumber)
@@ -161,6 +164,13 @@ class UseCollector final : public syntax::TreeVisitor {
     const bool stored = catalog_.Share(object) != nullptr;
     if (stored) used_.try_emplace(object);
     return stored;
+  }
+  // The keys of a function's columns count from `base`.
+  void NoteFields(const Type& row, syntax::ColumnKey base) {
+    if (row.array) return;
+    for (const RecordField& field : FieldsOf(row))
+      fields_[{base.range, base.column + field.id}] = {ObjectId(IdentityOf(row)),
+                                                       ColumnId(field.id)};
   }
   void Add(const Type& type) {
     if (type.definition) Add(ObjectId(type.definition->oid));
@@ -204,7 +214,8 @@ class UseCollector final : public syntax::TreeVisitor {
 
   const Catalog& catalog_;
   std::map<uint32_t, TableId> tables_;  // By range.
-  std::map<uint32_t, Type> row_types_;  // The results of the functions in FROM, by their range.
+  // The columns of functions in FROM that are fields of a composite type.
+  std::map<syntax::ColumnKey, std::pair<ObjectId, ColumnId>> fields_;
   std::set<syntax::ColumnKey> keys_;
   std::map<ObjectId, std::set<ColumnId>> used_;
 };
