@@ -1,4 +1,4 @@
-// CREATE TYPE ... AS RANGE, which makes two types and five constructors (sql/catalog/range_parts.h).
+// CREATE TYPE ... AS RANGE, which makes two types and five constructors (range_parts.h).
 #include <algorithm>
 #include <cstdint>
 #include <string>

@@ -111,6 +111,7 @@ int64_t DeclaredTypeOid(const Function& function, const Type& type) {
   constexpr int64_t kAny = 2276, kAnyArray = 2277, kAnyElement = 2283, kTrigger = 2279;
   if (function.returns_trigger) return kTrigger;
   if (type.id != TypeId::kUnknown) return OidOf(type);
+  if (std::ranges::any_of(function.arguments, HasBounds, &Type::id)) return kAnyElement;
   return !function.polymorphic ? kAny : type.array ? kAnyArray : kAnyElement;
 }
 

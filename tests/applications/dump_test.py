@@ -47,6 +47,16 @@ class Dump(unittest.TestCase):
         order = 'INSERT INTO "Sales".orders (customer) VALUES (1) RETURNING id, ticket'
         self.assertIn("102|40", back.psql(order))
 
+    def test_ranges_have_the_same_binary_form(self):
+        with tempfile.NamedTemporaryFile() as ours, tempfile.NamedTemporaryFile() as theirs:
+            columns = "SELECT staffed, serves, closed FROM counters"
+            for database, file in ((self.ours, ours), (self.theirs, theirs)):
+                database.psql(f"\\copy ({columns}) TO '{file.name}' (FORMAT binary)")
+            self.assertEqual(theirs.read(), ours.read())
+            script = (f"CREATE TEMP TABLE copied AS {columns} LIMIT 0;\n"
+                      f"\\copy copied FROM '{theirs.name}' (FORMAT binary)\nTABLE copied")
+            self.assertEqual(self.theirs.psql(script), self.ours.psql(script))
+
     def test_archive_restores_in_one_transaction(self):
         copy = self.ours.create("restored")
         with tempfile.NamedTemporaryFile() as archive:

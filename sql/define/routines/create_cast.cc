@@ -12,6 +12,7 @@
 #include "sql/expression/resolver/polymorphism.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
+#include "sql/types/containers/range.h"
 
 namespace sql::define {
 namespace {
@@ -113,7 +114,9 @@ absl::Status Apply(const syntax::CreateCast& written, Editor* editor) {
     return InvalidCast("source data type and target data type are the same");
   }
   const bool built_in = !source.definition && !target.definition && HasSpecificCast(source, target);
-  if (!built_in && NamesakeOf(catalog, cast) == nullptr) return absl::OkStatus();
+  const bool to_multirange = IsMultirange(target.id) && !target.array && !IsDomain(target) &&
+                             OidOf(RangeTypeOf(target)) == OidOf(source);
+  if (!built_in && !to_multirange && NamesakeOf(catalog, cast) == nullptr) return absl::OkStatus();
   return Error(sqlstate::kDuplicateObject, "cast from type ",
                DeclaredTypeName(catalog, cast.source()), " to type ",
                DeclaredTypeName(catalog, cast.target()), " already exists");

@@ -67,6 +67,8 @@ int CompareRecords(const Record& a, const Record& b, CollationPtr of_database) {
     const Type ordered{.id = own.id, .array = own.array, .collation = of_database};
     const Type& type = !of_database.compares_bytes() && TakesDatabaseOrder(own) ? ordered : own;
     int order = has_null ? 0 : ComparePlain(family(type), family(b_fields[i].type));
+    if (order == 0 && !has_null && HasBounds(own.id))
+      order = ComparePlain(IdentityOf(own), IdentityOf(b_fields[i].type));
     if (order == 0) order = CompareForSort(type, {}, a.fields[i], b.fields[i]);
     if (order != 0) return order;
   }

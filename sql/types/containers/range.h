@@ -1,8 +1,8 @@
 // The values of ranges and multiranges, of both the built-in types and those of CREATE TYPE.
 //
 // In a Datum, a range is an Array: empty, or the two bounds followed by whether each is inclusive.
-// A range of a user's type has a fifth element, which names the type of its bounds. So, like an enum
-// or a record, it can be compared and printed without the definition of its type.
+// A range of a user's type has a fifth element, which names the type of its bounds. So, like an
+// enum or a record, it can be compared and printed without the definition of its type.
 //
 // A multirange is an Array of ranges in ascending order. None is empty or touches another.
 #ifndef SQL_TYPES_CONTAINERS_RANGE_H_
@@ -58,8 +58,8 @@ struct RangeBounds {
 // Orders the bounds of one range type, and makes its values.
 class RangeRules {
  public:
-  // `type` is the range type or its multirange type. If that lacks its definition, the subtype comes
-  // from `sample`, which is a range that is not empty.
+  // `type` is the range type or its multirange type. If that lacks its definition, the subtype
+  // comes from `sample`, which is a range that is not empty.
   explicit RangeRules(const Type& type, const Datum* sample = nullptr);
 
   const Type& subtype() const { return subtype_; }

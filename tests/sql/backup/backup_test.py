@@ -156,6 +156,21 @@ class Objects(Case):
         self.restore()
         self.check("isochron", dump)
 
+    def test_a_table_brings_all_parts_of_its_range_type(self):
+        self.new_cluster()
+        self.sql("CREATE TYPE span AS RANGE (subtype = int)",
+                 "CREATE TABLE t AS SELECT span(1, 5) AS s")
+        self.backup()
+        query = "SELECT range_agg(s) - span_multirange(span(2, 3)) FROM t"
+        for loss in ("DROP TABLE t", "DROP TABLE t; DROP TYPE span"):
+            self.sql(loss)
+            self.restore("--table", "t")
+            self.assertEqual("{[1,2),[3,5)}", self.sql(query))
+        self.sql("DROP TABLE t; DROP TYPE span", "SELECT isochron.recover_table('t')")
+        self.assertEqual("{[1,2),[3,5)}", self.sql(query))
+        self.sql("DROP TABLE t; DROP TYPE span", "CREATE TYPE span AS RANGE (subtype = text)")
+        self.assertIn("span", self.restore("--table", "t", status=1))
+
 
 class Shared(Case):
     """Restores tables beside objects that they use, and that have changed since the backup."""
