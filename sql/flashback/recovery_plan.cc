@@ -10,6 +10,7 @@
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/inheritance.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/publication.h"
 #include "sql/catalog/range_parts.h"
@@ -183,13 +184,18 @@ void RecoveryPlan::CutTies(Table* table) {
 }
 
 absl::Status RecoveryPlan::CheckNamesAreFree(const Object& object) const {
+  const auto collides = [&object](const Object* other) {
+    return SignatureOf(*other) == SignatureOf(object);
+  };
   for (ObjectName name : NamesOf(object)) {
     std::vector<NameSpace> spaces = {name.space};
     if (name.space <= NameSpace::kType)
       spaces = {NameSpace::kRelation, NameSpace::kIndex, NameSpace::kType};
     for (const NameSpace space : spaces) {
       name.space = space;
-      if (now_.objects().Find(name) == nullptr && named_.Find(name) == nullptr) continue;
+      if (std::ranges::none_of(now_.objects().FindAll(name), collides) &&
+          std::ranges::none_of(named_.FindAll(name), collides))
+        continue;
       return SqlError(
           {.sqlstate =
                object.is_relation() ? sqlstate::kDuplicateTable : sqlstate::kDuplicateObject,
