@@ -55,7 +55,7 @@ PLAIN: Entries = [
     Entry("ARRAY[x.k, x.v::int] {&& | @>} ARRAY[{number}]", 0.5),
     Entry("int4range(x.k::int, x.k::int + 2) @> {number}", 0.3),
     Entry("wordmultirange(wordrange('a', 'Ab5'), wordrange('b', NULL)) @> x.s::text", 0.2),
-    Entry("(SELECT range_agg(int8range(r.k, r.k + 1)) FROM u r) @> x.k::bigint", 0.2),
+    Entry("(SELECT range_agg(int8range(y.k, y.k + 1)) FROM u y) @> x.k::bigint", 0.2),
     Entry("to_tsvector('simple', x.s) @@ '{b | ab1 | !b}'", 0.3),
     Entry("({{number} = 0 | {optional} IS NULL} OR x.{id | k | v} = {number})", 0.7),
     Entry("x.k = coalesce({optional}, x.k)", 0.3),
