@@ -42,10 +42,11 @@ Datum FormatType(const Evaluation& in, const Datum& oid, const Datum& modifier) 
   if (const auto name = NameOfTypeWithoutValues(*in.catalog(), oid.integer())) return Datum(*name);
   std::optional<Type> type = TypeOfOid(in.session->catalog(), static_cast<uint32_t>(oid.integer()));
   if (!type) return Datum("???");
+  if (!modifier.is_null() && !type->definition && !IsVector(*type))
+    type->modifier = static_cast<int32_t>(modifier.integer());
   if (type->definition || !ExtensionOf(type->id).empty())
     return Datum(ShownName(in.session->catalog(), *type));
   if (modifier.is_null() || IsVector(*type)) return Datum(TypeName(*type));
-  type->modifier = static_cast<int32_t>(modifier.integer());
   // "character" would be read back as character(1).
   if (type->id == TypeId::kBpchar && type->modifier < 0) {
     return Datum(type->array ? "bpchar[]" : "bpchar");
