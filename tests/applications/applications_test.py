@@ -67,6 +67,10 @@ class NodeJs(unittest.TestCase):
     def test_pg_boss(self):
         self.start("pg_boss")
 
+    @unittest.skipIf(SERVER == "postgresql", "PostgreSQL comes without pgvector")
+    def test_pgvector(self):
+        self.start("pgvector")
+
     def test_sequelize(self):
         self.start("sequelize")
 

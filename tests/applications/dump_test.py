@@ -196,6 +196,28 @@ class Dump(unittest.TestCase):
             "\\set QUIET off\nINSERT INTO p VALUES (2, 3, 'A') ON CONFLICT (lower(b)) WHERE a > 0 "
             "DO NOTHING"))
 
+    def test_vectors_restore(self):
+        source, back = self.ours.create("embedded"), self.ours.create("embedded_back")
+        source.psql("""
+            CREATE SCHEMA x; CREATE EXTENSION vector SCHEMA x; SET search_path = public, x;
+            CREATE TABLE t (id int, v vector(2) DEFAULT '[1,2]', s sparsevec(9), h halfvec(1)[])
+                PARTITION BY LIST (id);
+            CREATE TABLE rest PARTITION OF t DEFAULT;
+            CREATE INDEX ON t USING hnsw (v vector_ip_ops) WITH (m = 8) WHERE id > 0;
+            CREATE INDEX ON t USING ivfflat ((v::halfvec(2)) halfvec_l2_ops) WITH (lists = 5);
+            CREATE VIEW near AS SELECT *, l2_normalize(v) FROM t ORDER BY v <#> '[1,1]' LIMIT 1;
+            INSERT INTO t VALUES (1, '[0.1,3e-9]', '{4:1}/9', '{[0.1]}');
+        """)
+        script = dump(source)
+        self.assertIn("USING hnsw (v x.vector_ip_ops) WITH (m='8') WHERE", script)
+        if "vector" in self.theirs.psql("SELECT name FROM pg_available_extensions").split():
+            there = self.theirs.create("embedded")
+            there.psql(script)
+            script = dump(there)
+        back.psql(script)
+        self.assertEqual(dump(source), dump(back))
+        self.assertIn("1|[0.1,3e-09]|{4:1}/9|{[0.099975586]}", back.psql("TABLE near"))
+
     def test_commit_timestamps_and_expiry_restore(self):
         source, back = self.ours.create("aging"), self.ours.create("aging_back")
         source.psql("""

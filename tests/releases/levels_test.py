@@ -215,6 +215,7 @@ class Levels(unittest.TestCase):
         node.sql(";".join(queries))
         changes = ["CREATE EXTENSION empty", "CREATE EXTENSION moddatetime",
                    "ALTER EXTENSION hstore ADD TABLE t",
+                   "CREATE EXTENSION vector",
                    *(f"CREATE VIEW v{n} AS {query}" for n, query in enumerate(queries))]
         for change in changes:
             with self.assertRaisesRegex(RuntimeError, "needs level 3", msg=change):

@@ -36,6 +36,7 @@ add_isochron_test(
     templates_test.cc
     plan_values_test.cc
     validity_test.cc
+    vector_search_test.cc
     stored_defaults_test.cc
     system_catalog_test.cc
     failure_hint_test.cc
