@@ -1,0 +1,156 @@
+"""Measures a vector index on one node beside pgvector's HNSW: its build, recall and CPU time.
+
+Each vector mixes a main topic with parts of two others and with noise, so the clusters overlap.
+Topics differ in popularity. The queries are drawn in the same way, and are not in the table.
+Each server searches with the lowest hnsw.ef_search that finds 95 % of the nearest ten.
+"""
+
+import argparse
+import contextlib
+import io
+import itertools
+import random
+import struct
+import sys
+import tempfile
+import time
+from pathlib import Path
+from typing import Iterator, NamedTuple
+
+import psycopg2
+
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in (".", "sql")]
+from reporting import Report  # noqa: E402
+from servers import Isochron, PostgreSql, Server  # noqa: E402
+
+RECALL = 0.95
+EFFORTS = (10, 15, 20, 30, 40, 60, 80, 120, 160, 240, 400, 1000)
+ROWS_PER_TOPIC = 500
+Cursor = psycopg2.extensions.cursor
+
+
+class Figures(NamedTuple):
+    build_seconds: float
+    default_recall: float
+    recall: float
+    query_milliseconds: float
+
+
+def draw_vectors(topic_count: int, dimensions: int) -> Iterator[list[float]]:
+    draw = random.Random(1)
+    topics = [[draw.gauss(0, 1) for _ in range(dimensions)] for _ in range(topic_count)]
+    weights = list(itertools.accumulate(rank ** -0.5 for rank in range(1, topic_count + 1)))
+    # Drawing each number would take longer than the benchmark, so the noise is a run of these.
+    noise = [draw.gauss(0, 0.7) for _ in range(1_000_000 + dimensions)]
+    for start in draw.sample(range(1_000_000), 1_000_000):
+        second, third = draw.random(), draw.random() / 2
+        mixed = draw.choices(topics, cum_weights=weights, k=3)
+        parts = zip(*mixed, noise[start:start + dimensions], strict=True)
+        yield [a + second * b + third * c + d for a, b, c, d in parts]
+
+
+def as_binary_copy(vectors: Iterator[list[float]], dimensions: int) -> bytes:
+    row = struct.Struct(f">hiiihh{dimensions}f")
+    rows = (row.pack(2, 4, number, 4 + 4 * dimensions, dimensions, 0, *vector)
+            for number, vector in enumerate(vectors))
+    return b"PGCOPY\n\xff\r\n\0" + bytes(8) + b"".join(rows) + b"\xff\xff"
+
+
+def cpu_seconds(server: Server) -> float:
+    files = [file for pid in server.processes()
+             for file in Path(f"/proc/{pid}/task").glob("*/schedstat")]
+    return sum(int(file.read_text("ascii").split()[0]) for file in files) / 1e9
+
+
+def search(cursor: Cursor, queries: list[str]) -> list[set[int]]:
+    found = []
+    for query in queries:
+        cursor.execute("SELECT id FROM items ORDER BY embedding <=> %s LIMIT 10", [query])
+        found.append({row[0] for row in cursor})
+    return found
+
+
+@contextlib.contextmanager
+def loaded(server: Server, rows: bytes, dimensions: int) -> Iterator[Cursor]:
+    """Fills the table, and stops the server afterwards."""
+    with contextlib.ExitStack() as stack:
+        stack.callback(server.end)
+        connection = psycopg2.connect(host="127.0.0.1", port=server.port, user=server.user)
+        stack.callback(connection.close)
+        connection.autocommit = True
+        cursor = connection.cursor()
+        cursor.execute("CREATE EXTENSION vector; SET maintenance_work_mem = '1GB'")
+        cursor.execute(f"CREATE TABLE items (id int PRIMARY KEY, embedding vector({dimensions}))")
+        cursor.copy_expert("COPY items FROM STDIN (FORMAT binary)", io.BytesIO(rows))
+        cursor.execute("ANALYZE items")
+        yield cursor
+
+
+def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[int]]) -> Figures:
+    def recall() -> float:
+        pairs = zip(search(cursor, queries), truth, strict=True)
+        return sum(len(found & right) for found, right in pairs) / sum(map(len, truth))
+
+    began = time.monotonic()
+    cursor.execute("CREATE INDEX ON items USING hnsw (embedding vector_cosine_ops)")
+    build_seconds = time.monotonic() - began
+    reached = default_recall = recall()
+    for effort in EFFORTS:
+        cursor.execute(f"SET hnsw.ef_search = {effort}")
+        reached = recall()
+        Report.say(f"{server.name}: recall {reached:.3f} with ef_search {effort}")
+        if reached >= RECALL:
+            break
+    # The best round has the least of the background work that follows a load.
+    rounds = []
+    for _ in range(5):
+        before = cpu_seconds(server)
+        search(cursor, queries)
+        rounds.append(1000 * (cpu_seconds(server) - before) / len(queries))
+    return Figures(build_seconds, default_recall, reached, min(cost for cost in rounds if cost > 0))
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("isochron", help="the executable")
+    parser.add_argument("--pgvector", metavar="FOLDER", default=PostgreSql.binaries(),
+                        help="the programs of a PostgreSQL that has pgvector, such as PREFIX/bin")
+    parser.add_argument("--rows", type=int, default=100_000, help="at most 900,000")
+    parser.add_argument("--dimensions", type=int, default=384)
+    parser.add_argument("--queries", type=int, default=100)
+    parser.add_argument("--json", help="also write the figures to this file")
+    flags = parser.parse_args()
+    if not flags.pgvector or not 10 <= flags.rows <= 900_000:
+        parser.error("give --pgvector, and from 10 to 900,000 rows")
+
+    class WithPgvector(PostgreSql):
+        @staticmethod
+        def binaries() -> str:
+            return str(flags.pgvector)
+
+    vectors = draw_vectors(max(3, flags.rows // ROWS_PER_TOPIC), flags.dimensions)
+    queries = [str([round(x, 6) for x in next(vectors)]) for _ in range(flags.queries)]
+    rows = as_binary_copy(itertools.islice(vectors, flags.rows), flags.dimensions)
+    with tempfile.TemporaryDirectory() as folder:
+        peer = WithPgvector(folder, serializable=False)
+        with loaded(peer, rows, flags.dimensions) as cursor:
+            truth = search(cursor, queries)
+            theirs = measure(peer, cursor, queries, truth)
+        node = Isochron(flags.isochron, folder, 1)
+        with loaded(node, rows, flags.dimensions) as cursor:
+            ours = measure(node, cursor, queries, truth)
+    report = Report()
+    report.record("index build", ours.build_seconds, "s", at_most=round(theirs.build_seconds, 1),
+                  against=("pgvector", theirs.build_seconds))
+    report.record("recall with the default settings", 100 * ours.default_recall, "%",
+                  against=("pgvector", 100 * theirs.default_recall))
+    report.record("recall of the timed queries", 100 * ours.recall, "%", at_least=100 * RECALL,
+                  against=("pgvector", 100 * theirs.recall))
+    report.record("CPU time of a query", ours.query_milliseconds, "ms",
+                  at_most=round(2 * theirs.query_milliseconds, 2),
+                  against=("pgvector", theirs.query_milliseconds))
+    return report.finish(flags.json)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
