@@ -1,7 +1,7 @@
 // The two ends of a NearestSearch (sql/plan/plan.h): the scan of a vector index, and the input of
 // the sort above it.
 //
-// The scan reads the leaves nearest to the target, and fetches rows in the order of the lower bounds
+// The scan reads the leaves nearest to the target, and fetches rows by the lower bounds
 // of their distances. It ends early only when the sort has enough rows, and no entry that it has
 // read can beat them. So the steps between the two may drop any number of rows.
 #ifndef SQL_EXEC_SCAN_NEAREST_SCAN_H_

@@ -1,9 +1,9 @@
-// VectorIndex: the entries of an index USING hnsw or ivfflat. VectorTarget: what they tell a search.
+// VectorIndex: the entries of an hnsw or ivfflat index. VectorTarget: what they tell a search.
 //
 //   entry:  key [table, index, leaf, key of the row]   value: the rounded vector, and its error
 //
-// The value gives a lower bound of the row's distance from any target. So a search fetches few rows,
-// and still misses none in the leaves that it reads. Format: docs/formats.md, "Vectors".
+// The value gives a lower bound of the row's distance from any target. So a search fetches few
+// rows, and still misses none in the leaves that it reads. Format: docs/formats.md, "Vectors".
 #ifndef SQL_EXPRESSION_VECTORS_VECTOR_INDEX_H_
 #define SQL_EXPRESSION_VECTORS_VECTOR_INDEX_H_
 
