@@ -127,6 +127,7 @@ VIEWS: Entries = [
 SOURCES: Entries = [
     Entry("{target}", 12),
     Entry("{leaf}", needs="partitioned"),
+    Entry("{ | ONLY} {leaf}", needs="inherited"),
     Entry("({rows})", 8),
     Entry("from_id({optional})", 0.7),
 ]

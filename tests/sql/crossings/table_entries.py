@@ -4,6 +4,7 @@ Every shape has the columns id, k, v and s. No two rows have the same id. The fa
 
     keyed        id has a unique index
     partitioned  t has the leaves t1 and t2, and perhaps others
+    inherited    t has the descendants t1 and t2, which have more columns
     large        t has more rows than a batch; `small` is a dozen
     unique       s has a unique index or an exclusion constraint
     rival        s has a unique index that is deferrable, or has another collation
@@ -63,6 +64,13 @@ SHAPES = [
         "CREATE TABLE t2 PARTITION OF t DEFAULT",
         gives="partitioned", probe=_LEAVES,
     ),
+    Entry(
+        "CREATE TABLE t (id int { | PRIMARY KEY}, k int, v {v_type#1}, s {s_type#1}); "
+        "CREATE TABLE t1 (own text DEFAULT 'own') INHERITS (t); CREATE INDEX ON t1 (k); "
+        "CREATE TABLE t2 (s {s_type#1}, own text DEFAULT 'two', v {v_type#1}, id int PRIMARY KEY, "
+        "k int); ALTER TABLE t2 INHERIT t1",
+        2, gives="inherited", probe="SELECT tableoid::regclass::text, id, own FROM t1",
+    ),
 ]
 
 COLUMNS: Entries = [
@@ -70,7 +78,7 @@ COLUMNS: Entries = [
     Entry("ALTER TABLE t ADD g bigint GENERATED ALWAYS AS (v * 2 + k) STORED", gives="generated"),
     Entry(
         "ALTER TABLE t ADD n {serial | int GENERATED ALWAYS AS IDENTITY}",
-        unless="partitioned", gives="serial sequential",
+        unless="partitioned inherited", gives="serial sequential",
     ),
     Entry("ALTER TABLE t ADD n serial", gives="serial sequential"),
     Entry("ALTER TABLE t ADD gone int DEFAULT 1; ALTER TABLE t DROP gone, ALTER v SET DEFAULT 4"),
@@ -81,10 +89,15 @@ _FILL = (
     "(ARRAY['', 'Ab', 'b c', '', NULL])[g % 5 + 1] || g FROM generate_series(1, {rows}) g"
 )
 
+_SPREAD = "; ".join(_FILL.replace("INTO t", f"INTO {table}") + f" WHERE g % 3 = {remainder}"
+                    for remainder, table in enumerate(["t", "t1", "t2"]))
+
 SIZES: Entries = [
     Entry(_FILL.replace("{rows}", "12"), 5, gives="small"),
     Entry(_FILL.replace("{rows}", "150"), 3),
     Entry(_FILL.replace("{rows}", "1300"), gives="large"),
+    Entry(_SPREAD.replace("{rows}", "12"), 50, needs="inherited", gives="small"),
+    Entry(_SPREAD.replace("{rows}", "150"), 30, needs="inherited"),
 ]
 
 # Statements name the view `front` if there is one.
@@ -333,7 +346,11 @@ TABLES: Tables = {
         "varchar(200)",
         Entry('text COLLATE {"en-x-icu" | numeral}', 2, gives="collated"),
     ],
-    "leaf": [Entry("t", unless="partitioned"), Entry("{t1 | t2}", needs="partitioned")],
+    "leaf": [
+        Entry("t", unless="partitioned"),
+        Entry("{t1 | t2}", needs="partitioned"),
+        Entry("{t1 | t2}", needs="inherited"),
+    ],
     "timing": ["BEFORE", "AFTER"],
     "events": ["INSERT", "UPDATE", "DELETE", Entry("INSERT OR UPDATE OR DELETE", 5)],
     "referential_actions": ["ON DELETE {reaction} ON UPDATE {reaction} {deferral}"],

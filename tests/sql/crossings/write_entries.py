@@ -105,7 +105,7 @@ CHANGES: Entries = [
     Entry(
         "{UPDATE t x SET {assignment} | DELETE FROM t x} WHERE ctid IN "
         "(SELECT ctid FROM t x WHERE {plain} ORDER BY id LIMIT 2)",
-        0.5, unless="partitioned rights", marks=_OPEN,
+        0.5, unless="partitioned inherited rights", marks=_OPEN,
     ),
     Entry(
         "{UPDATE t x SET {assignment} | DELETE FROM t x} WHERE {plain} AND "
@@ -113,6 +113,7 @@ CHANGES: Entries = [
         0.5, unless="rights", marks=_OPEN,
     ),
     Entry("UPDATE {leaf} x SET {assignment} WHERE {chosen}", needs="partitioned"),
+    Entry("UPDATE { | ONLY} {leaf} x SET {assignment} WHERE {chosen}", needs="inherited"),
 ]
 
 WRITES: Entries = [

@@ -48,6 +48,8 @@ CREATE FUNCTION s.of() RETURNS int RETURN 1; ALTER FUNCTION s.of() OWNER TO keep
 # These follow the objects of the kinds.
 LAST_OBJECTS = """
 GRANT TRIGGER ON partitioned.t0, partitioned.t10 TO worker;
+CREATE TABLE s.elder (id int, a int); CREATE TABLE s.younger (b int) INHERITS (s.elder);
+INSERT INTO s.younger VALUES (1, 1, 1); ALTER TABLE s.elder OWNER TO keeper;
 CREATE MATERIALIZED VIEW s.m AS SELECT a FROM plain.t; ALTER TABLE s.m OWNER TO keeper"""
 
 _OBJECTS_OF_A_KIND = """

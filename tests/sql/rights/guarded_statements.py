@@ -132,6 +132,9 @@ _COPIES = [
 _DEFINITIONS = _each(OTHER, """
 CREATE TABLE s.n (m s.mood)
 CREATE TABLE own.n (LIKE {k}.t)
+CREATE TABLE own.n () INHERITS (s.elder)
+ALTER TABLE plain.o INHERIT s.elder
+UPDATE s.elder SET a = id
 CREATE TABLE s.n AS SELECT * FROM {k}.t
 CREATE TEMPORARY TABLE n ()
 CREATE OR REPLACE VIEW s.ov AS SELECT 2 AS one
@@ -184,6 +187,8 @@ ALTER TABLE {k}.o SET SCHEMA own
 ALTER TABLE {k}.o OWNER TO heir""", TEMPORARY) + _each(OTHER, """
 CREATE FUNCTION own.n() RETURNS int SET role = heir RETURN 1""", "definer") + [
     Statement("CREATE EXTENSION moddatetime SCHEMA own", OTHER, never=True),
+    Statement("ALTER TABLE s.elder ADD n int", OTHER, never=True),
+    Statement("SELECT id FROM s.younger", READ, never=True),
     Statement("ALTER TABLE {k}.t ADD n int", OTHER, (VIEWED,), never=True),
     Statement("ALTER TABLE {k}.o SET (replicas = 1)", OTHER, (VIEWED, "partitioned", "interleaved"),
               stand_in="ALTER TABLE {k}.o SET (fillfactor = 50)", places=True),
