@@ -62,6 +62,14 @@ class OnNode(unittest.TestCase):
 
 
 class Trail(OnNode):
+    def test_a_child_is_audited_through_its_parent(self):
+        self.admin.execute("CREATE TABLE elder (n int);"
+                           "CREATE TABLE heir () INHERITS (elder) WITH (audit = 'all')")
+        for text in ("TABLE ONLY elder", "TABLE elder", "DELETE FROM elder"):
+            self.admin.execute(text)
+        self.assertEqual([("read", ["public.heir"]), ("write", ["public.heir"])],
+                         self.trail("event, objects", "event IN ('read', 'write')"))
+
     def test_a_change_names_its_users_and_its_commit(self):
         client = self.connect(application_name="migrate")
         client.execute("SET ROLE ada")

@@ -61,6 +61,17 @@ class Flashback(unittest.TestCase):
                 self.assertEqual(["3"], self.undo(self.commit(mistake)))
                 self.expect_original()
 
+    def test_a_parent_brings_its_children(self):
+        self.sql("CREATE TABLE c (own int) INHERITS (t); INSERT INTO c (own) VALUES (7)")
+        rows = "SELECT count(*) FROM t; SELECT own FROM c"
+        for mistake in ("DELETE FROM t", "TRUNCATE t", "DROP TABLE t CASCADE"):
+            self.assertEqual(["4"], self.undo(self.commit(mistake)))
+            self.assertEqual(["4", "7"], self.sql(rows))
+        drop = self.commit("DROP TABLE c")
+        self.assertRaisesRegex(RuntimeError, "children have changed", self.undo, drop)
+        self.undo(drop, "c")
+        self.assertEqual(["3", "7"], self.sql(rows))
+
     def test_a_drop_needs_no_time_and_rolls_back(self):
         self.sql("DROP TABLE t")
         recover = "SELECT isochron.recover_table('t')"

@@ -67,7 +67,7 @@ class RowChanges {
   const std::shared_ptr<const SourceTable> source_;
   const TableId table_;
   const std::string name_;           // The local table's name is quoted.
-  const std::string own_rows_;       // That name, for a statement that leaves out its children.
+  const std::string own_rows_;       // This form of the name leaves out the children.
   std::vector<Target> targets_;      // It has the local column for each of the source's.
   std::vector<size_t> written_;      // The positions of the targets that are not generated.
   std::vector<std::string> others_;  // The local columns that the source lacks, unless generated.

@@ -104,6 +104,18 @@ class Manual(Case):
         self.sql(insert, on="shop")  # The sequence does not repeat a key.
 
 
+class Inheritance(Case):
+    def test_a_parent_brings_its_children_and_a_child_comes_alone(self):
+        self.new_cluster()
+        self.sql("CREATE TABLE p (n int CHECK (n > 0))", "CREATE TABLE c (own int) INHERITS (p)",
+                 "INSERT INTO c VALUES (1, 2)")
+        self.backup("--table", "p")
+        self.restore("--table", "p", "--into-schema", "whole")
+        self.assertEqual("whole.c|1", self.sql("SELECT tableoid::regclass, n FROM whole.p"))
+        self.assertIn("no longer inherits", self.restore("--table", "c", "--into-schema", "alone"))
+        self.assertEqual("2\n1", self.sql("ALTER TABLE alone.c DROP n", "TABLE alone.c", "TABLE p"))
+
+
 class Objects(Case):
     def dump(self, database):
         # The order of objects depends on their OIDs. A restored sequence
