@@ -93,6 +93,8 @@ std::string FunctionName(const PrintOptions& options, const syntax::FunctionCall
   const std::string& name = written.back();
   const std::string schema = written.size() > 1 ? written[written.size() - 2] : "";
   if (schema == "isochron" || schema == "information_schema") return QuoteQualified(schema, name);
+  if (schema == "pg_catalog" && options.may_yield && options.may_yield(*options.catalog, name))
+    return QuoteQualified(schema, name);
   if (options.extension_of == nullptr) return QuoteIdentifier(name);
   std::vector<Type> types;
   types.reserve(call.arguments.size());

@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/catalog/user_operator.h"
 #include "sql/print/names.h"
 
@@ -82,6 +83,9 @@ void DropWidening(absl::string_view name, Piece* left, Piece* right) {
 }
 
 std::string Joiner::Label(const Type& type) const {
+  if (options_.portable && !type.definition && IsNewerName(SinceOf(type.id)) &&
+      ExtensionOf(type.id).empty())
+    return "::pg_catalog." + TypeName(type);
   return "::" + CastName(*options_.catalog, type);
 }
 

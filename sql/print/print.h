@@ -33,6 +33,8 @@ struct PrintOptions {
   // Returns the extension of the function or operator for these argument types, or an empty name.
   absl::string_view (*extension_of)(const Catalog& catalog, absl::string_view name,
                                     absl::Span<const Type> arguments) = nullptr;
+  // Whether a function of pg_catalog needs its schema (sql/catalog/newer_names.h).
+  bool (*may_yield)(const Catalog& catalog, absl::string_view function) = nullptr;
   // Returns the schema that an operator's name needs on this search path, or an empty one. `id` is 0
   // for a built-in operator.
   std::string (*operator_schema)(const Catalog& catalog, uint64_t id, const std::string& name,

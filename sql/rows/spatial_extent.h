@@ -4,8 +4,8 @@
 //
 // The level bounds the longest side of the box around a value. So a value that overlaps a given box
 // has its corner in a slightly larger box, which a few stretches of the curve cover. A search reads
-// these for each level, and all values with another number of axes. A cube counts by its first three
-// dimensions. The caller must test each value that it finds.
+// these for each level, and all values with another number of axes. A cube counts by its first
+// three dimensions. The caller must test each value that it finds.
 // Format: docs/formats.md, "Rows".
 #ifndef SQL_ROWS_SPATIAL_EXTENT_H_
 #define SQL_ROWS_SPATIAL_EXTENT_H_

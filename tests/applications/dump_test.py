@@ -85,6 +85,30 @@ class Dump(unittest.TestCase):
             target.psql(source.run("pg_dump", "--create", "--no-owner", "tuned"))
             self.assertEqual(expected, target.psql("\\drds"))
 
+    def test_geometry_restores(self):
+        source, there = self.ours.create("shapes"), self.theirs.create("shapes")
+        source.psql("""
+            CREATE EXTENSION earthdistance CASCADE;
+            CREATE TABLE t (p point DEFAULT '1,2', s lseg, l line, b box[], w path, g polygon,
+                c circle, k cube UNIQUE, e earth, EXCLUDE USING gist (c WITH &&));
+            CREATE INDEX ON t USING gist (ll_to_earth(p[0], p[1]));
+            CREATE INDEX ON t USING spgist (p kd_point_ops);
+            CREATE VIEW v AS SELECT @@ c AS middle, p <@> '3,4' > 1 AS far, g::box, lseg('0,0,1,1'),
+                cube('1,2') <-> k AS gap, cube(1, 2), (b[1])[0] FROM t WHERE e <> k;
+            INSERT INTO t VALUES (DEFAULT, '1,2,3,4', '{1,2,3}', '{1,2,3,4;0,0,1,1}', '[1,2,3,4]',
+                '0,0,1,1,2,0', '1,2,3', '(3,1),(2,4)', ll_to_earth(0, 0));
+        """)
+        there.psql(dump(source))
+        back = self.ours.create("shapes_back")
+        back.psql(dump(there))
+        with tempfile.NamedTemporaryFile() as file:
+            for origin, target in ((there, back), (back, there)):
+                origin.psql(f"\\copy t TO {file.name} (FORMAT binary)")
+                target.psql(f"DELETE FROM t;\n\\copy t FROM {file.name} (FORMAT binary)")
+        for copy in (there, back):
+            script = "\\d t\nTABLE t; TABLE v"
+            self.assertEqual(source.psql(script), copy.psql(script))
+
     def test_triggers_restore(self):
         source, there = self.ours.create("fired"), self.theirs.create("fired")
         source.psql("""

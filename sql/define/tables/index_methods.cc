@@ -49,7 +49,8 @@ absl::Status CheckVectorColumn(const Index& index, const Type& type) {
 
 absl::StatusOr<const IndexClass*> ClassOfColumn(const Catalog& catalog, const Index& index,
                                                 const std::string& name, const Type& type) {
-  if (index.method == IndexMethod::kBtree) RETURN_IF_ERROR(CheckKeyType(type));
+  if (index.method == IndexMethod::kBtree && !IsSpatial(type.id))
+    RETURN_IF_ERROR(CheckKeyType(type));
   const IndexClass* const found = FindIndexClass(index.method, name, type);
   if (found == nullptr || SchemaOfMember(catalog, found->extension).empty()) {
     if (!name.empty()) return NoSuchClass(index, name);

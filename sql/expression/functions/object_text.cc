@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
@@ -144,14 +145,22 @@ std::string NameWithSchema(const Table& object) {
 std::string PortableText(const Catalog& catalog, const Table* owner, const syntax::Tree& tree) {
   const Catalog pathless(catalog, {.database = catalog.scope().database, .search_path = {}});
   const NamesInCatalog names(&pathless);
-  return std::string(
-      absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,
-                                                  .owner = owner,
-                                                  .format = {.names = &names},
-                                                  .pretty = true,
-                                                  .wrap_column = -1,
-                                                  .portable = true,
-                                                  .extension_of = ExtensionOfCall})));
+  const auto may_yield = [](const Catalog& of, absl::string_view function) {
+    return std::ranges::any_of(
+        LibraryOf(&of).Named("pg_catalog", function), [](const Function* one) {
+          return IsNewerName(one->since) &&
+                 std::ranges::none_of(one->arguments, IsNewerName,
+                                      [](const Type& type) { return SinceOf(type.id); });
+        });
+  };
+  return std::string(absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,
+                                                                 .owner = owner,
+                                                                 .format = {.names = &names},
+                                                                 .pretty = true,
+                                                                 .wrap_column = -1,
+                                                                 .portable = true,
+                                                                 .extension_of = ExtensionOfCall,
+                                                                 .may_yield = may_yield})));
 }
 
 std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t column) {
