@@ -185,6 +185,10 @@ const syntax::SelectItem* OutputOf(const Printer& printer, const syntax::Literal
 }  // namespace
 
 Piece PrintCall(Printer* printer, const syntax::FunctionCall& call, const Type& type) {
+  // A call such as cube('1,2') is a cast, which its argument already has.
+  if (call.routine == 0 && IsSpatial(type.id) && call.name.back() == ShortTypeName(type.id) &&
+      call.arguments.size() == 1 && SameKind(call.arguments[0]->type, type))
+    return printer->join.Shown(Print(printer, *call.arguments[0]));
   if (std::optional<std::string> text = WithKeywords(printer, call))
     return {*std::move(text), Shape::kCall};
   std::string text =
