@@ -133,6 +133,25 @@ class Dump(unittest.TestCase):
         script = "\\d t\n\\d v\nINSERT INTO t VALUES (2); SELECT * FROM t ORDER BY id"
         self.assertEqual(there.psql(script), back.psql(script))
 
+    def test_operators_and_casts_restore(self):
+        source, original = self.ours.create("ops"), self.theirs.create("ops")
+        for database in (source, original):
+            database.psql(Path(HERE, "operators.sql").read_text(encoding="utf-8"))
+        there, back = self.theirs.create("ops_there"), self.ours.create("ops_back")
+        there.psql(source.run("pg_dump"))
+        back.psql(there.run("pg_dump"))
+        self.assertEqual(dump(original), dump(there))
+        script = r"""
+            \do
+            \do+ "Ops".*
+            \dC+ mood
+            \d felt
+            \d+ shown
+            TABLE shown;
+        """
+        for database in (source, back):
+            self.assertEqual(original.psql(script), database.psql(script))
+
     def test_rights_restore(self):
         roles = "CREATE ROLE keeper; CREATE ROLE reader NOINHERIT IN ROLE keeper"
         script = """

@@ -214,6 +214,8 @@ class Levels(unittest.TestCase):
                    "WITH RECURSIVE r AS (TABLE t UNION TABLE r) CYCLE n SET c USING p TABLE t"]
         node.sql(";".join(queries))
         changes = ["CREATE EXTENSION empty", "CREATE EXTENSION moddatetime",
+                   "CREATE OPERATOR @! (FUNCTION = abs, RIGHTARG = int)",
+                   "CREATE CAST (int AS date) WITH INOUT",
                    "ALTER EXTENSION hstore ADD TABLE t",
                    "CREATE EXTENSION vector",
                    *(f"CREATE VIEW v{n} AS {query}" for n, query in enumerate(queries))]

@@ -58,6 +58,10 @@ CREATE TYPE moodrange AS RANGE (subtype = mood, subtype_diff = mood_gap);
 CREATE TABLE swings (p pair PRIMARY KEY, r moodrange DEFAULT moodrange('sad', 'glad'),
   rs moodmultirange, EXCLUDE USING gist (r WITH &&));
 INSERT INTO swings (p, rs) VALUES ('(sad,1)', '{[glad,)}');
+CREATE OPERATOR <-> (LEFTARG = mood, RIGHTARG = mood, FUNCTION = mood_gap, COMMUTATOR = <->);
+CREATE FUNCTION mood_of(n int) RETURNS mood IMMUTABLE RETURN 'sad'::mood;
+CREATE CAST (int AS mood) WITH FUNCTION mood_of;
+ALTER TABLE orders ADD CHECK (m <-> id::mood < 2);
 ALTER TABLE lines ADD later mood DEFAULT 'sad';
 CREATE TABLE visits (id int, at timestamptz DEFAULT isochron.pending_commit_timestamp())
   WITH (expire_column = 'at', expire_after = '1 mon 2 days');

@@ -144,6 +144,8 @@ INDEXES = [
     _index("(s DESC NULLS LAST)", f"s {_ANY_TEXT}"),
     Entry("CREATE INDEX ON t (k) INCLUDE (v)", probe=f"SELECT k, v FROM t WHERE k {_ANY_NUMBER}"),
     _index("(k) WHERE v > 2", f"k {_ANY_NUMBER} AND v > 2"),
+    _index("((v::bigint::sized)) WHERE k::parity = 1::bigint",
+           "v::bigint::sized = 'high' AND k::parity = 1::bigint"),
     _index("((v + k))", f"v + k {_ANY_NUMBER}"),
     _index("(lower(s))", f"lower(s) {_ANY_TEXT}"),
     _index("(s COLLATE blind)", f"s COLLATE blind {_ANY_TEXT}"),
@@ -398,6 +400,13 @@ OBJECTS = {
     "(provider = icu, locale = 'en@colStrength=secondary', deterministic = false)",
     "fold": _function("fold(s text) RETURNS text IMMUTABLE", "RETURN upper(s)"),
     "twice": "CREATE FUNCTION twice(a bigint) RETURNS bigint IMMUTABLE RETURN a + a",
+    "parity": "CREATE DOMAIN parity AS bigint; "
+    "CREATE FUNCTION parity_eq(a parity, b bigint) RETURNS bool IMMUTABLE LANGUAGE plpgsql "
+    "AS $$ BEGIN RETURN (a - coalesce(b, 0)) % 2 = 0; END $$; "
+    "CREATE OPERATOR = (LEFTARG = parity, RIGHTARG = bigint, FUNCTION = parity_eq)",
+    "sized": "CREATE TYPE sized AS ENUM ('low', 'high'); CREATE FUNCTION to_sized(a bigint) "
+    "RETURNS sized IMMUTABLE RETURN CASE WHEN a > 2 THEN 'high'::sized ELSE 'low' END; "
+    "CREATE CAST (bigint AS sized) WITH FUNCTION to_sized",
     "v_of": "CREATE FUNCTION v_of(a bigint) RETURNS bigint STABLE LANGUAGE sql "
     "AS $$ SELECT v FROM t WHERE id = a $$",
     "of_kind": "CREATE FUNCTION of_kind(a bigint) RETURNS SETOF u STABLE LANGUAGE sql "

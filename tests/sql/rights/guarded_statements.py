@@ -47,6 +47,7 @@ SELECT s.f(1)
 SELECT * FROM ROWS FROM (s.f(1), json_to_record('{}') AS (m s.mood))
 WITH RECURSIVE r (n) AS (SELECT 1 UNION SELECT id FROM {k}.t, r) CYCLE n SET c USING p TABLE r
 SELECT inlined()
+SELECT OPERATOR(s.##) 1
 SELECT {k}.g()
 SELECT s.last(a) FROM {k}.t
 SELECT md5(a::text) FROM {k}.t
@@ -145,6 +146,12 @@ CREATE TYPE own.n AS RANGE (subtype = int, multirange_type_name = s.n)
 CREATE FUNCTION s.n() RETURNS int LANGUAGE plpgsql AS 'BEGIN END'
 CREATE OR REPLACE FUNCTION s.of() RETURNS int RETURN 2
 CREATE AGGREGATE own.n(int) (SFUNC = s.step, STYPE = int)
+CREATE OPERATOR own.## (FUNCTION = s.f, RIGHTARG = int)
+CREATE CAST (s.oe AS s.mood) WITH INOUT
+ALTER OPERATOR s.## (NONE, int) SET SCHEMA own
+ALTER OPERATOR s.## (NONE, int) OWNER TO heir
+DROP OPERATOR s.## (NONE, int)
+DROP CAST (int AS s.oe)
 CREATE SCHEMA n
 CREATE SCHEMA n AUTHORIZATION heir
 CREATE SCHEMA n CREATE TABLE n (LIKE {k}.t)
