@@ -89,9 +89,9 @@ std::map<std::string, SignaturesByName> SignaturesBySubject() {
       return subject.second.contains(function->name);
     };
     if (std::ranges::any_of(subjects, lists)) continue;
-    const std::string type(sql::ShortTypeName(function->result.id));
-    subjects["Operators as functions"][function->name].push_back(
-        ShownSignature(absl::StrCat(function->name, "(", type, ", ", type, ") ", type)));
+    const std::string type(sql::ShortTypeName(function->arguments.front().id));
+    subjects["Operators as functions"][function->name].push_back(ShownSignature(absl::StrCat(
+        function->name, "(", type, ", ", type, ") ", sql::ShortTypeName(function->result.id))));
   }
   return subjects;
 }

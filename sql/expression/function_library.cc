@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/features.h"
 #include "sql/catalog/builtins.h"
@@ -141,8 +142,29 @@ void AddOperatorFunctions(const FunctionEntry& entry, std::vector<Function>* fun
   }
 }
 
+// Adds int4eq(), text_lt() and the like, from which users build operators.
+void AddComparisonFunctions(std::vector<Function>* functions) {
+  constexpr std::pair<TypeId, const char*> kPrefixes[] = {
+      {TypeId::kBoolean, "bool"}, {TypeId::kSmallint, "int2"}, {TypeId::kInteger, "int4"},
+      {TypeId::kBigint, "int8"},  {TypeId::kDouble, "float8"}, {TypeId::kNumeric, "numeric_"},
+      {TypeId::kText, "text"},    {TypeId::kUuid, "uuid_"}};
+  constexpr const char* kSuffixes[] = {"", "eq", "ne", "lt", "le", "gt", "ge"};  // By Comparison.
+  for (const Function& comparison : ComparisonOperators()) {
+    for (const auto& [type, prefix] : kPrefixes) {
+      if (comparison.arguments[0] != Type{type} || comparison.arguments[1] != Type{type}) continue;
+      const bool orders_text = type == TypeId::kText && comparison.comparison >= Comparison::kLess;
+      Function& function = functions->emplace_back(comparison);
+      function.name = absl::StrCat(prefix, orders_text ? "_" : "",
+                                   kSuffixes[static_cast<size_t>(comparison.comparison)]);
+      function.is_operator = false;
+      function.since = runtime::Level::k3;
+    }
+  }
+}
+
 std::vector<Function> GeneratedFunctions() {
   std::vector<Function> functions = ComparisonOperators();
+  AddComparisonFunctions(&functions);
   for (const FunctionTable& table : CoreTables()) {
     for (const FunctionEntry& entry : table.entries) AddOperatorFunctions(entry, &functions);
   }

@@ -48,14 +48,15 @@ std::pair<std::string, std::string> SplitOperatorName(const std::string& name) {
 }
 
 bool StandsForPolymorphic(const Function& function) {
+  if (!function.extension.empty()) return false;
+  if (function.name == "||" && std::ranges::count(function.arguments, kTextType) == 1) return true;
   const bool of_arrays = function.comparison != Comparison::kNone || function.name == "||" ||
                          function.name == "@>" || function.name == "<@" || function.name == "&&";
-  return function.extension.empty() &&
-         std::ranges::any_of(function.arguments, [&](const Type& type) {
-           return type.array ? of_arrays
-                             : type.id == TypeId::kEnum || type.id == TypeId::kRecord ||
-                                   CategoryOf(type) == TypeCategory::kRange;
-         });
+  return std::ranges::any_of(function.arguments, [&](const Type& type) {
+    return type.array ? of_arrays
+                      : type.id == TypeId::kEnum || type.id == TypeId::kRecord ||
+                            CategoryOf(type) == TypeCategory::kRange;
+  });
 }
 
 uint32_t FindOperator(const Catalog& catalog, const std::string& schema, const std::string& name,

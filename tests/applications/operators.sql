@@ -1,5 +1,6 @@
 -- Operators and casts of users, and definitions that apply them.
 CREATE SCHEMA "Ops";
+COMMENT ON SCHEMA public IS 'moods';
 CREATE TYPE mood AS ENUM ('sad', 'glad');
 CREATE FUNCTION is_mood(mood, text) RETURNS boolean IMMUTABLE RETURN $1::text = lower($2);
 CREATE FUNCTION mood_of(n int) RETURNS mood IMMUTABLE RETURN 'glad'::mood;
@@ -8,6 +9,8 @@ CREATE OPERATOR = (LEFTARG = mood, RIGHTARG = text, FUNCTION = is_mood, COMMUTAT
 CREATE OPERATOR "Ops".+ (LEFTARG = bigint, RIGHTARG = bigint, FUNCTION = int8mul);
 CREATE OPERATOR "Ops".< (LEFTARG = text, RIGHTARG = text, FUNCTION = texteq, NEGATOR = <>, HASHES);
 CREATE OPERATOR @! (RIGHTARG = anyarray, FUNCTION = cardinality);
+COMMENT ON OPERATOR "Ops".+ (bigint, bigint) IS 'multiplies';
+COMMENT ON OPERATOR "Ops".< (text, text) IS 'equals';
 COMMENT ON OPERATOR @! (NONE, anyarray) IS 'counts';
 CREATE CAST (varchar AS mood) WITH INOUT AS IMPLICIT;
 CREATE CAST (int AS mood) WITH FUNCTION mood_of AS ASSIGNMENT;

@@ -66,6 +66,8 @@ absl::StatusOr<Datum> ToParameter(size_t number, Type from, Datum value, const T
          .hint = "You will need to rewrite or cast the expression."});
   }
   RETURN_IF_ERROR(cast.status());
+  if (Waits(**cast))
+    return NotSupported("a conversion of a parameter of EXECUTE that calls a user's function");
   return Evaluate(**cast, {.session = &frame});
 }
 

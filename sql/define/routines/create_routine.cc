@@ -22,6 +22,7 @@
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
 #include "sql/expression/type_category.h"
+#include "sql/plan/binding.h"
 #include "sql/plan/definition_level.h"
 #include "sql/plan/sql_body.h"
 #include "sql/print/names.h"
@@ -106,7 +107,8 @@ absl::StatusOr<Definition> DefineParameterDefault(const Editor& editor, const st
   const Type& given = plain.bound->type;
   const bool may_be_literal = given == kTextType && As<Constant>(plain.bound) != nullptr;
   if (type == kUnknownType) return plain.definition;
-  if (!may_be_literal && !Resolver::CanCast(given, type, CastContext::kAssignment)) {
+  if (!may_be_literal &&
+      !Binding(editor.catalog(), {}).resolver().Converts(given, type, CastContext::kAssignment)) {
     return Error(sqlstate::kDatatypeMismatch, "argument of DEFAULT must be type ", KindName(type),
                  ", not type ", KindName(given));
   }

@@ -112,12 +112,14 @@ class Chooser {
                  })) {
         return;
       }
+      const auto is_preferred = [&](size_t candidate) {
+        return IsPreferred(signatures_[candidate][i]) && !IsDomain(signatures_[candidate][i]);
+      };
       const bool has_preferred = std::any_of(left_.begin(), left_.end(), [&](size_t candidate) {
-        return category_of(candidate) == category && IsPreferred(signatures_[candidate][i]);
+        return category_of(candidate) == category && is_preferred(candidate);
       });
       std::erase_if(kept, [&](size_t candidate) {
-        return category_of(candidate) != category ||
-               (has_preferred && !IsPreferred(signatures_[candidate][i]));
+        return category_of(candidate) != category || (has_preferred && !is_preferred(candidate));
       });
     }
     if (!kept.empty()) left_ = std::move(kept);

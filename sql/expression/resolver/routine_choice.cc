@@ -158,7 +158,7 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
     for (size_t i = 0; i < types.size(); ++i) {
       if (IsDomain(types[i]) && !IsUnknown(given[i])) types[i] = kUnknownType;
       if (candidate.oids[i] == pseudo_type::kRecord) types[i] = kUnknownType;
-      types[i].definition = {};
+      if (!IsDomain(types[i])) types[i].definition = {};
     }
   }
   std::vector<Signature> signatures;
@@ -189,8 +189,11 @@ void AddBuiltInOperators(const Catalog& catalog, const std::string& written, con
                             .rank = RankOfSchema(catalog, home)};
     if (choice.result != Choice::Result::kFound && !AcceptsTypes(catalog, candidate, call))
       continue;
+    const bool of_arrays = std::ranges::any_of(function->arguments, &Type::array);
     for (size_t i = 0; i < call.types.size(); ++i) {
-      if (StandsForPolymorphic(*function)) candidate.types[i] = kUnknownType;
+      // In text || anynonarray, the text is not polymorphic.
+      if (StandsForPolymorphic(*function) && (of_arrays || candidate.types[i] != kTextType))
+        candidate.types[i] = kUnknownType;
       if (!IsUnknown(candidate.types[i])) candidate.oids[i] = OidOf(candidate.types[i]);
     }
     AddCandidate(std::move(candidate), candidates);

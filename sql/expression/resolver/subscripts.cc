@@ -237,7 +237,7 @@ absl::Status AppendSubscriptBounds(Resolver* resolver, Subscripts subscripts, in
   RETURN_IF_ERROR(CheckDimensionCount(subscripts.size()));
   const auto cast = [&](ExpressionPtr bound) -> absl::StatusOr<ExpressionPtr> {
     if (bound == nullptr) return MakeConstant(kBigintType, Datum(kOmitted));
-    if (!Resolver::CanCast(bound->type, kIntegerType, CastContext::kAssignment)) {
+    if (!resolver->Converts(bound->type, kIntegerType, CastContext::kAssignment)) {
       return SqlError(sqlstate::kDatatypeMismatch, "array subscript must have type integer",
                       position);
     }
