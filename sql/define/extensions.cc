@@ -11,6 +11,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
 #include "sql/define/names.h"
+#include "sql/types/type_record.h"
 
 namespace sql::define {
 namespace {
@@ -30,9 +31,10 @@ absl::StatusOr<const Object*> CreateExtension(const ExtensionStep::Begin& step, 
   if (has_script && home->temporary()) return NotSupported("an extension in a temporary schema");
   if (built_in != nullptr && !built_in->always_present)
     editor->result().need.Add(built_in->since, "the extension " + step.name);
-  // An extension that brings a type gives it its own name.
-  if (FindExtensionType(step.name))
-    RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, step.name));
+  for (const TypeRecord* const type : AllTypeRecords()) {
+    if (type->extension == step.name)
+      RETURN_IF_ERROR(CheckTypeNameFree(*editor, home->name, std::string(type->listing.name)));
+  }
   ASSIGN_OR_RETURN(Object* const extension,
                    editor->CreateObject(Object::Kind::kExtension, home->name, step.name));
   if (!has_script) return extension;

@@ -258,7 +258,6 @@ Task<absl::StatusOr<Datum>> ConnectBy(const Function* self, Row arguments, Frame
           co_await VisitQuery(frame, tree.QueryForChildrenOf(branch.back()), add_child));
       std::reverse(pending.begin() + earlier, pending.end());
     }
-    if (depth == 0 && pending.empty()) break;  // PostgreSQL omits a start without children.
     row.emplace_back(absl::StrCat(depth));
     if (!tree.delimiter.is_null()) row.emplace_back(absl::StrJoin(branch, tree.delimiter.text()));
     if (!tree.order.is_null()) row.emplace_back(absl::StrCat(number));
