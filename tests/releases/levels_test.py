@@ -218,6 +218,7 @@ class Levels(unittest.TestCase):
                    "CREATE CAST (int AS date) WITH INOUT",
                    "ALTER EXTENSION hstore ADD TABLE t",
                    "CREATE EXTENSION vector",
+                   "CREATE EXTENSION ltree",
                    *(f"CREATE VIEW v{n} AS {query}" for n, query in enumerate(queries))]
         for change in changes:
             with self.assertRaisesRegex(RuntimeError, "needs level 3", msg=change):

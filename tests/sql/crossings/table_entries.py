@@ -136,6 +136,7 @@ def _index(definition: str, condition: str, needs: str = "", unless: str = "") -
 # The planner cannot estimate these bounds, and so takes the index even for all rows.
 _ANY_NUMBER = "BETWEEN (SELECT -1000) AND (SELECT 1000)"
 _ANY_TEXT = "BETWEEN (SELECT '') AND (SELECT 'zz')"
+_PATH = "text2ltree(abs(k % 2)::text || '.' || abs(k % 5)::text)"
 _ALL_TEXTS = f"SELECT id, s FROM t WHERE s {_ANY_TEXT}"
 
 INDEXES = [
@@ -151,6 +152,9 @@ INDEXES = [
     _index("(s COLLATE blind)", f"s COLLATE blind {_ANY_TEXT}"),
     _index("((s::citext))", "s::citext BETWEEN (SELECT ''::citext) AND (SELECT 'zz'::citext)"),
     _index("(s text_pattern_ops)", "s LIKE 'Ab%'", unless="collated"),
+    _index(f"USING gist ({_PATH})", f"{_PATH} <@ '1' OR {_PATH} @> '0.2.x'"),
+    _index(f"USING gist ((ARRAY[coalesce({_PATH}, '')]))", f"ARRAY[coalesce({_PATH}, '')] ~ '1.*'"),
+    _index("USING bloom (id, k)", "k = 1"),
     _index("USING hash (k)", "k = 1"),
     _index("USING brin (v)", f"v {_ANY_NUMBER}"),
     _index("USING gin ((ARRAY[k, v::int]))", "ARRAY[k, v::int] && ARRAY[0, 1, 2, 3]"),

@@ -1,6 +1,7 @@
 add_node_test(sql.extensions extensions_test.py)
+add_node_test(sql.contrib contrib_test.py)
 set_property(
-  TEST sql.extensions APPEND
+  TEST sql.extensions sql.contrib APPEND
   PROPERTY ENVIRONMENT_MODIFICATION
            PYTHONPATH=path_list_append:${CMAKE_SOURCE_DIR}/tests/applications
            PYTHONPATH=path_list_append:${CMAKE_SOURCE_DIR}/tests/sql/logic)

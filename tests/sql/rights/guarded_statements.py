@@ -156,6 +156,7 @@ CREATE SCHEMA n
 CREATE SCHEMA n AUTHORIZATION heir
 CREATE SCHEMA n CREATE TABLE n (LIKE {k}.t)
 CREATE EXTENSION pgcrypto SCHEMA own
+CREATE EXTENSION ltree SCHEMA own
 CREATE ROLE newcomer
 ALTER TABLE {k}.o RENAME TO n
 ALTER INDEX plain.oi RENAME TO n
@@ -193,6 +194,7 @@ CREATE VIEW own.n AS SELECT * FROM {k}.t
 ALTER TABLE {k}.o SET SCHEMA own
 ALTER TABLE {k}.o OWNER TO heir""", TEMPORARY) + _each(OTHER, """
 CREATE FUNCTION own.n() RETURNS int SET role = heir RETURN 1""", "definer") + [
+    Statement("CREATE EXTENSION pgstattuple SCHEMA own", OTHER, never=True),
     Statement("CREATE EXTENSION moddatetime SCHEMA own", OTHER, never=True),
     Statement("ALTER TABLE s.elder ADD n int", OTHER, never=True),
     Statement("SELECT id FROM s.younger", READ, never=True),
