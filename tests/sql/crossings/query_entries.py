@@ -21,6 +21,8 @@ VALUES: Entries = [
     "nullif(x.k, {number})",
     "x.id % 4",
     "length(x.s)",
+    Entry("(x.k::int::money * 3 / 2)::numeric::bigint", 0.2),
+    Entry("cardinality(xpath('/a/*', xmlelement(NAME a, xmlforest(x.k, x.s))))", 0.2),
     Entry("(point(x.k, x.v) * point(0, 1))[{0 | 1}]::bigint", 0.2),
     Entry("(2 * {sind | cosd}(30 * x.k))::int", 0.2),
     Entry("length((parse_ident('a' || unistr(x.s), false))[1])", 0.2),

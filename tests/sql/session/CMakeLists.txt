@@ -59,6 +59,7 @@ add_isochron_test(
     across_partitions_test.cc
     stream_events_test.cc
     stored_bytes_test.cc
+    transaction_ids_test.cc
     standby_mark_test.cc
   LINK sql_session runtime_simulated workload)
 target_compile_definitions(
