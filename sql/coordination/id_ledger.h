@@ -26,8 +26,8 @@ namespace sql {
 class IdLedger {
  public:
   struct State {
-    uint64_t revision = 0;  // That of the database, when `next` last jumped past the untracked ids.
-    uint64_t next = 0;      // 0 if the row does not exist.
+    uint64_t revision = 0;                   // The database's revision when `next` last jumped.
+    uint64_t next = 0;                       // 0 if the row does not exist.
     uint64_t known_from = 0;                 // The outcomes of lower ids are forgotten.
     std::map<uint64_t, uint64_t> open = {};  // The token of each id.
     std::set<uint64_t> aborted = {};

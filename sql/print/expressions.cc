@@ -404,6 +404,12 @@ Piece NodePrinter::operator()(const syntax::Cast& node) const {
   if (NodeOf<syntax::RowOf>(*node.operand) != nullptr && to.id == TypeId::kRecord && !IsDomain(to))
     return {operand.text + (node.implicit ? "" : join_.Label(to)), Shape::kDelimited, to};
   if (!node.implicit) return join_.Cast(join_.Hidden(std::move(operand)), to);
+  // This cast is the type that XMLSERIALIZE names (convert_xml.cc).
+  const auto* const call = NodeOf<syntax::FunctionCall>(*node.operand);
+  if (call != nullptr && call->sql_syntax && call->name.back() == "xmlserialize" && IsText(to.id)) {
+    operand.text.resize(operand.text.rfind(' ') + 1);
+    return {operand.text + join_.Label(to).substr(2) + ")", Shape::kCall, to};
+  }
   operand.converted = to;
   return operand;
 }

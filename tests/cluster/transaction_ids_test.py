@@ -16,7 +16,7 @@ ISOCHRON = sys.argv.pop(1)
 LEVELS = ["serializable", "read committed", "read committed"]
 
 
-class TransactionIds(unittest.TestCase):
+class ThreeNodes(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
@@ -40,6 +40,8 @@ class TransactionIds(unittest.TestCase):
         run("SET default_transaction_isolation = %s", LEVELS[number])
         return run
 
+
+class Quick(ThreeNodes):
     def test_optimistic_writers_lose_nothing(self):
         self.session()("CREATE TABLE counter AS SELECT 0 AS n")
 
@@ -77,13 +79,15 @@ class TransactionIds(unittest.TestCase):
         ended = "SELECT count(*) FROM outbox WHERE id < pg_snapshot_xmin(pg_current_snapshot())"
         until("the end of all ids", lambda: read(ended) == [(30,)])
 
-    def test_xmin_outlasts_files_and_the_horizon(self):
+
+class Slow(ThreeNodes):
+    def test_xmin_outlasts_the_horizon(self):
         run = self.session()
         run("CREATE TABLE kept (id int PRIMARY KEY, s text); CREATE INDEX ON kept (s)")
         insert = "INSERT INTO kept SELECT g, md5(g::text) FROM generate_series(%s, %s) g"
         returned = run(insert + " RETURNING id, xmin", 1, 60)
-        for first in range(61, 120, 3):
-            run(insert, first, first + 2)
+        run(insert, 61, 90)
+        run(insert, 91, 92)
         query = "SELECT id, xmin FROM kept ORDER BY id"
         before = run(query)
         self.assertEqual(returned, before[:60])
@@ -98,8 +102,7 @@ class TransactionIds(unittest.TestCase):
                 return error.pgcode == "72000"
 
         until("the horizon", is_collected, every=0.3)
-        plan = "EXPLAIN ANALYZE SELECT count(*) FROM kept WHERE id > 100 AND s LIKE '%a'"
-        until("the fold", lambda: "Blocks" in str(run(plan)), every=0.3)
+        self.assertEqual([], run("SELECT problem FROM isochron.check('{kept}')"))
         for number in range(3):
             self.assertEqual(before, self.session(number)(query))
 

@@ -169,6 +169,19 @@ absl::Status DefineResult(const syntax::CreateRoutine& written, Editor* editor, 
   return CheckTypeInLanguage(*editor, *body, body->result, /*is_result=*/true);
 }
 
+// Below level 3, it first tries the former types, as a view does.
+absl::StatusOr<Definition> ResolveWithTypesOfLevel(const DefinitionSource& source,
+                                                   const Routine& routine,
+                                                   const syntax::BodyStatement& statement) {
+  if (source.former_types == DefinitionSource::FormerTypes::kIfPossible) {
+    DefinitionSource former = source;
+    former.former_types = DefinitionSource::FormerTypes::kOnly;
+    if (auto resolved = ResolveBodyStatement(former, routine, statement); resolved.ok())
+      return resolved;
+  }
+  return ResolveBodyStatement(source, routine, statement);
+}
+
 absl::Status DefineStatements(const syntax::CreateRoutine& written, Editor* editor,
                               RoutineBody* body) {
   const Routine named{{.id = {}, .name = written.name.back(), .kind = Object::Kind::kRoutine},
@@ -183,7 +196,7 @@ absl::Status DefineStatements(const syntax::CreateRoutine& written, Editor* edit
   body->atomic = written.atomic;
   body->statements.emplace();
   for (const syntax::BodyStatement& statement : *written.statements) {
-    absl::StatusOr<Definition> resolved = ResolveBodyStatement(source, named, statement);
+    absl::StatusOr<Definition> resolved = ResolveWithTypesOfLevel(source, named, statement);
     if (!resolved.ok()) return Relocated(resolved.status(), statement.position);
     if (editor->context().level < runtime::kNewestLevel) {
       ASSIGN_OR_RETURN(const LevelNeed need, NeedOfBodyStatement(source, *resolved));

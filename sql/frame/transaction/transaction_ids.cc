@@ -163,6 +163,8 @@ Task<absl::StatusOr<IdSnapshot>> TransactionIds::SnapshotAt(const SessionFacts* 
     co_return core_.transaction.NoteLoss(
         absl::AbortedError("the database has begun to track its transaction ids"));
   }
+  // The ledger does not list the id of a read-only transaction.
+  if (own_ != 0 && own_ < state.next) state.open.try_emplace(own_);
   // An aborted transaction has no rows, so it may count as ended at any time.
   if (state.open.size() > state.open.count(own_)) {
     CO_ASSIGN_OR_RETURN(const IdLedger::State newest, co_await ledger->Sweep());

@@ -1,7 +1,7 @@
 // TransactionIds: the id that a transaction shows to SQL, and what it knows of the ids of others.
 //
 // Untracked:   an id comes from the node's clock, and costs nothing.
-// Tracked:     it comes from the database's IdLedger, which snapshots need. The first snapshot turns
+// Tracked:     it comes from the database's IdLedger. The first snapshot turns
 //              tracking on. That changes the database's definition, and so aborts the transactions
 //              that have an untracked id (SC-VERSIONED).
 // Owner:       the SqlTransaction, from its first use of an id.

@@ -49,7 +49,11 @@ syntax::ExpressionPtr CastNode(syntax::ExpressionPtr operand, const Type& type, 
 // expression means to its other readers.
 void RemoveImplicitCast(syntax::ExpressionPtr* expression) {
   auto* const cast = *expression ? std::get_if<syntax::Cast>(&(*expression)->node) : nullptr;
-  if (cast != nullptr && cast->implicit) *expression = std::exchange(cast->operand, nullptr);
+  if (cast == nullptr || !cast->implicit) return;
+  // The type that XMLSERIALIZE names is such a cast too, but it is part of the expression.
+  const auto* const call = std::get_if<syntax::FunctionCall>(&cast->operand->node);
+  if (call != nullptr && call->sql_syntax && call->name.back() == "xmlserialize") return;
+  *expression = std::exchange(cast->operand, nullptr);
 }
 
 // The id of an operator, or else its name and the types of its operands, select it in any schema.

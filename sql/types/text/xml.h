@@ -1,4 +1,4 @@
-// The values of the type xml, which a Datum holds as they were written, and the parts of their text.
+// The values of the type xml, which a Datum holds as they were written.
 #ifndef SQL_TYPES_TEXT_XML_H_
 #define SQL_TYPES_TEXT_XML_H_
 

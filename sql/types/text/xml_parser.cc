@@ -69,7 +69,8 @@ absl::StatusOr<ParsedXml> ParseWithLibxml(absl::string_view text, bool document)
   PrepareLibxml();
   const XmlOwner<xmlParserCtxt> parser(
       xmlCreatePushParserCtxt(nullptr, nullptr, nullptr, 0, nullptr), xmlFreeParserCtxt);
-  xmlCtxtUseOptions(parser.get(), XML_PARSE_NONET | XML_PARSE_IGNORE_ENC);
+  // The library limits the growth of entities only while it replaces them.
+  xmlCtxtUseOptions(parser.get(), XML_PARSE_NOENT | XML_PARSE_NONET | XML_PARSE_IGNORE_ENC);
   absl::string_view body = text;
   XmlDeclaration::Take(&body);
   const absl::string_view parts[] = {text.substr(0, text.size() - body.size()),

@@ -60,6 +60,7 @@ SELECT 'a' COLLATE s.bytes
 EXPLAIN SELECT * FROM {k}.t
 CALL s.idle(s.f(1))
 DO 'BEGIN PERFORM FROM {k}.t; END'""") + _each(READ, """
+SELECT id FROM {k}.t WHERE xmin <> 0
 SELECT id FROM {k}.c TABLESAMPLE system (100)
 SELECT * FROM {k}.t TABLESAMPLE bernoulli (100) REPEATABLE (s.f(1))""", VIEWED) + [
     Statement("SELECT * FROM {k}.c", READ, never=True),

@@ -100,6 +100,18 @@ TEST_F(FileScans, GiveTheResultsOfRowsInLevelDb) {
   EXPECT_THAT(Run(explain, 4), HasSubstr("Blocks Skipped"));
 }
 
+TEST_F(FileScans, KeepTheXminOfRows) {
+  const std::string query = "SELECT xmin FROM sales WHERE id < 4";
+  const std::string tag = Run("UPDATE sales SET a = 1 WHERE id = 2 RETURNING xmin");
+  Run("UPDATE sales SET a = 1 WHERE id = 3");
+  const std::string before = Run(query);
+  EXPECT_THAT(before, HasSubstr(tag));
+  cluster_.cluster().RunFor(60s);
+  EXPECT_THAT(Run(absl::StrCat("EXPLAIN ANALYZE ", kFileQueries[1]), 4),
+              HasSubstr("Blocks Skipped"));
+  EXPECT_EQ(Run(query, 4), before);
+}
+
 TEST_F(FileScans, SumEachPartitionAtItsShards) {
   Run(R"(CREATE TABLE halves (LIKE sales) PARTITION BY RANGE (id);
          CREATE TABLE low PARTITION OF halves FOR VALUES FROM (1) TO (1101);

@@ -1,4 +1,4 @@
-// Tests what logic/xmin.slt and logic/id_snapshots.slt cannot show: replays, levels and binary forms.
+// Tests what xmin.slt and id_snapshots.slt cannot show: replays, levels and binary forms.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
