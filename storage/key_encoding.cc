@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <boost/endian/conversion.hpp>
 #include <cmath>
 #include <limits>
 #include <utility>
@@ -67,9 +68,9 @@ KeyBuilder& KeyBuilder::End(Ordering ordering) {
 }
 
 void KeyBuilder::AppendBigEndian(uint64_t bits, int bytes) {
-  std::array<char, sizeof(bits)> all{};
-  for (size_t i = 0; i < all.size(); ++i) all[i] = static_cast<char>(bits >> (56 - (8 * i)));
-  key_.append(all.data() + all.size() - bytes, static_cast<size_t>(bytes));
+  const uint64_t all = boost::endian::native_to_big(bits);
+  key_.append(reinterpret_cast<const char*>(&all) + sizeof(all) - bytes,
+              static_cast<size_t>(bytes));
 }
 
 KeyBuilder& KeyBuilder::AppendBool(std::optional<bool> value, Ordering ordering) {

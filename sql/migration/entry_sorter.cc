@@ -1,6 +1,7 @@
 #include "sql/migration/entry_sorter.h"
 
 #include <algorithm>
+#include <boost/endian/conversion.hpp>
 #include <cstdint>
 #include <memory>
 #include <utility>
@@ -30,6 +31,8 @@ absl::string_view SharedKeyPrefix(absl::string_view a, absl::string_view b) {
 // Returns the eight bytes from `at` on as a number with the same order. Missing bytes count as 0.
 uint64_t KeyWordAt(absl::string_view key, size_t at) {
   uint64_t word = 0;
+  if (at + sizeof(word) <= key.size())
+    return boost::endian::load_big_u64(reinterpret_cast<const unsigned char*>(key.data()) + at);
   for (size_t i = at; i < at + sizeof(word); ++i) {
     word = word << 8 | (i < key.size() ? static_cast<uint8_t>(key[i]) : 0);
   }
@@ -74,8 +77,15 @@ runtime::Task<absl::StatusOr<EntryRun>> MakeEntryRun(EntryList entries) {
                       co_await order.Sort(&batch, entries.size(), /*cores=*/1));
   const size_t bytes_before_rest = sizeof(ListedEntry::Sizes) + prefix.size();
   EntryRun run{.prefix = std::string(prefix)};
-  for (const uint32_t row : sorted) {
-    AppendToRun(ListedEntry::At(keys[row].data() - bytes_before_rest), &run);
+  // The entries lie far apart in this order, so they are fetched some steps ahead.
+  constexpr size_t kAhead = 8;
+  for (size_t i = 0; i < sorted.size(); ++i) {
+    if (i + kAhead < sorted.size()) {
+      const absl::string_view later = keys[sorted[i + kAhead]];
+      __builtin_prefetch(later.data() - bytes_before_rest);
+      __builtin_prefetch(later.end());
+    }
+    AppendToRun(ListedEntry::At(keys[sorted[i]].data() - bytes_before_rest), &run);
   }
   run.blocks.back().shrink_to_fit();
   co_return run;
@@ -97,6 +107,7 @@ absl::Status EntrySorter::Source::Advance() {
   if (!has_sizes || entry.encoded().size() > rest.size() || entry.unique.size() > entry.key.size())
     return absl::DataLossError("a sorted run of a build is malformed");
   rest.remove_prefix(entry.encoded().size());
+  __builtin_prefetch(rest.data() + std::min(rest.size(), entry.encoded().size()));
   word = KeyWordAt(entry.key, prefix_bytes);
   return absl::OkStatus();
 }

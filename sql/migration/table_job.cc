@@ -105,7 +105,9 @@ class TableJob final : public RowJob {
   }
   absl::Status CheckNotNull(const Row& row) const;
   absl::Status CheckBound(const Row& row) const;
-  absl::Status AddEntries(const txn::Key& source, Row* row, const EntrySink& sink) const;
+  // `entry` keeps its buffers for the next row, unless the sink takes them.
+  absl::Status AddEntries(const txn::Key& source, Row* row, Entry* entry,
+                          const EntrySink& sink) const;
   Task<absl::Status> CheckExclusions(RowAccess* target, const Entries* entries) const;
   Task<absl::StatusOr<std::vector<txn::Key>>> ReadLedger(RowAccess* source,
                                                          std::vector<txn::ScannedRow> rows) const;
@@ -304,6 +306,7 @@ Task<absl::Status> TableJob::AddColumns(ColumnBatch* rows, EntryList* entries) {
 
 Task<absl::Status> TableJob::Derive(NextRow next, EntrySink sink) {
   SourceRow old;
+  Entry entry;
   Row rewritten(rewrite_ ? table_.columns.size() : 0);
   Row* const row = rewrite_ ? &rewritten : &old.values;
   while (true) {
@@ -312,7 +315,7 @@ Task<absl::Status> TableJob::Derive(NextRow next, EntrySink sink) {
     if (rewrite_) KeepValues(&old.values, row);
     if (!new_values_.empty() || !generated_.empty())
       CO_RETURN_IF_ERROR(co_await ComputeValues(&old.values, row));
-    CO_RETURN_IF_ERROR(CheckNotNull(*row));
+    if (!not_null_.empty()) CO_RETURN_IF_ERROR(CheckNotNull(*row));
     if (bound_) CO_RETURN_IF_ERROR(Guarded([&] { return CheckBound(*row); }));
     for (const ExpressionPtr& checked : domain_checks_) {
       Evaluator check(*checked, On(row));
@@ -330,7 +333,7 @@ Task<absl::Status> TableJob::Derive(NextRow next, EntrySink sink) {
       CO_RETURN_IF_ERROR(
           co_await output.rows.Learn(IndexRows::kToWrite, std::vector<const Row*>(1, row)));
     }
-    CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(old.key, row, sink); }));
+    CO_RETURN_IF_ERROR(Guarded([&] { return AddEntries(old.key, row, &entry, sink); }));
   }
 }
 
@@ -395,7 +398,8 @@ size_t UniqueBytesOf(const Index& index, const IndexCodec& codec, const Row& row
   return codec.WithPrefix(values).start.size();
 }
 
-absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, const EntrySink& sink) const {
+absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, Entry* entry,
+                                  const EntrySink& sink) const {
   std::string listed;
   for (const auto& [index, index_rows, codec] : outputs_) {
     ASSIGN_OR_RETURN(const bool included, index_rows.Complete(row));
@@ -411,10 +415,11 @@ absl::Status TableJob::AddEntries(const txn::Key& source, Row* row, const EntryS
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       continue;
     }
-    Entry entry{.stored = codec.Encode(*row)};
-    if (!ledger_.empty()) storage::AppendBytes(entry.stored.key, &listed);
-    if (index->is_key()) entry.unique_bytes = UniqueBytesOf(*index, codec, *row, entry.stored.key);
-    sink(std::move(entry));
+    codec.EncodeInto(*row, &entry->stored);
+    const txn::Key& key = entry->stored.key;
+    if (!ledger_.empty()) storage::AppendBytes(key, &listed);
+    entry->unique_bytes = index->is_key() ? UniqueBytesOf(*index, codec, *row, key) : 0;
+    sink(std::move(*entry));
   }
   if (!ledger_.empty()) sink({.stored = {ledger_ + source, std::move(listed)}});
   return absl::OkStatus();

@@ -27,6 +27,9 @@ Task<absl::StatusOr<EntryList>> TableShare::Derive(RowJob* job, RowAccess* sourc
     if (next_batch_ < batches_.size()) {
       CO_RETURN_IF_ERROR(co_await job->AddColumns(&batches_[next_batch_], &entries));
       if (batches_[next_batch_].selected.empty()) batches_[next_batch_++] = {};
+      // The other batches probably yield as much as the first.
+      if (next_batch_ == 1)
+        entries.Reserve(std::min(entries.bytes() * batches_.size(), kDerivedBytesMax));
     } else {
       CO_ASSIGN_OR_RETURN(const RowJob::Entries some,
                           co_await AddSomeRows(job, source, &stored_, &next_stored_));

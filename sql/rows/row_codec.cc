@@ -208,7 +208,7 @@ void IndexCodec::EncodeInto(const Row& row, StoredRow* stored) const {
   absl::InlinedVector<size_t, 32> in_value;
   size_t bytes = 1;
   for (size_t i = 0; i < places_.size(); ++i) {
-    if (!IsInValue(i, row[i], columns_in_key)) continue;
+    if (!places_[i].held || !IsInValue(i, row[i], columns_in_key)) continue;
     in_value.push_back(i);
     bytes += StoredBytesOf(table_.columns[i].type, row[i]);
   }
