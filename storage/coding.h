@@ -53,6 +53,7 @@ class Decoder {
   absl::Status Finish(absl::string_view what) const;
 
  private:
+  uint64_t TakeLongVarint();
   absl::string_view TakeRaw(size_t size);
 
   absl::string_view rest_;
@@ -79,6 +80,11 @@ inline uint8_t Decoder::TakeByte() {
 
 inline uint64_t Decoder::TakeVarint() {
   if (!rest_.empty() && static_cast<uint8_t>(rest_[0]) < 0x80) return TakeByte();
+  return TakeLongVarint();
+}
+
+// It stays a call, so that TakeVarint() is short enough to be inlined.
+[[gnu::noinline]] inline uint64_t Decoder::TakeLongVarint() {
   constexpr size_t kLastByte = 9;
   uint64_t value = 0;
   for (size_t i = 0; i < rest_.size() && i <= kLastByte; ++i) {

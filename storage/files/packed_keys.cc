@@ -54,14 +54,33 @@ KeyEnds ChooseKeyEnds(const StringList& keys, size_t front_bytes, size_t back_by
   return {.shared = ends.shared, .front = longest, .back = 0, .has_middle = false};
 }
 
+// Sets the bits in which the keys differ, for one `Word` of the pattern. Returns the word's size.
+template <typename Word>
+size_t MarkKeyDifferences(const StringList& keys, const KeyEnds& ends, size_t offset,
+                          std::string* differences) {
+  const auto word_of = [&](size_t key) {
+    Word word = 0;
+    std::memcpy(&word, ends.Find(keys[key], offset), sizeof(word));
+    return word;
+  };
+  const Word first = word_of(0);
+  Word differing = 0;
+  for (size_t i = 1; i < keys.size() && (sizeof(Word) > 1 || differing == 0); ++i)
+    differing |= first ^ word_of(i);
+  std::memcpy(&(*differences)[offset], &differing, sizeof(differing));
+  return sizeof(Word);
+}
+
 // Returns a byte for each of the pattern, which is zero if all keys agree there.
 std::string FindKeyDifferences(const StringList& keys, const KeyEnds& ends) {
   std::string differences(ends.front + ends.back, '\0');
-  for (size_t offset = ends.shared; offset < differences.size(); ++offset) {
-    const char first = *ends.Find(keys[0], offset);
-    size_t i = 1;
-    while (i < keys.size() && *ends.Find(keys[i], offset) == first) ++i;
-    differences[offset] = i < keys.size() ? 1 : 0;
+  for (size_t offset = ends.shared; offset < differences.size();) {
+    const size_t end = offset < ends.front ? ends.front : differences.size();
+    if (end - offset >= kKeyWordBytesMax) {
+      offset += MarkKeyDifferences<uint64_t>(keys, ends, offset, &differences);
+    } else {
+      offset += MarkKeyDifferences<uint8_t>(keys, ends, offset, &differences);
+    }
   }
   return differences;
 }

@@ -1,6 +1,7 @@
 #include "storage/files/row_file_builder.h"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "runtime/check.h"
@@ -9,6 +10,15 @@
 
 namespace storage {
 namespace {
+
+size_t SharedFrontBytes(absl::string_view a, absl::string_view b) {
+  constexpr size_t kWord = sizeof(uint64_t);
+  const size_t size = std::min(a.size(), b.size());
+  size_t shared = 0;
+  while (shared + kWord <= size && std::memcmp(&a[shared], &b[shared], kWord) == 0) shared += kWord;
+  while (shared < size && a[shared] == b[shared]) ++shared;
+  return shared;
+}
 
 absl::Status FileKeysOutOfOrder() {
   return absl::InvalidArgumentError("the keys of a row file must ascend");
@@ -25,8 +35,11 @@ absl::Status RowFileBuilder::Add(absl::string_view key, absl::string_view value,
                                  runtime::Timestamp timestamp) {
   if (!FitsInRowFile(key, value))
     return absl::InvalidArgumentError("a row is too large for a file");
-  if (!empty() && key <= last_key_) return FileKeysOutOfOrder();
-  const auto shared = static_cast<size_t>(std::ranges::mismatch(key, last_key_).in1 - key.begin());
+  const size_t shared = SharedFrontBytes(key, last_key_);
+  const bool ascends =
+      shared < key.size() &&
+      (shared == last_key_.size() || std::char_traits<char>::lt(last_key_[shared], key[shared]));
+  if (!empty() && !ascends) return FileKeysOutOfOrder();
   // All rows of a block wait for the timestamp of an adoption, or none does.
   if ((timestamp == kNoTimestamp) != (oldest_ == kNoTimestamp)) FinishBlock();
   while (!block_.Add(key, shared, value, timestamp)) FinishBlock();

@@ -41,7 +41,7 @@ struct PartRecord {
 // Returns the offset of the key in `*part`.
 size_t AppendPartRecord(const PartRecord& record, std::string* part);
 // Takes a record that points into the decoder's bytes.
-inline PartRecord TakePartRecord(storage::Decoder* decoder) {
+[[gnu::always_inline]] inline PartRecord TakePartRecord(storage::Decoder* decoder) {
   const uint64_t head = decoder->TakeVarint();
   return {.kind = static_cast<PartRecord::Kind>(head % 4),
           .key = decoder->TakeBytes(),
