@@ -45,7 +45,7 @@ struct UserOperator : CallingObject {
 
   // The rest describes the operator to clients. The planner draws no conclusions from it.
   struct Link {
-    ObjectId id = {};           // That operator may have been dropped.
+    ObjectId id = {};           // The operator may have been dropped.
     std::string built_in = {};  // The name of a built-in operator, in place of `id`.
   };
   Link commutator = {};

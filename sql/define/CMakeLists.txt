@@ -28,7 +28,7 @@ add_floor(
     rights/grant_targets.cc
     rights/grants.cc
     rights/memberships.cc
-    rights/owners.cc
+    owners.cc
     rights/policies.cc
     rights/roles_and_defaults.cc
     routines/alter_routine.cc

@@ -9,7 +9,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 #include "sql/define/rights/roles.h"
 #include "sql/define/tables/triggers.h"
 #include "sql/expression/functions/object_lookup.h"

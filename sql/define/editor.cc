@@ -10,7 +10,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/define/errors.h"
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/types/type_definition.h"
 

@@ -35,8 +35,8 @@ struct PrintOptions {
                                     absl::Span<const Type> arguments) = nullptr;
   // Whether a function of pg_catalog needs its schema (sql/catalog/newer_names.h).
   bool (*may_yield)(const Catalog& catalog, absl::string_view function) = nullptr;
-  // Returns the schema that an operator's name needs on this search path, or an empty one. `id` is 0
-  // for a built-in operator.
+  // Returns the schema that an operator's name needs on this search path, or an empty one. `id` is
+  // 0 for a built-in operator.
   std::string (*operator_schema)(const Catalog& catalog, uint64_t id, const std::string& name,
                                  absl::Span<const Type> operands) = nullptr;
   // The routine whose body the tree belongs to. It names the parameters.

@@ -521,7 +521,7 @@ struct Truncate {
 struct Comment {
   enum class On : uint8_t { kObject, kColumn, kConstraint, kPolicy, kTrigger, kRole };
   On on = On::kObject;
-  ObjectKind kind = ObjectKind::kTable;  // That of the object, or of the one that has the part.
+  ObjectKind kind = ObjectKind::kTable;  // For a part, the kind of the object that has it.
   Name relation = {};                    // The relation or type.
   std::string name = {};  // The column, constraint, schema, database, role or extension.
   std::string text = {};  // An empty text removes the comment.

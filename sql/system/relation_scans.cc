@@ -63,7 +63,7 @@ Task<absl::StatusOr<Totals>> ReadWhole(Frame* frame, Datum relation) {
   co_return totals;
 }
 
-// Rows have no free space between them. A scan does not see old versions, so their figures are null.
+// Rows have no free space between them. A scan sees no old versions, so their figures are null.
 Task<absl::StatusOr<Datum>> DescribeRows(const Function* self, Row arguments, Frame* frame) {
   CO_ASSIGN_OR_RETURN(const Totals totals, co_await ReadWhole(frame, arguments[0]));
   const Datum bytes(totals.bytes), percent(totals.rows > 0 ? 100.0 : 0.0), unknown;

@@ -2,8 +2,8 @@
 // pg_type, its text and binary formats, its order and hash, and its form in keys.
 //
 // To add a type, give it a TypeId and write its record. It then has an array type, casts to and
-// from text, comparisons, B-tree indexes and a row in pg_type, and columns can store it. Records are
-// constants, so any thread may read them. Their functions never get an array or a null.
+// from text, comparisons, B-tree indexes and a row in pg_type, and columns can store it. Records
+// are constants, so any thread may read them. Their functions never get an array or a null.
 #ifndef SQL_TYPES_TYPE_RECORD_H_
 #define SQL_TYPES_TYPE_RECORD_H_
 

@@ -125,7 +125,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/commands/changes_command.cc", {"sleep"}, "pauses before it connects again"),
     Exemption("cli/migrate/side.cc", {"sleep", "thread"}, "pauses between polls of two servers"),
     Exemption("cli/commands/generate_command.cc", {"file"}, "writes the manual pages"),
-    Exemption("sql/types/time/zone_list.cc", {"environment", "file"}, "lists the tz database's zones"),
+    Exemption("sql/types/time/zone_list.cc", {"environment", "file"}, "lists the time zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
     Exemption("cli/commands/bench_launcher.cc", {"file", "thread"}, "starts another executable"),
     Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),

@@ -8,8 +8,8 @@
 #include "sql/backup/rights/acls.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/privileges.h"
+#include "sql/define/owners.h"
 #include "sql/define/rights/acl_changes.h"
-#include "sql/define/rights/owners.h"
 
 namespace sql::backup {
 namespace {

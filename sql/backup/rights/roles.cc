@@ -17,7 +17,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/rights.h"
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 
 namespace sql::backup {
 namespace {

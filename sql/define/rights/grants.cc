@@ -15,8 +15,8 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
+#include "sql/define/owners.h"
 #include "sql/define/rights/acl_changes.h"
-#include "sql/define/rights/owners.h"
 #include "sql/types/type_definition.h"
 
 namespace sql::define {

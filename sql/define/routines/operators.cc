@@ -14,7 +14,7 @@
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 #include "sql/define/routines/routine_names.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function_library.h"

@@ -10,7 +10,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 #include "sql/define/tables/indexes.h"
 #include "sql/define/tables/inherited_parts.h"
 #include "sql/define/tables/sequences.h"

@@ -156,7 +156,7 @@ bool EnumsAgree(const Signature& signature, const std::vector<Type>& types) {
 }
 
 // The operators for all types or all arrays have an overload for each type here. In PostgreSQL they
-// are polymorphic, and so lose to those that the operand's extension defines, such as ltree || text.
+// are polymorphic, and so lose to those that the operand's extension defines, like ltree || text.
 Choice ChooseOfExtension(absl::Span<const Function* const> candidates,
                          const std::vector<Type>& types) {
   absl::string_view extension = ExtensionOf(types.front().id);

@@ -1,6 +1,6 @@
 // Binds the operators that a statement names, and the casts of users.
 //
-// A user's operator or cast becomes a call of its function, or the inlined body of that. The planner
+// A user's operator or cast becomes a call of its function, which may be inlined. The planner
 // therefore never sees its name, and cannot take a user's `=` for the built-in one.
 #ifndef SQL_PLAN_BIND_OPERATOR_BINDER_H_
 #define SQL_PLAN_BIND_OPERATOR_BINDER_H_

@@ -1,4 +1,4 @@
-// The records of the strings of characters, bytes and bits, and of uuid, enums and void (type_record.h).
+// The records of text, bytea, bit strings, uuid, enums and void (type_record.h).
 #include <algorithm>
 #include <string>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "sql/define/rights/owners.h"
+#include "sql/define/owners.h"
 
 #include <algorithm>
 #include <map>

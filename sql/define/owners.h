@@ -1,6 +1,6 @@
 // Owners: who may become one, and what ties an object to a role.
-#ifndef SQL_DEFINE_RIGHTS_OWNERS_H_
-#define SQL_DEFINE_RIGHTS_OWNERS_H_
+#ifndef SQL_DEFINE_OWNERS_H_
+#define SQL_DEFINE_OWNERS_H_
 
 #include "absl/status/status.h"
 #include "sql/define/editor.h"
@@ -23,4 +23,4 @@ absl::Status CheckNothingDependsOn(const Editor& editor, const Role& role);
 
 }  // namespace sql::define
 
-#endif  // SQL_DEFINE_RIGHTS_OWNERS_H_
+#endif  // SQL_DEFINE_OWNERS_H_
