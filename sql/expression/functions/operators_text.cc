@@ -72,6 +72,11 @@ template <typename Order>
 bool InByteOrder(const std::string& a, const std::string& b) {
   return Order()(a, b);
 }
+template <typename Order>
+bool InByteOrderUnpadded(const std::string& a, const std::string& b) {
+  return Order()(a.substr(0, a.find_last_not_of(' ') + 1),
+                 b.substr(0, b.find_last_not_of(' ') + 1));
+}
 bool BeginsWith(const std::string& text, const std::string& prefix) {
   return text.compare(0, prefix.size(), prefix) == 0;
 }
@@ -107,6 +112,12 @@ constexpr FunctionEntry kTextOperators[] = {
     {"~<=~(text, text) bool", Wrap<InByteOrder<std::less_equal<>>>, 0, runtime::Level::k3},
     {"~>~(text, text) bool", Wrap<InByteOrder<std::greater<>>>, 0, runtime::Level::k3},
     {"~>=~(text, text) bool", Wrap<InByteOrder<std::greater_equal<>>>, 0, runtime::Level::k3},
+    {"~<~(bpchar, bpchar) bool", Wrap<InByteOrderUnpadded<std::less<>>>, 0, runtime::Level::k3},
+    {"~<=~(bpchar, bpchar) bool", Wrap<InByteOrderUnpadded<std::less_equal<>>>, 0,
+     runtime::Level::k3},
+    {"~>~(bpchar, bpchar) bool", Wrap<InByteOrderUnpadded<std::greater<>>>, 0, runtime::Level::k3},
+    {"~>=~(bpchar, bpchar) bool", Wrap<InByteOrderUnpadded<std::greater_equal<>>>, 0,
+     runtime::Level::k3},
     {"^@(text, text) bool", Wrap<BeginsWith>, 0, runtime::Level::k1, &kStartsWithSupport},
 };
 

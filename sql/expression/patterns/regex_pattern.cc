@@ -442,7 +442,7 @@ class Parser {
 bool CharacterSet::Contains(char32_t character) const {
   char32_t lower = any_case ? LowerCharacter(character) : character;
   char32_t upper = any_case ? UpperCharacter(character) : character;
-  // The pattern's letter must lead to this one: I matches i, but not the dotless i.
+  // A case counts only if it maps back to the character. So I matches i, but not the dotless i.
   if (lower != character && UpperCharacter(lower) != character) lower = character;
   if (upper != character && LowerCharacter(upper) != character) upper = character;
   for (const auto& [low, high] : ranges) {
