@@ -56,6 +56,7 @@ constexpr KnownFunction kKnownFunctions[] = {
     {46, "textin"},
     {48, "tidin"},
     {50, "xidin"},
+    {52, "cidin"},
     {886, "cash_in"},
     {2214, "regoperin"},
     {2893, "xml_in"},

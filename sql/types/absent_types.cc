@@ -10,7 +10,6 @@ namespace {
 
 constexpr AbsentType kAbsentTypes[] = {
     {"aclitem", 1033, 1034, 12, 'b', 'U', 'i', 'p', 1031, "aclitemin"},
-    {"cid", 29, 1012, 4, 'b', 'U', 'i', 'p', 52, "cidin"},
     {"cstring", 2275, 1263, -2, 'p', 'P', 'c', 'p', 2292, "cstring_in"},
     {"gtsvector", 3642, 3644, -1, 'b', 'U', 'i', 'p', 3646, "gtsvectorin"},
     {"int2vector", 22, 1006, -1, 'b', 'A', 'i', 'p', 40, "int2vectorin", 21},

@@ -32,7 +32,7 @@ struct AbsentType {
 absl::Span<const AbsentType> AbsentTypes();
 // Returns null if the list has no such name.
 const AbsentType* FindAbsentType(absl::string_view name);
-// Returns a name such as "cid" or "cid[]", or nullopt if the list has no such OID.
+// Returns a name such as "gtsvector" or "gtsvector[]", or nullopt if the list has no such OID.
 std::optional<std::string> NameOfAbsentType(int64_t oid);
 
 }  // namespace sql

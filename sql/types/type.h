@@ -77,6 +77,7 @@ enum class TypeId : uint8_t {
   kPgLsn,
   kXid8,
   kXid,
+  kCid,
   kPgSnapshot,
   kTxidSnapshot,
   kTid,

@@ -105,14 +105,23 @@ constexpr TypeRecord SnapshotRecord(TypeId id, const TypeListing& listing) {
           .order = kHiddenByteOrder};
 }
 
+void AppendXid(const Type& /*type*/, const Datum& value, const FormatOptions& /*options*/,
+               std::string* out) {
+  absl::StrAppend(out, value.integer());
+}
+
+constexpr TypeRecord RecordLikeXid(TypeId id, const TypeListing& listing) {
+  return {.id = id,
+          .listing = listing,
+          .held_as = Datum::Kind::kInteger,
+          .text = {ParseWith<ParseXid>, AppendXid},
+          .binary = kSentAsInteger<uint32_t>,
+          .order = kIntegerOrder};
+}
+
 constexpr TypeRecord kTransactionTypeRecords[] = {
-    {.id = TypeId::kXid,
-     .listing = {"xid", 28, 1011, 50, 4, 'i'},
-     .held_as = Datum::Kind::kInteger,
-     .text = {ParseWith<ParseXid>,
-              [](auto&, auto& value, auto&, auto* out) { absl::StrAppend(out, value.integer()); }},
-     .binary = kSentAsInteger<uint32_t>,
-     .order = kIntegerOrder},
+    RecordLikeXid(TypeId::kXid, {"xid", 28, 1011, 50, 4, 'i'}),
+    RecordLikeXid(TypeId::kCid, {"cid", 29, 1012, 52, 4, 'i'}),
     {.id = TypeId::kTid,
      .listing = {"tid", 27, 1010, 48, 6, 's'},
      .held_as = Datum::Kind::kInteger,

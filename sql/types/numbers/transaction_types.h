@@ -1,5 +1,5 @@
 // The values of pg_snapshot and txid_snapshot, which a Datum holds as their text. The source file
-// also has the records of xid and tid (type_record.h).
+// also has the records of xid, cid and tid (type_record.h).
 #ifndef SQL_TYPES_NUMBERS_TRANSACTION_TYPES_H_
 #define SQL_TYPES_NUMBERS_TRANSACTION_TYPES_H_
 
