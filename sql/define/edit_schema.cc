@@ -10,8 +10,10 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/key_space.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/system_row_type.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
@@ -100,15 +102,27 @@ void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
   }
 }
 
-void NoteNeedOfTypes(const Routine& routine, LevelNeed* need) {
+void NoteNeedOfTypes(const Catalog& catalog, const Routine& routine, LevelNeed* need) {
   std::vector<uint32_t> oids = {routine.result};
   for (const Routine::Parameter& parameter : routine.parameters) oids.push_back(parameter.type);
   for (const uint32_t oid : oids) {
+    if (oid < kFirstTableId && IsSystemRowType(TypeOfOid(catalog, oid).value_or(kUnknownType)))
+      need->Add(runtime::Level::k3, "the row type of a system view");
     if (IsAnyRange(oid)) continue;  // It is older than the range types of users.
     const Type type =
         IsAnyMultirange(oid) ? Type{TypeId::kMultirange} : TypeOfOid(oid).value_or(kUnknownType);
     need->Add(SinceOfType(type), "the type " + TypeName(type));
   }
+}
+
+absl::Status RefuseColumnsOfSystemRows(define::Editor* editor) {
+  for (const Table* const table : editor->Changed()) {
+    for (const Column& column : table->columns) {
+      if (IsSystemRowType(column.type))
+        return NotSupported("a column or a type that holds rows of " + TypeName(column.type));
+    }
+  }
+  return absl::OkStatus();
 }
 
 absl::Status CheckDefaultsOfChanged(define::Editor* editor) {
@@ -164,6 +178,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
   RETURN_IF_ERROR(
       std::visit([&editor](const auto& command) { return define::Apply(command, &editor); },
                  std::get<syntax::SchemaChange>(statement.node).command->node));
+  RETURN_IF_ERROR(RefuseColumnsOfSystemRows(&editor));
   RETURN_IF_ERROR(define::CheckFollowers(&editor));
   RETURN_IF_ERROR(define::CheckChangedChildren(&editor));
   RETURN_IF_ERROR(define::CheckUsageOfTypes(&editor));
@@ -190,7 +205,7 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
     if (object == nullptr) continue;
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
     if (const auto* const routine = object->As<Routine>())
-      NoteNeedOfTypes(*routine, &editor.result().need);
+      NoteNeedOfTypes(*context.catalog, *routine, &editor.result().need);
     // One unreadable record would make the whole catalog unreadable.
     const std::string record = EncodeObject(*object);
     if (!DecodeObject(record).ok()) {

@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/system_row_type.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/binding.h"
 #include "sql/plan/resolved_change.h"
@@ -82,6 +83,7 @@ class NeedFinder final : public syntax::TreeVisitor {
 
  private:
   void See(const Type& type) {
+    if (IsSystemRowType(type)) need_.Add(Level::k3, "the type " + TypeName(type));
     need_.Add(IsVector(type) ? Level::k2 : SinceOfType(type), "the type " + TypeName(type));
   }
   void See(const syntax::TypedValue& constant) {

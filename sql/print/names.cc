@@ -10,6 +10,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/newer_names.h"
 #include "sql/catalog/routine.h"
+#include "sql/catalog/system_row_type.h"
 #include "sql/syntax/keywords.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
@@ -48,7 +49,8 @@ bool IsOnSearchPath(const Catalog& catalog, const Type& type) {
   const TypeDefinition& defined = *type.definition;
   if (const auto id = FindType(defined.name); id && !IsHiddenType(catalog, *id))
     return defined.schema == "pg_catalog";
-  const auto* const found = catalog.FindType("", defined.name);
+  const Table* found = catalog.FindType("", defined.name);
+  if (found == nullptr && IsSystemRowType(type)) found = catalog.FindTable("", defined.name);
   return found != nullptr && found->schema == defined.schema;
 }
 

@@ -11,6 +11,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/system_row_type.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
@@ -267,7 +268,8 @@ absl::Status NoteUsedTypes(const Catalog& catalog, RoutineBody* body) {
   std::set<ObjectId> used;
   for (const uint32_t oid : oids) {
     ASSIGN_OR_RETURN(const Type type, DeclaredType(catalog, oid));
-    if (type.definition && !IsStandardDomain(type)) used.emplace(type.definition->oid);
+    if (type.definition && !IsStandardDomain(type) && !IsSystemRowType(type))
+      used.emplace(type.definition->oid);
     if (const Object* const extension = CreatedExtension(catalog, ExtensionOf(type)))
       used.insert(extension->id);
   }

@@ -53,17 +53,14 @@ std::optional<Type> FindStandardDomain(const std::string& schema, absl::string_v
   return std::nullopt;
 }
 
-// Finds an absent type or the row type of a system view. Returns 0 if there is none.
-uint32_t OidOfTypeWithoutValues(const syntax::TypeName& type, const Catalog& catalog) {
+// Returns 0 if no absent type has this name.
+uint32_t OidOfAbsentType(const syntax::TypeName& type) {
   const std::string schema = SchemaPart(type.name);
   absl::string_view name = type.name.back();
   const bool array = type.array || absl::ConsumePrefix(&name, "_");
   const AbsentType* const absent = FindAbsentType(name);
-  if (absent != nullptr && (schema.empty() || schema == "pg_catalog"))
-    return array ? absent->array_oid : absent->oid;
-  if (array || !RequireUsage(schema, catalog).ok()) return 0;
-  const Table* const view = catalog.FindTable(schema, type.name.back());
-  return view != nullptr && view->kind == Table::Kind::kSystemView ? OidOf(*view) : 0;
+  if (absent == nullptr || (!schema.empty() && schema != "pg_catalog")) return 0;
+  return array ? absent->array_oid : absent->oid;
 }
 
 }  // namespace
@@ -162,6 +159,12 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
     if (name.array) return NotSupported(absl::StrCat("an array of ", element));
     return element == "oidvector" ? kOidVectorType : kInt2VectorType;
   }
+  const Table* const view =
+      catalog != nullptr ? catalog->FindTable(schema, name.name.back()) : nullptr;
+  if (view != nullptr && view->kind == Table::Kind::kSystemView) {
+    if (name.array) return NotSupported(absl::StrCat("an array of ", element));
+    return TypeDefinedBy(*view);
+  }
   // "_int4" is the internal name of int4[].
   if (absl::ConsumePrefix(&element, "_")) {
     if (const std::optional<Type> type = find(element)) return ArrayTypeOf(*type);
@@ -210,7 +213,9 @@ bool DefinesType(const Table& object) {
 Type TypeDefinedBy(const Table& object) {
   if (object.is_type()) return object.type;
   TypeDefinition row{.oid = OidOf(object),
-                     .array_oid = OidOfArrayType(object),
+                     .array_oid = object.kind == Table::Kind::kSystemView
+                                      ? OidOf(ArrayTypeOf({TypeId::kRecord}))
+                                      : OidOfArrayType(object),
                      .schema = object.schema,
                      .name = object.name};
   for (const Column& column : object.columns) {
@@ -222,7 +227,8 @@ Type TypeDefinedBy(const Table& object) {
 std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid) {
   if (std::optional<Type> built_in = TypeOfOid(oid)) return built_in;
   if (const Table* const object = catalog.FindTable(TableId(oid))) {
-    return DefinesType(*object) ? std::optional(TypeDefinedBy(*object)) : std::nullopt;
+    if (!DefinesType(*object) && object->kind != Table::Kind::kSystemView) return std::nullopt;
+    return TypeDefinedBy(*object);
   }
   for (const Table* object : catalog.objects().Listed<Table>(ObjectSet::List::NearOid(oid))) {
     if (DefinesType(*object) && OidOfArrayType(*object) == oid)
@@ -243,7 +249,7 @@ absl::StatusOr<uint32_t> ParseTypeOid(absl::string_view text, const Catalog& cat
     RETURN_IF_ERROR(MakeModifier(type->id, cast->type.modifiers).status());
     return OidOf(*type);
   }
-  const uint32_t oid = OidOfTypeWithoutValues(cast->type, catalog);
+  const uint32_t oid = OidOfAbsentType(cast->type);
   if (oid == 0) return type.status();
   if (cast->type.modifiers.empty()) return oid;
   return SqlError(sqlstate::kSyntaxError, absl::StrCat("type modifier is not allowed for type \"",

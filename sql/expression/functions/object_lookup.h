@@ -45,7 +45,7 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
 absl::StatusOr<uint32_t> ParseTypeOid(absl::string_view text, const Catalog& catalog);
 // Whether the object is a user-defined type, or a table or view, which has a row type.
 bool DefinesType(const Table& object);
-// Requires DefinesType(object).
+// Requires DefinesType(object), or a system view.
 Type TypeDefinedBy(const Table& object);
 // Finds a built-in or user-defined type.
 std::optional<Type> TypeOfOid(const Catalog& catalog, uint32_t oid);

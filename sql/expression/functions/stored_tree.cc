@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/oids.h"
+#include "sql/catalog/system_row_type.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/registered.h"
@@ -110,7 +111,8 @@ class UseCollector final : public syntax::TreeVisitor {
     AddCalled(node);
     const auto* const field = std::get_if<syntax::Field>(&node);
     if (field == nullptr || field->id == 0) return;
-    used_[ObjectId(IdentityOf(field->row->type))].emplace(field->id);
+    if (!IsSystemRowType(field->row->type))
+      used_[ObjectId(IdentityOf(field->row->type))].emplace(field->id);
   }
   void Visit(syntax::FromItem* item) override {
     if (const auto* const join = std::get_if<syntax::Join>(&item->node)) {
