@@ -24,6 +24,7 @@ add_floor(
     settings/exact_time.cc
     settings/history_settings.cc
     settings/search_path.cc
+    settings/setting_checks.cc
     settings/setting_table.cc
     settings/settings.cc
     settings/stored_defaults.cc
