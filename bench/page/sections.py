@@ -1,5 +1,6 @@
 """The measured sections of docs/operate/performance.md: what each runs, needs and shows."""
 
+import os
 import shutil
 import sys
 from dataclasses import dataclass, field
@@ -21,6 +22,8 @@ class Peer:
 
 
 POSTGRESQL = Peer("root and Debian's package postgresql", PostgreSql.binaries)
+PGVECTOR = Peer("PGVECTOR_BIN, the folder of the programs of a PostgreSQL with pgvector",
+                lambda: os.environ.get("PGVECTOR_BIN"))
 SYSBENCH = Peer("Debian's package sysbench", lambda: shutil.which("sysbench"))
 PERF = Peer("Debian's package linux-perf", lambda: shutil.which("perf"))
 HAPROXY = Peer("Debian's package haproxy", lambda: shutil.which("haproxy"))
@@ -88,6 +91,7 @@ SECTIONS = {
     "tenfold": Section("bulk", "--only tenfold --rows 400000", tables.tenfold),
     "beside": Section("bulk", "--only beside --rows 300000 --scale 4 --seconds 3 --rounds 2"),
     "catalogs": Section("sql", "--only catalog --tables 2000", tables.catalogs),
+    "vectors": Section("vectors", peers=(POSTGRESQL, PGVECTOR)),
     "sharing": Section("sessions", "--only cores,neighbours"),
     "loops": Section("loops"),
     "calls": Section("runtime", table=tables.calls),

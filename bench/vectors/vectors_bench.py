@@ -6,9 +6,11 @@ Each server searches with the lowest hnsw.ef_search that finds 95 % of the neare
 """
 
 import argparse
+import bisect
 import contextlib
 import io
 import itertools
+import os
 import random
 import struct
 import sys
@@ -24,7 +26,7 @@ from reporting import Report  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
 
 RECALL = 0.95
-EFFORTS = (10, 15, 20, 30, 40, 60, 80, 120, 160, 240, 400, 1000)
+DEFAULT_EFFORT, HIGHEST_EFFORT = 40, 1000  # Values of hnsw.ef_search.
 ROWS_PER_TOPIC = 500
 Cursor = psycopg2.extensions.cursor
 
@@ -32,6 +34,7 @@ Cursor = psycopg2.extensions.cursor
 class Figures(NamedTuple):
     build_seconds: float
     default_recall: float
+    effort: int
     recall: float
     query_milliseconds: float
 
@@ -87,33 +90,35 @@ def loaded(server: Server, rows: bytes, dimensions: int) -> Iterator[Cursor]:
 
 
 def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[int]]) -> Figures:
-    def recall() -> float:
+    def recall(effort: int) -> float:
+        cursor.execute(f"SET hnsw.ef_search = {effort}")
         pairs = zip(search(cursor, queries), truth, strict=True)
         return sum(len(found & right) for found, right in pairs) / sum(map(len, truth))
 
     began = time.monotonic()
     cursor.execute("CREATE INDEX ON items USING hnsw (embedding vector_cosine_ops)")
     build_seconds = time.monotonic() - began
-    reached = default_recall = recall()
-    for effort in EFFORTS:
-        cursor.execute(f"SET hnsw.ef_search = {effort}")
-        reached = recall()
-        Report.say(f"{server.name}: recall {reached:.3f} with ef_search {effort}")
-        if reached >= RECALL:
-            break
+    default_recall = recall(DEFAULT_EFFORT)
+    enough = DEFAULT_EFFORT
+    while enough < HIGHEST_EFFORT and recall(enough) < RECALL:
+        enough = min(2 * enough, HIGHEST_EFFORT)
+    lowest = bisect.bisect_left(range(enough), RECALL, lo=1, key=recall)
+    reached = recall(lowest)
     # The best round has the least of the background work that follows a load.
     rounds = []
     for _ in range(5):
         before = cpu_seconds(server)
         search(cursor, queries)
         rounds.append(1000 * (cpu_seconds(server) - before) / len(queries))
-    return Figures(build_seconds, default_recall, reached, min(cost for cost in rounds if cost > 0))
+    best = min(cost for cost in rounds if cost > 0)
+    return Figures(build_seconds, default_recall, lowest, reached, best)
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("isochron", help="the executable")
-    parser.add_argument("--pgvector", metavar="FOLDER", default=PostgreSql.binaries(),
+    parser.add_argument("--pgvector", metavar="FOLDER",
+                        default=os.environ.get("PGVECTOR_BIN") or PostgreSql.binaries(),
                         help="the programs of a PostgreSQL that has pgvector, such as PREFIX/bin")
     parser.add_argument("--rows", type=int, default=100_000, help="at most 900,000")
     parser.add_argument("--dimensions", type=int, default=384)
@@ -134,7 +139,7 @@ def main() -> int:
     with tempfile.TemporaryDirectory() as folder:
         peer = WithPgvector(folder, serializable=False)
         with loaded(peer, rows, flags.dimensions) as cursor:
-            truth = search(cursor, queries)
+            truth = search(cursor, queries)  # There is no index yet, so this is exact.
             theirs = measure(peer, cursor, queries, truth)
         node = Isochron(flags.isochron, folder, 1)
         with loaded(node, rows, flags.dimensions) as cursor:
@@ -144,6 +149,8 @@ def main() -> int:
                   against=("pgvector", theirs.build_seconds))
     report.record("recall with the default settings", 100 * ours.default_recall, "%",
                   against=("pgvector", 100 * theirs.default_recall))
+    report.record("ef_search of the timed queries", ours.effort, "",
+                  against=("pgvector", theirs.effort))
     report.record("recall of the timed queries", 100 * ours.recall, "%", at_least=100 * RECALL,
                   against=("pgvector", 100 * theirs.recall))
     report.record("CPU time of a query", ours.query_milliseconds, "ms",
