@@ -22,6 +22,7 @@ CREATE EXTENSION ltree;
 CREATE EXTENSION bloom;
 CREATE EXTENSION tablefunc;
 CREATE EXTENSION tsm_system_rows;
+/*isochron CREATE EXTENSION vector;*/
 CREATE ROLE app;
 ALTER DEFAULT PRIVILEGES GRANT ALL ON SCHEMAS TO app;
 ALTER DEFAULT PRIVILEGES GRANT ALL ON TABLES TO app;
@@ -90,8 +91,12 @@ class Session:
         return Outcome(SUCCESS, f"COPY {self.cursor.rowcount}", rows)
 
 
+def for_isochron(text: str) -> str:
+    return _ONLY_OURS.sub(r"\1", text)
+
+
 def _run(ours: Session, theirs: Session, statement: str, step: Step) -> Pair:
-    mine = ours.run(_ONLY_OURS.sub(r"\1", statement))
+    mine = ours.run(for_isochron(statement))
     if not _ONLY_OURS.fullmatch(statement):
         return Pair(statement, step.marks, mine, theirs.run(statement))
     return Pair(statement, step.marks, mine, Outcome(SUCCESS, mine.tag))
@@ -170,7 +175,7 @@ def report(seed: int, found: Difference) -> str:
     pair = found.pair
     statements = [*found.earlier, pair.statement]
     lines = [one.replace("\n", ";\n", 1) if "\n" in one else f"{one};" for one in statements]
-    if re.search(r"\b(app|gin_trgm_ops|citext)\b", "\n".join(lines)):
+    if re.search(r"\b(app|gin_trgm_ops|vector|citext)\b", "\n".join(lines)):
         lines.insert(0, PREAMBLE)
     return "\n".join([
         f"-- FAILED seed {seed}",

@@ -11,7 +11,7 @@ from typing import Iterator
 
 import cases
 import databases
-from comparison import PREAMBLE, Servers, compare, report, shrink
+from comparison import PREAMBLE, Servers, compare, for_isochron, report, shrink
 
 SKIPPED = 77
 
@@ -21,9 +21,9 @@ def lies_in_files(seed: int) -> bool:
     return seed % 3 == 0
 
 
-def _prepared(database: databases.Database) -> databases.Database:
+def _prepared(database: databases.Database, preamble: str) -> databases.Database:
     with database.cursor() as cursor:
-        cursor.execute(PREAMBLE)
+        cursor.execute(preamble)
     return database
 
 
@@ -31,13 +31,13 @@ def _prepared(database: databases.Database) -> databases.Database:
 def start_node(binary: str, together: bool, *flags: str) -> Iterator[databases.Database]:
     # Tables in different shards put more of the protocol to the test.
     with databases.isochron(binary, 1, *flags, *([] if together else ["--spread-tables"])) as nodes:
-        yield _prepared(nodes[0])
+        yield _prepared(nodes[0], for_isochron(PREAMBLE))
 
 
 @contextlib.contextmanager
 def start_servers(binary: str, together: bool = False) -> Iterator[Servers]:
     with start_node(binary, together) as ours, databases.postgresql() as theirs:
-        yield Servers(ours, _prepared(theirs))
+        yield Servers(ours, _prepared(theirs, PREAMBLE))
 
 
 def run_seeds(flags: argparse.Namespace, seeds: range, deadline: float) -> None:

@@ -9,7 +9,7 @@ from unittest import mock
 import cases
 import databases
 import table_entries
-from comparison import Session, compare, report, shrink
+from comparison import Session, compare, for_isochron, report, shrink
 from crossings import SKIPPED, start_servers
 from grammar import Pick
 from outcomes import Outcome, Pair, agree, explanation
@@ -90,8 +90,8 @@ class GeneratorTest(unittest.TestCase):
             session = Session(self.servers.ours, "probes")
             with self.subTest(index.text), contextlib.closing(session):
                 for statement in (one for step in steps for one in step.statements):
-                    session.cursor.execute(statement.replace("/*isochron", "").replace("*/", ""))
-                plan = session.run(f"EXPLAIN {index.probe}").rows
+                    session.cursor.execute(for_isochron(statement))
+                plan = session.run(f"EXPLAIN {for_isochron(index.probe)}").rows
                 self.assertRegex(" ".join(plan), r"_idx|folded")
 
     def test_a_planted_difference_is_found_and_shrunk(self):

@@ -133,6 +133,19 @@ def _index(definition: str, condition: str, needs: str = "", unless: str = "") -
     return Entry(f"CREATE INDEX ON t {definition}", needs=needs, unless=unless, probe=probe)
 
 
+def _vector_index(method: str, parameters: str = "", unless: str = "") -> Entry:
+    """PostgreSQL lacks pgvector. It indexes an array, and sorts by the distance in plain SQL."""
+    x, y = "coalesce(k % 50, 9)", "v::int % 50"
+    array = f"(CASE WHEN v IS NOT NULL THEN ARRAY[{x}, {y}] END)"
+    return Entry(
+        f"CREATE INDEX ON t /*isochron USING {method}*/ (({array} /*isochron ::vector(2)*/) "
+        f"/*isochron vector_l2_ops*/) /*isochron {parameters}*/",
+        unless=unless,
+        probe=f"SELECT id, k, v, s FROM t ORDER BY /*isochron {array}::vector(2) <-> '[1,2]',*/ "
+        f"({x} - 1) ^ 2 + ({y} - 2) ^ 2, id LIMIT 7",
+    )
+
+
 # The planner cannot estimate these bounds, and so takes the index even for all rows.
 _ANY_NUMBER = "BETWEEN (SELECT -1000) AND (SELECT 1000)"
 _ANY_TEXT = "BETWEEN (SELECT '') AND (SELECT 'zz')"
@@ -169,6 +182,9 @@ INDEXES = [
         "multirange(int8range(k, k + 2)) && int8multirange('[0,1)', '[5,7)')",
     ),
     _index("((ROW(k, s)::couple))", "ROW(k, s)::couple = ROW(1, 'Ab1')::couple"),
+    # These searches read all leaves, so they are exact.
+    _vector_index("hnsw", unless="large"),
+    _vector_index("ivfflat", "WITH (lists = 1)"),
     _index("(g)", f"g {_ANY_NUMBER}", needs="generated"),
     Entry(
         "CREATE INDEX ON member (id, w) /*isochron WITH (interleave_in = 't')*/",

@@ -19,6 +19,7 @@ _COLUMNS = {
 }
 
 SHARED_OBJECTS = f"""
+CREATE EXTENSION vector;
 CREATE ROLE worker LOGIN CREATEROLE REPLICATION;
 CREATE ROLE keeper; CREATE ROLE extra; CREATE ROLE heir; CREATE ROLE leaver; CREATE ROLE viewer;
 GRANT keeper, heir, leaver, pg_read_all_stats TO worker;
@@ -62,6 +63,8 @@ CREATE VIEW {k}.i WITH (security_invoker) AS SELECT id, a FROM {k}.t;
 CREATE FUNCTION {k}.g() RETURNS int LANGUAGE sql AS 'SELECT max(a) FROM {k}.t';
 CREATE PROCEDURE {k}.p() LANGUAGE sql AS 'UPDATE {k}.t SET a = 2';
 CREATE INDEX oi ON {k}.o{rows} (a); CREATE POLICY op ON {k}.o{rows} USING (true);
+CREATE INDEX ON {k}.t{rows} USING ivfflat ((ARRAY[coalesce(a, 0)]::vector(1)));
+CREATE INDEX ON {k}.c{rows} USING ivfflat ((ARRAY[coalesce(a, 0)]::vector(1)));
 ALTER TABLE {k}.o OWNER TO keeper;
 GRANT ALL ON {k}.t, {k}.v, {k}.i TO worker;
 GRANT ALL ON {k}.t TO extra; GRANT SELECT ON {k}.t TO keeper;

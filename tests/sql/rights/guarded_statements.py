@@ -64,6 +64,9 @@ SELECT id FROM {k}.t WHERE xmin <> 0
 SELECT id FROM {k}.c TABLESAMPLE system (100)
 SELECT * FROM {k}.t TABLESAMPLE bernoulli (100) REPEATABLE (s.f(1))""", VIEWED) + [
     Statement("SELECT * FROM {k}.c", READ, never=True),
+    *(Statement(f"SELECT id FROM {table} ORDER BY ARRAY[coalesce(a, 0)]::vector(1) <-> '[1]'"
+                " LIMIT 2", READ, stand_in=f"SELECT id FROM {table} ORDER BY a LIMIT 2")
+      for table in ("{k}.t", "{k}.c")),
     Statement("SELECT s.as_heir()", READ, ("definer",)),
     Statement("SELECT count(*) FROM isochron.jobs", READ,
               stand_in="SELECT count(*) FROM pg_shmem_allocations"),

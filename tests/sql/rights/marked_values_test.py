@@ -66,6 +66,7 @@ SHAPES = {
 TABLES = [f"{guard}_{shape}" for guard in GUARDS for shape in SHAPES]
 
 TOOLS = """
+CREATE EXTENSION vector;
 CREATE TABLE parent (id int PRIMARY KEY);
 CREATE FUNCTION shown(value text) RETURNS bool LANGUAGE plpgsql STABLE COST 0.0001
   AS $$BEGIN RAISE NOTICE '%', value; RETURN false; END$$;
@@ -93,6 +94,7 @@ SELECT id FROM {t} WHERE id = 2 AND note::int = 1 FOR UPDATE
 SELECT a.id FROM {t} a JOIN {t} b ON a.id = b.id AND shown(b.note)
 SELECT id FROM parent WHERE EXISTS (SELECT FROM {t} WHERE shown(note))
 SELECT id FROM {t} ORDER BY shown(note) LIMIT 1
+SELECT note FROM {t} WHERE NOT shown(note) ORDER BY ARRAY[id]::vector(1) <-> '[2]' LIMIT 1
 SELECT count(*) FILTER (WHERE note::int = 1) FROM {t}
 SELECT note FROM {t} GROUP BY note HAVING shown(note)
 EXPLAIN (ANALYZE, VERBOSE) SELECT id FROM {t} WHERE id = 2
@@ -154,6 +156,7 @@ def guarded_table(guard, shape):
         yield (f"CREATE TABLE {table}{part} PARTITION OF {stored}"
                f" FOR VALUES WITH (MODULUS 2, REMAINDER {part})")
     yield f"CREATE INDEX ON {stored} (name); CREATE INDEX ON {stored} (lower(name))"
+    yield f"CREATE INDEX ON {stored} USING ivfflat ((ARRAY[id]::vector(1)))"
     yield f"""INSERT INTO {stored} VALUES (1, 'tenant', {own}, NULL),
         (2, 'other', {name.sql}, {note.sql}, int8range(1, {number.sql}::int8))"""
     if guard == "policy":

@@ -38,7 +38,7 @@ class Server:
         self._temporary = {channel: self._connect(channel, SUPERUSER)
                            for channel in ("sql", "console", "replication")}
         for session in self._temporary.values():
-            session.must(objects_of(TEMPORARY))
+            session.must(self._own_dialect(objects_of(TEMPORARY)))
 
     def _connect(self, channel: str, user: str) -> RoleSession:
         raise NotImplementedError
@@ -155,6 +155,7 @@ class Judge(Server):
     def _own_dialect(self, text: str) -> str:
         if "ON PARAMETER isochron." in text:
             return "SELECT"
+        text = re.sub(r"CREATE EXTENSION vector;|USING ivfflat|::vector\(1\)", "", text)
         return re.sub(r" WITH \(interleave_in = '.*?'\)", "", text)
 
     def _delivery(self, case: Case) -> Delivery:
