@@ -10,6 +10,8 @@
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/exec/spill/memory_budget.h"
+#include "sql/exec/spill/workspace.h"
 #include "sql/exec/write/index_rows.h"
 #include "sql/expression/vectors/clustering.h"
 #include "sql/expression/vectors/vector_index.h"
@@ -25,13 +27,17 @@ namespace {
 
 Task<absl::StatusOr<vectors::PointSample>> SampleVectors(const RowJobContext* context,
                                                          const Table* table, const Index* index,
-                                                         txn::RangeReader::ReadPage read) {
+                                                         txn::RangeReader::ReadPage read,
+                                                         MemoryBudget* memory) {
   const std::shared_ptr<const SessionFacts> session = context->session_for(*table);
   CO_ASSIGN_OR_RETURN(IndexRows indexed,
                       IndexRows::Make(*context->after, *table, *index, session.get()));
   const TableRows stored(*context->after, *table);
   const VectorIndex entries(*table, *index);
-  vectors::PointSample sample;
+  // Other statements keep three quarters of the node's memory.
+  const MemoryLimits& limits = memory->limits();
+  vectors::PointSample sample(
+      (limits.workspace != nullptr ? limits.workspace->bytes_max() : limits.bytes_max) / 4);
   txn::RangeReader pages(std::move(read), {.range = stored.range()});
   while (!pages.done()) {
     CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page, co_await pages.Next());
@@ -46,6 +52,7 @@ Task<absl::StatusOr<vectors::PointSample>> SampleVectors(const RowJobContext* co
       if (auto point = entries.PointOf(row[index->columns.front().column]))
         sample.Add(*std::move(point));
     }
+    CO_RETURN_IF_ERROR(memory->Take(sample.bytes() - memory->taken()));
   }
   co_return sample;
 }
@@ -67,8 +74,10 @@ Task<absl::StatusOr<bool>> Migration::FindCentroids(const SchemaStep* step,
     const auto changed = std::make_shared<Table>(*table);
     for (Index& index : changed->indexes) {
       if (!index.of_vectors() || std::ranges::count(work.fill, index.id) == 0) continue;
-      CO_ASSIGN_OR_RETURN(vectors::PointSample sample,
-                          co_await SampleVectors(context, table, table->FindIndex(index.id), read));
+      MemoryBudget memory(context->memory);
+      CO_ASSIGN_OR_RETURN(
+          vectors::PointSample sample,
+          co_await SampleVectors(context, table, table->FindIndex(index.id), read, &memory));
       const auto cluster = [&sample] { return sample.Cluster(); };
       CO_ASSIGN_OR_RETURN(index.centroids,
                           co_await runtime::RunBlocking(&service_.catalogs().world().blocking(),

@@ -11,6 +11,8 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/oids.h"
 #include "sql/frame/results/first_value.h"
+#include "sql/frame/settings/settings.h"
+#include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/print/names.h"
 #include "sql/session/database.h"
@@ -26,6 +28,13 @@ namespace {
 
 // A table's advisory lock is this number plus its OID. The upper half spells "vect".
 constexpr int64_t kRebalancingLocks = int64_t{0x76656374} << 32;
+
+// Any reader can turn its own setting on, so that must not overrule the database's.
+bool AllowsRebalancing(const Catalog& catalog, TableId database) {
+  Settings settings;
+  ApplyStoredDefaults(catalog, database, /*user=*/"", &settings);
+  return settings.Get("isochron.rebalance_vectors") == "on";
+}
 
 // The search may have seen its own uncommitted rows, or an old snapshot.
 Task<absl::StatusOr<bool>> IsStillCrowded(txn::Gateway* gateway, VectorIndex index,
@@ -88,7 +97,7 @@ Task<absl::Status> VectorRebalancer::Rebalance(Crowding crowding) {
   const Table* const table = catalog->FindTable(crowding.table);
   const Index* const index = table != nullptr ? table->FindIndex(crowding.index) : nullptr;
   if (index == nullptr || !index->of_vectors() || table->build_claim != 0 || table->temporary() ||
-      catalog->is_standby())
+      catalog->is_standby() || !AllowsRebalancing(*catalog, table->database))
     co_return absl::OkStatus();
   Session session(&database_,
                   {.application_name = "vector rebalancer", .database_id = table->database});

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <limits>
 #include <memory>
 #include <optional>
@@ -107,16 +107,14 @@ class NearestScanCursor final : public Cursor {
     const Datum& value = context_.variables[plan_.nearest->cutoff];
     return value.is_null() ? kNoCutoff : value.real();
   }
-  bool has_near_candidate() const {
-    return !candidates_.empty() && candidates_.front().least_distance <= cutoff();
-  }
 
   // Returns whether entries must be read before the next fetch. They are then in `unread_`.
   bool ChooseLeaves() {
-    if (!has_near_candidate()) candidates_.clear();
+    const double farthest = cutoff();
+    std::erase_if(candidates_, [&](const Candidate& one) { return one.least_distance > farthest; });
     if (candidates_.size() >= kNearestCandidatesMax) return false;
     if (!unread_.empty()) return true;
-    const bool starves = candidates_.empty() && cutoff() == kNoCutoff;
+    const bool starves = candidates_.empty() && farthest == kNoCutoff;
     const uint64_t wanted = std::max<uint64_t>(kEntriesPerFetch * std::max(wanted_rows_, fetched_),
                                                starves ? 2 * entries_ : 0);
     // If the leaves so far were nearly empty, the next ones are taken to be so too.
@@ -145,6 +143,9 @@ class NearestScanCursor final : public Cursor {
     const RowLock lock = IsExclusive(plan_.lock) ? RowLock::kShared : plan_.lock;
     CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
                         co_await context_.rows->ScanEach(std::move(queries), lock, nullptr));
+    size_t total = candidates_.size();
+    for (const txn::ScanPage& page : pages) total += page.rows.size();
+    candidates_.reserve(total);
     for (size_t i = 0; i < pages.size(); ++i) {
       AddCandidates(asked[i].leaf, &pages[i].rows);
       if (pages[i].rest) unread_.push_back({asked[i].leaf, *std::move(pages[i].rest)});
@@ -161,20 +162,23 @@ class NearestScanCursor final : public Cursor {
       const double least = target_->LeastDistance(entry.value);
       if (least > farthest) continue;
       candidates_.push_back({least, std::move(entry.key)});
-      std::ranges::push_heap(candidates_, std::greater());
     }
   }
 
   // Returns the keys of the next rows to fetch.
   std::vector<txn::Key> TakeCandidates() {
-    const size_t count = std::min(std::max(wanted_rows_, fetched_), kFetchRowsMax);
+    const size_t count =
+        std::min({std::max(wanted_rows_, fetched_), kFetchRowsMax, candidates_.size()});
+    // Only these are sorted, because the cutoff that they give drops most of the others.
+    std::partial_sort(candidates_.rbegin(), candidates_.rbegin() + static_cast<ptrdiff_t>(count),
+                      candidates_.rend());
     const size_t prefix_bytes = index_.PrefixOf(0).size();
-    std::vector<txn::Key> keys;
-    do {
-      std::ranges::pop_heap(candidates_, std::greater());
-      keys.push_back(candidates_.back().entry.substr(prefix_bytes));
+    std::vector<txn::Key> keys(count);
+    for (txn::Key& key : keys) {
+      key = std::move(candidates_.back().entry);
+      key.erase(0, prefix_bytes);
       candidates_.pop_back();
-    } while (keys.size() < count && has_near_candidate());
+    }
     fetched_ += keys.size();
     return keys;
   }
@@ -202,7 +206,7 @@ class NearestScanCursor final : public Cursor {
   std::vector<size_t> leaves_;  // Those that were chosen so far.
   std::vector<Unread> unread_;
   bool has_read_nulls_ = false;
-  std::vector<Candidate> candidates_;  // A heap with the nearest first.
+  std::vector<Candidate> candidates_;  // In no order.
   uint64_t entries_ = 0;
   size_t fetched_ = 0;
 };

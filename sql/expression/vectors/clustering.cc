@@ -17,11 +17,16 @@ using Points = std::vector<FloatSpan>;
 
 constexpr double kLeafRows = 100;
 constexpr size_t kSampledPerLeaf = 48;
-// These count the elements of all vectors. The tree stores one byte for each.
-constexpr size_t kSampleElementsMax = 32 << 20;
+constexpr size_t kSampledPerLeafMin = 16;
+constexpr size_t kSampleBytesMax = 128 << 20;
+// This counts the elements of all centroids. The tree stores one byte for each.
 constexpr size_t kTreeElementsMax = 2 << 20;
 // A shorter vector counts as this long, because it has other costs too.
 constexpr size_t kCountedDimensionsMin = 128;
+
+size_t SampledBytesOf(size_t dimensions) {
+  return sizeof(float) * std::max(dimensions, kCountedDimensionsMin);
+}
 
 // A search compares all leaves, so in a large table their number and their size both grow.
 size_t LeavesFor(uint64_t rows, size_t dimensions) {
@@ -121,15 +126,20 @@ size_t LeafOf(const CentroidTree& tree, FloatSpan point) {
   return best.second;
 }
 
+size_t PointSample::bytes() const {
+  return points_.empty() ? 0 : points_.size() * SampledBytesOf(points_.front().second.size());
+}
+
 void PointSample::Add(std::vector<float> point) {
   const size_t dimensions = point.size();
   const uint64_t number = MixBits(++seen_);
   if (number > number_max_) return;
   points_.emplace_back(number, std::move(point));
   std::ranges::push_heap(points_);
+  const size_t fitting = std::min(bytes_max_, kSampleBytesMax) / SampledBytesOf(dimensions);
   const size_t wanted =
-      std::min(kSampleElementsMax / std::max(dimensions, kCountedDimensionsMin),
-               kClusteredRowsMin + kSampledPerLeaf * LeavesFor(seen_, dimensions));
+      std::clamp<size_t>(fitting, kSampledPerLeafMin,
+                         kClusteredRowsMin + kSampledPerLeaf * LeavesFor(seen_, dimensions));
   if (points_.size() <= wanted) return;
   std::ranges::pop_heap(points_);
   number_max_ = points_.back().first;
@@ -147,7 +157,8 @@ absl::StatusOr<std::shared_ptr<const CentroidTree>> PointSample::Cluster() {
   Points held_back;
   for (size_t i = 0; i < points_.size(); ++i)
     (i % kHeldBackEvery == 0 ? held_back : shaping).emplace_back(points_[i].second);
-  const size_t leaves = LeavesFor(seen_, shaping.front().size());
+  const size_t leaves =
+      std::min(LeavesFor(seen_, shaping.front().size()), points_.size() / kSampledPerLeafMin);
   std::vector<Points> groups = {shaping};
   CentroidTree tree;
   for (size_t round = 0; round < std::bit_width(leaves) + kSettlingRounds; ++round) {

@@ -112,6 +112,16 @@ TEST(VectorIndexTest, EntriesNeverOverstateADistance) {
   }
 }
 
+TEST(VectorIndexTest, ASampleKeepsToItsMemory) {
+  for (const size_t bytes_max : {8 << 10, 100 << 10}) {
+    PointSample sample(bytes_max);
+    for (int i = 0; i < 50'000; ++i) sample.Add({static_cast<float>(i), 2});
+    EXPECT_EQ(sample.bytes(), bytes_max);
+    const auto tree = *sample.Cluster();
+    EXPECT_GT(tree->rows, 49'900);
+  }
+}
+
 TEST(VectorIndexTest, EqualVectorsShareALeafThatExpectsThemAll) {
   PointSample sample;
   for (int i = 0; i < 5000; ++i) sample.Add({1, 2});

@@ -29,17 +29,29 @@ class VectorWalk {
     Ask("CREATE EXTENSION vector; CREATE TABLE items (id int PRIMARY KEY, v vector(3));"
         "CREATE INDEX near ON items USING hnsw (v vector_l2_ops)");
     // The first load outgrows the single leaf. The second lies far from all centroids.
-    LoadUntilRebalanced(2800, 0);
-    LoadUntilRebalanced(5000, 70);
+    Ask(Insertion(2800, 0));
+    SearchWhileRebalancingIsOff();
+    PlayUntilRebalanced(0);
+    Ask(Insertion(5000, 70));
+    PlayUntilRebalanced(70);
     for (const std::string& row : Ask("SELECT * FROM isochron.check()")) problem_ += row;
     return problem_;
   }
 
  private:
-  void LoadUntilRebalanced(int rows, int x) {
+  void SearchWhileRebalancingIsOff() {
+    const IndexId before = IndexInForce();
+    Ask("ALTER DATABASE isochron SET isochron.rebalance_vectors = off");
+    Ask("SET isochron.rebalance_vectors = on");
+    Search(0);
+    cluster_.cluster().RunFor(std::chrono::seconds(10));
+    if (IndexInForce() != before) problem_ += "a session overrules its database";
+    Ask("ALTER DATABASE isochron RESET isochron.rebalance_vectors");
+  }
+
+  void PlayUntilRebalanced(int x) {
     constexpr int kRoundsMax = 25;
     const IndexId before = IndexInForce();
-    Ask(Insertion(rows, x));
     for (int round = 0; IndexInForce() == before && problem_.empty(); ++round) {
       if (round == kRoundsMax) problem_ = "the index is not rebalanced";
       PlayRound(x);
