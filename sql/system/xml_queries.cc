@@ -37,9 +37,10 @@ struct XmlRowLayout {
 class XmlRowSink final : public SinkWithoutCopy {
  public:
   XmlRowSink(const Frame* frame, XmlRowLayout layout, std::string* out)
-      : frame_(frame), layout_(std::move(layout)), out_(out) {}
+      : frame_(frame), layout_(std::move(layout)), out_(out), rows_start_(out->size()) {}
 
   Task<absl::Status> Columns(ResultColumns columns) override {
+    out_->resize(rows_start_);  // Only the last query of a text counts.
     columns_.emplace();
     for (const OutputColumn& column : *columns)
       columns_->emplace_back(XmlNameOf(column.name, /*fully=*/true), column.type);
@@ -72,6 +73,7 @@ class XmlRowSink final : public SinkWithoutCopy {
   const Frame* const frame_;
   const XmlRowLayout layout_;
   std::string* const out_;
+  const size_t rows_start_;
   std::optional<std::vector<std::pair<std::string, Type>>> columns_;
 };
 

@@ -2,14 +2,17 @@
 
 #include <libxml/parser.h>
 #include <libxml/parserInternals.h>
+#include <libxml/xmlmemory.h>
 #include <libxml/xpath.h>
 #include <libxml/xpathInternals.h>
 #include <unicode/utf8.h>
 
 #include <cstdint>
+#include <cstdlib>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -17,6 +20,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
@@ -32,7 +36,7 @@ namespace {
 void IgnoreXmlMessage(void* /*context*/, const char* /*format*/, ...) {}
 
 constexpr char kInvalidXmlDocument[] = "2200M", kInvalidXmlContent[] = "2200N";
-// A search cannot be interrupted. This many steps take about a second.
+// Steps that allocate nothing cannot be interrupted. This many take about a second.
 constexpr uint64_t kXpathStepsMax = 50'000'000;
 
 template <typename T>
@@ -45,9 +49,49 @@ absl::string_view FromLibxml(const xmlChar* text) {
   return absl::NullSafeStringView(reinterpret_cast<const char*>(text));
 }
 
+constinit thread_local xmlXPathContext* running_xpath = nullptr;
+
+// The library has no callback during a search, so its allocations check for interrupts, and thus
+// for the statement's memory. An interrupt uses up the search's steps.
+void* AllocateForLibxml(size_t bytes) {
+  if (running_xpath != nullptr && runtime::Interrupted()) running_xpath->opCount = kXpathStepsMax;
+  return std::malloc(bytes);
+}
+
+// The library's own concat() takes quadratic time and any amount of memory in a single step.
+void ConcatInXpath(xmlXPathParserContext* call, int arguments) {
+  std::vector<std::string> parts;  // The last comes first.
+  for (size_t bytes = 0; arguments > 0; --arguments) {
+    const XmlOwner<xmlChar> part(xmlXPathPopString(call), [](xmlChar* own) { xmlFree(own); });
+    bytes += parts.emplace_back(FromLibxml(part.get())).size();
+    if (bytes > kValueBytesMax || runtime::Interrupted()) {
+      call->context->opCount = kXpathStepsMax;
+      xmlXPathErr(call, XPATH_OP_LIMIT_EXCEEDED);
+      return;
+    }
+  }
+  if (parts.size() < 2) xmlXPathErr(call, XPATH_INVALID_ARITY);
+  valuePush(call, xmlXPathNewString(ToLibxml(absl::StrJoin(parts.rbegin(), parts.rend(), ""))));
+}
+
+xmlXPathFunction FindOwnXpathFunction(void* /*data*/, const xmlChar* name, const xmlChar* uri) {
+  return uri == nullptr && FromLibxml(name) == "concat" ? ConcatInXpath : nullptr;
+}
+
+XmlOwner<xmlXPathObject> EvaluateXpath(const std::string& path, xmlXPathContext* context) {
+  const runtime::SelfContained searching;
+  context->opLimit = kXpathStepsMax;
+  xmlXPathRegisterFuncLookup(context, FindOwnXpathFunction, nullptr);
+  running_xpath = context;
+  XmlOwner<xmlXPathObject> found(xmlXPathEval(ToLibxml(path), context), xmlXPathFreeObject);
+  running_xpath = nullptr;
+  return found;
+}
+
 // The handlers belong to the thread. Without them, the library would print its errors.
 void PrepareLibxml() {
   [[maybe_unused]] static const bool kPrepared = [] {
+    xmlMemSetup(xmlFree, AllocateForLibxml, xmlRealloc, xmlMemStrdup);
     xmlInitParser();
     xmlSetExternalEntityLoader([](const char*, const char*, xmlParserCtxt* parser) {
       return xmlNewStringInputStream(parser, reinterpret_cast<const xmlChar*>(""));
@@ -151,15 +195,14 @@ absl::StatusOr<Array> SearchXml(const std::string& path, absl::string_view docum
   const XmlOwner<xmlXPathContext> context(xmlXPathNewContext(parsed.tree.get()),
                                           xmlXPathFreeContext);
   context->node = reinterpret_cast<xmlNode*>(parsed.tree.get());
-  context->opLimit = kXpathStepsMax;
   for (const auto& [prefix, uri] : namespaces) {
     if (xmlXPathRegisterNs(context.get(), ToLibxml(prefix), ToLibxml(uri)) != 0)
       return SqlError(sqlstate::kInvalidParameter, "an XML namespace needs a name");
   }
-  const XmlOwner<xmlXPathObject> found(xmlXPathEval(ToLibxml(path), context.get()),
-                                       xmlXPathFreeObject);
+  const XmlOwner<xmlXPathObject> found = EvaluateXpath(path, context.get());
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (context->opCount >= kXpathStepsMax)
-    return SqlError(sqlstate::kLimitExceeded, "the XPath expression takes too many steps");
+    return SqlError(sqlstate::kLimitExceeded, "the XPath expression takes too many steps or bytes");
   if (found == nullptr) return SqlError(sqlstate::kInvalidParameter, "invalid XPath expression");
   return ValuesOfXpathResult(*found);
 }
