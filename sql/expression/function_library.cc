@@ -31,7 +31,7 @@ bool NeedsItsExtension(const Function& function) {
   return !function.extension.empty() && !FindKnownExtension(function.extension)->always_present;
 }
 
-std::vector<FunctionTable> CoreTables() {
+std::vector<FunctionTable> TablesOfDataTypes() {
   return {
       {"Strings", TextFunctions()},
       {"Strings", TextFormatFunctions()},
@@ -76,6 +76,11 @@ std::vector<FunctionTable> CoreTables() {
       {"Formatting", MomentReadingFunctions()},
       {"Formatting", NumberTextFunctions()},
       {"Arrays", ArrayFunctions()},
+  };
+}
+
+std::vector<FunctionTable> CoreTables() {
+  const std::vector<FunctionTable> others = {
       {"Session and server", SystemFunctions()},
       {"Catalog", CatalogFunctions()},
       {"Catalog", PartitionFunctions()},
@@ -103,6 +108,9 @@ std::vector<FunctionTable> CoreTables() {
        .since = runtime::Level::k3},
       {.subject = "XML", .entries = XmlFunctions(), .since = runtime::Level::k3},
   };
+  std::vector<FunctionTable> tables = TablesOfDataTypes();
+  tables.insert(tables.end(), others.begin(), others.end());
+  return tables;
 }
 
 // PostgreSQL has a function for each operator. Aggregates are often built from these.
