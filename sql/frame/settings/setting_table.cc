@@ -163,7 +163,7 @@ constexpr SettingDefinition kSettings[] = {
      "Whether new serial and identity columns count from 1 or spread over shards", Choice, false,
      "sequence, spread"},
     {"isochron.replay", "on", "Whether the node runs an aborted transaction block again", Boolean},
-    {"isochron.track_transactions", "auto",
+    {"isochron.track_transactions", "off",
      "Whether the database lists its open transaction ids; ALTER DATABASE sets it", nullptr},
     {"isochron.transaction_id", "", "The ID of the current or last transaction", nullptr},
     {"ivfflat.iterative_scan", "off", kForVectors, Choice, false, "off, relaxed_order"},

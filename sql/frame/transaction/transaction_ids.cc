@@ -16,7 +16,6 @@
 #include "runtime/time.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/frame/settings/exact_time.h"
-#include "sql/migration/commits.h"
 #include "sql/rows/row_codec.h"
 #include "sql/rows/writer_tag.h"
 #include "sql/types/error.h"
@@ -43,10 +42,10 @@ uint64_t DrawUntrackedId(const SessionFacts& session) {
   }
 }
 
-std::string TrackingOf(const DatabaseDefinition& database) {
+bool TracksIds(const DatabaseDefinition& database) {
   const auto found =
       std::ranges::find(database.settings, std::string(kTrackingSetting), &StoredSetting::name);
-  return found != database.settings.end() ? found->value : "auto";
+  return found != database.settings.end() && found->value == "on";
 }
 
 absl::Status IdsAreNotTracked() {
@@ -54,19 +53,6 @@ absl::Status IdsAreNotTracked() {
       {.sqlstate = sqlstate::kNotInPrerequisiteState,
        .message = "the database does not track its transaction ids",
        .hint = absl::StrCat("Run ALTER DATABASE ... SET ", kTrackingSetting, " = on.")});
-}
-
-Task<absl::Status> TurnTrackingOn(ObjectId id, TransactionCatalog* catalog,
-                                  txn::Transaction* transaction) {
-  CO_RETURN_IF_ERROR(co_await catalog->Refresh());
-  const DatabaseDefinition* const stored = catalog->current()->FindDatabase(id);
-  if (stored == nullptr || TrackingOf(*stored) == "off") co_return IdsAreNotTracked();
-  if (TrackingOf(*stored) == "on") co_return absl::OkStatus();
-  const auto database = std::make_shared<DatabaseDefinition>(*stored);
-  database->settings.push_back({.role = "", .name = kTrackingSetting, .value = "on"});
-  catalog->Use(id);
-  catalog->Change({{id, database}});
-  co_return (co_await catalog->PrepareCommit(transaction)).status();
 }
 
 // Tags the first few rows that the transaction has written in `left`, and removes their keys from
@@ -100,8 +86,7 @@ std::optional<IdLedger> TransactionIds::LedgerOf(const SessionFacts& session) co
   const Catalog& catalog = reader_.committed_catalog();
   const DatabaseDefinition* const database =
       catalog.FindDatabase(session.catalog().scope().database);
-  if (database == nullptr || catalog.is_standby() || TrackingOf(*database) != "on")
-    return std::nullopt;
+  if (database == nullptr || catalog.is_standby() || !TracksIds(*database)) return std::nullopt;
   return IdLedger(&core_.schema.gateway(), *database);
 }
 
@@ -132,16 +117,12 @@ Task<absl::StatusOr<uint64_t>> TransactionIds::Assign(const SessionFacts* sessio
   co_return own_;
 }
 
-Task<absl::Status> TransactionIds::StartTracking(ObjectId database) {
+Task<absl::Status> TransactionIds::StartLedger(ObjectId database) {
   VersionedCatalog& catalogs = core_.schema.catalogs();
   CO_RETURN_IF_ERROR(co_await catalogs.world().level().Require(kIdsAsValues));
-  const auto turn_on = [database](TransactionCatalog* catalog, txn::Transaction* transaction) {
-    return TurnTrackingOn(database, catalog, transaction);
-  };
-  CO_RETURN_IF_ERROR(co_await RunChangeExactlyOnce(&core_.schema.gateway(), &catalogs, turn_on));
   CO_ASSIGN_OR_RETURN(const CatalogLease newest, co_await catalogs.ReadNewest());
   const DatabaseDefinition* const tracking = newest.catalog->FindDatabase(database);
-  if (tracking == nullptr) co_return IdsAreNotTracked();
+  if (tracking == nullptr || !TracksIds(*tracking)) co_return IdsAreNotTracked();
   const IdLedger ledger(&core_.schema.gateway(), *tracking);
   co_return (co_await ledger.Draw(/*holder=*/nullptr, /*token=*/0, AboveUntrackedIds())).status();
 }
@@ -159,7 +140,7 @@ Task<absl::StatusOr<IdSnapshot>> TransactionIds::SnapshotAt(const SessionFacts* 
   if (!ledger || !ledger->IsComplete(state)) {
     if (core_.options.time.is_past() || core_.options.imported)
       co_return NotSupported("a snapshot of transaction ids from before they were tracked");
-    CO_RETURN_IF_ERROR(co_await StartTracking(session->catalog().scope().database));
+    CO_RETURN_IF_ERROR(co_await StartLedger(session->catalog().scope().database));
     co_return core_.transaction.NoteLoss(
         absl::AbortedError("the database has begun to track its transaction ids"));
   }

@@ -1,9 +1,8 @@
 // TransactionIds: the id that a transaction shows to SQL, and what it knows of the ids of others.
 //
 // Untracked:   an id comes from the node's clock, and costs nothing.
-// Tracked:     it comes from the database's IdLedger. The first snapshot turns
-//              tracking on. That changes the database's definition, and so aborts the transactions
-//              that have an untracked id (SC-VERSIONED).
+// Tracked:     it comes from the database's IdLedger. The ALTER DATABASE that turns tracking on
+//              aborts the transactions that have an untracked id (SC-VERSIONED).
 // Owner:       the SqlTransaction, from its first use of an id.
 #ifndef SQL_FRAME_TRANSACTION_TRANSACTION_IDS_H_
 #define SQL_FRAME_TRANSACTION_TRANSACTION_IDS_H_
@@ -40,7 +39,7 @@ class TransactionIds : public TransactionPart {
   // Makes the commit store the id in all rows that it writes to this table (writer_tag.h).
   void TagRowsOf(TableId table) { tagged_.insert(table); }
 
-  // Returns the ids that have ended at `time`. Fails with ABORTED if it had to turn tracking on.
+  // Returns the ids that have ended at `time`. Fails with ABORTED if it had to start the ledger.
   runtime::Task<absl::StatusOr<IdSnapshot>> SnapshotAt(const SessionFacts* session,
                                                        runtime::Timestamp time);
   // Returns the result of pg_xact_status().
@@ -55,7 +54,7 @@ class TransactionIds : public TransactionPart {
   // Returns nullopt unless the session's database tracks its ids.
   std::optional<IdLedger> LedgerOf(const SessionFacts& session) const;
   uint64_t AboveUntrackedIds() const;
-  runtime::Task<absl::Status> StartTracking(ObjectId database);
+  runtime::Task<absl::Status> StartLedger(ObjectId database);
 
   TransactionCore& core_;
   Reader& reader_;

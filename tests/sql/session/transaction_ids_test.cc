@@ -38,6 +38,7 @@ TEST_F(IdsAsValues, AReplayKeepsTheXminThatTheClientHasSeen) {
 TEST_F(IdsAsValues, AnUntrackedIdCannotCommitAfterASnapshot) {
   Ada("BEGIN; UPDATE t SET n = 0");
   const std::string id = Ada("SELECT txid_current()");
+  Bob("ALTER DATABASE isochron SET isochron.track_transactions = on");
   EXPECT_EQ(Bob("SELECT txid_visible_in_snapshot(" + id + ", txid_current_snapshot())"), "t");
   EXPECT_THAT(Ada("COMMIT"), testing::StartsWith("40001"));
 }
@@ -45,6 +46,7 @@ TEST_F(IdsAsValues, AnUntrackedIdCannotCommitAfterASnapshot) {
 TEST_F(IdsAsValues, NewFormsWaitForLevel3) {
   constexpr const char* kTexts[] = {
       "UPDATE t SET n = 0 RETURNING xmin",
+      "ALTER DATABASE isochron SET isochron.track_transactions = on",
       "SELECT pg_current_snapshot()",
       "CREATE TABLE a (x xml)",
       "CREATE TABLE b (x information_schema.yes_or_no)",
