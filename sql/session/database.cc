@@ -43,7 +43,8 @@ Task<absl::Status> DropTemporarySchema(Database* owner, TableId database, std::s
 
 // Runs a statement as the built-in superuser, and returns the first value of its result.
 Task<absl::StatusOr<Datum>> AskAsNode(Database* database, std::string text) {
-  Session session(database, {.application_name = "login"});
+  // It is a superuser's session, so it must not find the functions and operators of users.
+  Session session(database, {.application_name = "login", .settings = {{"search_path", ""}}});
   FirstValue first;
   CO_RETURN_IF_ERROR(co_await session.Run(std::move(text), &first));
   co_return first.value().value_or(Datum());

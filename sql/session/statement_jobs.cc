@@ -123,8 +123,9 @@ absl::StatusOr<PlannedStatement> PlanExpiryStep(TableId id, bool* ended, const F
   return PlanBatchText(
       frame, absl::StrCat("DELETE FROM ", WithoutChildren(*table),
                           QuoteQualified(table->schema, table->name), " WHERE ",
-                          QuoteIdentifier(column.name), " < pg_catalog.now() - interval '",
-                          IntervalText(table->expiry->after), "'"));
+                          QuoteIdentifier(column.name),
+                          " OPERATOR(pg_catalog.<) (pg_catalog.now() OPERATOR(pg_catalog.-) ",
+                          "interval '", IntervalText(table->expiry->after), "')"));
 }
 
 Task<absl::StatusOr<std::string>> RunExpiryJob(Database* owner, JobRun* run) {

@@ -181,11 +181,12 @@ absl::StatusOr<std::string> RowChanges::Locate(const Tuple& old, Statement* stat
       tests.push_back(absl::StrCat("pg_catalog.num_nulls(", target.name, ") = 1"));
       continue;
     }
-    const char* const cast = IsComparable(target.type) ? "" : "::pg_catalog.text";
     const std::string value = statement->Parameter(target, *old[i]);
-    tests.push_back(absl::StrCat(target.name, cast, " = ", value, cast));
+    // No user's cast can change the text of a row.
     same_texts.push_back(absl::StrCat("ROW(", target.name, ")::pg_catalog.text = ROW(", value,
                                       ")::pg_catalog.text"));
+    tests.push_back(IsComparable(target.type) ? absl::StrCat(target.name, " = ", value)
+                                              : same_texts.back());
   }
   std::string condition = tests.empty() ? "true" : absl::StrJoin(tests, " AND ");
   if (key_is_unique_) return condition;
