@@ -7,6 +7,7 @@
 #define SQL_CATALOG_DEFINITION_H_
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,8 @@ struct Definition {
   // The encoded tree. A text gets its tree when it is loaded, unless it no longer binds.
   std::string tree = {};
   std::vector<Dependency> uses = {};  // Sorted by object. It may include the definition's own.
+  // Set in a copy that is still text. It is resolved with the operators and casts of this one.
+  std::shared_ptr<const Definition> original = {};
 
   bool empty() const { return text.empty() && tree.empty(); }
   bool resolved() const { return !tree.empty(); }

@@ -150,8 +150,8 @@ absl::Status DefineColumn(const syntax::ColumnDefinition& written, Table* table,
 }
 
 absl::Status DefineGeneration(const Editor& editor, const Table& table, Column* column) {
-  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, column->generation));
-  ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, &table, column->type));
+  ASSIGN_OR_RETURN(StoredExpression stored,
+                   StoreCopy(editor, table, column->generation, table, column->type));
   for (const Column* input : ColumnsIn(table, stored.definition)) {
     RETURN_IF_ERROR(RequireColumn(table, input->name).status());
     if (!input->generated()) continue;

@@ -1,6 +1,7 @@
 #include "sql/define/definitions.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <string>
 #include <utility>
@@ -84,6 +85,19 @@ const Function* FunctionThatReadsRoles(const Expression& expression) {
   return nullptr;
 }
 
+absl::StatusOr<StoredExpression> StoreWithSource(const DefinitionSource& source,
+                                                 const std::string& text, const Table* table,
+                                                 const Type& type) {
+  absl::StatusOr<Definition> definition = ResolveExpression(source, text, table, type);
+  if (!definition.ok()) return Relocated(definition.status(), -1);
+  ASSIGN_OR_RETURN(ExpressionPtr bound,
+                   BindTableExpression(*source.catalog, *definition, table, type));
+  // Index builds and rewrites evaluate it outside a query, which would load them.
+  if (const Function* const function = FunctionThatReadsRoles(*bound))
+    return NotSupported(function->name + "() in a default or a check constraint");
+  return StoredExpression{*std::move(definition), std::move(bound)};
+}
+
 }  // namespace
 
 DefinitionSource SourceOf(const Editor& editor) {
@@ -102,14 +116,7 @@ bool StoredExpression::immutable() const { return VolatilityOf(*bound) == Volati
 
 absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std::string& text,
                                                  const Table* table, const Type& type) {
-  absl::StatusOr<Definition> definition = ResolveExpression(SourceOf(editor), text, table, type);
-  if (!definition.ok()) return Relocated(definition.status(), -1);
-  ASSIGN_OR_RETURN(ExpressionPtr bound,
-                   BindTableExpression(editor.catalog(), *definition, table, type));
-  // Index builds and rewrites evaluate it outside a query, which would load them.
-  if (const Function* const function = FunctionThatReadsRoles(*bound))
-    return NotSupported(function->name + "() in a default or a check constraint");
-  return StoredExpression{*std::move(definition), std::move(bound)};
+  return StoreWithSource(SourceOf(editor), text, table, type);
 }
 
 absl::StatusOr<std::string> ExpressionText(const Editor& editor, const Table& table,
@@ -117,6 +124,27 @@ absl::StatusOr<std::string> ExpressionText(const Editor& editor, const Table& ta
   if (!expression.resolved()) return expression.text;
   ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(editor.catalog(), expression));
   return PortableText(editor.catalog(), &table, tree);
+}
+
+absl::StatusOr<Definition> UnresolvedCopy(const Editor& editor, const Table& table,
+                                          const Definition& expression) {
+  if (!expression.resolved()) return expression;
+  ASSIGN_OR_RETURN(std::string text, ExpressionText(editor, table, expression));
+  return Definition{.text = std::move(text), .original = std::make_shared<Definition>(expression)};
+}
+
+absl::StatusOr<StoredExpression> StoreCopy(const Editor& editor, const Table& from,
+                                           const Definition& expression, const Table& to,
+                                           const Type& type) {
+  ASSIGN_OR_RETURN(const Definition copy, UnresolvedCopy(editor, from, expression));
+  DefinitionSource source = SourceOf(editor);
+  source.original = copy.original.get();
+  absl::StatusOr<StoredExpression> stored = StoreWithSource(source, copy.text, &to, type);
+  const bool misfits = HasState(stored.status(), sqlstate::kUndefinedFunction) ||
+                       HasState(stored.status(), sqlstate::kCannotCoerce) ||
+                       HasState(stored.status(), sqlstate::kDatatypeMismatch);
+  if (!misfits || source.original == nullptr) return stored;
+  return StoreExpression(editor, copy.text, &to, type);
 }
 
 std::vector<const Column*> ColumnsIn(const Table& table, const Definition& expression) {

@@ -31,6 +31,14 @@ absl::StatusOr<StoredExpression> StoreExpression(const Editor& editor, const std
 // Returns an expression of `table` as text, to be resolved for other columns of the same names.
 absl::StatusOr<std::string> ExpressionText(const Editor& editor, const Table& table,
                                            const Definition& expression);
+// Returns that text as a definition, which keeps the operators and casts of `expression`.
+absl::StatusOr<Definition> UnresolvedCopy(const Editor& editor, const Table& table,
+                                          const Definition& expression);
+// Resolves an expression of `from` for the columns of `to`, which may be the same table. It takes
+// other operators and casts only if its own no longer fit.
+absl::StatusOr<StoredExpression> StoreCopy(const Editor& editor, const Table& from,
+                                           const Definition& expression, const Table& to,
+                                           const Type& type);
 // Returns the columns of `table` that one of its expressions reads.
 std::vector<const Column*> ColumnsIn(const Table& table, const Definition& expression);
 

@@ -159,6 +159,10 @@ absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
     if (auto made = ResolveExpression(*former, text, table, type); made.ok()) return made;
   }
   ASSIGN_OR_RETURN(syntax::Tree tree, OpenExpression(*source.catalog, {.text = text}));
+  if (source.original != nullptr) {
+    ASSIGN_OR_RETURN(syntax::Tree original, OpenTree(*source.catalog, *source.original));
+    syntax::MarkAsCopy(&tree, &original);
+  }
   Resolution resolution(&tree, source);
   Binding binding(*source.catalog, {});
   binding.set_resolution(&resolution);

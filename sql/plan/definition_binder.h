@@ -37,6 +37,7 @@ struct DefinitionSource {
   // expression or policy that binds so. Then nodes of release 0.2.0 can run it.
   enum class FormerTypes : uint8_t { kNo, kIfPossible, kOnly };
   FormerTypes former_types = FormerTypes::kNo;
+  const Definition* original = nullptr;  // For ResolveExpression(): see Definition::original.
 };
 
 struct ResolvedQuery {

@@ -175,6 +175,7 @@ absl::StatusOr<std::vector<OrderBy>> ToOrderBy(PgNodes nodes, Conversion* conver
     order.descending = written.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_DESC;
     if (written.sortby_dir == PG_QUERY__SORT_BY_DIR__SORTBY_USING) {
       Name name = ToStrings(List(written.n_use_op, written.use_op));
+      order.by_operator = name.size() == 1;
       if (name.front() == "pg_catalog") name.erase(name.begin());
       order.descending = name == Name{">"};
       if (!order.descending && name != Name{"<"})

@@ -102,6 +102,7 @@ struct OrderBy {
   ExpressionPtr expression;
   bool descending = false;
   std::optional<bool> nulls_first = {};
+  bool by_operator = false;  // It has USING < or USING >, without a schema.
 };
 
 // The shape of a window frame, without its offsets. The initial values are the default frame.
@@ -159,6 +160,8 @@ struct OperatorIds {
   std::vector<uint64_t> ids = {};
   // The search path does not count. This holds in a resolved tree, and for OPERATOR(pg_catalog.+).
   bool fixed = false;
+  // In the copy of a definition: the users' operators to choose from, in place of the search path.
+  std::shared_ptr<const std::vector<uint64_t>> candidates = {};
 
   uint64_t At(size_t place) const { return place < ids.size() ? ids[place] : 0; }
 };

@@ -319,6 +319,36 @@ struct StoredMarker final : TreeVisitor {
   StoredUses uses;
 };
 
+// Returns null unless the node applies an operator that its text cannot qualify with a schema.
+OperatorIds* ImpliedOperatorsOf(Expression::Node* node) {
+  if (auto* const distinct = std::get_if<DistinctFrom>(node)) return &distinct->operators;
+  if (auto* const choice = std::get_if<Case>(node)) return &choice->operators;
+  if (auto* const between = std::get_if<Between>(node)) return &between->operators;
+  auto* const special = std::get_if<Special>(node);
+  return special != nullptr ? &special->operators : nullptr;
+}
+
+struct ImpliedOperators final : TreeVisitor {
+  void Visit(ExpressionPtr* expression) override {
+    if (const OperatorIds* const found = ImpliedOperatorsOf(&(*expression)->node))
+      ids.insert(ids.end(), found->ids.begin(), found->ids.end());
+  }
+
+  std::vector<uint64_t> ids;
+};
+
+struct CopyMarker final : TreeVisitor {
+  void Visit(ExpressionPtr* expression) override {
+    (*expression)->stored_uses = uses;
+    if (OperatorIds* const found = ImpliedOperatorsOf(&(*expression)->node))
+      found->candidates = implied;
+  }
+  void VisitOperators(OperatorIds* operators) override { operators->candidates = uses; }
+
+  StoredUses uses;
+  StoredUses implied;
+};
+
 }  // namespace
 
 void Walk(Tree* tree, TreeVisitor* visitor) { TreeWalker{visitor}(*tree); }
@@ -327,6 +357,15 @@ void MarkAsStored(Tree* tree, std::vector<uint64_t> uses) {
   StoredMarker marker;
   marker.uses = std::make_shared<const std::vector<uint64_t>>(std::move(uses));
   Walk(tree, &marker);
+}
+
+void MarkAsCopy(Tree* copy, Tree* original) {
+  ImpliedOperators implied;
+  Walk(original, &implied);
+  CopyMarker marker;
+  marker.uses = original->expression->stored_uses;
+  marker.implied = std::make_shared<const std::vector<uint64_t>>(std::move(implied.ids));
+  Walk(copy, &marker);
 }
 
 std::string EncodeTree(Tree* tree, const LeafCoding& leaves) {

@@ -85,6 +85,8 @@ void Walk(Tree* tree, TreeVisitor* visitor);
 
 // Hides from the tree all operators and casts of users, apart from those that it uses already.
 void MarkAsStored(Tree* tree, std::vector<uint64_t> uses);
+// The same for an expression that was parsed from the text of `original`, which is marked already.
+void MarkAsCopy(Tree* copy, Tree* original);
 
 // Encodes the types and values in a tree, which takes the catalog.
 class LeafCoding {

@@ -114,8 +114,8 @@ absl::Status CheckNewTypes(const Editor& editor, Table* table) {
   }
   for (Check& check : table->checks) {
     if (!is_affected(check.condition)) continue;
-    ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, *table, check.condition));
-    ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, table, kBooleanType));
+    ASSIGN_OR_RETURN(StoredExpression stored,
+                     StoreCopy(editor, *table, check.condition, *table, kBooleanType));
     check.condition = std::move(stored.definition);
   }
   for (Index& index : table->indexes) {

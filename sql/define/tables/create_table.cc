@@ -138,8 +138,7 @@ class TableCopier {
       if (identity ? like_.identity : like_.defaults) copy.default_value = column.default_value;
       if (identity && like_.identity) RETURN_IF_ERROR(CopyIdentity(column, &copy));
       if (like_.generated) {
-        ASSIGN_OR_RETURN(copy.generation.text,
-                         ExpressionText(*editor_, source_, column.generation));
+        ASSIGN_OR_RETURN(copy.generation, UnresolvedCopy(*editor_, source_, column.generation));
       }
       CopyComment(CommentKey(column.id), CommentKey(copy.id));
     }
@@ -154,9 +153,8 @@ class TableCopier {
     for (size_t i = 1; i < source_.indexes.size(); ++i) RETURN_IF_ERROR(Copy(source_.indexes[i]));
     if (!like_.checks) return absl::OkStatus();
     for (const Check& check : source_.checks) {
-      ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor_, source_, check.condition));
       ASSIGN_OR_RETURN(StoredExpression copy,
-                       StoreExpression(*editor_, text, table_, kBooleanType));
+                       StoreCopy(*editor_, source_, check.condition, *table_, kBooleanType));
       RETURN_IF_ERROR(AddOrMergeCheck({check.name, std::move(copy.definition), check.no_inherit},
                                       table_, editor_));
       CopyComment(CommentKey(CommentOn::kConstraint, check.name),

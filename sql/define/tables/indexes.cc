@@ -127,13 +127,13 @@ absl::Status AddIncluded(const std::vector<std::string>& names, const Table& tab
 }
 
 // Returns the position of the column that holds the expression's value.
-absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const std::string& text,
+absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const Definition& expression,
                                           Table* table) {
   Column column{.id = {},
                 .name = absl::StrCat("isochron_expression_", table->next_column.value()),
                 .type = {},
                 .hidden = true,
-                .generation = {.text = text}};
+                .generation = expression};
   RETURN_IF_ERROR(DefineIndexExpression(editor, *table, &column));
   ASSIGN_OR_RETURN(const syntax::Tree tree, OpenTree(editor.catalog(), column.generation));
   if (const auto* const plain = std::get_if<syntax::ColumnKey>(&tree.expression->node))
@@ -263,8 +263,8 @@ absl::Status CheckKeyType(const Type& type) {
 
 absl::Status DefineIndexExpression(const Editor& editor, const Table& table, Column* column) {
   const BindingStoredKeys stored_keys;
-  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, column->generation));
-  ASSIGN_OR_RETURN(StoredExpression stored, StoreExpression(editor, text, &table, kUnknownType));
+  ASSIGN_OR_RETURN(StoredExpression stored,
+                   StoreCopy(editor, table, column->generation, table, kUnknownType));
   if (!stored.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition,
                  "functions in index expression must be marked IMMUTABLE");
@@ -280,7 +280,7 @@ absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnO
   const bool plain = written.expression_text.empty();
   ASSIGN_OR_RETURN(const size_t column,
                    plain ? RequireColumn(*table, written.column)
-                         : AddIndexExpression(editor, written.expression_text, table));
+                         : AddIndexExpression(editor, {.text = written.expression_text}, table));
   if (written.collation.empty()) return column;
   const Type type = table->columns[column].type;
   ASSIGN_OR_RETURN(const CollationPtr collation,
@@ -291,13 +291,13 @@ absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnO
   const std::string name = absl::StrJoin(
       written.collation, ".",
       [](std::string* out, const std::string& part) { *out += QuoteIdentifier(part); });
-  return AddIndexExpression(editor, absl::StrCat("(", text, ") COLLATE ", name), table);
+  return AddIndexExpression(editor, {.text = absl::StrCat("(", text, ") COLLATE ", name)}, table);
 }
 
 absl::Status DefinePredicate(const Editor& editor, const Table& table, Index* index) {
   if (!index->partial()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, table, index->predicate));
-  ASSIGN_OR_RETURN(StoredExpression predicate, StoreExpression(editor, text, &table, kBooleanType));
+  ASSIGN_OR_RETURN(StoredExpression predicate,
+                   StoreCopy(editor, table, index->predicate, table, kBooleanType));
   if (!predicate.immutable()) {
     return Error(sqlstate::kInvalidObjectDefinition,
                  "functions in index predicate must be marked IMMUTABLE");
@@ -373,12 +373,11 @@ absl::StatusOr<std::string> CopyIndex(const Table& source, const Index& index, T
   copy.across_partitions = index.across_partitions && table->partitioning.has_value();
   // The copy of LIKE is not interleaved.
   if (!table->partition || table->partition->parent != source.id) copy.interleave_depth = 0;
-  ASSIGN_OR_RETURN(std::string predicate, ExpressionText(*editor, source, index.predicate));
-  copy.predicate = {.text = std::move(predicate)};
+  ASSIGN_OR_RETURN(copy.predicate, UnresolvedCopy(*editor, source, index.predicate));
   RETURN_IF_ERROR(DefinePredicate(*editor, *table, &copy));
   for (IndexColumn& key : copy.columns) {
     const Column& column = source.columns[key.column];
-    ASSIGN_OR_RETURN(const std::string text, ExpressionText(*editor, source, column.generation));
+    ASSIGN_OR_RETURN(const Definition text, UnresolvedCopy(*editor, source, column.generation));
     ASSIGN_OR_RETURN(key.column, column.hidden ? AddIndexExpression(*editor, text, table)
                                                : RequireColumn(*table, column.name));
   }

@@ -243,15 +243,15 @@ absl::StatusOr<Column> ColumnForChild(const Editor& editor, const Table& parent,
   Column copy{{}, original.name, original.type, original.not_null};
   // As in PostgreSQL 15, only the rows that come through the parent get its identity.
   if (original.identity == Column::Identity::kNone) copy.default_value = original.default_value;
-  ASSIGN_OR_RETURN(copy.generation.text, ExpressionText(editor, parent, original.generation));
+  ASSIGN_OR_RETURN(copy.generation, UnresolvedCopy(editor, parent, original.generation));
   copy.inherited = !parent.partitioning;
   return copy;
 }
 
 absl::StatusOr<Check> CheckForChild(const Editor& editor, const Table& parent,
                                     const Check& original, const Table& child) {
-  ASSIGN_OR_RETURN(const std::string text, ExpressionText(editor, parent, original.condition));
-  ASSIGN_OR_RETURN(StoredExpression copy, StoreExpression(editor, text, &child, kBooleanType));
+  ASSIGN_OR_RETURN(StoredExpression copy,
+                   StoreCopy(editor, parent, original.condition, child, kBooleanType));
   return Check{.name = original.name,
                .condition = std::move(copy.definition),
                .validated = original.validated,

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
@@ -427,6 +428,16 @@ class TreeAlteration {
 
 bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_one,
                   const Table& other, const Definition& of_other) {
+  // A text does not show which casts and which implied operators it uses.
+  const auto calls = [&editor](const Definition& definition) {
+    std::vector<ObjectId> ids;
+    for (const Dependency& use : definition.uses) {
+      const auto* const own = ObjectAs<CallingObject>(editor.catalog().Find(use.object));
+      if (own != nullptr && !own->function.empty()) ids.push_back(use.object);
+    }
+    return ids;
+  };
+  if (of_one.resolved() && of_other.resolved() && calls(of_one) != calls(of_other)) return false;
   return ExpressionText(editor, one, of_one) == ExpressionText(editor, other, of_other);
 }
 

@@ -17,6 +17,7 @@
 #include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/type_category.h"
+#include "sql/print/piece.h"
 #include "sql/types/error.h"
 
 namespace sql {
@@ -171,6 +172,20 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
   return former ? BestCandidate(candidates, *std::move(former), /*all_fit=*/false) : nullptr;
 }
 
+// PostgreSQL has operators such as bigint = integer, where ours widen an operand. This gives
+// `taken` PostgreSQL's types, so that a user's operator for the same types is no better match.
+void UndoWidening(const std::string& name, const std::vector<Type>& given,
+                  std::vector<Type>* taken) {
+  if (given.size() != 2) return;
+  print::Piece sides[2];
+  for (size_t i = 0; i < 2; ++i) {
+    sides[i].type = PlainTypeOf(given[i]);
+    sides[i].converted = (*taken)[i];
+  }
+  print::DropWidening(name, &sides[0], &sides[1]);
+  for (size_t i = 0; i < 2; ++i) (*taken)[i] = sides[i].converted.value_or(sides[i].type);
+}
+
 // Adds the built-in operator that fits best, or all that fit if none is best.
 void AddBuiltInOperators(const Catalog& catalog, const std::string& written, const CallShape& call,
                          std::vector<CallCandidate>* candidates) {
@@ -186,9 +201,10 @@ void AddBuiltInOperators(const Catalog& catalog, const std::string& written, con
     if (function->arguments.size() != call.types.size() || home.empty()) continue;
     CallCandidate candidate{.oids = std::vector<uint32_t>(call.types.size()),
                             .types = function->arguments,
-                            .rank = RankOfSchema(catalog, home)};
+                            .rank = call.prefers_users ? SIZE_MAX : RankOfSchema(catalog, home)};
     if (choice.result != Choice::Result::kFound && !AcceptsTypes(catalog, candidate, call))
       continue;
+    UndoWidening(name, call.types, &candidate.types);
     const bool of_arrays = std::ranges::any_of(function->arguments, &Type::array);
     for (size_t i = 0; i < call.types.size(); ++i) {
       // In text || anynonarray, the text is not polymorphic.

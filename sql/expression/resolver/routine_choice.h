@@ -25,6 +25,7 @@ struct CallShape {
   bool of_procedure = false;            // It is a CALL, which lists the output parameters too.
   int position = -1;
   const UserCasts* casts = nullptr;  // Those that may convert the arguments.
+  bool prefers_users = false;        // A user's operator hides a built-in one on any search path.
 };
 
 struct RoutineMatch {

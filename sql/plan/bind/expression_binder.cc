@@ -107,6 +107,7 @@ absl::StatusOr<std::vector<SortKey>> ExpressionBinder::BindOrder(
   for (const syntax::OrderBy& key : order) {
     ASSIGN_OR_RETURN(ExpressionPtr expression, Bind(*key.expression));
     RETURN_IF_ERROR(CheckComparable(*expression, "ordering"));
+    RETURN_IF_ERROR(CheckOrderOperator(&binding_, key, expression));
     keys.push_back({.expression = InDefaultOrder(binding_.catalog(), std::move(expression)),
                     .order = {.descending = key.descending,
                               .nulls_first = key.nulls_first.value_or(key.descending)}});

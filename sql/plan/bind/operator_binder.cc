@@ -73,7 +73,15 @@ OperatorBinder::OperatorBinder(Binding* binding, std::string name, const syntax:
     : binding_(*binding), name_(std::move(name)), ids_(*ids), position_(position) {
   if (ids_.fixed) return;
   const auto [schema, bare] = SplitOperatorName(name_);
-  users_ = FindUserOperators(binding_.catalog(), schema, bare);
+  if (ids_.candidates == nullptr) {
+    users_ = FindUserOperators(binding_.catalog(), schema, bare);
+    return;
+  }
+  for (const uint64_t id : *ids_.candidates) {
+    const auto* const own = ObjectAs<UserOperator>(binding_.catalog().Find(ObjectId(id)));
+    if (own != nullptr && own->name == bare && (schema.empty() || own->schema == schema))
+      users_.push_back(own);
+  }
 }
 
 absl::StatusOr<const UserOperator*> OperatorBinder::Choose(
@@ -92,6 +100,7 @@ absl::StatusOr<const UserOperator*> OperatorBinder::Choose(
   } else if (!users_.empty()) {
     RETURN_IF_ERROR(runtime::CheckInterrupt());
     CallShape shape{.types = {}, .position = position_, .casts = &binding_.user_casts()};
+    shape.prefers_users = ids_.candidates != nullptr;
     for (const ExpressionPtr& operand : operands)
       shape.types.push_back(binding_.resolver().Decided(operand)->type);
     ASSIGN_OR_RETURN(own, ChooseUserOperator(catalog, name_, users_, shape));
@@ -211,6 +220,20 @@ OperatorBinder::Bound OperatorBinder::In(ExpressionPtr operand, std::vector<Expr
   }
   if (negated || values.size() == 1) return shared.Around(MakeAnd(std::move(values)));
   return shared.Around(MakeExpression(kBooleanType, OrExpression{std::move(values)}));
+}
+
+absl::Status CheckOrderOperator(Binding* binding, const syntax::OrderBy& order,
+                                const ExpressionPtr& key) {
+  if (!order.by_operator) return absl::OkStatus();
+  const syntax::OperatorIds ids;
+  const int position = order.expression->position;
+  OperatorBinder operation(binding, order.descending ? ">" : "<", &ids, position);
+  ASSIGN_OR_RETURN(const UserOperator* const own, operation.Choose({key, key}));
+  if (own == nullptr) return absl::OkStatus();
+  return SqlError({.sqlstate = sqlstate::kWrongObjectType,
+                   .message = "operator " + own->name + " is not a valid ordering operator",
+                   .hint = "Write ASC or DESC for the built-in order of the type.",
+                   .position = position});
 }
 
 absl::StatusOr<ExpressionPtr> BindUserCast(Binding* binding, const UserCast& cast,

@@ -50,6 +50,10 @@ class OperatorBinder {
   std::vector<const UserOperator*> users_;  // Those that the name finds.
 };
 
+// Fails if ORDER BY ... USING names a user's operator, since that belongs to no operator class.
+absl::Status CheckOrderOperator(Binding* binding, const syntax::OrderBy& order,
+                                const ExpressionPtr& key);
+
 // Implements UserCasts::Binder.
 absl::StatusOr<ExpressionPtr> BindUserCast(Binding* binding, const UserCast& cast,
                                            const ExpressionPtr& operand, const Type& to,

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/bind/select_binder.h"
 #include "sql/types/error.h"
@@ -189,7 +190,7 @@ absl::StatusOr<Query> BindValues(Binding* binding, const syntax::Select& select,
 }
 
 // Binds the ORDER BY of a set operation or VALUES, which may name only output columns.
-absl::Status SortByColumns(const Catalog& catalog, const syntax::Select& select, Query* query) {
+absl::Status SortByColumns(Binding* binding, const syntax::Select& select, Query* query) {
   if (select.order_by.empty()) return absl::OkStatus();
   logical::Sort sort{.input = nullptr, .keys = {}};
   for (const syntax::OrderBy& order : select.order_by) {
@@ -204,7 +205,9 @@ absl::Status SortByColumns(const Catalog& catalog, const syntax::Select& select,
                    "FROM clause.",
            .position = order.expression->position});
     }
-    sort.keys.push_back({.expression = InDefaultOrder(catalog, query->columns[*column].value),
+    const ExpressionPtr& key = query->columns[*column].value;
+    RETURN_IF_ERROR(CheckOrderOperator(binding, order, key));
+    sort.keys.push_back({.expression = InDefaultOrder(binding->catalog(), key),
                          .order = {.descending = order.descending,
                                    .nulls_first = order.nulls_first.value_or(order.descending)}});
   }
@@ -226,7 +229,7 @@ absl::StatusOr<Query> BindAfterWith(Binding* binding, const syntax::Select& sele
   ASSIGN_OR_RETURN(Query query, select.values.empty()
                                     ? BindSetOperation(binding, select, outer, in_force)
                                     : BindValues(binding, select, outer, in_force));
-  RETURN_IF_ERROR(SortByColumns(binding->catalog(), select, &query));
+  RETURN_IF_ERROR(SortByColumns(binding, select, &query));
   std::vector<ExpressionPtr> ties;
   if (select.with_ties) {
     for (const SortKey& key : logical::As<logical::Sort>(query.relation)->keys)

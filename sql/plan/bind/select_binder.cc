@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/plan/placement.h"
 #include "sql/types/error.h"
@@ -214,6 +215,7 @@ absl::Status SelectBinder::BindKeys() {
     key.order = {.descending = order.descending,
                  .nulls_first = order.nulls_first.value_or(order.descending)};
     RETURN_IF_ERROR(CheckComparable(*ValueOf(key), "ordering"));
+    RETURN_IF_ERROR(CheckOrderOperator(&binding_, order, ValueOf(key)));
     order_.push_back(std::move(key));
   }
   for (const syntax::ExpressionPtr& expression : select_.distinct_on) {
