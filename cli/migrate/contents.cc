@@ -131,6 +131,14 @@ absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron) {
 }
 
 absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
+  // A dump puts a child's inherited columns first, so their order may differ between the sides.
+  ASSIGN_OR_RETURN(const std::string columns,
+                   from->Value(absl::StrCat(
+                       "SELECT coalesce(' (' || string_agg(quote_ident(attname), ', ') || ')', '') "
+                       "FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped "
+                       "AND attgenerated = '' AND attrelid = ",
+                       QuotedText(table.name), "::regclass")));
+  const std::string copy = absl::StrCat("COPY ", table.name, columns);
   SqlHearer receiver;
   receiver.copy_in = [&](const CopySender& send) {
     absl::Status sent;
@@ -138,12 +146,12 @@ absl::Status CopyWholeTable(const MovedTable& table, Side* from, Side* to) {
     reader.copy_out = [&](const std::string& data) {
       if (sent.ok()) sent = send(data);
     };
-    RETURN_IF_ERROR(from->client().Run("COPY " + table.name + " TO STDOUT", reader));
+    RETURN_IF_ERROR(from->client().Run(copy + " TO STDOUT", reader));
     return sent;
   };
   return to->client().Run(
       absl::StrCat("SET LOCAL session_replication_role = replica; DELETE FROM ONLY ", table.name,
-                   "; COPY ", table.name, " FROM STDIN"),
+                   "; ", copy, " FROM STDIN"),
       receiver);
 }
 

@@ -140,7 +140,10 @@ absl::StatusOr<std::string> TakeUncheckedConstraints(Side* target) {
     absl::StrAppend(&additions, "COMMENT ON CONSTRAINT ", row[1], " ON ",
                     absl::StripPrefix(owner, "TABLE "), " IS ", QuotedText(row[3]), ";");
   }
-  return additions;
+  if (constraints.empty()) return additions;
+  // A child that also declares its parent's check has kept it. Only now can that be dropped.
+  ASSIGN_OR_RETURN(const std::string of_children, TakeUncheckedConstraints(target));
+  return additions + of_children;
 }
 
 }  // namespace cli

@@ -123,6 +123,28 @@ class Manual(Case):
 
 
 class Objects(Case):
+    def test_children_move_with_another_column_order_and_with_broken_checks(self):
+        self.start(1)
+        self.source.psql("""
+            CREATE TABLE parent (id int PRIMARY KEY); INSERT INTO parent VALUES (1);
+            CREATE TABLE child (own int) INHERITS (parent);
+            CREATE UNLOGGED TABLE cache (own int) INHERITS (parent);
+            ALTER TABLE parent ADD late int;
+            INSERT INTO child VALUES (1, 2, 3), (-1, 4, 5); INSERT INTO cache VALUES (1, 6, 7);
+            ALTER TABLE child ADD CONSTRAINT positive CHECK (id > 0) NOT VALID;
+            ALTER TABLE parent ADD CONSTRAINT positive CHECK (id > 0) NOT VALID""")
+        self.migrate()
+        self.source.psql("UPDATE ONLY parent SET late = 8; TRUNCATE ONLY parent; "
+                         "INSERT INTO parent VALUES (1), (2); DELETE FROM ONLY parent WHERE id = 1")
+        self.migrate("--cut-over --way-back")
+        checks = ("SELECT conrelid::regclass::text, conislocal, coninhcount, convalidated "
+                  "FROM pg_constraint WHERE conname = 'positive' ORDER BY 1")
+        self.assertEqual(self.value(self.source, checks), self.value(self.target, checks))
+        self.target.psql("UPDATE parent SET late = late * 10 WHERE id > 0")
+        self.migrate("--go-back")
+        self.assertEqual("-1|5\n1|30\n1|70\n2|",
+                         self.value(self.source, "TABLE parent ORDER BY 1, 2"))
+
     def test_refusals_differences_and_what_no_subscription_carries(self):
         self.start(1)
         self.source.psql("""
