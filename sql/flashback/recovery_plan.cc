@@ -235,6 +235,13 @@ absl::Status RecoveryPlan::Keep(const Table& old, const Table& present) {
                           &Table::id, &Table::id)) {
     return NotInPlace(old, "its children have changed");
   }
+  // The recovery of a dropped parent must not rewind a table that has left it.
+  const auto has_left = [&](TableId id) { return tables_.contains(id) && !present.IsChildOf(id); };
+  if (std::ranges::any_of(old.parents, has_left))
+    return NotInPlace(old, "it no longer inherits from its parent");
+  if (old.partition && tables_.contains(old.partition->parent) &&
+      (!present.partition || present.partition->parent != old.partition->parent))
+    return NotInPlace(old, "it has been detached");
   if (old.view) return NotInPlace(old, "it is a materialized view");
   const auto table = std::make_shared<Table>(present);
   for (const Column& column : old.columns) {
@@ -309,7 +316,7 @@ absl::Status RecoveryPlan::RegainColumn(const Column& column, Table* table) cons
   }
   const auto place = std::ranges::lower_bound(table->columns, column.id, {}, &Column::id);
   const auto position = static_cast<size_t>(place - table->columns.begin());
-  table->columns.insert(place, column);
+  table->columns.insert(place, column)->inherited = false;  // No parent has it any longer.
   for (Index& index : table->indexes) {
     for (IndexColumn& key : index.columns) key.column += key.column >= position ? 1 : 0;
     for (size_t& included : index.include) included += included >= position ? 1 : 0;

@@ -72,6 +72,21 @@ class Flashback(unittest.TestCase):
         self.undo(drop, "c")
         self.assertEqual(["3", "7"], self.sql(rows))
 
+    def test_a_dropped_parent_does_not_rewind_a_table_that_left_it(self):
+        self.sql("CREATE TABLE c () INHERITS (t); CREATE TABLE p (n int) PARTITION BY LIST (n); "
+                 "CREATE TABLE part PARTITION OF p DEFAULT")
+        drop = self.commit(
+            "ALTER TABLE c NO INHERIT t; ALTER TABLE p DETACH PARTITION part; "
+            "DROP TABLE t, p CASCADE")
+        self.assertRaisesRegex(RuntimeError, "no longer inherits", self.undo, drop)
+        self.assertRaisesRegex(RuntimeError, "has been detached", self.undo, drop, "p")
+
+    def test_a_child_owns_a_column_that_it_regains(self):
+        self.sql("CREATE TABLE c () INHERITS (t); INSERT INTO c (m) VALUES ('low')")
+        self.undo(self.commit("ALTER TABLE t DROP m"), "c")
+        self.sql("ALTER TABLE t ADD m mood; ALTER TABLE t DROP m")
+        self.assertEqual(["low"], self.sql("SELECT m FROM c"))
+
     def test_a_drop_needs_no_time_and_rolls_back(self):
         self.sql("DROP TABLE t")
         recover = "SELECT isochron.recover_table('t')"
