@@ -134,7 +134,7 @@ SOURCES: Entries = [
     Entry("{leaf}", needs="partitioned"),
     Entry("{ | ONLY} {leaf}", needs="inherited"),
     Entry("({rows})", 8),
-    Entry("from_id({optional})", 0.7),
+    Entry("from_id({optional})", 0.7, unless="collated"),
 ]
 
 # These queries have the columns of a source.
