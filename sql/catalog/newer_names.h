@@ -8,9 +8,12 @@
 
 #include <algorithm>
 #include <string>
+#include <vector>
 
 #include "runtime/release.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/rights.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -18,13 +21,24 @@ namespace sql {
 // `since` is the level of a built-in type or function.
 constexpr bool IsNewerName(runtime::Level since) { return since > runtime::Level::k2; }
 
+// Whether a user's object may hide a newer name. If the search path lists pg_catalog, the object's
+// schema must come before it. A temporary object's owner must be able to act as the current user,
+// so that a caller cannot change what a SECURITY DEFINER routine means.
+inline bool MayHideNewerName(const Catalog& catalog, const Object& own) {
+  const std::vector<std::string>& path = catalog.search_path();
+  if (std::ranges::find(path, "pg_catalog") < std::ranges::find(path, own.schema)) return false;
+  if (!own.temporary()) return true;
+  const Role* const user = catalog.FindRole(catalog.scope().user);
+  return user == nullptr || Rights(catalog, OwnerOf(catalog, own)).IsMemberOf(user->id);
+}
+
 // Whether a user's type or table on the search path takes the name of this type of pg_catalog.
 inline bool IsHiddenType(const Catalog& catalog, TypeId id) {
   if (!IsNewerName(SinceOf(id))) return false;
   const Table* const own = catalog.FindType("", std::string(ShortTypeName(id)));
-  return own != nullptr && std::ranges::none_of(own->columns, [id](const Column& column) {
-           return column.type.id == id;
-         });
+  if (own == nullptr || !MayHideNewerName(catalog, *own)) return false;
+  return std::ranges::none_of(own->columns,
+                              [id](const Column& column) { return column.type.id == id; });
 }
 
 }  // namespace sql

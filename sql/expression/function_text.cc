@@ -91,7 +91,7 @@ absl::StatusOr<int64_t> FindFunctionOid(const Catalog& catalog, absl::string_vie
   }
   const auto own = std::ssize(found);
   for (const Function* const function : overloads.functions) {
-    if (own > 0 && YieldsToRoutines(catalog, *function, {})) continue;
+    if (own > 0 && YieldsToRoutines(catalog, *function, overloads, {})) continue;
     const auto declares = [function](const Type& type, uint32_t oid) {
       return DeclaredTypeOid(*function, type) == oid;
     };

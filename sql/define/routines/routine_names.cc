@@ -142,7 +142,7 @@ std::vector<const Function*> FindBuiltInRoutines(const Editor& editor,
   std::vector<const Function*> found;
   const bool has_own = ResolveRoutine(editor, name).ok();
   for (const Function* const function : overloads->functions) {
-    if (has_own && YieldsToRoutines(editor.catalog(), *function, {})) continue;
+    if (has_own && YieldsToRoutines(editor.catalog(), *function, *overloads, {})) continue;
     if (function->routine == nullptr && HasSignature(editor, *function, name).value_or(false))
       found.push_back(function);
   }

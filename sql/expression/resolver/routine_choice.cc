@@ -103,7 +103,8 @@ std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overl
   if (!call.names.empty() || call.of_procedure) return candidates;
   for (const Function* const function : overloads.functions) {
     const Signature signature{function->arguments, function->variadic};
-    if (!signature.Takes(call.types.size()) || YieldsToRoutines(catalog, *function, call.types))
+    if (!signature.Takes(call.types.size()) ||
+        YieldsToRoutines(catalog, *function, overloads, call.types))
       continue;
     if (!RangesAgree(signature, call.types)) continue;
     CallCandidate& candidate = candidates.emplace_back();
@@ -231,11 +232,15 @@ const CallCandidate* BestOperator(const std::vector<CallCandidate>& candidates,
 
 }  // namespace
 
-bool YieldsToRoutines(const Catalog& catalog, const Function& function,
+bool YieldsToRoutines(const Catalog& catalog, const Function& function, const Overloads& overloads,
                       const std::vector<Type>& given) {
   const auto is_newer = [](const Type& type) { return IsNewerName(SinceOf(type.id)); };
-  return IsNewerName(function.since) && std::ranges::none_of(given, is_newer) &&
-         CreatedExtension(catalog, function.extension) == nullptr;
+  if (!IsNewerName(function.since) || std::ranges::any_of(given, is_newer)) return false;
+  if (!function.extension.empty()) return CreatedExtension(catalog, function.extension) == nullptr;
+  // In PostgreSQL these two take no number, so a user's routine wins there too.
+  if (function.name == "age" || function.name == "mxid_age") return true;
+  return std::ranges::all_of(overloads.routines,
+                             [&](const Routine* own) { return MayHideNewerName(catalog, *own); });
 }
 
 absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,

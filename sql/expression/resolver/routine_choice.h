@@ -53,9 +53,9 @@ uint32_t PolymorphicElementOf(uint32_t array);
 // Returns the call as errors show it: f(integer, b => text).
 std::string CallText(const std::string& name, const CallShape& call);
 
-// Whether the function is left out if a user's routine accepts arguments of the `given` types
-// (sql/catalog/newer_names.h). That of an extension stays once the extension is created.
-bool YieldsToRoutines(const Catalog& catalog, const Function& function,
+// Whether a user's routine among `overloads` wins over this built-in function, provided that it
+// accepts arguments of the `given` types (sql/catalog/newer_names.h).
+bool YieldsToRoutines(const Catalog& catalog, const Function& function, const Overloads& overloads,
                       const std::vector<Type>& given);
 
 }  // namespace sql
