@@ -36,8 +36,9 @@ bool ReadsNoTable(const Plan& plan) {
 
 class InsertCursor final : public Cursor {
  public:
-  InsertCursor(const InsertPlan* plan, CursorPtr input, ExecutionContext* context)
+  InsertCursor(const InsertPlan* plan, CursorPtr input, bool copies, ExecutionContext* context)
       : plan_(*plan),
+        counts_skipped_(copies && plan->rules->table->kind == Table::Kind::kView),
         input_(std::move(input)),
         context_(*context),
         changer_(plan->rules, plan->conflict ? &plan->conflict->columns : nullptr, context) {
@@ -70,8 +71,9 @@ class InsertCursor final : public Cursor {
       } else {
         batch.swap(proposed_);
       }
+      const size_t offered = batch.size();
       CO_RETURN_IF_ERROR(co_await (GoesRowByRow() ? WriteEach(&batch) : Write(&batch)));
-      if (plan_.counted) context_.rows_changed += batch.size();
+      if (plan_.counted) context_.rows_changed += counts_skipped_ ? offered : batch.size();
       if (batch.empty() || plan_.returning.empty()) continue;
       if (plan_.marks_updates && !on_conflict_) {
         for (Row& row : batch) row.emplace_back(int64_t{0});
@@ -161,6 +163,7 @@ class InsertCursor final : public Cursor {
   }
 
   const InsertPlan& plan_;
+  const bool counts_skipped_;  // COPY counts a row even if an INSTEAD OF trigger returns null.
   CursorPtr input_;
   ExecutionContext& context_;
   RowChanger changer_;
@@ -174,11 +177,13 @@ class InsertCursor final : public Cursor {
 }  // namespace
 
 CursorPtr OpenInsert(const InsertPlan& node, CursorPtr input, ExecutionContext* context) {
-  return OpenReturning(&node.returning,
-                       std::make_unique<InsertCursor>(&node, std::move(input), context), context);
+  auto cursor = std::make_unique<InsertCursor>(&node, std::move(input), /*copies=*/true, context);
+  return OpenReturning(&node.returning, std::move(cursor), context);
 }
 CursorPtr OpenStep(const InsertPlan& node, ExecutionContext* context) {
-  return OpenInsert(node, OpenPlan(*node.input, context), context);
+  auto cursor = std::make_unique<InsertCursor>(&node, OpenPlan(*node.input, context),
+                                               /*copies=*/false, context);
+  return OpenReturning(&node.returning, std::move(cursor), context);
 }
 
 }  // namespace sql

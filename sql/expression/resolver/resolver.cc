@@ -33,6 +33,7 @@
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -375,6 +376,10 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   // The record that it makes belongs to the domain of the one that it is given.
   if (function->Has(kMakesFields) && IsDomain(arguments[0]->type) && generic)
     result = arguments[0]->type;
+  // A literal without a type has no collation.
+  if (function->routine == nullptr && function->name == "pg_collation_for" &&
+      IsUnknown(arguments[0]->type) && IsConstant(arguments[0]))
+    arguments[0] = MakeConstant(WithCollation(kTextType, Collation::Undetermined()), Datum());
   Type element;
   if (function->polymorphic) {
     ASSIGN_OR_RETURN(element, ElementTypeFor(*function, arguments, position));

@@ -7,6 +7,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
+#include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
 #include "sql/expression/functions/object_lookup.h"
@@ -365,13 +366,22 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::DistinctF
   if (left.size() != right.size())
     return SqlError(sqlstate::kSyntaxError, "unequal number of entries in row expressions",
                     position);
+  const auto is_bare_null = [](const ExpressionPtr& side) {
+    return side->type == kUnknownType && IsNullConstant(side);
+  };
   std::vector<ExpressionPtr> same;
   for (size_t i = 0; i < left.size(); ++i) {
     SharedOperands shared;
     left[i] = shared.Share(left[i]);
     right[i] = shared.Share(right[i]);
-    ASSIGN_OR_RETURN(ExpressionPtr equal, OperatorBinder(&binding_, "=", &node.operators, position)
-                                              .Test({left[i], right[i]}, i, "IS DISTINCT FROM"));
+    absl::StatusOr<ExpressionPtr> test = OperatorBinder(&binding_, "=", &node.operators, position)
+                                             .Test({left[i], right[i]}, i, "IS DISTINCT FROM");
+    // A comparison with a bare NULL also works for types without `=`, such as point and json.
+    if (!test.ok() && (is_bare_null(left[i]) || is_bare_null(right[i]))) {
+      same.push_back(shared.Around(IsNull(is_bare_null(left[i]) ? right[i] : left[i])));
+      continue;
+    }
+    ASSIGN_OR_RETURN(ExpressionPtr equal, std::move(test));
     // Resolving may have decided the types of literals and parameters.
     const Call* const call = As<Call>(equal);
     const ExpressionPtr a = call != nullptr ? call->arguments[0] : left[i];
@@ -437,6 +447,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Special& 
   if (node.kind == Kind::kGrouping) return BindGrouping(node.arguments, position);
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   if (node.kind != Kind::kNullIf) {
+    for (const ExpressionPtr& argument : arguments) {
+      // Release 0.2.0 accepted its types without an order, such as json.
+      if (SinceOf(argument->type.id) > runtime::Level::k2)
+        RETURN_IF_ERROR(CheckComparable(*argument, "ordering"));
+    }
     return binding_.resolver().MakeCall(node.kind == Kind::kGreatest ? "greatest" : "least",
                                         std::move(arguments), position);
   }
