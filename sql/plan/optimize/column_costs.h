@@ -1,7 +1,8 @@
 // What the scans and hash tables of a join cost if its tables lie in row files.
 //
 // The shards read such rows by column, many times faster than those in LevelDB. But fetching a
-// single row costs more, because it is put together from all its columns. The unit is that of estimates.h.
+// single row costs more, because it is put together from all its columns. The unit is that of
+// estimates.h.
 #ifndef SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 #define SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 
