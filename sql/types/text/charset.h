@@ -13,7 +13,7 @@ namespace sql {
 
 class Charset {
  public:
-  // Takes names such as LATIN1 or ISO-8859-1. Fails with 22023 for an unknown name, and with 0A000 for
+  // Takes names like LATIN1 or ISO-8859-1. Fails with 22023 for an unknown name, and with 0A000 for
   // an encoding such as SJIS, whose characters have several bytes.
   static absl::StatusOr<const Charset*> Find(absl::string_view name);
 
