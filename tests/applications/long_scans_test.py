@@ -66,20 +66,6 @@ class LongScans(unittest.TestCase):
         for node in nodes:
             self.assertEqual(expected, node.psql(QUERIES))
 
-    def test_a_join_scans_files_rather_than_fetch_many_of_their_rows(self):
-        [node] = self.enterContext(databases.isochron(ISOCHRON, 1))
-        node.psql("""
-CREATE TABLE items (id int PRIMARY KEY, part int, price int);
-INSERT INTO items SELECT i, i % 7000, i FROM generate_series(1, 210000) i;
-CREATE INDEX ON items (part);
-CREATE TABLE few AS SELECT generate_series(1, 3) AS part;
-CREATE TABLE many AS SELECT generate_series(1, 25) AS part;
-ANALYZE;""")
-        for column, parts, join in (("price", "few", "Lookup"), ("price", "many", "Hash"),
-                                    ("id", "many", "Lookup")):
-            plan = node.psql(f"EXPLAIN SELECT sum({column}) FROM {parts} JOIN items USING (part)")
-            self.assertIn(f"{join} Join", str(plan))
-
 
 if __name__ == "__main__":
     unittest.main()

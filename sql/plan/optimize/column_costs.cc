@@ -17,8 +17,6 @@ constexpr double kColumnEntryCost = 1.0 / 32;
 // These two include the row's way from the shard.
 constexpr double kColumnProbeCost = 0.15;
 constexpr double kColumnKeepCost = 0.5;
-// What fetching the row of an index entry costs more in a file than in LevelDB.
-constexpr double kFileFetchCost = 1.5 * kLookupCost;
 // The share of the rows without a partner that pass a join's filter.
 constexpr double kFalseMatchShare = 0.01;
 
@@ -42,12 +40,6 @@ double ShareByColumn(const logical::Scan& scan, const AccessPath& path) {
 
 double CostForJoin(const logical::Scan& scan, const AccessPath& path) {
   return path.cost - (ShareByColumn(scan, path) * path.entries * (1 - kColumnEntryCost));
-}
-
-double CostForLookup(const logical::Scan& scan, const AccessPath& path) {
-  const StatisticsPtr& statistics = scan.table.estimator->ProfileOf(scan.table).statistics;
-  if (statistics == nullptr || scan.lock != RowLock::kPlain || path.covering) return path.cost;
-  return path.cost + (statistics->share_in_files * path.entries * kFileFetchCost);
 }
 
 double CostByColumn(const HashJoinSize& rows) {

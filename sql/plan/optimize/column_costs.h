@@ -1,8 +1,7 @@
 // What the scans and hash tables of a join cost if its tables lie in row files.
 //
-// The shards read such rows by column, many times faster than those in LevelDB. But fetching a
-// single row costs more, because it is put together from all its columns. The unit is that of
-// estimates.h.
+// The shards read such rows by column, many times faster than those in LevelDB, whereas a lookup
+// costs the same in both. The unit is that of estimates.h.
 #ifndef SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 #define SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 
@@ -19,9 +18,6 @@ double ShareByColumn(const logical::Scan& scan, const AccessPath& path);
 
 // The cost of reading all rows of the path for a join.
 double CostForJoin(const logical::Scan& scan, const AccessPath& path);
-
-// The cost of one lookup of a join by this path.
-double CostForLookup(const logical::Scan& scan, const AccessPath& path);
 
 struct HashJoinSize {
   double left = 0;

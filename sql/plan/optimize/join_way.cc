@@ -155,10 +155,8 @@ JoinWay FindWay(const Binding& binding, JoinKind kind, double left_rows, const J
         RefersTo(shortened, others) && CanStopAtFirstMatch(*right.scan, shortened, others);
     if (first_match) path = std::move(shortened);
   }
-  const double reading =
-      first_match || right.under_limit ? path.cost : CostForLookup(*right.scan, path);
   // Each range is a scan of its own, whereas many single keys share a request.
-  const double each = reading + (estimator.informed() && !path.unique ? 2 * kLookupCost : 0);
+  const double each = path.cost + (estimator.informed() && !path.unique ? 2 * kLookupCost : 0);
   const double cost = left_rows * each;
   if (!RefersTo(path, others)) return way;
   if (!estimator.informed()) way.rows = std::min(way.rows, left_rows * path.rows);
