@@ -307,6 +307,14 @@ TEST_F(CachedNeighbours, AColdCacheMissesOnceInTwentyRows) {
   EXPECT_EQ(Count("txn.wait.locked_rows"), misses + 3);
 }
 
+TEST_F(CachedNeighbours, DoNotFollowALongerRange) {
+  cache().Clear();
+  EXPECT_EQ(Read({.scans = {{.range = {"b150", "b170"}}}}).rows, 20U);
+  const uint64_t misses = Count("txn.wait.locked_rows");
+  EXPECT_EQ(Read({.keys = {"b175"}}).rows, 1U);
+  EXPECT_EQ(Count("txn.wait.locked_rows"), misses + 1);
+}
+
 // After a crash, the store has versions of slots that the replica has yet to apply again.
 TEST_F(CachedNeighbours, LeaveOutVersionsThatAreNotApplied) {
   const int follower = cluster.FollowerOf(1);

@@ -25,6 +25,8 @@ constexpr size_t kFilledKeysMax = 128;
 constexpr size_t kFilledRowsMax = 256;
 // A read that misses more keys caches no neighbours.
 constexpr size_t kKeysWithNeighboursMax = 4;
+// Nor does a scan that finds more rows, because these already repay its seek.
+constexpr size_t kRowsWithNeighboursMax = 16;
 // A page of wide rows is full with few of them. The cache would not serve it anyway.
 constexpr size_t kFilledBytesMax = RowCache::kScanBytesMax;
 
@@ -87,7 +89,8 @@ class RowReader {
       RETURN_IF_ERROR(wanted_.program != nullptr ? ScanWithProgram() : Scan(*scan_left_, brief));
     }
     // A scan that stops early does not reach its neighbours.
-    if (done() && !found_.scanned.rest) ReadNeighbours();
+    if (done() && !found_.scanned.rest && found_.scanned.rows.size() <= kRowsWithNeighboursMax)
+      ReadNeighbours();
     return absl::OkStatus();
   }
 
