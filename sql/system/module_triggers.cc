@@ -118,7 +118,7 @@ Task<absl::StatusOr<Datum>> NotifyOfChange(const Function* self, Row, Frame* fra
 
 constexpr FunctionEntry kAutoinc[] = {{"autoinc() trigger", FillFromSequences, kOnAnyNode}};
 constexpr FunctionEntry kLo[] = {
-    {"lo_manage() trigger", UnlinkOldObject, kReadsRows | kWritesRows}};
+    {"lo_manage() trigger", UnlinkOldObject, kInTransaction | kReadsRows | kWritesRows}};
 constexpr FunctionEntry kTcn[] = {
     {"triggered_change_notification() trigger", NotifyOfChange, kInTransaction}};
 

@@ -378,7 +378,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
     result = arguments[0]->type;
   // A literal without a type has no collation.
   if (function->routine == nullptr && function->name == "pg_collation_for" &&
-      IsUnknown(arguments[0]->type) && IsConstant(arguments[0]))
+      IsUnknown(arguments[0]->type) && IsConstant(arguments[0]) && !arguments[0]->written_collation)
     arguments[0] = MakeConstant(WithCollation(kTextType, Collation::Undetermined()), Datum());
   Type element;
   if (function->polymorphic) {
