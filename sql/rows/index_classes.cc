@@ -73,19 +73,19 @@ void AddScalarClasses(TypeId id, std::vector<IndexClass>* classes) {
 }
 
 struct MetricName {
-  VectorMetric metric;
   absl::string_view name;
   absl::string_view symbol;
+  VectorMetric metric;
   bool for_bits = false;
   bool in_ivfflat = true;
 };
 constexpr MetricName kMetricNames[] = {
-    {VectorMetric::kL2, "l2", "<->"},
-    {VectorMetric::kInnerProduct, "ip", "<#>"},
-    {VectorMetric::kCosine, "cosine", "<=>"},
-    {VectorMetric::kL1, "l1", "<+>", /*for_bits=*/false, /*in_ivfflat=*/false},
-    {VectorMetric::kHamming, "hamming", "<~>", /*for_bits=*/true},
-    {VectorMetric::kJaccard, "jaccard", "<%>", /*for_bits=*/true, /*in_ivfflat=*/false},
+    {"l2", "<->", VectorMetric::kL2},
+    {"ip", "<#>", VectorMetric::kInnerProduct},
+    {"cosine", "<=>", VectorMetric::kCosine},
+    {"l1", "<+>", VectorMetric::kL1, /*for_bits=*/false, /*in_ivfflat=*/false},
+    {"hamming", "<~>", VectorMetric::kHamming, /*for_bits=*/true},
+    {"jaccard", "<%>", VectorMetric::kJaccard, /*for_bits=*/true, /*in_ivfflat=*/false},
 };
 
 void AddVectorClasses(TypeId id, std::vector<IndexClass>* classes) {

@@ -87,8 +87,8 @@ void AppendCorner(int axes, int level, const Corner& corner, storage::KeyBuilder
       }
       mixed = mixed << 1 | bits;
     }
-    for (int byte = axes - 1; byte >= 0; --byte)
-      curve.push_back(static_cast<char>(mixed >> (8 * byte)));
+    for (int byte = axes; byte > 0; --byte)
+      curve.push_back(static_cast<char>(mixed >> (8 * (byte - 1))));
   }
   key->AppendInt64((axes * kGroupsPerAxes) + level, {}).AppendText(curve, {});
 }

@@ -106,10 +106,9 @@ absl::StatusOr<ExpressionPtr> ToXmlCall(const PgQuery__XmlSerialize& written,
   ASSIGN_OR_RETURN(arguments.emplace_back(), ToExpression(written.expr, conversion));
   arguments.push_back(XmlOptionWord(written.xmloption));
   ASSIGN_OR_RETURN(TypeName type, ToTypeName(*written.type_name, conversion));
-  return MakeExpression(Cast{.operand = XmlCallOf("xmlserialize", std::move(arguments), position),
-                             .type = std::move(type),
-                             .implicit = true},
-                        position);
+  Cast cast{.operand = nullptr, .type = std::move(type), .implicit = true};
+  cast.operand = XmlCallOf("xmlserialize", std::move(arguments), position);
+  return MakeExpression(std::move(cast), position);
 }
 
 }  // namespace sql::syntax

@@ -46,6 +46,7 @@ absl::StatusOr<CatalogObject> StoredRelation(const Frame& frame, Datum relation)
 }
 
 Task<absl::StatusOr<Totals>> ReadWhole(Frame* frame, Datum relation) {
+  // NOLINTNEXTLINE(performance-unnecessary-copy-initialization): it outlives the waits below.
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   CO_ASSIGN_OR_RETURN(const CatalogObject found, StoredRelation(*frame, std::move(relation)));
   const IndexCodec codec(*catalog, *found.table, *found.index);

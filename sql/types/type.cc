@@ -65,7 +65,9 @@ std::optional<Type> TypeOfOid(uint32_t oid) {
   return std::nullopt;
 }
 
-int16_t LengthOf(const Type& type) { return type.array ? -1 : RecordOf(type.id).listing.length; }
+int16_t LengthOf(const Type& type) {
+  return type.array ? int16_t{-1} : RecordOf(type.id).listing.length;
+}
 
 std::string TypeName(const Type& type) {
   if (IsNamed(type)) return DefinedName(type);

@@ -231,7 +231,7 @@ Checked IsolationLevel(const SettingDefinition& setting, const Values& values) {
 
 Checked Choice(const SettingDefinition& setting, const Values& values) {
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
-  const std::string word = Boolean(setting, values).value_or(absl::AsciiStrToLower(value));
+  std::string word = Boolean(setting, values).value_or(absl::AsciiStrToLower(value));
   for (const absl::string_view choice : absl::StrSplit(setting.choices, ", ")) {
     if (word == choice) return word;
   }

@@ -36,8 +36,8 @@ const std::array<Function, 3>& VersionFunctions() {
 }  // namespace
 
 std::optional<VersionFact> VersionFactOf(const Function& function) {
-  for (size_t i = 0; i < VersionFunctions().size(); ++i) {
-    if (&function == &VersionFunctions()[i]) return static_cast<VersionFact>(i);
+  for (const VersionFact fact : {VersionFact::kId, VersionFact::kAge, VersionFact::kCommitTime}) {
+    if (&function == &VersionFunctions()[static_cast<size_t>(fact)]) return fact;
   }
   return std::nullopt;
 }

@@ -15,7 +15,7 @@ namespace {
 
 // Returns the step that makes the attribute. It looks only through steps whose result for one row
 // with that attribute does not depend on the other such rows, so that those may stay unread.
-const logical::Relation& RowwiseSourceOf(const logical::Relation& rows, Attribute attribute) {
+const logical::Relation::Node& RowwiseSourceOf(const logical::Relation& rows, Attribute attribute) {
   std::vector<logical::RelationPtr> inputs;
   if (const auto* const join = std::get_if<logical::Join>(&rows.node)) {
     inputs = join->inputs;
@@ -32,15 +32,14 @@ const logical::Relation& RowwiseSourceOf(const logical::Relation& rows, Attribut
   for (const logical::RelationPtr& input : inputs) {
     if (input->attributes.Has(attribute)) return RowwiseSourceOf(*input, attribute);
   }
-  return rows;
+  return rows.node;
 }
 
 // If the value is a column that `rows` computes, returns its expression.
 ExpressionPtr ComputationOf(const ExpressionPtr& value, const logical::Relation& rows) {
   const ColumnRef* const column = As<ColumnRef>(value);
   if (column == nullptr || !rows.attributes.Has(column->slot)) return value;
-  const auto* const extend =
-      std::get_if<logical::Extend>(&RowwiseSourceOf(rows, column->slot).node);
+  const auto* const extend = std::get_if<logical::Extend>(&RowwiseSourceOf(rows, column->slot));
   if (extend == nullptr) return value;
   const auto found =
       std::ranges::find(extend->columns, column->slot, &logical::Computed::attribute);
@@ -52,7 +51,7 @@ const TableColumns* SearchableTableOf(const Expression& value, const logical::Re
   const AttributeSet read = AttributesOf(value);
   const logical::Scan* scan = nullptr;
   read.ForEach([&](Attribute attribute) {
-    scan = std::get_if<logical::Scan>(&RowwiseSourceOf(rows, attribute).node);
+    scan = std::get_if<logical::Scan>(&RowwiseSourceOf(rows, attribute));
   });
   if (scan == nullptr || !scan->table.attributes().HasAll(read) || Waits(value)) return nullptr;
   const bool may_have_index = scan->table.partitions != nullptr ||
@@ -67,7 +66,7 @@ std::optional<std::vector<const logical::Subquery*>> SubqueriesOfTarget(
   bool fixed = !IsVolatile(target);
   AttributesOf(*target).ForEach([&](Attribute attribute) {
     if (!rows.attributes.Has(attribute)) return;
-    const logical::Relation::Node& source = RowwiseSourceOf(rows, attribute).node;
+    const logical::Relation::Node& source = RowwiseSourceOf(rows, attribute);
     const auto* const apply = std::get_if<logical::Apply>(&source);
     const auto* const subquery =
         apply != nullptr ? &apply->subquery : std::get_if<logical::Subquery>(&source);

@@ -130,6 +130,7 @@ absl::StatusOr<std::string> Charset::Encode(std::string text) const {
   for (size_t next = 0; next < text.size();) {
     const size_t begin = next;
     UChar32 character = 0;
+    // NOLINTNEXTLINE(bugprone-inc-dec-in-conditions): the macro is ICU's.
     U8_NEXT_OR_FFFD(text, next, text.size(), character);
     if (character < kAsciiCharacters) {
       bytes.push_back(text[begin]);
