@@ -98,7 +98,8 @@ class Dump(unittest.TestCase):
             INSERT INTO t VALUES (DEFAULT, '1,2,3,4', '{1,2,3}', '{1,2,3,4;0,0,1,1}', '[1,2,3,4]',
                 '0,0,1,1,2,0', '1,2,3', '(3,1),(2,4)', ll_to_earth(0, 0));
         """)
-        there.psql(dump(source))
+        # PostgreSQL's ll_to_earth() looks for its type on the search path, which a dump empties.
+        there.psql(dump(source).replace("'search_path', ''", "'search_path', 'public'"))
         back = self.ours.create("shapes_back")
         back.psql(dump(there))
         with tempfile.NamedTemporaryFile() as file:
