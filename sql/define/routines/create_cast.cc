@@ -24,7 +24,7 @@ absl::Status InvalidCast(absl::string_view message) {
 // `role` is "source" or "target".
 absl::StatusOr<Type> TypeOfCastEnd(const char* role, uint32_t oid, Editor* editor) {
   const Catalog& catalog = editor->catalog();
-  const Type type = DeclaredType(catalog, oid).value_or(kUnknownType);
+  Type type = DeclaredType(catalog, oid).value_or(kUnknownType);
   if (type.id == TypeId::kUnknown || type.id == TypeId::kVoid ||
       (type.id == TypeId::kRecord && !type.definition)) {
     return Error(sqlstate::kWrongObjectType, role, " data type ", DeclaredTypeName(catalog, oid),

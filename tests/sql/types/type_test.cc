@@ -43,7 +43,7 @@ TEST(TypeTest, HasPostgresNamesAndNumbers) {
     EXPECT_TRUE(SameKind(*TypeOfOid(row.oid), type)) << row.written;
   }
   EXPECT_EQ(TypeOfOid(0), kUnknownType);
-  EXPECT_FALSE(TypeOfOid(600));  // The unsupported type point.
+  EXPECT_FALSE(TypeOfOid(3642));  // The unsupported type gtsvector.
 }
 
 TEST(TypeTest, RefusesModifiers) {
