@@ -58,6 +58,7 @@ enum KindTrait : uint8_t {
   kShapesValues = 1 << 1,  // Another definition of it may change what an expression gives.
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by meaning.
 struct KindRecord {
   // Where a name must be unique.
   enum class Within : uint8_t { kNothing, kCluster, kDatabase, kSchema };

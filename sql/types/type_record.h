@@ -103,6 +103,7 @@ struct TypeListing {
   TypeId part = TypeId::kUnknown;  // What a subscript of a shape gives (geometry/shape.h).
 };
 
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by meaning.
 struct TypeRecord {
   TypeId id = TypeId::kUnknown;
   TypeListing listing;
