@@ -72,6 +72,9 @@ class ByteStream {
   virtual void SetKeepalive(const Keepalive& /*keepalive*/) {}
   // The address of this end, in the form of peer(). Only a TCP connection has one.
   virtual std::string OwnAddress() const { return ""; }
+
+  // A busy loop serves patient streams after the others. A stream is not patient on a new loop.
+  virtual void SetPatient(bool /*patient*/) {}
 };
 
 class StreamListener {

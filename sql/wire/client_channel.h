@@ -69,6 +69,7 @@ class ClientChannel {
 
   const runtime::ByteStream& stream() const { return stream_; }
   void SetKeepalive(const runtime::Keepalive& keepalive) { stream_.SetKeepalive(keepalive); }
+  void SetPatient(bool patient) { stream_.SetPatient(patient); }
   const absl::Status& status() const { return status_; }
   // Whether the client can no longer receive messages.
   bool gone() const { return gone_; }

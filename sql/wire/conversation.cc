@@ -231,6 +231,8 @@ Task<absl::Status> Conversation::Ready() {
   TellNotifications().IgnoreError();
   channel_.out().ReadyForQuery(session_.state());
   in_batch_ = false;
+  // Open transactions go before new ones, because others may be waiting for their locks.
+  channel_.SetPatient(AtRest());
   // Portals end with their transaction.
   if (AtRest()) {
     unnamed_portal_.description = nullptr;

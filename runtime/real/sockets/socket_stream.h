@@ -90,6 +90,7 @@ class SocketStream final : public runtime::ByteStream {
   bool local() const override { return peer_.local; }
   void SetKeepalive(const runtime::Keepalive& keepalive) override;
   std::string OwnAddress() const override;
+  void SetPatient(bool patient) override { watch_->SetPatient(patient); }
 
  private:
   // Raw socket I/O, below TLS.

@@ -28,6 +28,10 @@ using runtime::MonotonicTime;
 
 // The maximum number of posts, and of ready tasks, that one turn runs.
 constexpr int kPiecesPerTurn = 64;
+// A turn without other work handles so many events of patient sockets. A busy loop handles some
+// after each poll, so none starves.
+constexpr int kPatientPerTurn = 16;
+constexpr int kPatientPerPoll = 4;
 // How long Deliver() may run the loop before the loop's own thread takes over. It is short because
 // gRPC's threads have other connections to poll.
 constexpr Duration kGuestTurn = std::chrono::microseconds(200);
@@ -37,10 +41,6 @@ constexpr Duration kOwnTurn = std::chrono::milliseconds(1);
 // The epoll tags of the loop's own descriptors. Socket watches are numbered from 1.
 constexpr uint64_t kWakeTag = ~uint64_t{0};
 constexpr uint64_t kTimerTag = kWakeTag - 1;
-
-// A socket's event bits and its watch id share one word, so posting them needs no allocation.
-constexpr uint64_t kEventBits = 16;
-constexpr uint64_t kEventMask = (1 << kEventBits) - 1;
 
 bool AddToEpoll(int epoll, int fd, uint64_t tag, uint32_t events) {
   epoll_event event{};
@@ -295,26 +295,32 @@ bool Loop::RunOrSleep(const SessionThread* thread) {
 }
 
 void Loop::PollDescriptors(int timeout_ms) {
-  std::array<epoll_event, 32> events;
+  std::array<epoll_event, 256> events;
   const int count = epoll_wait(epoll_fd_.number(), events.data(), events.size(), timeout_ms);
   MutexLock lock(&mutex_);
   asleep_ = false;
   for (int i = 0; i < count; ++i) {
-    const uint64_t tag = events[static_cast<size_t>(i)].data.u64;
-    if (tag == kWakeTag) {
-      // This event only wakes the thread.
-    } else if (tag == kTimerTag) {
+    const epoll_event& event = events[static_cast<size_t>(i)];
+    const uint64_t tag = event.data.u64;
+    if (tag == kTimerTag) {
       armed_ = MonotonicTime::Max();
-    } else {
-      const uint64_t told =
-          tag << kEventBits | (events[static_cast<size_t>(i)].events & kEventMask);
-      inbox_.push_back([this, told] {
-        // The watch may have been destroyed since the event was posted.
-        const auto watch = watches_.find(told >> kEventBits);
-        if (watch != watches_.end()) watch->second->Told(static_cast<uint32_t>(told & kEventMask));
-      });
+    } else if (tag != kWakeTag && !patient_.Queue(tag, event.events)) {
+      PostEvent({.watch = tag, .bits = event.events});
     }
   }
+  if (timeout_ms == 0) PostPatientEvents(kPatientPerPoll);
+}
+
+void Loop::PostEvent(SocketEvent event) {
+  inbox_.emplace_back([this, event] {
+    // The watch may have been destroyed since the event was reported.
+    const auto watch = watches_.find(uint64_t{event.watch});
+    if (watch != watches_.end()) watch->second->Told(event.bits);
+  });
+}
+
+void Loop::PostPatientEvents(int at_most) {
+  for (; at_most > 0 && patient_.has_events(); --at_most) PostEvent(patient_.Take());
 }
 
 void Loop::ReadyLast(runtime::Runnable& runnable) {
@@ -366,6 +372,7 @@ void Loop::RunTurn() {
     batch_.clear();
     next_ = 0;
     MutexLock lock(&mutex_);
+    if (inbox_.empty() && !has_ready()) PostPatientEvents(kPatientPerTurn);
     batch_.swap(inbox_);
   }
   for (int i = 0; i < kPiecesPerTurn && next_ < batch_.size(); ++i) {
@@ -413,6 +420,11 @@ absl::StatusOr<uint64_t> Loop::Watch(int fd, SocketWatch* watch) {
   }
   watches_.emplace(number, watch);
   return number;
+}
+
+void Loop::SetPatient(uint64_t number, bool patient) {
+  MutexLock lock(&mutex_);
+  patient_.Set(number, patient);
 }
 
 void Loop::Unwatch(uint64_t number, int fd) {

@@ -39,6 +39,7 @@
 #include "runtime/random.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/threads/mutex.h"
+#include "runtime/real/threads/patient_sockets.h"
 
 namespace real {
 
@@ -117,6 +118,7 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
 
   // Reports the epoll events of `fd` to `watch`, and returns an id for Unwatch(). Owner only.
   absl::StatusOr<uint64_t> Watch(int fd, SocketWatch* watch);
+  void SetPatient(uint64_t number, bool patient);
   void Unwatch(uint64_t number, int fd);
 
   void ThreadMain();
@@ -124,9 +126,11 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   bool WaitForVacancy();
   // Runs the loop if it has work and no owner, and sleeps otherwise. False if it is stopping.
   bool RunOrSleep(const SessionThread* thread);
-  // Sleeps until a descriptor, timer or wake-up is ready, and posts the socket events. Sleeps for
-  // at most `timeout_ms`; -1 means no limit.
+  // Sleeps until a descriptor, timer or wake-up is ready, and posts or queues the socket events.
+  // Sleeps for at most `timeout_ms`; -1 means no limit.
   void PollDescriptors(int timeout_ms);
+  void PostEvent(SocketEvent event) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
+  void PostPatientEvents(int at_most) ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   // Runs turns until the loop is idle or `at_most` has passed, then releases ownership. Returns
   // true if work remains.
@@ -138,7 +142,7 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   bool HasWork() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_) {
     // The kernel reports a timer for which it is armed, so only an earlier one needs the clock.
     return !inbox_.empty() || !returning_.empty() || next_ < batch_.size() || has_ready() ||
-           (NextTimer() < armed_ && NextTimer() <= Now());
+           patient_.has_events() || (NextTimer() < armed_ && NextTimer() <= Now());
   }
 
   // Makes the kernel wake the thread when the first timer is due.
@@ -154,6 +158,7 @@ class Loop final : public runtime::Executor, public runtime::Borrowable {
   Mutex mutex_;
   Condition released_;
   std::vector<Work> inbox_ ABSL_GUARDED_BY(mutex_);
+  PatientSockets patient_ ABSL_GUARDED_BY(mutex_);
   bool owned_ ABSL_GUARDED_BY(mutex_) = false;
   bool stopping_ ABSL_GUARDED_BY(mutex_) = false;
   // The thread is asleep, or about to be, and nobody has claimed its wake-up yet.

@@ -2,6 +2,8 @@
 
 #include <sys/epoll.h>
 
+#include <utility>
+
 namespace real {
 
 SocketWatch::SocketWatch(Loop* loop, int fd) : loop_(loop), fd_(fd) {
@@ -13,7 +15,12 @@ SocketWatch::SocketWatch(Loop* loop, int fd) : loop_(loop), fd_(fd) {
 }
 
 SocketWatch::~SocketWatch() {
+  SetPatient(false);
   if (number_ != 0) loop_->Unwatch(number_, fd_);
+}
+
+void SocketWatch::SetPatient(bool patient) {
+  if (std::exchange(patient_, patient) != patient) loop_->SetPatient(number_, patient);
 }
 
 void SocketWatch::Told(uint32_t events) {

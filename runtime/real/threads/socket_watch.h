@@ -42,6 +42,8 @@ class SocketWatch {
   }
   // Call this after a write returned EAGAIN.
   void Filled() { writable_.Reset(); }
+  // A busy loop reports the events of a patient socket after those of the others.
+  void SetPatient(bool patient);
 
  private:
   friend class Loop;
@@ -53,6 +55,7 @@ class SocketWatch {
   const int fd_;
   absl::Status status_;
   uint64_t number_ = 0;
+  bool patient_ = false;
   runtime::Event hung_up_;
   runtime::Event readable_;
   runtime::Event writable_;

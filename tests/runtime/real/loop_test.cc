@@ -3,9 +3,11 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sys/eventfd.h>
 #include <sys/resource.h>
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <future>
 #include <memory>
@@ -18,8 +20,10 @@
 #include "runtime/deadline.h"
 #include "runtime/event.h"
 #include "runtime/real/real_world.h"
+#include "runtime/real/threads/socket_watch.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
+#include "runtime/task_scope.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {
@@ -308,6 +312,35 @@ TEST(Loop, OutsideThreadsRunItOneAtATime) {
   done.get_future().wait();
   loop.Stop();
   loop.DropAll([] {});
+}
+
+Task<void> NoteReadable(int fd, bool patient, std::string* order) {
+  SocketWatch watch(&Loop::Current(), fd);
+  watch.SetPatient(patient);
+  watch.Drained();
+  EXPECT_TRUE((co_await watch.Readable()).ok());
+  *order += patient ? 'p' : '!';
+}
+
+// Makes descriptors readable in this order, and returns the order in which their tasks wake.
+Task<std::string> WakeReaders(std::string kinds, bool busy) {
+  std::deque<FileDescriptor> files;
+  std::string order;
+  runtime::TaskScope readers(Executor::Current());
+  for (const char kind : kinds) {
+    const int fd = files.emplace_back(eventfd(1, EFD_CLOEXEC)).number();
+    readers.Spawn(NoteReadable(fd, kind == 'p', &order));
+  }
+  while (busy && order.size() < kinds.size()) (co_await runtime::Yield()).IgnoreError();
+  co_await readers.Join();
+  co_return order;
+}
+
+TEST(Loop, ServesPatientSocketsLastAndStarvesNone) {
+  const auto world = TestWorld();
+  const std::string crowd(50, 'p');  // One turn starts all readers, so one poll finds them all.
+  for (const bool busy : {false, true})
+    EXPECT_EQ(world->RunUntilDone(WakeReaders(crowd + "!", busy)), "!" + crowd);
 }
 
 TEST(Loop, DropsWorkUnrunWhenItHasStopped) {
