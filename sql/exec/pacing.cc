@@ -102,6 +102,14 @@ bool RunHasEffects(const Plan& plan, const ExecutionContext& context) {
   return false;
 }
 
+size_t ExpectOfLeftInput(size_t rows, const Plan& plan, Cursor* left) {
+  constexpr double kLeftRowsForOneMax = 4;
+  if (rows == 0 || rows >= kBatchRows || plan.rows > kLeftRowsForOneMax * static_cast<double>(rows))
+    return kBatchRows;
+  left->Expect(std::max(rows, static_cast<size_t>(plan.rows)) + 1);
+  return rows;
+}
+
 CursorPtr OneByOne(CursorPtr input) { return std::make_unique<OneByOneCursor>(std::move(input)); }
 
 CursorPtr AllFirst(CursorPtr input, const ExecutionContext* context) {

@@ -2,6 +2,8 @@
 #ifndef SQL_EXEC_PACING_H_
 #define SQL_EXEC_PACING_H_
 
+#include <cstddef>
+
 #include "sql/exec/execute.h"
 #include "sql/exec/spill/batch_meter.h"
 #include "sql/exec/step.h"
@@ -17,6 +19,11 @@ bool RunHasEffects(const Plan& plan, const ExecutionContext& context);
 CursorPtr OneByOne(CursorPtr input);
 // Reads all rows of `input` before it returns the first. They can spill to disk.
 CursorPtr AllFirst(CursorPtr input, const ExecutionContext* context);
+
+// Implements Cursor::Expect() for a join that reads all its right rows. The hint goes to the left
+// input only if the plan needs few of its rows, because it keeps a long scan from reading ahead.
+// Returns the number of rows that suffice for the join's first batch.
+size_t ExpectOfLeftInput(size_t rows, const Plan& plan, Cursor* left);
 
 // The BatchMeter of a join. Once the join alternates with its reader, one row fills a batch.
 class JoinMeter {

@@ -38,13 +38,15 @@ class SortedAggregateCursor final : public Cursor {
   // The size of a group is a guess. If it is too low, the input's later batches grow.
   void Expect(size_t rows) override {
     constexpr size_t kGroupRows = 4;
-    if (!plan_.groups.empty() && rows < kBatchRows) input_->Expect(kGroupRows * (rows + 1));
+    if (plan_.groups.empty() || rows >= kBatchRows) return;
+    input_->Expect(kGroupRows * (rows + 1));
+    expected_ = rows;
   }
   bool Alternate() override { return input_->Alternate(); }
   bool Rewind() override {
     groups_.reset();
     ClearBuffer(&rows_);
-    next_ = 0;
+    next_ = expected_ = 0;
     input_ended_ = false;
     columns_.Set({});
     return input_->Rewind();
@@ -58,6 +60,7 @@ class SortedAggregateCursor final : public Cursor {
     } else {
       groups_->BeginPass();
     }
+    const size_t expected = std::exchange(expected_, 0);
     while (!input_ended_) {
       if (!columns_.empty()) {
         CO_RETURN_IF_ERROR(Guarded([&] { return groups_->AddColumns(&columns_); }));
@@ -79,6 +82,7 @@ class SortedAggregateCursor final : public Cursor {
       CO_ASSIGN_OR_RETURN(const bool added, Guarded([&] { return groups_->Add(rows_[next_]); }));
       if (!added) break;
       ++next_;
+      if (groups_->size() == expected) groups_->Close();
     }
     co_return Guarded([&] { return groups_->EndInput(); });
   }
@@ -89,6 +93,7 @@ class SortedAggregateCursor final : public Cursor {
   std::unique_ptr<Groups> groups_;
   Batch rows_;
   size_t next_ = 0;
+  size_t expected_ = 0;  // If not 0, so many groups suffice for the next batch.
   PendingColumns columns_;
   bool input_ended_ = false;
 };

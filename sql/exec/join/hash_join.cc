@@ -84,7 +84,10 @@ class HashJoinCursor final : public Cursor {
   bool by_column() const override {
     return !meter_.alternates() && !is_paced_ && rows_seen_ >= kBatchRows;
   }
-  void Expect(size_t /*rows*/) override { may_end_early_ = true; }
+  void Expect(size_t rows) override {
+    may_end_early_ = true;
+    if (!begun_) enough_ = ExpectOfLeftInput(rows, *plan_.left, left_.get());
+  }
   bool Alternate() override {
     is_paced_ = true;
     return meter_.Alternate(left_ != nullptr && left_->Alternate());
@@ -152,7 +155,8 @@ class HashJoinCursor final : public Cursor {
   const ExecutionContext& context_;
   JoinMeter meter_;
   bool may_end_early_ = false;
-  bool is_paced_ = false;  // The caller has called Alternate().
+  size_t enough_ = kBatchRows;  // For the next batch.
+  bool is_paced_ = false;       // The caller has called Alternate().
   bool keeps_order_ = true;
   bool begun_ = false;
   size_t rows_seen_ = 0;  // Left rows and joined rows.
@@ -457,10 +461,11 @@ Task<absl::StatusOr<ColumnBatch>> HashJoinCursor::NextJoined(size_t room) {
 
 Task<absl::StatusOr<Batch>> HashJoinCursor::Next() {
   if (!begun_) CO_RETURN_IF_ERROR(co_await Build());
+  const size_t enough = std::exchange(enough_, kBatchRows);
   Batch batch;
   for (;;) {
     output_.TakeRows(&meter_, &batch);
-    if (has_ended_ || meter_.IsFull(batch)) break;
+    if (has_ended_ || meter_.IsFull(batch) || batch.size() >= enough) break;
     CO_ASSIGN_OR_RETURN(ColumnBatch rows, co_await NextOutput(meter_.RoomIn(batch)));
     has_ended_ = rows.selected.empty();
     output_.Set(std::move(rows));

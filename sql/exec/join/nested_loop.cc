@@ -29,9 +29,11 @@ class NestedLoopCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!begun_) CO_RETURN_IF_ERROR(co_await ReadRight());
     begun_ = true;
+    const size_t enough = std::exchange(enough_, kBatchRows);
     Batch batch;
     while (!meter_.IsFull(batch) && !left_ended_) {
       if (!in_row_ && next_left_ == left_rows_.size()) {
+        if (batch.size() >= enough) break;
         CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
         next_left_ = 0;
         left_ended_ = left_rows_.empty();
@@ -43,6 +45,7 @@ class NestedLoopCursor final : public Cursor {
     if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
   }
+  void Expect(size_t rows) override { enough_ = ExpectOfLeftInput(rows, *plan_.left, left_.get()); }
   bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
   bool Rewind() override {
     if (!left_->Rewind() || !right_->Rewind()) return false;
@@ -50,6 +53,7 @@ class NestedLoopCursor final : public Cursor {
     joined_.Rewind();
     begun_ = left_ended_ = in_row_ = false;
     next_left_ = candidate_ = next_unmatched_ = 0;
+    enough_ = kBatchRows;
     ClearBuffer(&matched_);
     ClearBuffer(&left_rows_);
     rows_.Rewind();
@@ -101,6 +105,7 @@ class NestedLoopCursor final : public Cursor {
   std::vector<bool> matched_;
   JoinedRows joined_;
   JoinMeter meter_;
+  size_t enough_ = kBatchRows;  // For the next batch.
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;
