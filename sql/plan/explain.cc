@@ -91,7 +91,13 @@ class Explainer {
     for (const std::vector<ExpressionPtr>& row : plan.rows) NoteSubplans(row);
   }
   void operator()(const ScanPlan& plan) {
-    if (plan.index != nullptr) return AddScan(plan);
+    if (plan.index != nullptr) {
+      AddScan(plan);
+      if (plan.hashed == nullptr) return;
+      Add(plan.hashed->all, "Inner", "Hash of ");
+      step_->inputs.back().is_fallback = true;
+      return;
+    }
     Title(plan.table != nullptr ? "Hashed System View" : "Hashed CTE Scan");
     Detail("Filter", Text(plan.hashed->condition, ColumnStyle::kBare));
     if (plan.hashed->lookup != nullptr) {

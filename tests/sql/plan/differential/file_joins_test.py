@@ -70,6 +70,8 @@ def check(ours, theirs):
 
     for query, (least, most) in READS.items():
         assert least <= (rows := run(query)) <= most, f"{query}: {rows}\n{plan_of(query, ours)}"
+    plan = plan_of(SUBQUERY.format("i.code = p.code", 600), ours)
+    assert sum(map(int, re.findall(r"Rows Read: (\d+)", plan))) >= ITEMS, plan
     run(DEAD_COLUMN)
     assert "Hash of Project" in (plan := plan_of(DEAD_COLUMN, ours)), plan
     run(COMPOSITE_KEY)
