@@ -6,7 +6,7 @@ add_floor(
           term_tests.cc family_join.cc
           logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
-          partition_pruning.cc
+          date_bounds.cc partition_pruning.cc
           partition_tree.cc
           bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/comparison_binder.cc

@@ -144,7 +144,8 @@ void Estimator::AddPartition(TableColumns* table, TableProfile profile) {
 }
 
 double Estimator::RowsOutside(const TableColumns& table, const Index& index) const {
-  if (!table.table->is_union() || table.partitions == nullptr || sizes_ == nullptr) return 0;
+  const bool in_all_leaves = !table.table->is_union() && !index.name.empty();
+  if (in_all_leaves || table.partitions == nullptr || sizes_ == nullptr) return 0;
   double rows = 0;
   for (size_t leaf = 0; leaf < table.partitions->leaves().size(); ++leaf) {
     if (table.partitions->IndexOf(index, leaf) == nullptr)

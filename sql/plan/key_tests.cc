@@ -8,7 +8,9 @@
 
 #include "sql/expression/functions/records.h"
 #include "sql/expression/terms/term_query.h"
+#include "sql/plan/date_bounds.h"
 #include "sql/plan/estimates.h"
+#include "sql/plan/partition_tree.h"
 #include "sql/plan/system_view.h"
 #include "sql/rows/extent.h"
 
@@ -119,11 +121,19 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
   for (const size_t side : {0, 1}) {
     const std::optional<size_t> column = ColumnOf(table, call.arguments[side]);
     const ExpressionPtr& value = call.arguments[1 - side];
+    const Comparison of_side = side == 0 ? comparison : Mirrored(comparison);
+    for (const DateBound& bound : DateBoundsOf(call.arguments[side], of_side, value)) {
+      const std::optional<size_t> date = ColumnOf(table, bound.date);
+      if (!date.has_value() || !IsInOrderedIndex(table, *date) || !IsKnown(table, value)) continue;
+      tests->push_back({.column = *date,
+                        .comparison = bound.comparison,
+                        .values = {bound.value},
+                        .condition = number,
+                        .exact = false});
+    }
     if (!column.has_value() || !IsKnown(table, value)) continue;
-    tests->push_back({.column = *column,
-                      .comparison = side == 0 ? comparison : Mirrored(comparison),
-                      .values = {value},
-                      .condition = number});
+    tests->push_back(
+        {.column = *column, .comparison = of_side, .values = {value}, .condition = number});
     return;
   }
 }
@@ -178,9 +188,12 @@ bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
 }
 
 bool IsInOrderedIndex(const TableColumns& table, size_t column) {
-  return std::ranges::any_of(table.table->indexes, [column](const Index& index) {
+  const auto has_it = [column](const Index& index) {
     return !index.inverted && std::ranges::count(index.columns, column, &IndexColumn::column) > 0;
-  });
+  };
+  return std::ranges::any_of(table.table->indexes, has_it) ||
+         (table.partitions != nullptr &&
+          std::ranges::any_of(table.partitions->leaf_indexes(), has_it));
 }
 
 std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableColumns& table,

@@ -8,6 +8,7 @@
 
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
+#include "sql/plan/date_bounds.h"
 #include "sql/plan/key_tests.h"
 
 namespace sql {
@@ -167,13 +168,22 @@ class LevelPruner {
     const Comparison written = call.function->comparison;
     if (written == Comparison::kNone || call.arguments.size() != 2) return;
     for (const size_t side : {0, 1}) {
-      KeyFacts* const facts = FactsOn(call.arguments[side], all);
-      std::optional<Datum> value = facts ? ValueOf(call.arguments[1 - side]) : std::nullopt;
-      if (!value) continue;
-      const Comparison comparison = side == 0 ? written : Mirrored(written);
-      return AddComparison(negated ? OppositeOf(comparison) : comparison, /*each=*/true,
-                           {*std::move(value)}, facts);
+      const ExpressionPtr& operand = call.arguments[side];
+      const ExpressionPtr& other = call.arguments[1 - side];
+      Comparison comparison = side == 0 ? written : Mirrored(written);
+      if (negated) comparison = OppositeOf(comparison);
+      AddTest(operand, comparison, other, all);
+      for (const DateBound& bound : DateBoundsOf(operand, comparison, other))
+        AddTest(bound.date, bound.comparison, bound.value, all);
     }
+  }
+
+  void AddTest(const ExpressionPtr& operand, Comparison comparison, const ExpressionPtr& other,
+               Conjunction* all) const {
+    KeyFacts* const facts = FactsOn(operand, all);
+    if (facts == nullptr) return;
+    if (std::optional<Datum> value = ValueOf(other))
+      AddComparison(comparison, /*each=*/true, {*std::move(value)}, facts);
   }
 
   void AddMembership(const InExpression& in, bool negated, Conjunction* all) const {

@@ -104,6 +104,7 @@ absl::Status PartitionTree::AddNode(const Table& root, const Table& table) {
       RETURN_IF_ERROR(AddNode(root, *partition));
     } else {
       AddLeaf(root, *partition);
+      for (const Index& index : partition->indexes) AddLeafIndex(*partition, index);
     }
   }
   return absl::OkStatus();
@@ -118,6 +119,28 @@ void PartitionTree::AddLeaf(const Table& root, const Table& table) {
     // A WHEN clause may call a function that reads the table.
     if (trigger.timing == Trigger::Timing::kBefore || !trigger.condition.empty())
       preceded_events_ |= trigger.events;
+  }
+}
+
+void PartitionTree::AddLeafIndex(const Table& leaf, const Index& index) {
+  if (index.inverted || index.partial()) return;
+  Index pattern{.id = {}, .name = {}, .columns = {}, .method = index.method};
+  for (IndexColumn key : index.columns) {
+    const Column& column = leaf.columns[key.column];
+    const std::optional<size_t> position = table().FindColumn(column.name);
+    if (column.hidden || !position) break;
+    key.column = *position;
+    pattern.columns.push_back(std::move(key));
+  }
+  const auto is_same = [&pattern](const Index& other) {
+    return other.method == pattern.method && !other.invalid && !other.partial() &&
+           std::ranges::mismatch(pattern.columns, other.columns, {}, &IndexColumn::column,
+                                 &IndexColumn::column)
+                   .in1 == pattern.columns.end();
+  };
+  if (!pattern.columns.empty() && std::ranges::none_of(table().indexes, is_same) &&
+      std::ranges::none_of(leaf_indexes_, is_same)) {
+    leaf_indexes_.push_back(std::move(pattern));
   }
 }
 
@@ -249,7 +272,7 @@ ExpressionPtr PartitionTree::OnLeaf(const ExpressionPtr& expression, size_t leaf
 
 const Index* PartitionTree::IndexOf(const Index& index, size_t leaf) const {
   const Table& stored = *leaves_[leaf].table;
-  if (table().is_union()) return FindIndexLike(table(), index, stored);
+  if (table().is_union() || index.name.empty()) return FindIndexLike(table(), index, stored);
   for (const Index& candidate : stored.indexes) {
     const Table* owner = &stored;
     const Index* attached = &candidate;

@@ -65,6 +65,9 @@ class PartitionTree {
   const std::vector<ExpressionPtr>& ChecksOf(size_t leaf) const { return checks_[leaf]; }
   // The partitions with rules that the table lacks, such as a check or a foreign key of their own.
   const std::vector<const Table*>& with_own_rules() const { return with_own_rules_; }
+  // Indexes on the table's columns that only its leaves have. They have no name and no entries, and
+  // tell the planner what some leaves can look up. A union has these among its own indexes.
+  const std::vector<Index>& leaf_indexes() const { return leaf_indexes_; }
   // Returns the events for which some leaf has a row trigger, or one that runs before the write.
   unsigned triggered_events() const { return triggered_events_; }
   unsigned preceded_events() const { return preceded_events_; }
@@ -93,6 +96,7 @@ class PartitionTree {
   explicit PartitionTree(const Catalog* catalog) : catalog_(catalog) {}
   absl::Status AddNode(const Table& root, const Table& table);
   void AddLeaf(const Table& root, const Table& table);
+  void AddLeafIndex(const Table& leaf, const Index& index);
   absl::Status AddLeavesOfUnion(const Table& united);
   absl::Status AddChecksOfLastLeaf();
   absl::StatusOr<Descent> Descend(const Row& row) const;
@@ -109,6 +113,7 @@ class PartitionTree {
   std::vector<std::vector<ExpressionPtr>> checks_;
   unsigned triggered_events_ = 0;
   unsigned preceded_events_ = 0;
+  std::vector<Index> leaf_indexes_;
 };
 
 class PartitionConstraint {

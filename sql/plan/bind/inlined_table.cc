@@ -8,12 +8,14 @@
 #include "absl/cleanup/cleanup.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/routine.h"
+#include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/routine_binder.h"
 #include "sql/plan/rewrites.h"
 #include "sql/plan/sql_body.h"
 #include "sql/types/error.h"
+#include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {
@@ -38,6 +40,17 @@ std::unique_ptr<syntax::Select> OnlyQueryOf(const Catalog& catalog, const Routin
   return query != nullptr ? std::make_unique<syntax::Select>(std::move(*query)) : nullptr;
 }
 
+// A declared type without a collation stands for that of the database.
+bool HasCollationOfResult(const Expression& value, const Type& declared) {
+  const CollationPtr own = value.type.collation;
+  return own == declared.collation || (own && !declared.collation && own->spec().name == "default");
+}
+
+// The caller compares the results by their declared types, and not by collations within the body.
+ExpressionPtr WithCollationOfResult(const ExpressionPtr& value, const Type& declared) {
+  return HasCollationOfResult(*value, declared) ? value : Recollated(value, declared.collation);
+}
+
 absl::StatusOr<InlinedTable> BindTableBody(Binding* binding, const Function& function,
                                            const syntax::Select& body) {
   ASSIGN_OR_RETURN(Query query, BindQuery(binding, body, nullptr, nullptr));
@@ -49,13 +62,20 @@ absl::StatusOr<InlinedTable> BindTableBody(Binding* binding, const Function& fun
   InlinedTable table{.rows = std::move(query.relation), .value = nullptr};
   ASSIGN_OR_RETURN(table.value, BindSqlResult(&binding->resolver(), function, std::move(columns)));
   if (has_fields) table.fields = PartsOf(*table.value);
+  for (size_t i = 0; i < table.fields.size(); ++i)
+    table.fields[i] = WithCollationOfResult(table.fields[i], FieldsOf(function.result)[i].type);
+  table.value = WithCollationOfResult(table.value, function.result);
   return table;
 }
 
-// The caller compares the results by their declared types, and not by collations within the body.
+// COLLATE in a result would overrule the collations of the caller.
 bool HasDeclaredCollations(const InlinedTable& table, const Type& result) {
   const auto fits = [](const ExpressionPtr& value, const Type& type) {
-    return !value->written_collation && value->type.collation == type.collation;
+    const auto is_written = [](const Expression& part) {
+      return static_cast<bool>(part.written_collation);
+    };
+    return HasCollationOfResult(*value, type) &&
+           !(IsCollatable(type) && AnyPart(*value, is_written));
   };
   return table.fields.empty()
              ? fits(table.value, result)

@@ -200,6 +200,7 @@ class PathChooser {
       if (path && (!best || path->cost < best->cost)) best = std::move(path);
     }
     if (best->unique || request_.table.by_primary_key) return *std::move(best);
+    ConsiderLeafIndexes(&*best);
     if (indexes.size() > 1 && !request_.conditions.empty()) estimator_.NoteChoice();
     for (size_t i = 0; request_.may_unite && i < request_.conditions.size(); ++i) {
       if (std::optional<AccessPath> united = UnionFor(i, best->cost)) best = std::move(united);
@@ -215,6 +216,15 @@ class PathChooser {
   }
 
  private:
+  // Such a path is only an estimate, because each leaf chooses its own.
+  void ConsiderLeafIndexes(AccessPath* best) {
+    const PartitionTree* const tree = request_.table.partitions;
+    if (tree == nullptr || !estimator_.Allows(PlanRewrite::kSecondaryIndexes)) return;
+    for (const Index& index : tree->leaf_indexes()) {
+      if (AccessPath path = PathOf(index); path.cost < best->cost) *best = std::move(path);
+    }
+  }
+
   // Reads each branch of an OR through an index of its own, if that is clearly below `cost`.
   // Precondition: the conditions may run several times for a row, so none is volatile.
   std::optional<AccessPath> UnionFor(size_t condition, double cost) const {
@@ -512,7 +522,10 @@ class PathChooser {
   Attribute AttributeInOrders(const Index& index, const IndexColumn& column) const {
     const TableColumns& table = request_.table;
     const Attribute own = table.first + column.column;
-    if (table.rules == nullptr || request_.order.empty()) return own;
+    if (table.rules == nullptr || request_.order.empty() ||
+        !table.table->columns[column.column].is_index_expression()) {
+      return own;
+    }
     for (const ComputedColumn& key : table.rules->Of(index).expressions) {
       if (key.column != column.column) continue;
       const Type& type = table.table->columns[key.column].type;

@@ -1,9 +1,12 @@
 #include "sql/plan/optimize/carried_constants.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "runtime/interrupt.h"
 #include "sql/plan/optimize/join_keys.h"
+#include "sql/plan/optimize/term_order.h"
+#include "sql/plan/optimize/unique_rows.h"
 
 namespace sql {
 namespace {
@@ -19,6 +22,26 @@ struct FixedColumn {
   ExpressionPtr condition;
   size_t side = 0;
 };
+
+// If `value` is COALESCE of two columns that `on` equates, returns the one of `side`. Else null.
+ExpressionPtr SideOfMergedColumn(const ExpressionPtr& value, const Conditions& on,
+                                 const AttributeSet& side, const AttributeSet& other) {
+  if (As<CoalesceExpression>(value) == nullptr) return nullptr;
+  const std::vector<ExpressionPtr> parts = PartsOf(*value);
+  const auto is_column = [&value](const ExpressionPtr& part) {
+    return As<ColumnRef>(part) != nullptr && CompareAlike(part->type, value->type);
+  };
+  const AttributeSet both = AttributesOf(parts);
+  const auto equates = [&](const ExpressionPtr& term) {
+    return IsEquality(term) && std::ranges::all_of(PartsOf(*term), is_column) &&
+           AttributesOf(*term).HasAll(both);
+  };
+  if (parts.size() != 2 || !std::ranges::all_of(parts, is_column) || !both.HasAnyOf(side) ||
+      !both.HasAnyOf(other) || std::ranges::none_of(on, equates)) {
+    return nullptr;
+  }
+  return parts[side.Has(As<ColumnRef>(parts[0])->slot) ? 0 : 1];
+}
 
 }  // namespace
 
@@ -61,6 +84,27 @@ Conditions CarryConstants(const Conditions& conditions, const AttributeSet& join
         found.push_back({WithParts(*from.condition, parts), from.side});
         if (target.Has(far)) carried.push_back(found.back().condition);
       }
+    }
+  }
+  return carried;
+}
+
+// Precondition: the condition is harmless, reads the join only through merged columns, and treats
+// equal values alike. So it drops a row together with all its partners.
+Conditions CarryIntoFullJoin(const Conditions& above, const Conditions& on,
+                             const AttributeSet& side, const AttributeSet& other) {
+  Conditions carried;
+  for (const ExpressionPtr& condition : above) {
+    const auto on_side = [&](const AttributeSet& near, const AttributeSet& far) {
+      return Rewrite(condition, [&](const ExpressionPtr& part) {
+        return SideOfMergedColumn(part, on, near, far);
+      });
+    };
+    const ExpressionPtr own = on_side(side, other);
+    if (own != condition && !AttributesOf(*own).HasAnyOf(other) &&
+        !AttributesOf(*on_side(other, side)).HasAnyOf(side) && IsHarmless(own) &&
+        !TellsEqualKeysApart(own, side)) {
+      carried.push_back(own);
     }
   }
   return carried;

@@ -12,6 +12,11 @@ namespace sql {
 Conditions CarryConstants(const Conditions& conditions, const AttributeSet& joined,
                           const AttributeSet& target);
 
+// Returns what the conditions above a full join imply for its side with the attributes `side`.
+// They reach it through the merged columns of USING. `on` are the conditions of the join.
+Conditions CarryIntoFullJoin(const Conditions& above, const Conditions& on,
+                             const AttributeSet& side, const AttributeSet& other);
+
 }  // namespace sql
 
 #endif  // SQL_PLAN_OPTIMIZE_CARRIED_CONSTANTS_H_

@@ -83,10 +83,31 @@ logical::RelationPtr EndsOfSubquery(const logical::Aggregation& node, const Aggr
   return calls.size() == 1 ? ends.inputs.front().relation : logical::Make(std::move(ends));
 }
 
+// Removes the keys that follow from the primary key of their table, if that is among the keys too.
+// It looks only through joins, because a grouping set could put nulls into some of the columns.
+void RemoveDependentKeys(const logical::RelationPtr& rows, AttributeSet* keys) {
+  if (const auto* const join = logical::As<logical::Join>(rows)) {
+    for (const logical::RelationPtr& input : join->inputs) RemoveDependentKeys(input, keys);
+  } else if (const auto* const pair = logical::As<logical::PairJoin>(rows)) {
+    RemoveDependentKeys(pair->left, keys);
+    RemoveDependentKeys(pair->right, keys);
+  } else if (const auto* const scan = logical::As<logical::Scan>(rows)) {
+    const Table& table = *scan->table.table;
+    if (table.indexes.empty() || table.partitioning || !table.primary().unique) return;
+    AttributeSet primary;
+    for (const IndexColumn& key : table.primary().columns)
+      primary.Add(scan->table.first + key.column);
+    if (!keys->HasAll(primary)) return;
+    keys->Remove(rows->attributes);
+    keys->AddAll(primary);
+  }
+}
+
 // If only the first groups are wanted, asks for the input in the order of the groups, and for as
 // many rows as those have. Precondition: all keys are columns.
+// `keys` then loses those that need no order.
 void WantFirstGroups(const logical::Aggregation& node, double wanted, Estimator* estimator,
-                     Wanted* below) {
+                     Wanted* below, AttributeSet* keys) {
   const auto is_column = [](const logical::Computed& group) {
     const ColumnRef* const column = As<ColumnRef>(group.value);
     return column != nullptr && column->slot == group.attribute;
@@ -98,9 +119,12 @@ void WantFirstGroups(const logical::Aggregation& node, double wanted, Estimator*
   const double groups = estimator->GroupsOf(node, rows);
   if (wanted >= groups) return;
   below->rows = wanted * rows / groups;
+  RemoveDependentKeys(node.input, keys);
+  for (const OrderColumn& column : below->order) keys->Add(column.attribute);
   const SortOrder direction = below->order.empty() ? SortOrder() : below->order.back().order;
   for (const logical::Computed& group : node.groups) {
-    if (std::ranges::count(below->order, group.attribute, &OrderColumn::attribute) == 0)
+    if (keys->Has(group.attribute) &&
+        std::ranges::count(below->order, group.attribute, &OrderColumn::attribute) == 0)
       below->order.push_back({group.attribute, direction});
   }
 }
@@ -221,7 +245,7 @@ Step PhysicalPlanner::BuildNode(const logical::Aggregation& node, const Wanted& 
   if (std::all_of(wanted.order.begin(), wanted.order.end(),
                   [&](const OrderColumn& column) { return groups.Has(column.attribute); })) {
     below.order = wanted.order;
-    WantFirstGroups(node, wanted.rows, &binding_.estimator(), &below);
+    WantFirstGroups(node, wanted.rows, &binding_.estimator(), &below, &groups);
   }
   if (const std::optional<OrderColumn> extreme = ExtremeOf(node);
       extreme && Allows(PlanRewrite::kExtremes)) {

@@ -464,6 +464,10 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
   Conditions to_right;
   if (node.kind != JoinKind::kFull && node.kind != JoinKind::kRight)
     to_left = TakeFor(&conditions_, left, right);
+  if (node.kind == JoinKind::kFull && Allows(PlanRewrite::kCarryConstants)) {
+    to_left = CarryIntoFullJoin(conditions_, node.conditions, left, right);
+    to_right = CarryIntoFullJoin(conditions_, node.conditions, right, left);
+  }
   if (node.kind == JoinKind::kRight) {
     to_right = TakeFor(&conditions_, right, left);
     to_left = TakeFor(&node.conditions, left, right);

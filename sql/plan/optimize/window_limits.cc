@@ -54,6 +54,35 @@ ExpressionPtr UpperBoundOf(const ExpressionPtr& condition, size_t side) {
                                        number(0)});
 }
 
+// Returns the partitions that have the wanted rows, or null.
+// Precondition: the wanted order starts with columns by which all calls are partitioned.
+logical::RelationPtr LeadingPartitions(const std::vector<WindowCallPlan>& calls,
+                                       const logical::RelationPtr& input, const Wanted& wanted) {
+  logical::Sort sort{.input = input, .keys = {}};
+  logical::Limit limit{.input = nullptr, .count = wanted.first, .offset = nullptr};
+  for (const OrderColumn& column : wanted.order) {
+    const auto is_column = [&column](const ExpressionPtr& key) {
+      return As<ColumnRef>(key) != nullptr && As<ColumnRef>(key)->slot == column.attribute;
+    };
+    const auto has_column = [&is_column](const WindowCallPlan& call) {
+      return std::ranges::any_of(call.partition_by, is_column);
+    };
+    if (column.nearest != nullptr || !std::ranges::all_of(calls, has_column)) break;
+    limit.ties.push_back(*std::ranges::find_if(calls.front().partition_by, is_column));
+    sort.keys.push_back({limit.ties.back(), column.order});
+  }
+  if (sort.keys.empty()) return nullptr;
+  limit.input = logical::Make(std::move(sort));
+  return logical::Make(std::move(limit));
+}
+
+bool WindowCallHasEffects(const WindowCallPlan& call) {
+  return std::ranges::any_of(call.arguments, HasEffects) ||
+         std::ranges::any_of(call.partition_by, HasEffects) ||
+         std::ranges::any_of(call.order_by, HasEffects, &SortKey::expression) ||
+         (call.filter != nullptr && HasEffects(call.filter));
+}
+
 }  // namespace
 
 // Precondition: no condition is volatile, because it would see fewer rows.
@@ -76,11 +105,15 @@ ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& co
   return nullptr;
 }
 
-// Precondition: all rows are one partition, and all calls have one order, which gives the wanted
-// one. No call looks beyond the peers of its row, and nothing below is volatile.
+// Precondition: nothing below is volatile. To end within a partition, that must be the only one.
+// All calls then have one order, which gives the wanted one, and none looks beyond its row's peers.
 logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
                                     const logical::RelationPtr& input, const Wanted& wanted) {
-  if (wanted.first == nullptr || calls.empty() || logical::HasVolatileStep(input)) return input;
+  if (wanted.first == nullptr || calls.empty() || logical::HasVolatileStep(input) ||
+      std::ranges::any_of(calls, WindowCallHasEffects)) {
+    return input;
+  }
+  if (logical::RelationPtr partitions = LeadingPartitions(calls, input, wanted)) return partitions;
   const std::vector<SortKey>& keys = calls.front().order_by;
   const auto same_key = [](const SortKey& a, const SortKey& b) {
     return Alike(*a.expression, *b.expression) && !IsVolatile(a.expression) &&
@@ -91,9 +124,7 @@ logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
   WindowReach reach = WindowReach::kOwnRow;
   for (const WindowCallPlan& call : calls) {
     if (!std::ranges::equal(call.order_by, keys, same_key) ||
-        !std::ranges::all_of(call.partition_by, is_fixed) ||
-        std::ranges::any_of(call.arguments, HasEffects) ||
-        (call.filter != nullptr && HasEffects(call.filter)))
+        !std::ranges::all_of(call.partition_by, is_fixed))
       return input;
     reach = std::max(reach, ReachOfCall(call));
   }

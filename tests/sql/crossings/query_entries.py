@@ -135,6 +135,7 @@ SOURCES: Entries = [
     Entry("{ | ONLY} {leaf}", needs="inherited"),
     Entry("({rows})", 8),
     Entry("from_id({optional})", 0.7, unless="collated"),
+    Entry("(SELECT * FROM from_id({optional}) OFFSET 0)", 0.7, needs="collated"),
 ]
 
 # These queries have the columns of a source.

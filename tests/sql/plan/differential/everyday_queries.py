@@ -3,6 +3,7 @@
 from typing import Iterable, Sequence
 
 # Each customer has five orders and two old ones. `part` has some of the rows of `o`.
+# `days` has them all, and only its partitions have indexes.
 TABLES = """
 CREATE TABLE c (id int PRIMARY KEY, name text UNIQUE, boss int, email text, region int);
 CREATE TABLE o (id int PRIMARY KEY, c int, other int, at int, total int, note text, status text);
@@ -31,6 +32,15 @@ CREATE INDEX ON part (c); CREATE INDEX ON part (other); CREATE INDEX ON part (at
 CREATE INDEX ON part ((-at));
 CREATE INDEX ON pages USING gin (words); CREATE INDEX ON pages USING gin (tags);
 CREATE INDEX ON pages USING gin (doc);
+CREATE TABLE days (LIKE o, day date, due date, s text COLLATE "en-x-icu") PARTITION BY RANGE (day);
+CREATE TABLE days0 PARTITION OF days FOR VALUES FROM (MINVALUE) TO ('2000-01-20');
+CREATE TABLE days1 PARTITION OF days FOR VALUES FROM ('2000-01-20') TO (MAXVALUE);
+INSERT INTO days SELECT *, date '2000-01-01' + id, date '2000-01-01' + id, note FROM o;
+CREATE INDEX ON days0 (id); CREATE INDEX ON days0 (c); CREATE INDEX ON days0 (at);
+CREATE INDEX ON days1 (id); CREATE INDEX ON days1 (c); CREATE INDEX ON days1 (at);
+CREATE INDEX ON days1 (due);
+CREATE FUNCTION noted() RETURNS TABLE (id int, s text) STABLE LANGUAGE sql AS
+  'SELECT id, s FROM days';
 CREATE FUNCTION since(int) RETURNS SETOF o STABLE LANGUAGE sql AS 'SELECT * FROM o WHERE at >= $1';
 CREATE FUNCTION five() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN 5; END';
 CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * $1; END';
@@ -57,6 +67,7 @@ ORDERED = {
     "counted": "SELECT id, c, at, (SELECT count(*) FROM c WHERE boss = other) AS total FROM o",
     "guarded WITH (security_barrier)": f"SELECT {_ALL} FROM o WHERE total <> 3",
     "partitioned": "SELECT id, c, at, coalesce(total, 0) AS total FROM part",
+    "by_day": f"SELECT {_ALL} FROM days",
     "appended": _BOTH,
     "appended_views": "TABLE joined UNION ALL TABLE partitioned UNION ALL SELECT 0, 17, 0, 0",
     "appended_join": "SELECT a.id, a.c, at, d.boss AS total FROM appended a "
@@ -161,6 +172,18 @@ OTHERS = [
     "SELECT id FROM c WHERE id < 6 AND EXISTS (SELECT FROM o WHERE o.c = c.id OR o.other = c.id)",
     "SELECT id FROM o WHERE c = five() OR id = twice(5)",
     "SELECT c.id, s.id FROM c, since(c.region + 9940) s WHERE c.id < 3",
+    "SELECT * FROM noted() WHERE id = 6",
+    "SELECT id FROM days1 WHERE due > timestamp '2013-09-01 10:00'",
+    "SELECT id FROM days WHERE due BETWEEN timestamptz '2001-01-01' AND timestamptz '2001-01-05'",
+    "SELECT id FROM days WHERE day < timestamptz '2000-01-10'",
+    "SELECT p.id, d.id FROM pick p JOIN days d ON due = date '2001-01-01' + p.id * interval '1d'",
+    "SELECT c, total FROM numbered ORDER BY c, at LIMIT 3",
+    "SELECT c, count(*) OVER (PARTITION BY status, c) FROM o ORDER BY c DESC LIMIT 3",
+    "SELECT c.*, count(o.id) FROM c LEFT JOIN o ON o.c = c.id GROUP BY c.id ORDER BY c.id LIMIT 3",
+    "SELECT * FROM o FULL JOIN old USING (id) WHERE id = 5",
+    "SELECT * FROM grouped FULL JOIN latest USING (c) WHERE c IN (5, 6)",
+    "SELECT at FROM o WHERE other NOT IN (SELECT id FROM pick) ORDER BY at DESC LIMIT 5",
+    "SELECT at, m FROM o, (SELECT max(id) AS m FROM pick) p ORDER BY at DESC LIMIT 5",
     "SELECT orders_of(5)",
     "EXECUTE optional (5)",
     "EXECUTE prefixed ('User99%')",
