@@ -127,6 +127,11 @@ class Binding {
   void UsesSetInValues() { has_set_in_values_ = true; }
   bool has_set_in_values() const { return has_set_in_values_; }
 
+  // A WITH query is bound at its uses, but PostgreSQL infers the types of parameters in the order
+  // of the text. If this is set, each query is also bound once ahead while types are open, and its
+  // position is added. That leaves unused parts behind, so take only the types from such a binding.
+  std::optional<std::set<int>>& bound_ahead() { return bound_ahead_; }
+
   // Allocates the number of a recursive query's working table.
   size_t AddWorkingTable() { return working_tables_++; }
   size_t working_tables() const { return working_tables_; }
@@ -247,6 +252,7 @@ class Binding {
   bool needs_read_point_ = false;
   bool has_grouping_sets_ = false;
   bool has_set_in_values_ = false;
+  std::optional<std::set<int>> bound_ahead_;
   std::vector<TableId> targets_;
   std::vector<std::pair<TableId, ColumnId>> stamped_columns_;
   std::deque<Materialized> materialized_;

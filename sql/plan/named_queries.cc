@@ -93,10 +93,23 @@ bool IsCorrelated(const Query& query) {
 
 }  // namespace
 
+absl::Status InferParametersOf(Binding* binding, const CommonTables& with, size_t index) {
+  const syntax::CommonTable& table = (*with.tables)[index];
+  if (!binding->bound_ahead() || table.change != nullptr || !binding->open_views().empty() ||
+      !binding->open_routines().empty() ||
+      std::ranges::count(binding->parameters().types, TypeId::kUnknown, &Type::id) == 0 ||
+      !binding->bound_ahead()->insert(table.position).second) {
+    return absl::OkStatus();
+  }
+  ASSIGN_OR_RETURN(Query query, BindCommonQuery(binding, with, index, /*repeated=*/false, -1));
+  return ResolveUnknown(binding, &query.columns);
+}
+
 absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable>& with) {
   for (size_t i = 0; i < with.size(); ++i) {
-    if (with[i].change == nullptr) continue;
     const CommonTables before{.tables = &with, .visible = i};
+    RETURN_IF_ERROR(InferParametersOf(binding, before, i));
+    if (with[i].change == nullptr) continue;
     ChangePlanner planner(binding, ChangePlanner::Role::kWithQuery, &before);
     ASSIGN_OR_RETURN(const Step step, planner.Plan(*with[i].change));
     RETURN_IF_ERROR(planner.planner().status());

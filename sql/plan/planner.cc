@@ -193,6 +193,16 @@ absl::StatusOr<PlannedStatement> PlanStatement(const syntax::Statement& statemen
                                                std::vector<Type> parameters, TableSizes* sizes,
                                                Isolation isolation, const Evaluation& run) {
   const Catalog& tables = *catalog;
+  parameters.resize(std::max(parameters.size(), static_cast<size_t>(statement.parameters)),
+                    kUnknownType);
+  if (std::ranges::count(parameters, TypeId::kUnknown, &Type::id) > 0) {
+    Binding first(tables, parameters, sizes, isolation, run);
+    first.bound_ahead().emplace();
+    absl::StatusOr<PlannedStatement> planned = PlanWritten(statement, &first, catalog);
+    if (first.bound_ahead()->empty()) return planned;
+    // If that failed, the uses of the WITH queries decide the types, as in release 0.2.0.
+    if (planned.ok()) parameters = std::move(planned->parameters);
+  }
   Binding binding(tables, std::move(parameters), sizes, isolation, run);
   return PlanWritten(statement, &binding, std::move(catalog));
 }

@@ -254,6 +254,8 @@ absl::StatusOr<Query> BindQuery(Binding* binding, const syntax::Select& select, 
                          .scope = outer,
                          .outer = with,
                          .dependent = &dependent};
+  for (size_t i = 0; i < select.with.size(); ++i)
+    RETURN_IF_ERROR(InferParametersOf(binding, own, i));
   const CommonTables* const in_force = select.with.empty() ? with : &own;
   ASSIGN_OR_RETURN(Query query, BindAfterWith(binding, select, outer, in_force));
   std::move(dependent).Enclose(&query);

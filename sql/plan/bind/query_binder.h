@@ -92,6 +92,8 @@ struct DependentQueries {
 
 // Plans the INSERT, UPDATE and DELETE queries in the WITH clause of a whole statement.
 absl::Status BindChanges(Binding* binding, const std::vector<syntax::CommonTable>& with);
+// Lets a WITH query give types to its parameters. See Binding::bound_ahead().
+absl::Status InferParametersOf(Binding* binding, const CommonTables& with, size_t index);
 // Fails on a duplicate name, and on a data-modifying query that BindChanges() has not seen.
 absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::CommonTable>& with);
 // Binds one use of the query at `index`. `repeated` says that this use may run many times.
