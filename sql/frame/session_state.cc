@@ -75,6 +75,8 @@ std::optional<std::string> SessionState::Setting(absl::string_view name) const {
   if (absl::EqualsIgnoreCase(name, "max_connections") ||
       absl::EqualsIgnoreCase(name, "max_wal_senders"))
     return std::to_string(database.shared().connections_max());
+  if (absl::EqualsIgnoreCase(name, "port") && absl::StrContains(server_address, ':'))
+    return server_address.substr(server_address.rfind(':') + 1);
   if (absl::EqualsIgnoreCase(name, "isochron.commit_timestamp")) {
     return last_commit.has_value() ? ExactText(*last_commit) : "";
   }

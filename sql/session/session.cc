@@ -25,7 +25,8 @@ using runtime::Task;
 struct Session::Parts {
   Parts(LoopShared* database, const SessionOptions& options)
       : state(database,
-              {.user = options.user,
+              {.tls = options.tls,
+               .user = options.user,
                .application_name = options.application_name,
                .client_address = options.client_address,
                .connected = database->Now(),

@@ -67,6 +67,7 @@ struct SessionOptions {
   bool replication = false;
   // Whether pg_stat_statements and the metric of errors include the session.
   bool counts_statements = true;
+  bool tls = false;  // Whether the connection is encrypted.
   // For the session of a job: the session user that has started the job.
   std::string job_login = {};
   std::shared_ptr<CountedLogin> counted = {};  // Database::Admit() sets it.

@@ -67,6 +67,25 @@ Task<absl::Status> FillActivity(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
+// The version and the cipher are not recorded.
+Task<absl::Status> FillTlsUse(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
+    if (session.client_address.empty() || !IsShown(*frame, session)) continue;
+    rows->AddNulls();
+    rows->Amend({{"pid", Number(session.process_id)}, {"ssl", Datum(session.tls)}});
+  }
+  co_return absl::OkStatus();
+}
+
+// No session uses GSSAPI.
+Task<absl::Status> FillGssapiUse(Frame* frame, ViewRows* rows) {
+  for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
+    if (!session.client_address.empty() && IsShown(*frame, session))
+      rows->Add({{"pid", Number(session.process_id)}});
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> FillCopyProgress(Frame* frame, ViewRows* rows) {
   for (const SessionRecord& session : co_await SessionsOfNode(frame)) {
     if (!session.copy.running || !IsShown(*frame, session)) continue;
@@ -148,6 +167,13 @@ constexpr SystemView kActivityViews[] = {
      "maxwritten_clean int8, buffers_backend int8, buffers_backend_fsync int8, "
      "buffers_alloc int8, stats_reset timestamptz",
      FillBackgroundWriter, 0, {}, runtime::Level::k2},
+    {12525, "pg_catalog", "pg_stat_ssl",
+     "pid int4, ssl bool, version text, cipher text, bits int4, client_dn text, "
+     "client_serial numeric, issuer_dn text",
+     FillTlsUse, 0, {}, runtime::Level::k3},
+    {12526, "pg_catalog", "pg_stat_gssapi",
+     "pid int4, gss_authenticated bool, principal text, encrypted bool",
+     FillGssapiUse, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

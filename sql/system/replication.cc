@@ -213,6 +213,18 @@ Task<absl::StatusOr<std::vector<Slot>>> CurrentSlots(LoopShared* database) {
   co_return slots;
 }
 
+// A slot keeps no counts.
+Task<absl::Status> FillSlotStatistics(Frame* frame, ViewRows* rows) {
+  CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots,
+                      co_await CurrentSlots(&frame->session().database));
+  for (const Slot& slot : slots) {
+    if (frame->catalog().FindDatabase(slot.database) == nullptr) continue;
+    rows->AddNulls();
+    rows->Amend({{"slot_name", Text(slot.name)}});
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> FillReplicationSlots(Frame* frame, ViewRows* rows) {
   LoopShared& database = frame->session().database;
   CO_ASSIGN_OR_RETURN(const std::vector<Slot> slots, co_await CurrentSlots(&database));
@@ -338,6 +350,11 @@ constexpr SystemView kReplicationViews[] = {
      "active bool, active_pid int4, xmin int8, catalog_xmin int8, restart_lsn pg_lsn, "
      "confirmed_flush_lsn pg_lsn, wal_status text, safe_wal_size int8, two_phase bool",
      FillReplicationSlots, 0, {}, runtime::Level::k2},
+    {12541, "pg_catalog", "pg_stat_replication_slots",
+     "slot_name text, spill_txns int8, spill_count int8, spill_bytes int8, stream_txns int8, "
+     "stream_count int8, stream_bytes int8, total_txns int8, total_bytes int8, "
+     "stats_reset timestamptz",
+     FillSlotStatistics, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

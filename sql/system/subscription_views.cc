@@ -120,6 +120,14 @@ Task<absl::Status> FillSubscriptionStatistics(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
+// Errors are not counted. isochron.subscriptions shows the last one.
+void FillSubscriptionErrors(const SessionFacts& session, ViewRows* rows) {
+  for (const Subscription* const one : AllSubscriptions(session.catalog())) {
+    rows->AddNulls();
+    rows->Amend({{"subid", Number(OidOf(*one))}, {"subname", Text(one->name)}});
+  }
+}
+
 Task<absl::StatusOr<std::string>> StateOfSubscription(const ShownSubscription* shown, Jobs* jobs) {
   if (!shown->definition.enabled) co_return "disabled";
   const absl::StatusOr<JobRecord> job = co_await jobs->Find(shown->progress.job);
@@ -175,6 +183,10 @@ constexpr SystemView kSubscriptionViews[] = {
      "name text, database text, state text, lag interval, applied_lsn pg_lsn, until_lsn pg_lsn, "
      "tables int8, tables_ready int8, job int8, conflict_lsn pg_lsn, error text",
      FillSubscriptions, 0, {}, runtime::Level::k3},
+    {12542, "pg_catalog", "pg_stat_subscription_stats",
+     "subid oid, subname name, apply_error_count int8, sync_error_count int8, "
+     "stats_reset timestamptz",
+     FillSubscriptionErrors, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

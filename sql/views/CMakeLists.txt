@@ -18,6 +18,7 @@ add_floor(
     object_description.cc
     rule_tree.cc
     standard_functions.cc
+    standard_usage.cc
     type_measures.cc
     view_rows.cc
     comment_views.cc

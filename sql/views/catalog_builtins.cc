@@ -91,7 +91,7 @@ const Builtins& CatalogBuiltins() {
       {RelationViews(), TypeViews(), RoutineViews(), ServerViews(), ConstraintViews(),
        TriggerViews(), PartitionViews(), DependencyViews(), StatisticsViews(), InformationSchema(),
        RoleViews(), PrivilegeViews(), CommentViews(), SearchViews(), PublicationViews(),
-       EmptyViews()}));
+       StandardUsageViews(), EmptyViews()}));
   return *builtins;
 }
 

@@ -26,6 +26,7 @@ SystemViews TriggerViews();
 SystemViews DependencyViews();  // pg_depend.
 SystemViews StatisticsViews();  // pg_statio_user_tables and its relatives.
 SystemViews InformationSchema();
+SystemViews StandardUsageViews();
 SystemViews PartitionViews();
 SystemViews RoleViews();
 SystemViews PrivilegeViews();

@@ -89,6 +89,93 @@ constexpr SystemView kEmptyViews[] = {
      "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, "
      "foreign_server_catalog name, foreign_server_name name",
      kAlwaysEmpty, 0, {}, runtime::Level::k2},
+    {12501, "pg_catalog", "pg_user_mappings",
+     "umid oid, srvid oid, srvname name, umuser oid, usename name, umoptions text[]",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12502, "pg_catalog", "pg_stats_ext",
+     "schemaname name, tablename name, statistics_schemaname name, statistics_name name, "
+     "statistics_owner name, attnames name[], exprs text[], kinds char[], inherited bool, "
+     "n_distinct text, dependencies text, most_common_vals text[], most_common_val_nulls bool[], "
+     "most_common_freqs float8[], most_common_base_freqs float8[]",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12503, "pg_catalog", "pg_stat_sys_tables",
+     "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, "
+     "idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_tup_hot_upd int8, "
+     "n_live_tup int8, n_dead_tup int8, n_mod_since_analyze int8, n_ins_since_vacuum int8, "
+     "last_vacuum timestamptz, last_autovacuum timestamptz, last_analyze timestamptz, "
+     "last_autoanalyze timestamptz, vacuum_count int8, autovacuum_count int8, "
+     "analyze_count int8, autoanalyze_count int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12504, "pg_catalog", "pg_stat_sys_indexes",
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_scan int8, idx_tup_read int8, idx_tup_fetch int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12505, "pg_catalog", "pg_statio_sys_tables",
+     "relid oid, schemaname name, relname name, heap_blks_read int8, heap_blks_hit int8, "
+     "idx_blks_read int8, idx_blks_hit int8, toast_blks_read int8, toast_blks_hit int8, "
+     "tidx_blks_read int8, tidx_blks_hit int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12506, "pg_catalog", "pg_statio_sys_indexes",
+     "relid oid, indexrelid oid, schemaname name, relname name, indexrelname name, "
+     "idx_blks_read int8, idx_blks_hit int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12507, "pg_catalog", "pg_statio_sys_sequences",
+     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12508, "pg_catalog", "pg_stat_xact_user_functions",
+     "funcid oid, schemaname name, funcname name, calls int8, total_time float8, "
+     "self_time float8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12509, "pg_catalog", "pg_stat_slru",
+     "name text, blks_zeroed int8, blks_hit int8, blks_read int8, blks_written int8, "
+     "blks_exists int8, flushes int8, truncates int8, stats_reset timestamptz",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12510, "pg_catalog", "pg_stat_progress_basebackup",
+     "pid int4, phase text, backup_total int8, backup_streamed int8, tablespaces_total int8, "
+     "tablespaces_streamed int8",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12511, "pg_catalog", "pg_replication_origin_status",
+     "local_id oid, external_id text, remote_lsn pg_lsn, local_lsn pg_lsn",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12512, "pg_catalog", "pg_file_settings",
+     "sourcefile text, sourceline int4, seqno int4, name text, setting text, applied bool, "
+     "error text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12513, "information_schema", "column_options",
+     "table_catalog name, table_schema name, table_name name, column_name name, "
+     "option_name name, option_value text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12514, "information_schema", "foreign_data_wrappers",
+     "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, "
+     "authorization_identifier name, library_name text, foreign_data_wrapper_language text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12515, "information_schema", "foreign_data_wrapper_options",
+     "foreign_data_wrapper_catalog name, foreign_data_wrapper_name name, option_name name, "
+     "option_value text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12516, "information_schema", "foreign_servers",
+     "foreign_server_catalog name, foreign_server_name name, foreign_data_wrapper_catalog name, "
+     "foreign_data_wrapper_name name, foreign_server_type text, foreign_server_version text, "
+     "authorization_identifier name",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12517, "information_schema", "foreign_server_options",
+     "foreign_server_catalog name, foreign_server_name name, option_name name, option_value text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12518, "information_schema", "foreign_table_options",
+     "foreign_table_catalog name, foreign_table_schema name, foreign_table_name name, "
+     "option_name name, option_value text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12519, "information_schema", "user_mappings",
+     "authorization_identifier name, foreign_server_catalog name, foreign_server_name name",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12520, "information_schema", "user_mapping_options",
+     "authorization_identifier name, foreign_server_catalog name, foreign_server_name name, "
+     "option_name name, option_value text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
+    {12521, "information_schema", "transforms",
+     "udt_catalog name, udt_schema name, udt_name name, specific_catalog name, "
+     "specific_schema name, specific_name name, group_name name, transform_type text",
+     kAlwaysEmpty, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

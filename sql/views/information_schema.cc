@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/object.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/expression/function_library.h"
@@ -241,6 +242,35 @@ void FillCharacterSets(const SessionFacts& session, ViewRows* rows) {
              {"default_collate_catalog", Text(session.database())},
              {"default_collate_schema", Datum("pg_catalog")},
              {"default_collate_name", Datum("C")}});
+}
+
+void FillStandardCollations(const SessionFacts& session, ViewRows* rows) {
+  const auto add = [&](absl::string_view schema, absl::string_view name) {
+    rows->Add({{"collation_catalog", Text(session.database())},
+               {"collation_schema", Text(schema)},
+               {"collation_name", Text(name)},
+               {"pad_attribute", Datum("NO PAD")}});
+  };
+  for (const BuiltInCollation& built_in : BuiltInCollations())
+    add("pg_catalog", built_in.spec.name);
+  for (const auto* created : session.catalog().collations()) add(created->schema, created->name);
+}
+
+void FillCatalogName(const SessionFacts& session, ViewRows* rows) {
+  rows->Add({{"catalog_name", Text(session.database())}});
+}
+
+void FillCompositeTypes(const SessionFacts& session, ViewRows* rows) {
+  const Rights rights(session.catalog());
+  for (const auto* type : session.catalog().database_objects()) {
+    if (type->kind != Table::Kind::kComposite || (!rights.Owns(*type) && rights.On(*type) == 0))
+      continue;
+    rows->Add({{"user_defined_type_catalog", Text(session.database())},
+               {"user_defined_type_schema", Text(type->schema)},
+               {"user_defined_type_name", Text(type->name)},
+               {"user_defined_type_category", Datum("STRUCTURED")},
+               {"is_instantiable", YesOrNo(true)}});
+  }
 }
 
 void FillSchemaSequences(const SessionFacts& session, ViewRows* rows) {
@@ -490,6 +520,24 @@ constexpr SystemView kInformationSchema[] = {
      "character_repertoire name, form_of_use name, default_collate_catalog name, "
      "default_collate_schema name, default_collate_name name",
      FillCharacterSets, 0, {}, runtime::Level::k2},
+    {12538, "information_schema", "information_schema_catalog_name",
+     "catalog_name name",
+     FillCatalogName, 0, {}, runtime::Level::k3},
+    {12539, "information_schema", "user_defined_types",
+     "user_defined_type_catalog name, user_defined_type_schema name, "
+     "user_defined_type_name name, user_defined_type_category text, is_instantiable text, "
+     "is_final text, ordering_form text, ordering_category text, ordering_routine_catalog name, "
+     "ordering_routine_schema name, ordering_routine_name name, reference_type text, "
+     "data_type text, character_maximum_length int4, character_octet_length int4, "
+     "character_set_catalog name, character_set_schema name, character_set_name name, "
+     "collation_catalog name, collation_schema name, collation_name name, "
+     "numeric_precision int4, numeric_precision_radix int4, numeric_scale int4, "
+     "datetime_precision int4, interval_type text, interval_precision int4, "
+     "source_dtd_identifier name, ref_dtd_identifier name",
+     FillCompositeTypes, 0, {}, runtime::Level::k3},
+    {12540, "information_schema", "collations",
+     "collation_catalog name, collation_schema name, collation_name name, pad_attribute text",
+     FillStandardCollations, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

@@ -26,6 +26,15 @@ void FillIndexStatistics(const SessionFacts&, ViewRows* rows) {
   });
 }
 
+void FillSequenceStatistics(const SessionFacts&, ViewRows* rows) {
+  ForEachTable(*rows, [&](const Table& table) {
+    if (table.sequence) AddStatisticsRow(table, rows);
+  });
+}
+
+// Each shard has a log of its own, and the metrics count its writes.
+void FillLogStatistics(const SessionFacts&, ViewRows* rows) { rows->AddNulls(); }
+
 // These are conflicts with the recovery of a standby server.
 void FillDatabaseConflicts(const SessionFacts& session, ViewRows* rows) {
   ForEachDatabase(session, [&](const Object& database, const std::string& name) {
@@ -67,6 +76,16 @@ constexpr SystemView kStatisticsViews[] = {
      "failed_count int8, last_failed_wal text, last_failed_time timestamptz, "
      "stats_reset timestamptz",
      FillIdleProcess, 0, {}, runtime::Level::k2},
+    {12522, "pg_catalog", "pg_statio_all_sequences",
+     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8",
+     FillSequenceStatistics, 0, {}, runtime::Level::k3},
+    {12523, "pg_catalog", "pg_statio_user_sequences",
+     "relid oid, schemaname name, relname name, blks_read int8, blks_hit int8",
+     FillSequenceStatistics, 0, {}, runtime::Level::k3},
+    {12524, "pg_catalog", "pg_stat_wal",
+     "wal_records int8, wal_fpi int8, wal_bytes numeric, wal_buffers_full int8, wal_write int8, "
+     "wal_sync int8, wal_write_time float8, wal_sync_time float8, stats_reset timestamptz",
+     FillLogStatistics, 0, {}, runtime::Level::k3},
 };
 // clang-format on
 

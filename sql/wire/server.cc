@@ -215,6 +215,7 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
   }
   if (!admitted.ok()) refused_.Add();
   options.client_address = channel->stream().peer();
+  options.tls = channel->stream().tls();
   // Many clients leave when they are asked for a password, and come back with one.
   if (!admitted.ok() && !channel->gone()) AuditLogin(database_, options, 0, InTime(admitted));
   CO_RETURN_IF_ERROR(InTime(admitted));

@@ -44,7 +44,10 @@ std::string User(const Evaluation& in) { return in.session->user(); }
 std::string UserOfSession(const Evaluation& in) { return SessionUser(*in.session); }
 std::string Database(const Evaluation& in) { return in.session->database(); }
 int64_t ProcessId(const Evaluation& in) { return in.session->process_id(); }
-std::string ClientEncoding() { return "UTF8"; }
+std::string DatabaseEncoding() { return "UTF8"; }
+std::string ClientEncoding(const Evaluation& in) {
+  return in.session->Setting("client_encoding").value_or("UTF8");
+}
 
 // --- Schemas ---
 
@@ -193,7 +196,7 @@ constexpr FunctionEntry kSystemFunctions[] = {
     {"set_config(text, text, bool) text", Wrap<SetConfig>, kVolatile | kTakesNulls},
     {"pg_backend_pid() int4", Wrap<ProcessId>, kStable},
     {"pg_client_encoding() name", Wrap<ClientEncoding>, kStable},
-    {"getdatabaseencoding() name", Wrap<ClientEncoding>, kStable},
+    {"getdatabaseencoding() name", Wrap<DatabaseEncoding>, kStable},
     {"pg_is_in_recovery() bool", Wrap<IsInRecovery>, kStable},
     {"pg_get_keywords() setof word text, catcode char, barelabel bool, catdesc text, baredesc text",
      Wrap<KeywordRows>, kStable},

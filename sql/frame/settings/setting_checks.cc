@@ -197,6 +197,8 @@ Checked Encoding(const SettingDefinition& setting, const Values& values) {
     if (absl::ascii_isalnum(static_cast<unsigned char>(c))) plain += absl::ascii_tolower(c);
   }
   if (plain == "utf8" || plain == "unicode") return "UTF8";
+  // It asks for no conversion, so the texts are still UTF-8.
+  if (plain == "sqlascii") return "SQL_ASCII";
   return NotSupported(absl::StrCat("the encoding ", value, " of clients"));
 }
 
@@ -307,12 +309,16 @@ SettingDisplay DisplayOf(const SettingDefinition& setting, absl::string_view val
   if (setting.check == setting_checks::Time) return {count(kTimeScales), "integer", "ms"};
   if (setting.check == setting_checks::Seconds) return {std::string(value), "integer", "s"};
   if (setting.check == setting_checks::Memory) return {count(kMemoryScales), "integer", "kB"};
-  if (setting.check == setting_checks::Pages) {
+  if (setting.name == "temp_file_limit") return {std::string(value), "integer", "kB"};
+  if (absl::EndsWith(setting.name, "_wal_size"))
+    return {absl::StrCat(MemoryBytesOf(value) >> 20), "integer", "MB"};
+  if (setting.check == setting_checks::Pages || absl::EndsWith(setting.name, "_buffers")) {
     return {absl::StrCat(MemoryBytesOf(value) >> 13), "integer", "8kB"};
   }
   if (setting.check == setting_checks::Real) return {std::string(value), "real"};
   if (!setting.choices.empty()) return {std::string(value), "enum"};
   if (setting.initial == "on" || setting.initial == "off") return {std::string(value), "bool"};
+  if (absl::StartsWith(setting.initial, "0.")) return {std::string(value), "real"};
   int number = 0;
   return {std::string(value), absl::SimpleAtoi(setting.initial, &number) ? "integer" : "string"};
 }

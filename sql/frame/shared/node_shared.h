@@ -59,6 +59,7 @@ struct SessionRecord {
   int32_t process_id = 0;
   AdmissionWait wait =
       AdmissionWait::kNone;  // Only the copies of NodeShared::Sessions() show kRest.
+  bool tls = false;
   std::string user = {};
   std::string application_name = {};
   std::string client_address = {};
