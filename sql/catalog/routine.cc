@@ -45,6 +45,14 @@ std::vector<uint32_t> RoutineBody::InputTypes() const {
   return types;
 }
 
+std::vector<ObjectId> RoutineBody::SupportRoutines() const {
+  std::set<ObjectId> ids;
+  for (const Aggregate* const mode : {&aggregate, &moving})
+    ids.insert({mode->transition.routine, mode->inverse.routine, mode->final.routine});
+  ids.erase(ObjectId());
+  return {ids.begin(), ids.end()};
+}
+
 bool RoutineBody::is_variadic() const {
   return std::ranges::count(parameters, Parameter::Mode::kVariadic, &Parameter::mode) > 0;
 }
@@ -56,9 +64,7 @@ bool RoutineBody::is_range_constructor() const {
 
 std::vector<ObjectId> Routine::UsedObjects() const {
   std::set<ObjectId> ids(used_types.begin(), used_types.end());
-  for (const ObjectId support : {aggregate.transition.routine, aggregate.final.routine}) {
-    if (support != ObjectId()) ids.insert(support);
-  }
+  for (const ObjectId support : SupportRoutines()) ids.insert(support);
   ForEachDefinitionOfRoutine(*this, [&ids](const Definition& definition) {
     for (const Dependency& used : definition.uses) ids.insert(used.object);
   });

@@ -106,6 +106,7 @@ struct RoutineBody {
     uint32_t state_type = 0;
     std::optional<std::string> initial_state = {};
     bool final_extra = false;  // The final function also gets a null for each argument.
+    Support inverse = {};      // It takes a row out of the state. Only the moving mode has one.
   };
 
   Form form = Form::kFunction;
@@ -121,6 +122,7 @@ struct RoutineBody {
   std::optional<std::vector<Definition>> statements = {};
   bool atomic = false;  // They stand in BEGIN ATOMIC, unlike a lone RETURN.
   Aggregate aggregate = {};
+  Aggregate moving = {};  // The mode for a window frame that loses rows, if any. It needs level 3.
 
   Volatility volatility = Volatility::kVolatile;
   bool strict = false;
@@ -137,6 +139,8 @@ struct RoutineBody {
 
   // With the schema and the name, these identify the routine.
   std::vector<uint32_t> InputTypes() const;
+  // The users' functions that an aggregate calls. Sorted.
+  std::vector<ObjectId> SupportRoutines() const;
   bool is_variadic() const;
   // Whether CREATE TYPE has made it, for a range type or a multirange type (range_parts.h).
   bool is_range_constructor() const;

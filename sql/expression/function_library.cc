@@ -133,6 +133,10 @@ constexpr OperatorFunction kOperatorFunctions[] = {
     {"numeric_mul", "*", TypeId::kNumeric},
     {"interval_pl", "+", TypeId::kInterval},
     {"textcat", "||", TypeId::kText},
+    {"int4mi", "-", TypeId::kInteger, runtime::Level::k3},
+    {"int8mi", "-", TypeId::kBigint, runtime::Level::k3},
+    {"numeric_sub", "-", TypeId::kNumeric, runtime::Level::k3},
+    {"interval_mi", "-", TypeId::kInterval, runtime::Level::k3},
     {"float8mi", "-", TypeId::kDouble, runtime::Level::k3},
 };
 

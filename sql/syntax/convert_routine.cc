@@ -1,6 +1,7 @@
 #include "sql/syntax/convert_routine.h"
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
@@ -181,28 +182,37 @@ absl::StatusOr<RoutineType> DefinedName(const PgQuery__DefElem& option, Conversi
 absl::Status ReadAggregateOption(const PgQuery__DefElem& option, Conversion* conversion,
                                  CreateAggregate* create) {
   // These let PostgreSQL compute the same result in other ways, which Isochron does not use.
-  constexpr absl::string_view kHints[] = {
-      "sspace",           "combinefunc", "serialfunc", "deserialfunc",     "msfunc",
-      "minvfunc",         "mstype",      "msspace",    "mfinalfunc",       "mfinalfunc_extra",
-      "finalfunc_modify", "minitcond",   "sortop",     "mfinalfunc_modify"};
-  const std::string name = absl::AsciiStrToLower(option.defname);
+  constexpr absl::string_view kHints[] = {"sspace",       "combinefunc",      "serialfunc",
+                                          "deserialfunc", "msspace",          "finalfunc_modify",
+                                          "sortop",       "mfinalfunc_modify"};
+  constexpr absl::string_view kOfMovingMode[] = {"msfunc",     "minvfunc",         "mstype",
+                                                 "mfinalfunc", "mfinalfunc_extra", "minitcond"};
+  std::string name = absl::AsciiStrToLower(option.defname);
   if (std::ranges::count(kHints, name) > 0) return absl::OkStatus();
   if (name == "parallel") return ReadRoutineOption(option, conversion, &create->options);
+  AggregateMode* mode = &create->plain;
+  if (std::ranges::count(kOfMovingMode, name) > 0) {
+    if (create->moving == nullptr) create->moving = std::make_shared<MovingMode>();
+    mode = create->moving.get();
+    if (name != "minvfunc") name.erase(0, 1);
+  }
   if (name == "finalfunc_extra") {
-    ASSIGN_OR_RETURN(create->final_extra, BooleanOption(option, conversion));
+    ASSIGN_OR_RETURN(mode->final_extra, BooleanOption(option, conversion));
     return absl::OkStatus();
   }
   if (name == "initcond" || name == "initcond1") {
-    ASSIGN_OR_RETURN(create->initial_state, OptionValue(option, conversion));
+    ASSIGN_OR_RETURN(mode->initial_state, OptionValue(option, conversion));
     return absl::OkStatus();
   }
   ASSIGN_OR_RETURN(RoutineType value, DefinedName(option, conversion));
   if (name == "sfunc" || name == "sfunc1") {
-    create->transition = std::move(value.type.name);
+    mode->transition = std::move(value.type.name);
+  } else if (name == "minvfunc") {
+    create->moving->inverse = std::move(value.type.name);
   } else if (name == "finalfunc") {
-    create->final = std::move(value.type.name);
+    mode->final = std::move(value.type.name);
   } else if (name == "stype" || name == "stype1") {
-    create->state = std::move(value);
+    mode->state = std::move(value);
   } else if (name != "basetype") {
     return NotSupported(absl::StrCat("the aggregate attribute \"", name, "\""));
   } else if (absl::AsciiStrToLower(value.type.name.back()) != "any") {
@@ -227,8 +237,8 @@ absl::StatusOr<SchemaCommand> ToCreateAggregate(const PgQuery__DefineStmt& writt
   }
   for (const PgQuery__Node* node : List(written.n_definition, written.definition))
     RETURN_IF_ERROR(ReadAggregateOption(*node->def_elem, conversion, &create));
-  if (!create.state) return BadRoutine("aggregate stype must be specified");
-  if (create.transition.empty()) return BadRoutine("aggregate sfunc must be specified");
+  if (!create.plain.state) return BadRoutine("aggregate stype must be specified");
+  if (create.plain.transition.empty()) return BadRoutine("aggregate sfunc must be specified");
   return SchemaCommand{std::move(create)};
 }
 

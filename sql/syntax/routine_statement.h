@@ -3,6 +3,7 @@
 #define SQL_SYNTAX_ROUTINE_STATEMENT_H_
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -78,16 +79,24 @@ struct CreateRoutine {
   std::string link_symbol = {};  // For the language C, where `source` names the library.
 };
 
-struct CreateAggregate {
-  Name name;
-  bool replace = false;
-  std::vector<RoutineParameter> parameters = {};
+// One way to compute an aggregate.
+struct AggregateMode {
   Name transition = {};
   std::optional<RoutineType> state = {};
   std::optional<std::string> initial_state = {};
   Name final = {};
   bool final_extra = false;
+};
+struct MovingMode : AggregateMode {
+  Name inverse = {};
+};
+struct CreateAggregate {
+  Name name;
+  bool replace = false;
+  std::vector<RoutineParameter> parameters = {};
+  AggregateMode plain = {};
   RoutineOptions options = {};
+  std::shared_ptr<MovingMode> moving = {};  // Null without MSFUNC and its kin.
 };
 
 // It changes the options, or one of the three members after them.

@@ -160,9 +160,8 @@ class DependencyRows {
     AddSchemaOf(routine);
     AddUsed(self, routine.used_types);
     if (routine.is_range_constructor()) Add(self, {ObjectClass::kType, routine.result}, kInternal);
-    for (const Routine::Support& support :
-         {routine.aggregate.transition, routine.aggregate.final}) {
-      if (const Routine* const used = catalog_.FindRoutine(support.routine))
+    for (const ObjectId support : routine.SupportRoutines()) {
+      if (const Routine* const used = catalog_.FindRoutine(support))
         Add(self, AddressOf(*used), kNormal);
     }
     ForEachDefinitionOfRoutine(routine,

@@ -156,11 +156,18 @@ void FillAggregates(const SessionFacts& session, ViewRows* rows) {
   for (const Routine* const routine : session.catalog().routines()) {
     if (routine->form != Routine::Form::kAggregate) continue;
     const Routine::Aggregate& aggregate = routine->aggregate;
+    const Routine::Aggregate& moving = routine->moving;
     rows->Add({{"aggfnoid", Number(OidOf(*routine))},
                {"aggkind", Datum("n")},
                {"aggtransfn", OidOfSupport(session.catalog(), aggregate.transition)},
                {"aggfinalfn", OidOfSupport(session.catalog(), aggregate.final)},
                {"aggfinalextra", Datum(aggregate.final_extra)},
+               {"aggmtransfn", OidOfSupport(session.catalog(), moving.transition)},
+               {"aggminvtransfn", OidOfSupport(session.catalog(), moving.inverse)},
+               {"aggmfinalfn", OidOfSupport(session.catalog(), moving.final)},
+               {"aggmfinalextra", Datum(moving.final_extra)},
+               {"aggmtranstype", Number(moving.state_type)},
+               {"aggminitval", moving.initial_state ? Text(*moving.initial_state) : Datum()},
                {"aggfinalmodify", Datum("r")},
                {"aggmfinalmodify", Datum("r")},
                {"aggtranstype", Number(aggregate.state_type)},

@@ -110,6 +110,20 @@ class Dump(unittest.TestCase):
             script = "\\d t\nTABLE t; TABLE v"
             self.assertEqual(source.psql(script), copy.psql(script))
 
+    def test_moving_aggregate_restores(self):
+        source, there = self.ours.create("moving"), self.theirs.create("moving")
+        source.psql("""
+            CREATE FUNCTION negated(int, int) RETURNS int RETURN -$1;
+            CREATE AGGREGATE total(int) (sfunc = int4pl, stype = int, msfunc = int4pl, mstype = int,
+                minvfunc = int4mi, minitcond = 100, mfinalfunc = negated, mfinalfunc_extra);
+        """)
+        there.psql(dump(source))
+        back = self.ours.create("moving_back")
+        back.psql(dump(there))
+        query = "SELECT total(n) OVER (ORDER BY n ROWS 1 PRECEDING) FROM generate_series(1, 3) n"
+        for database in (source, there, back):
+            self.assertIn("-101\n-103\n-105", database.psql(query))
+
     def test_triggers_restore(self):
         source, there = self.ours.create("fired"), self.theirs.create("fired")
         source.psql("""

@@ -103,10 +103,11 @@ void RenumberRoutine(IdMap map, Object* object) {
   Routine& routine = *object->As<Routine>();
   for (Routine::Parameter& parameter : routine.parameters) MapOid(map, &parameter.type);
   MapOid(map, &routine.result);
-  Routine::Aggregate& aggregate = routine.aggregate;
-  MapOid(map, &aggregate.state_type);
-  aggregate.transition.routine = map(aggregate.transition.routine);
-  aggregate.final.routine = map(aggregate.final.routine);
+  for (Routine::Aggregate* const mode : {&routine.aggregate, &routine.moving}) {
+    MapOid(map, &mode->state_type);
+    for (Routine::Support* const support : {&mode->transition, &mode->inverse, &mode->final})
+      support->routine = map(support->routine);
+  }
   for (ObjectId& type : routine.used_types) type = map(type);
   std::ranges::sort(routine.used_types);
 }

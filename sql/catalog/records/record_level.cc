@@ -127,6 +127,8 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k3, "Column", 62, 62, "table inheritance"},
     {Level::k3, "Table", 62, 62, "table inheritance"},
     {Level::k3, "Index", 81, 81, "a key across partitions"},
+    {Level::k3, "MovingMode", 1, 6},
+    {Level::k3, "Routine", 23, 23, "the moving mode of an aggregate"},
     {Level::k3, "OperatorOrCast", 1, 16},
     {Level::k3, "Table", 41, 41, "an operator or a cast"},
     {Level::k3, "Table", 145, 145, "an extension with scripts or members"},

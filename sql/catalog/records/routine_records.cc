@@ -16,6 +16,25 @@ Routine::Support DecodeSupport(const RoutineRecord::Support& in) {
   return {ObjectId(in.routine()), in.built_in()};
 }
 
+template <typename Message>
+void EncodeAggregateMode(const Routine::Aggregate& aggregate, Message* out) {
+  EncodeSupport(aggregate.transition, out->mutable_transition());
+  EncodeSupport(aggregate.final, out->mutable_final_function());
+  out->set_state_type(aggregate.state_type);
+  if (aggregate.initial_state) out->set_initial_state(*aggregate.initial_state);
+  out->set_final_extra(aggregate.final_extra);
+}
+
+template <typename Message>
+Routine::Aggregate DecodeAggregateMode(const Message& in) {
+  Routine::Aggregate mode{.transition = DecodeSupport(in.transition()),
+                          .final = DecodeSupport(in.final_function()),
+                          .state_type = in.state_type(),
+                          .final_extra = in.final_extra()};
+  if (in.has_initial_state()) mode.initial_state = in.initial_state();
+  return mode;
+}
+
 }  // namespace
 
 void EncodeRoutine(const RoutineBody& routine, RoutineRecord* out) {
@@ -37,13 +56,10 @@ void EncodeRoutine(const RoutineBody& routine, RoutineRecord* out) {
   } else {
     out->set_source(routine.source);
   }
-  if (routine.form == Routine::Form::kAggregate) {
-    const Routine::Aggregate& aggregate = routine.aggregate;
-    EncodeSupport(aggregate.transition, out->mutable_transition());
-    EncodeSupport(aggregate.final, out->mutable_final_function());
-    out->set_state_type(aggregate.state_type);
-    if (aggregate.initial_state) out->set_initial_state(*aggregate.initial_state);
-    out->set_final_extra(aggregate.final_extra);
+  if (routine.form == Routine::Form::kAggregate) EncodeAggregateMode(routine.aggregate, out);
+  if (!routine.moving.inverse.empty()) {
+    EncodeAggregateMode(routine.moving, out->mutable_moving());
+    EncodeSupport(routine.moving.inverse, out->mutable_moving()->mutable_inverse());
   }
   out->set_volatility(static_cast<uint32_t>(routine.volatility));
   out->set_strict(routine.strict);
@@ -67,10 +83,8 @@ RoutineBody DecodeRoutine(const RoutineRecord& in) {
                       .returns_set = in.returns_set(),
                       .source = in.source(),
                       .atomic = in.atomic(),
-                      .aggregate = {.transition = DecodeSupport(in.transition()),
-                                    .final = DecodeSupport(in.final_function()),
-                                    .state_type = in.state_type(),
-                                    .final_extra = in.final_extra()},
+                      .aggregate = DecodeAggregateMode(in),
+                      .moving = DecodeAggregateMode(in.moving()),
                       .volatility = static_cast<Routine::Volatility>(in.volatility()),
                       .strict = in.strict(),
                       .security_definer = in.security_definer(),
@@ -87,7 +101,7 @@ RoutineBody DecodeRoutine(const RoutineRecord& in) {
     std::vector<Definition>& statements = routine.statements.emplace();
     for (const auto& record : in.statements()) statements.push_back(DecodeResolved(record));
   }
-  if (in.has_initial_state()) routine.aggregate.initial_state = in.initial_state();
+  routine.moving.inverse = DecodeSupport(in.moving().inverse());
   for (const auto& record : in.settings())
     routine.settings.push_back({record.name(), record.value()});
   for (const uint64_t type : in.used_types()) routine.used_types.emplace_back(type);

@@ -102,60 +102,106 @@ uint32_t ResultOfFinal(const RoutineBody& body, const Type& result) {
   return OidOf(result);
 }
 
-absl::Status DefineTransition(const syntax::CreateAggregate& written, const Editor& editor,
-                              RoutineBody* body) {
-  Routine::Aggregate& aggregate = body->aggregate;
-  std::vector<uint32_t> types = body->InputTypes();
-  types.insert(types.begin(), aggregate.state_type);
-  ASSIGN_OR_RETURN(const ChosenSupport chosen, ChooseSupport(editor, written.transition, types));
-  ASSIGN_OR_RETURN(const Type state, SampleOfType(editor.catalog(), aggregate.state_type));
-  if (!SameKind(chosen.result, state)) {
-    return Error(sqlstate::kDatatypeMismatch, "return type of transition function ",
-                 written.transition.back(), " is not ",
-                 DeclaredTypeName(editor.catalog(), aggregate.state_type));
+// Chooses a function that computes the next state from the state and a row's arguments.
+absl::StatusOr<ChosenSupport> ChooseTransition(const Editor& editor, const syntax::Name& name,
+                                               const RoutineBody& body, uint32_t state_type) {
+  std::vector<uint32_t> types = body.InputTypes();
+  types.insert(types.begin(), state_type);
+  ASSIGN_OR_RETURN(ChosenSupport chosen, ChooseSupport(editor, name, types));
+  ASSIGN_OR_RETURN(const Type state, SampleOfType(editor.catalog(), state_type));
+  if (SameKind(chosen.result, state)) return chosen;
+  return Error(sqlstate::kDatatypeMismatch, "return type of transition function ", name.back(),
+               " is not ", DeclaredTypeName(editor.catalog(), state_type));
+}
+
+struct DefinedAggregateMode {
+  Routine::Aggregate mode;
+  uint32_t result = 0;
+  bool strict = false;  // Of the transition function.
+};
+
+absl::StatusOr<DefinedAggregateMode> DefineAggregateMode(const syntax::AggregateMode& written,
+                                                         const Editor& editor,
+                                                         const RoutineBody& body) {
+  ASSIGN_OR_RETURN(const uint32_t state_type, ResolveRoutineType(editor, *written.state));
+  if (!DeclaredType(editor.catalog(), state_type).ok() || state_type == pseudo_type::kRecord) {
+    return Error(sqlstate::kInvalidFunctionDefinition, "aggregate transition data type cannot be ",
+                 DeclaredTypeName(editor.catalog(), state_type));
   }
+  RETURN_IF_ERROR(CheckDetermined(editor, body, state_type, "transition"));
+  ASSIGN_OR_RETURN(const ChosenSupport transition,
+                   ChooseTransition(editor, written.transition, body, state_type));
+  std::vector<uint32_t> types = body.InputTypes();
   if (written.initial_state) {
-    if (!IsPolymorphic(aggregate.state_type))
+    ASSIGN_OR_RETURN(const Type state, SampleOfType(editor.catalog(), state_type));
+    if (!IsPolymorphic(state_type))
       RETURN_IF_ERROR(FromText(state, *written.initial_state, {}).status());
-  } else if (chosen.strict && (types.size() < 2 || types[1] != aggregate.state_type)) {
+  } else if (transition.strict && (types.empty() || types[0] != state_type)) {
     return Error(
         sqlstate::kInvalidFunctionDefinition,
         "must not omit initial value when transition function is strict and transition type is not "
         "compatible with input type");
   }
-  aggregate.transition = chosen.support;
+  DefinedAggregateMode defined{.mode = {.transition = transition.support,
+                                        .state_type = state_type,
+                                        .initial_state = written.initial_state,
+                                        .final_extra = written.final_extra},
+                               .result = state_type,
+                               .strict = transition.strict};
+  if (written.final.empty()) return defined;
+  if (!written.final_extra) types.clear();
+  types.insert(types.begin(), state_type);
+  ASSIGN_OR_RETURN(const ChosenSupport last, ChooseSupport(editor, written.final, types));
+  if (last.strict && written.final_extra) {
+    return Error(sqlstate::kInvalidFunctionDefinition,
+                 "final function with extra arguments must not be declared STRICT");
+  }
+  defined.mode.final = last.support;
+  defined.result = ResultOfFinal(body, last.result);
+  return defined;
+}
+
+// After an error, `body` is unchanged.
+absl::Status DefineMovingMode(const syntax::MovingMode& written, const Editor& editor,
+                              RoutineBody* body) {
+  const auto refuse = [](const char* why) {
+    return Error(sqlstate::kInvalidFunctionDefinition, why);
+  };
+  if (editor.context().level < runtime::Level::k3) return refuse("it needs cluster level 3");
+  if (!written.state || written.transition.empty() || written.inverse.empty())
+    return refuse("it needs all of MSTYPE, MSFUNC and MINVFUNC");
+  ASSIGN_OR_RETURN(const DefinedAggregateMode moving, DefineAggregateMode(written, editor, *body));
+  ASSIGN_OR_RETURN(const ChosenSupport inverse,
+                   ChooseTransition(editor, written.inverse, *body, moving.mode.state_type));
+  if (inverse.strict != moving.strict) return refuse("only one of MSFUNC and MINVFUNC is strict");
+  if (moving.result != body->result) return refuse("it returns another type than the plain mode");
+  body->moving = moving.mode;
+  body->moving.inverse = inverse.support;
   return absl::OkStatus();
 }
 
 }  // namespace
 
 absl::Status Apply(const syntax::CreateAggregate& written, Editor* editor) {
-  RoutineBody body{
-      .form = Routine::Form::kAggregate,
-      .language = Routine::Language::kInternal,
-      .aggregate = {.initial_state = written.initial_state, .final_extra = written.final_extra},
-      .volatility = Routine::Volatility::kImmutable,
-      .cost = 1};
+  RoutineBody body{.form = Routine::Form::kAggregate,
+                   .language = Routine::Language::kInternal,
+                   .volatility = Routine::Volatility::kImmutable,
+                   .cost = 1};
   RETURN_IF_ERROR(DefineParameters(written.parameters, editor, &body));
   RETURN_IF_ERROR(SetRoutineOptions(written.options, *editor, &body));
-  ASSIGN_OR_RETURN(body.result, ResolveRoutineType(*editor, *written.state));
-  if (!DeclaredType(editor->catalog(), body.result).ok() || body.result == pseudo_type::kRecord) {
-    return Error(sqlstate::kInvalidFunctionDefinition, "aggregate transition data type cannot be ",
-                 DeclaredTypeName(editor->catalog(), body.result));
-  }
-  body.aggregate.state_type = body.result;
-  RETURN_IF_ERROR(CheckDetermined(*editor, body, body.result, "transition"));
-  RETURN_IF_ERROR(DefineTransition(written, *editor, &body));
-  if (!written.final.empty()) {
-    std::vector<uint32_t> types = written.final_extra ? body.InputTypes() : std::vector<uint32_t>();
-    types.insert(types.begin(), body.aggregate.state_type);
-    ASSIGN_OR_RETURN(const ChosenSupport chosen, ChooseSupport(*editor, written.final, types));
-    if (chosen.strict && written.final_extra) {
-      return Error(sqlstate::kInvalidFunctionDefinition,
-                   "final function with extra arguments must not be declared STRICT");
+  ASSIGN_OR_RETURN(const DefinedAggregateMode plain,
+                   DefineAggregateMode(written.plain, *editor, body));
+  body.aggregate = plain.mode;
+  body.result = plain.result;
+  if (written.moving != nullptr) {
+    if (absl::Status status = DefineMovingMode(*written.moving, *editor, &body); !status.ok()) {
+      const auto report = ReportOf(status);
+      if (report.sqlstate == sqlstate::kInsufficientPrivilege) return status;
+      // Release 0.2.0 accepts any moving mode, and the plain mode can serve every window.
+      editor->result().notices.push_back(
+          {.sqlstate = sqlstate::kWarning,
+           .message = "the aggregate's moving mode is left out: " + report.message});
     }
-    body.aggregate.final = chosen.support;
-    body.result = ResultOfFinal(body, chosen.result);
   }
   return StoreRoutine(written.name, written.replace, std::move(body), editor).status();
 }

@@ -264,6 +264,7 @@ absl::Status CheckReplacement(const Editor& editor, const Routine& old, const Ro
 absl::Status NoteUsedTypes(const Catalog& catalog, RoutineBody* body) {
   std::vector<uint32_t> oids = {body->result};
   if (body->form == Routine::Form::kAggregate) oids.push_back(body->aggregate.state_type);
+  if (!body->moving.inverse.empty()) oids.push_back(body->moving.state_type);
   for (const Routine::Parameter& parameter : body->parameters) oids.push_back(parameter.type);
   std::set<ObjectId> used;
   for (const uint32_t oid : oids) {

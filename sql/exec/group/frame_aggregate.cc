@@ -10,6 +10,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/step.h"
+#include "sql/types/error.h"
 
 namespace sql {
 namespace {
@@ -30,6 +31,7 @@ FrameAggregate::FrameAggregate(const WindowCallPlan* call, const RowStore* rows,
     : call_(*call),
       context_(*context),
       rows_(rows),
+      lost_rows_(rows),
       transition_(TransitionForWindow(*call->function)),
       accumulator_(call->function->accumulate()),
       memory_(context) {
@@ -68,19 +70,50 @@ absl::Span<const Datum> FrameAggregate::ArgumentsIn(const Row& row) const {
   return absl::MakeConstSpan(row).subspan(row.size() - 1 - count, count);
 }
 
+bool FrameAggregate::EntersState(const Row& row) const {
+  return row.back().boolean() &&
+         (!transition_->strict || std::ranges::none_of(ArgumentsIn(row), &Datum::is_null));
+}
+
+runtime::Task<absl::Status> FrameAggregate::RemoveRowsBefore(size_t begin) {
+  for (size_t& first = (*added_)[0].begin; first < begin; ++first) {
+    CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
+    CO_ASSIGN_OR_RETURN(const Row* const stored, lost_rows_.Get(first));
+    if (!EntersState(*stored)) continue;
+    if (--entered_ == 0) {
+      state_.emplace(transition_);
+      continue;
+    }
+    Evaluator inverse(*transition_->inverse, On(&context_, state_->Take(ArgumentsIn(*stored))));
+    if (!inverse.Run()) co_await inverse.Finish();
+    CO_ASSIGN_OR_RETURN(Datum value, inverse.TakeValue());
+    if (value.is_null()) break;
+    CO_RETURN_IF_ERROR(HoldMemory(value.bytes()));
+    state_->Set(std::move(value));
+  }
+  co_return absl::OkStatus();
+}
+
 runtime::Task<absl::StatusOr<Datum>> FrameAggregate::AwaitValueAt(const WindowPlace* at) {
   if (added_ == at->frame) co_return state_->value();
+  const bool moves = transition_->inverse != nullptr;
+  if (moves && added_ && call_.frame.exclusion == syntax::WindowFrame::Exclusion::kNone &&
+      at->frame[0].begin < (*added_)[0].end)
+    CO_RETURN_IF_ERROR(co_await RemoveRowsBefore(at->frame[0].begin));
   const FrameRows missing = MissingRows(at->frame);
   for (const RowRange& range : missing) {
     for (size_t position = range.begin; position < range.end; ++position) {
       CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
       CO_ASSIGN_OR_RETURN(const Row* const stored, rows_.Get(position));
-      if (!stored->back().boolean()) continue;
+      if (!EntersState(*stored)) continue;
+      ++entered_;
       const Row* const row = state_->Take(ArgumentsIn(*stored));
       if (row == nullptr) continue;
       Evaluator next(*transition_->next, On(&context_, row));
       if (!next.Run()) co_await next.Finish();
       CO_ASSIGN_OR_RETURN(Datum value, next.TakeValue());
+      if (moves && value.is_null())
+        co_return SqlError("22004", "moving-aggregate transition function must not return null");
       CO_RETURN_IF_ERROR(HoldMemory(value.bytes()));
       state_->Set(std::move(value));
     }
@@ -127,6 +160,7 @@ FrameRows FrameAggregate::MissingRows(const FrameRows& frame) {
     missing[0].begin = (*added_)[0].end;
   } else if (waits()) {
     state_.emplace(transition_);
+    entered_ = 0;
   } else {
     accumulator_ = call_.function->accumulate();
   }

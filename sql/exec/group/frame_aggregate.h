@@ -5,6 +5,7 @@
 //
 // Two kinds of aggregate start again for each such frame, as they do in PostgreSQL: those whose
 // states cannot be merged, and sums of floats that would round differently in another order.
+// A user's aggregate with an inverse function takes the lost rows out of its state instead.
 //
 // Bounds: the partial states spill to the statement's temporary file.
 #ifndef SQL_EXEC_GROUP_FRAME_AGGREGATE_H_
@@ -56,6 +57,11 @@ class FrameAggregate {
   };
 
   absl::Span<const Datum> ArgumentsIn(const Row& row) const;
+  // Whether the row passes FILTER, and a strict transition function does not skip it.
+  bool EntersState(const Row& row) const;
+  // Takes the rows before `begin` out of the state. It stops early if the inverse function returns
+  // null, so that MissingRows() starts with a new state.
+  runtime::Task<absl::Status> RemoveRowsBefore(size_t begin);
   // Returns the rows of `frame` that the state lacks. It may start with a new state.
   FrameRows MissingRows(const FrameRows& frame);
   absl::Status HoldMemory(size_t bytes);
@@ -69,10 +75,12 @@ class FrameAggregate {
   const WindowCallPlan& call_;
   const ExecutionContext& context_;
   RowStore::Reader rows_;
+  RowStore::Reader lost_rows_;
   const Transition* const transition_;
   std::unique_ptr<Accumulator> accumulator_;  // Null if there is a `transition_`.
   std::optional<TransitionState> state_;      // Takes its place then.
   std::optional<FrameRows> added_;            // The rows that either of them has.
+  size_t entered_ = 0;                        // The number of those that have entered `state_`.
   MemoryHold memory_;
   std::deque<Queue> queues_;  // One for each part of the frame, unless nothing can be merged.
   bool merges_ = false;       // Whether the current partition uses `queues_`.

@@ -372,20 +372,25 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindWindow(const syntax::Functio
                           {.name = "a window", .aggregates = clause_.aggregates}, &found_);
   const Found::Reach reach = found_.reach;
   if (node.filter != nullptr) found_.reach = Found::Reach::kSometimes;
-  ASSIGN_OR_RETURN(BoundAggregate bound, binder.BindWindowFunction(node, overloads, position));
+  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, binder.BindAll(node.arguments));
+  found_.reach = reach;
   WindowCallPlan plan;
+  if (node.filter != nullptr) {
+    ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &found_);
+    ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
+  }
+  const bool may_move = node.over->frame.start != syntax::WindowFrame::Bound::kUnbounded &&
+                        std::ranges::none_of(arguments, IsVolatile) &&
+                        (plan.filter == nullptr || !IsVolatile(plan.filter));
+  ASSIGN_OR_RETURN(BoundAggregate bound,
+                   BindWindowFunction(node, overloads, std::move(arguments), may_move, position));
   plan.function = bound.call.aggregate;
   plan.arguments = std::move(bound.call.arguments);
-  found_.reach = reach;
   ASSIGN_OR_RETURN(plan.partition_by, binder.BindAll(node.over->partition_by));
   ASSIGN_OR_RETURN(plan.order_by, binder.BindOrder(node.over->order_by));
   for (const ExpressionPtr& key : plan.partition_by)
     RETURN_IF_ERROR(CheckComparable(*key, "equality"));
   RETURN_IF_ERROR(BindFrame(*node.over, &plan));
-  if (node.filter != nullptr) {
-    ExpressionBinder filter(&binding_, &scope_, {.name = "FILTER"}, &found_);
-    ASSIGN_OR_RETURN(plan.filter, filter.BindCondition(*node.filter));
-  }
   const bool may_share =
       clause_.may_repeat_output || (std::ranges::none_of(plan.arguments, IsVolatile) &&
                                     (plan.filter == nullptr || !IsVolatile(plan.filter)));
@@ -431,11 +436,11 @@ absl::Status ExpressionBinder::BindFrame(const syntax::WindowDefinition& window,
 }
 
 absl::StatusOr<BoundAggregate> ExpressionBinder::BindWindowFunction(
-    const syntax::FunctionCall& node, const Overloads& overloads, int position) {
-  ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
+    const syntax::FunctionCall& node, const Overloads& overloads,
+    std::vector<ExpressionPtr> arguments, bool may_move, int position) {
   if (overloads.are_aggregates()) {
     RETURN_IF_ERROR(CheckStar(node, position));
-    return BindAggregateCall(&binding_, node, overloads, std::move(arguments), position);
+    return BindAggregateCall(&binding_, node, overloads, std::move(arguments), position, may_move);
   }
   if (overloads.routines.empty()) {
     ASSIGN_OR_RETURN(const ExpressionPtr call,

@@ -197,7 +197,9 @@ class ExpressionBinder {
   Bound WithoutRowFunctions(Bound conditional, const char* name, int position) const;
   Bound BindWindow(const syntax::FunctionCall& node, const Overloads& overloads, int position);
   absl::StatusOr<BoundAggregate> BindWindowFunction(const syntax::FunctionCall& node,
-                                                    const Overloads& overloads, int position);
+                                                    const Overloads& overloads,
+                                                    std::vector<ExpressionPtr> arguments,
+                                                    bool may_move, int position);
   absl::Status BindFrame(const syntax::WindowDefinition& window, WindowCallPlan* plan);
   Bound BindRowFunction(const syntax::FunctionCall& node, const Overloads& overloads, int position);
   Bound RowValue(const std::vector<Attribute>& columns);

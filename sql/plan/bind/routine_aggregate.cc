@@ -94,21 +94,22 @@ std::unique_ptr<Accumulator> LeaveToWindow(const Function& /*self*/) { return nu
 // Equal calls get the same record, so the binder can tell that they are equal.
 absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* binding,
                                                                    const Function& aggregate,
-                                                                   bool for_window) {
+                                                                   bool for_window, bool moves) {
   for (const std::shared_ptr<const Function>& known : binding->own_functions()) {
     if (known->routine != aggregate.routine || known->arguments != aggregate.arguments) continue;
     const auto* const function = static_cast<const AccumulatingFunction*>(known.get());
-    if (function->for_window == for_window) return function;
+    if (function->for_window == for_window && (function->transition.inverse != nullptr) == moves)
+      return function;
   }
   auto function =
       std::make_shared<AccumulatingFunction>(AccumulatingFunction{aggregate, {}, for_window});
-  ASSIGN_OR_RETURN(function->transition, BindTransition(binding, aggregate));
+  ASSIGN_OR_RETURN(function->transition, BindTransition(binding, aggregate, moves));
   const Expression& next = *function->transition.next;
   const bool needs_session = Waits(next) || VolatilityOf(next) != Volatility::kImmutable;
   const bool collects = needs_session && !for_window;
   function->body =
       collects ? &StartAccumulating<ArgumentCollector> : &StartAccumulating<TransitionAccumulator>;
-  if (needs_session && for_window) function->body = &LeaveToWindow;
+  if (moves || (needs_session && for_window)) function->body = &LeaveToWindow;
   function->result = collects ? Type{TypeId::kRecord, /*array=*/true} : next.type;
   function->traits = kCollects;
   function->since = runtime::Level::k2;
@@ -117,20 +118,21 @@ absl::StatusOr<const AccumulatingFunction*> AccumulatingFunctionOf(Binding* bind
 }
 
 absl::StatusOr<BoundAggregate> BindRoutineAggregate(Binding* binding, const Call& call,
-                                                    bool for_window) {
+                                                    bool for_window, bool moves) {
   const Function& aggregate = *call.function;
   RETURN_IF_ERROR(Rights(binding->catalog()).Require(*aggregate.routine, privilege::kExecute));
   binding->access().needs.push_back({aggregate.routine->id, privilege::kExecute});
   binding->access().for_one_user |= binding->catalog().enforces_rights();
   binding->inlined_routines().insert(aggregate.routine->id);
   ASSIGN_OR_RETURN(const AccumulatingFunction* const function,
-                   AccumulatingFunctionOf(binding, aggregate, for_window));
+                   AccumulatingFunctionOf(binding, aggregate, for_window, moves));
   BoundAggregate bound{{function, call.arguments, function->result}};
   const Type& state = function->transition.next->type;
   bound.finish = MakeColumnRef(function->result, 0, aggregate.name);
   if (std::get<AggregateBody>(function->body) == &StartAccumulating<ArgumentCollector>)
     bound.finish = MakeExpression(state, Call{&aggregate, {bound.finish}});
-  const Routine::Aggregate& definition = aggregate.routine->aggregate;
+  const Routine::Aggregate& definition =
+      moves ? aggregate.routine->moving : aggregate.routine->aggregate;
   if (!definition.final.empty()) {
     std::vector<Type> types = {state};
     if (definition.final_extra) std::ranges::copy(aggregate.arguments, std::back_inserter(types));
@@ -161,8 +163,8 @@ ExpressionPtr BoundAggregate::Finished(const ExpressionPtr& accumulated) const {
 
 absl::StatusOr<BoundAggregate> BindAggregateCall(Binding* binding, const syntax::FunctionCall& node,
                                                  const Overloads& overloads,
-                                                 std::vector<ExpressionPtr> arguments,
-                                                 int position) {
+                                                 std::vector<ExpressionPtr> arguments, int position,
+                                                 bool may_move) {
   if (!node.argument_names.empty() && node.over == nullptr)
     return SqlError(sqlstate::kFeatureNotSupported, "aggregates cannot use named arguments",
                     position);
@@ -173,7 +175,8 @@ absl::StatusOr<BoundAggregate> BindAggregateCall(Binding* binding, const syntax:
     if (match) {
       ASSIGN_OR_RETURN(const ExpressionPtr call,
                        CallOfRoutine(binding, *match, std::move(arguments), position));
-      return BindRoutineAggregate(binding, *As<Call>(call), node.over != nullptr);
+      return BindRoutineAggregate(binding, *As<Call>(call), node.over != nullptr,
+                                  may_move && !match->routine->moving.inverse.empty());
     }
   }
   if (!node.argument_names.empty())
@@ -207,8 +210,9 @@ absl::StatusOr<ExpressionPtr> BindSupportCall(Binding* binding, const Routine::S
   return binding->Use(match ? Inlined(binding, call) : call);
 }
 
-absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggregate) {
-  const Routine::Aggregate& definition = aggregate.routine->aggregate;
+absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggregate, bool moves) {
+  const Routine::Aggregate& definition =
+      moves ? aggregate.routine->moving : aggregate.routine->aggregate;
   const std::vector<uint32_t> declared = aggregate.routine->InputTypes();
   PolymorphicTypes polymorphic;
   for (size_t i = 0; i < declared.size(); ++i) {
@@ -222,6 +226,18 @@ absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggr
                    BindSupportCall(binding, definition.transition, types, &transition.strict));
   ASSIGN_OR_RETURN(transition.next,
                    binding->resolver().Cast(next, state, CastContext::kAssignment, -1));
+  if (moves) {
+    bool strict = false;
+    ASSIGN_OR_RETURN(const ExpressionPtr inverse,
+                     BindSupportCall(binding, definition.inverse, types, &strict));
+    if (strict != transition.strict) {
+      return SqlError(
+          sqlstate::kInvalidFunctionDefinition,
+          "only one of MSFUNC and MINVFUNC of aggregate " + aggregate.name + " is strict");
+    }
+    ASSIGN_OR_RETURN(transition.inverse,
+                     binding->resolver().Cast(inverse, state, CastContext::kAssignment, -1));
+  }
   if (definition.initial_state) {
     ASSIGN_OR_RETURN(transition.initial, FromText(state, *definition.initial_state, {}));
   }

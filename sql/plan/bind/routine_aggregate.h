@@ -25,11 +25,12 @@ struct BoundAggregate {
   // Returns the aggregate's result, given an expression for that of `call`.
   ExpressionPtr Finished(const ExpressionPtr& accumulated) const;
 };
-// Binds the call of a user's or a built-in aggregate.
+// Binds the call of a user's or a built-in aggregate. With `may_move`, a window uses the
+// aggregate's moving mode if it has one.
 absl::StatusOr<BoundAggregate> BindAggregateCall(Binding* binding, const syntax::FunctionCall& node,
                                                  const Overloads& overloads,
-                                                 std::vector<ExpressionPtr> arguments,
-                                                 int position);
+                                                 std::vector<ExpressionPtr> arguments, int position,
+                                                 bool may_move = false);
 
 // Binds a call of a transition or final function on a row with these types. Sets `strict`.
 absl::StatusOr<ExpressionPtr> BindSupportCall(Binding* binding, const Routine::Support& support,
@@ -39,9 +40,11 @@ struct Transition {
   ExpressionPtr next;  // The next state, from a row of the state and the arguments.
   bool strict = false;
   Datum initial = {};
+  ExpressionPtr inverse = {};  // Like `next`, for a row that leaves. Null outside the moving mode.
 };
 // `aggregate` is the record of a user's aggregate (sql/expression/routine_function.h).
-absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggregate);
+absl::StatusOr<Transition> BindTransition(Binding* binding, const Function& aggregate,
+                                          bool moves = false);
 
 // Returns the transition that a window must run for this aggregate, or null if it has to use an
 // accumulator.
