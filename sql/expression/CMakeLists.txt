@@ -35,7 +35,8 @@ add_floor(
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
           functions/stored_tree.cc
           geometry/cube_functions.cc geometry/plane.cc geometry/shape_functions.cc
-          json/building.cc json/document.cc json/jsonb_edits.cc json/path_item.cc json/path_query.cc
+          json/building.cc json/document.cc json/jsonb_edits.cc json/object_ids.cc
+          json/path_item.cc json/path_query.cc
           json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/collations.cc

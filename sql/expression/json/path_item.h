@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/expression/json/object_ids.h"
 #include "sql/types/json/jsonb.h"
 #include "sql/types/time/time_zone.h"
 #include "sql/types/type.h"
@@ -20,9 +21,11 @@ struct PathItem {
   std::shared_ptr<const std::string> owner = {};  // Holds the bytes of a computed value.
   // The result of datetime() is a JSON string that also has an SQL type.
   TypeId moment_type = TypeId::kUnknown;
+  // Those of the document that has the item. It is valid while steps are applied to the item.
+  JsonObjectIds* ids = nullptr;
 
   static PathItem Computed(std::string bytes);
-  PathItem Part(Jsonb part) const { return {part, owner}; }
+  PathItem Part(Jsonb part) const { return {.json = part, .owner = owner, .ids = ids}; }
   bool is_moment() const { return moment_type != TypeId::kUnknown; }
   bool is_number() const { return json.kind() == JsonKind::kNumber; }
   bool is_string() const { return json.kind() == JsonKind::kString && !is_moment(); }

@@ -16,6 +16,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
+#include "sql/expression/json/object_ids.h"
 #include "sql/expression/json/path_item.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -38,7 +39,14 @@ absl::Status WithoutDataError(const absl::Status& status) {
 class PathEvaluator {
  public:
   PathEvaluator(const JsonPath& path, Jsonb root, Jsonb variables, const TimeZone* zone)
-      : path_(path), root_{root}, variables_(variables), zone_(zone), lax_(!path.strict) {}
+      : path_(path),
+        root_ids_(root, 0),
+        variable_ids_(variables, 1),
+        root_{.json = root, .ids = &root_ids_},
+        variables_(variables),
+        zone_(zone),
+        lax_(!path.strict),
+        documents_(variables.is_object() ? 2 : 1) {}
 
   // After an error, `out` has the items that were found before it.
   absl::Status Run(bool only_existence, PathItems* out) {
@@ -102,7 +110,8 @@ class PathEvaluator {
       case Kind::kLiteral:
         return sink({Jsonb(node.text)});
       case Kind::kVariable:
-        if (const std::optional<Jsonb> value = variables_.Find(node.text)) return sink({*value});
+        if (const std::optional<Jsonb> value = variables_.Find(node.text))
+          return sink({.json = *value, .ids = &variable_ids_});
         return SqlError(sqlstate::kUndefinedObject,
                         absl::StrCat("could not find jsonpath variable \"", node.text, "\""));
       case Kind::kSign:
@@ -250,14 +259,17 @@ class PathEvaluator {
   absl::Status EachKeyValue(const PathItem& item, Sink sink) {
     if (!item.json.is_object())
       return SqlError("2203C", "jsonpath item method .keyvalue() can only be applied to an object");
-    const PathItem id = NumberItem(Decimal(objects_++));
+    const PathItem id = NumberItem(item.ids->Of(item.json));
     for (size_t i = 0; i < item.json.size(); ++i) {
       JsonbBuilder pair(JsonKind::kObject);
       pair.Add("id", id.json);
       pair.Add("key", Jsonb(JsonbString(item.json.key(i))));
       pair.Add("value", item.json.value(i));
       ASSIGN_OR_RETURN(std::string bytes, std::move(pair).Finish());
-      RETURN_IF_ERROR(sink(PathItem::Computed(std::move(bytes))));
+      PathItem member = PathItem::Computed(std::move(bytes));
+      JsonObjectIds ids(member.json, documents_++);
+      member.ids = &ids;
+      RETURN_IF_ERROR(sink(member));
     }
     return absl::OkStatus();
   }
@@ -305,12 +317,14 @@ class PathEvaluator {
   }
 
   const JsonPath& path_;
+  JsonObjectIds root_ids_;
+  JsonObjectIds variable_ids_;
   const PathItem root_;
   const Jsonb variables_;
   const TimeZone* const zone_;
   const bool lax_;
   size_t descended_ = 0;
-  int64_t objects_ = 0;
+  int64_t documents_;  // It counts the root, the variables and the results of keyvalue().
 };
 
 enum class PathResult : uint8_t { kExists, kMatch, kSet, kArray, kFirst };
