@@ -35,9 +35,8 @@ class DecimalSpread : public Accumulator {
     if (values[0].is_null()) return absl::OkStatus();
     const Decimal value = of_integers_ ? Decimal(values[0].integer()) : values[0].decimal();
     ++count_;
-    ASSIGN_OR_RETURN(const Decimal square, Decimal::Multiply(value, value));
-    ASSIGN_OR_RETURN(sum_, Decimal::Add(sum_, value));
-    ASSIGN_OR_RETURN(squares_, Decimal::Add(squares_, square));
+    sum_ = Decimal::UnlimitedSum(sum_, value);
+    squares_ = Decimal::UnlimitedSum(squares_, Decimal::UnlimitedProduct(value, value));
     return absl::OkStatus();
   }
 
@@ -45,9 +44,9 @@ class DecimalSpread : public Accumulator {
     const int64_t free = IsSample(kSpread) ? count_ - 1 : count_;
     if (free <= 0) return Datum();
     const Decimal count(count_);
-    ASSIGN_OR_RETURN(const Decimal square_of_sum, Decimal::Multiply(sum_, sum_));
-    ASSIGN_OR_RETURN(const Decimal scaled_squares, Decimal::Multiply(count, squares_));
-    ASSIGN_OR_RETURN(const Decimal numerator, Decimal::Subtract(scaled_squares, square_of_sum));
+    const Decimal numerator =
+        Decimal::UnlimitedSum(Decimal::UnlimitedProduct(count, squares_),
+                              Decimal::UnlimitedProduct(sum_, sum_).Negated());
     if (numerator.is_number() && numerator.sign() <= 0) return Datum(Decimal(0));
     ASSIGN_OR_RETURN(const Decimal denominator, Decimal::Multiply(count, Decimal(free)));
     ASSIGN_OR_RETURN(Decimal variance, Decimal::Divide(numerator, denominator));
@@ -59,15 +58,26 @@ class DecimalSpread : public Accumulator {
     return sizeof(*this) + sum_.heap_bytes() + squares_.heap_bytes();
   }
 
-  size_t saved_values() const override { return 3; }
+  // Each sum is saved as a numeric and a null, or as a null and a text if no numeric can hold it.
+  size_t saved_values() const override { return 5; }
   bool saved_by_shards() const override { return false; }
   void Save(Row* values) const override {
-    values->insert(values->end(), {Datum(count_), Datum(sum_), Datum(squares_)});
+    values->emplace_back(count_);
+    for (const Decimal* const total : {&sum_, &squares_}) {
+      const bool fits = total->IsWithinLimits();
+      values->push_back(fits ? Datum(*total) : Datum());
+      values->push_back(fits ? Datum() : Datum(total->ToText()));
+    }
   }
   absl::Status Merge(Values values) override {
     count_ += values[0].integer();
-    ASSIGN_OR_RETURN(sum_, Decimal::Add(sum_, values[1].decimal()));
-    ASSIGN_OR_RETURN(squares_, Decimal::Add(squares_, values[2].decimal()));
+    for (Decimal* const total : {&sum_, &squares_}) {
+      ASSIGN_OR_RETURN(const Decimal saved, values[2].is_null()
+                                                ? values[1].decimal()
+                                                : Decimal::FromUnlimitedText(values[2].text()));
+      *total = Decimal::UnlimitedSum(*total, saved);
+      values.remove_prefix(2);
+    }
     return absl::OkStatus();
   }
 

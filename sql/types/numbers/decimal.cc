@@ -335,6 +335,37 @@ absl::StatusOr<Decimal> Decimal::Multiply(const Decimal& a, const Decimal& b) {
   return scale > kScaleMax ? exact.Rounded(kScaleMax) : exact;
 }
 
+Decimal Decimal::UnlimitedSum(const Decimal& a, const Decimal& b) {
+  if (absl::StatusOr<Decimal> sum = Add(a, b); sum.ok()) return *std::move(sum);
+  const int scale = std::max(a.scale_, b.scale_);
+  return Parts::Make(Big(Parts::BigAt(a, scale) + Parts::BigAt(b, scale)), scale);
+}
+
+Decimal Decimal::UnlimitedProduct(const Decimal& a, const Decimal& b) {
+  if (!a.is_number() || !b.is_number()) return *Multiply(a, b);
+  const int scale = a.scale_ + b.scale_;
+  if (a.large_ == nullptr && b.large_ == nullptr) {
+    if (const auto product = Product(a.small_, b.small_)) return Parts::Make(*product, scale);
+  }
+  return Parts::Make(Big(Parts::BigAt(a, a.scale_) * Parts::BigAt(b, b.scale_)), scale);
+}
+
+absl::StatusOr<Decimal> Decimal::FromUnlimitedText(absl::string_view text) {
+  const bool negative = absl::ConsumePrefix(&text, "-");
+  const absl::string_view whole = text.substr(0, text.find('.'));
+  const absl::string_view fraction = absl::ClippedSubstr(text, whole.size() + 1);
+  std::string all = absl::StrCat(whole, fraction);
+  if (!std::ranges::all_of(all, absl::ascii_isdigit))
+    return absl::DataLossError("an intermediate number is malformed");
+  all.erase(0, all.find_first_not_of('0'));
+  const Big value = all.empty() ? Big() : Big(all);
+  return Parts::Make(negative ? Big(-value) : value, static_cast<int>(fraction.size()));
+}
+
+bool Decimal::IsWithinLimits() const {
+  return scale_ <= kScaleMax && (large_ == nullptr || Parts::Checked(large_->value, scale_).ok());
+}
+
 absl::StatusOr<Decimal> Decimal::Divide(const Decimal& a, const Decimal& b) {
   return DivideAt(a, b, ScaleOfQuotient(a, b), Rounding::kNearest);
 }

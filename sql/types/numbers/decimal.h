@@ -82,6 +82,12 @@ class Decimal {
   static absl::StatusOr<Decimal> DivideTruncated(const Decimal& a, const Decimal& b, int scale);
   // The result has the sign of `a`.
   static absl::StatusOr<Decimal> Remainder(const Decimal& a, const Decimal& b);
+  // These neither round nor overflow. Their results are for further arithmetic: one beyond the
+  // limits cannot be stored, and only FromUnlimitedText() reads its ToText().
+  static Decimal UnlimitedSum(const Decimal& a, const Decimal& b);
+  static Decimal UnlimitedProduct(const Decimal& a, const Decimal& b);
+  static absl::StatusOr<Decimal> FromUnlimitedText(absl::string_view text);
+  bool IsWithinLimits() const;
   // Adds value * 10^-scale in place. Returns false, and does nothing, if this number has another
   // scale, is not finite, or is near or beyond the end of 128 bits.
   bool AddScaled(int64_t value, int scale) {
