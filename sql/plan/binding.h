@@ -170,7 +170,7 @@ class Binding {
 
   // A WITH query that runs once for all its uses.
   struct Materialized {
-    const syntax::CommonTable* source = nullptr;
+    const syntax::CommonTable* source = nullptr;  // Null for a function of ROWS FROM.
     CommonTablePlan plan;
   };
   std::deque<Materialized>& materialized() { return materialized_; }

@@ -197,6 +197,25 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
   return ReadMaterialized(binding, Materialize(binding, table, step.plan));
 }
 
+absl::StatusOr<Query> BindToRunOnce(Binding* binding, const CommonTables* with,
+                                    absl::FunctionRef<absl::StatusOr<Query>()> bind) {
+  const CommonTables visible{.outer = with};
+  const size_t volatile_calls = binding->volatile_calls();
+  const size_t changing_uses = UsesOfChangingTables(visible);
+  ASSIGN_OR_RETURN(Query query, bind());
+  if (binding->volatile_calls() == volatile_calls || binding->is_resolving() ||
+      UsesOfChangingTables(visible) != changing_uses || IsCorrelated(query))
+    return query;
+  PhysicalPlanner planner(binding);
+  const Step step = planner.Build(Simplify(query, &binding->estimator()));
+  RETURN_IF_ERROR(planner.status());
+  binding->materialized().push_back({nullptr, {binding->AddWorkingTable(), step.plan}});
+  const Query kept = ReadMaterialized(binding, binding->materialized().back().plan);
+  query.relation = kept.relation;
+  for (size_t i = 0; i < query.columns.size(); ++i) query.columns[i].value = kept.columns[i].value;
+  return query;
+}
+
 absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position) {
   constexpr size_t kViewDepthMax = 64;
   std::vector<TableId>& open = binding->open_views();

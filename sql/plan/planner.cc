@@ -95,7 +95,8 @@ absl::StatusOr<PlannedStatement> Finish(PlannedStatement::Kind kind, Step step, 
   planned.ranges = binding->ranges();
   planned.transition_tables = std::move(binding->transition_tables());
   for (const Binding::Materialized& query : binding->materialized()) {
-    if (query.source->change != nullptr) planned.changes.push_back(query.plan);
+    if (query.source != nullptr && query.source->change != nullptr)
+      planned.changes.push_back(query.plan);
   }
   planned.changes_rows = kind != PlannedStatement::Kind::kSelect || !planned.changes.empty();
   planned.targets = binding->targets();

@@ -210,8 +210,11 @@ absl::StatusOr<Query> BindRowsFrom(Binding* binding, const Scope& scope,
   ExpressionPtr number;
   for (const syntax::FunctionTable& function : node.rows_from) {
     Scope::TableEntry unnamed{.name = {}};
-    ASSIGN_OR_RETURN(Query one,
-                     BindOneFunction(binding, scope, function, /*with_ordinality=*/true, &unnamed));
+    const auto bind = [&] {
+      return BindOneFunction(binding, scope, function, /*with_ordinality=*/true, &unnamed);
+    };
+    // A lateral function does not make the others run again.
+    ASSIGN_OR_RETURN(Query one, BindToRunOnce(binding, scope.with(), bind));
     const uint32_t first_key = static_cast<uint32_t>(numbers.size()) * syntax::kColumnsPerFunction;
     for (uint32_t i = 0; i + 1 < one.columns.size(); ++i) {
       uint32_t& key = all.columns.emplace_back(one.columns[i]).key.column;

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "sql/expression/expression.h"
@@ -99,6 +100,10 @@ absl::Status CheckCommonTables(Binding* binding, const std::vector<syntax::Commo
 // Binds one use of the query at `index`. `repeated` says that this use may run many times.
 absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with, size_t index,
                                       bool repeated, int position);
+// Returns the query that `bind` makes. If that is volatile and depends on no outer row, it runs
+// once for the whole statement. `with` may be null.
+absl::StatusOr<Query> BindToRunOnce(Binding* binding, const CommonTables* with,
+                                    absl::FunctionRef<absl::StatusOr<Query>()> bind);
 absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position);
 
 // --- FROM (from_binder.cc) ---

@@ -152,6 +152,13 @@ absl::Status CheckNamesOfAddedColumns(const syntax::CommonTable& table,
                   table.position);
 }
 
+bool JoinsTableNamed(const syntax::FromItem& item, const std::string& name) {
+  if (const auto* const join = std::get_if<syntax::Join>(&item.node))
+    return JoinsTableNamed(*join->left, name) || JoinsTableNamed(*join->right, name);
+  const auto* const table = std::get_if<syntax::TableName>(&item.node);
+  return table != nullptr && table->name.size() == 1 && table->name[0] == name;
+}
+
 }  // namespace
 
 absl::StatusOr<Query> StartSearchAndCycle(Binding* binding, const syntax::CommonTable& table,
@@ -176,8 +183,13 @@ absl::StatusOr<Query> StartSearchAndCycle(Binding* binding, const syntax::Common
 absl::StatusOr<Query> ContinueSearchAndCycle(Binding* binding, const syntax::CommonTable& table,
                                              Query next, const WorkingTable& working) {
   if (table.search == nullptr && table.cycle == nullptr) return next;
+  const syntax::Select& term = *table.select->right;
+  const bool is_direct =
+      std::ranges::count(term.with, table.name, &syntax::CommonTable::name) == 0 &&
+      std::ranges::any_of(term.from,
+                          [&](const auto& item) { return JoinsTableNamed(*item, table.name); });
   for (const WorkingTable::Column& column : working.columns) {
-    if (column.in_star || next.relation->attributes.Has(column.attribute)) continue;
+    if (column.in_star || (is_direct && next.relation->attributes.Has(column.attribute))) continue;
     return NotSupported("SEARCH or CYCLE with a grouped or nested recursive reference",
                         table.position);
   }

@@ -128,12 +128,18 @@ absl::StatusOr<ChangePlanner::Values> ChangePlanner::BindAssignments(
       const ExpressionPtr whole = values[i] != nullptr ? values[i] : binding_.Ref(first + i);
       ASSIGN_OR_RETURN(value, binder->AssignPart(whole, *assignment.part, value));
       in_parts.Add(i);
+      values[i] = std::move(value);
+      continue;
     }
     const int position = assignment.value ? assignment.value->position : assignment.position;
     ASSIGN_OR_RETURN(values[i], CastForColumn(&binding_, column, std::move(value), position));
   }
   for (size_t i = 0; i < values.size(); ++i) {
     if (values[i] == nullptr) continue;
+    if (in_parts.Has(i)) {
+      // A domain checks its value after the last part.
+      ASSIGN_OR_RETURN(values[i], CastForColumn(&binding_, table().columns[i], values[i], -1));
+    }
     ASSIGN_OR_RETURN(values[i], stamped_->Assign(i, values[i]));
   }
   return values;

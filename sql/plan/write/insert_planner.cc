@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/evaluate.h"
+#include "sql/expression/literals.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/optimize/implication.h"
@@ -175,6 +176,40 @@ void Reorder(const std::vector<size_t>& order, std::vector<T>* items) {
   for (size_t i = 0; i < order.size(); ++i) (*items)[i] = old[order[i]];
 }
 
+// Whether a folded value is made of constants, and fails with a data error.
+bool IsFailingConstant(const ExpressionPtr& value) {
+  if (IsConstant(value) || Waits(*value) || HasSubquery(value) ||
+      VolatilityOf(*value) != Volatility::kImmutable || !AttributesOf(*value).empty())
+    return false;
+  const bool has_parameter = AnyPart(*value, [](const Expression& part) {
+    return std::holds_alternative<ParameterRef>(part.node) && OpenLiterals::Of(part) == nullptr;
+  });
+  if (has_parameter) return false;
+  const auto literals = OpenLiterals::Within(*value);
+  const absl::Status status =
+      Evaluate(*value, {.parameters = literals ? &literals->values() : nullptr}).status();
+  if (status.ok() || !ReportOf(status).sqlstate.starts_with("22")) return false;
+  if (literals) literals->Pinned(value);  // Other literals may succeed, and need their own plan.
+  return true;
+}
+
+// PostgreSQL computes constants before it runs a statement, so one that fails costs no value of a
+// sequence. This moves such a constant to the start of the first row.
+void PutFailingConstantFirst(logical::Values* values) {
+  const auto has_effects = [](const auto& row) { return std::ranges::any_of(row, HasEffects); };
+  if (std::ranges::none_of(values->rows, has_effects)) return;
+  for (std::vector<ExpressionPtr>& row : values->rows) {
+    for (size_t i = 0; i < row.size(); ++i) {
+      row[i] = Fold(row[i]);
+      if (!IsFailingConstant(row[i])) continue;
+      std::swap(values->columns[0], values->columns[i]);
+      for (std::vector<ExpressionPtr>& each : values->rows) each[0].swap(each[i]);
+      row.swap(values->rows.front());
+      return;
+    }
+  }
+}
+
 }  // namespace
 
 absl::StatusOr<std::vector<size_t>> ChangePlanner::FindColumns(
@@ -237,6 +272,12 @@ absl::Status ChangePlanner::Give(const syntax::Insert& insert, size_t place, siz
         *cell != nullptr ? *cell : MakeConstant(table().columns[column].type, Datum());
     ASSIGN_OR_RETURN(value, ExpressionBinder(&binding_, &nothing, {.name = "INSERT"}, &found)
                                 .AssignPart(whole, *insert.parts[place], value));
+    // A domain checks its value after the last part.
+    const auto name = insert.columns.begin() + static_cast<ptrdiff_t>(place);
+    if (std::find(name + 1, insert.columns.end(), *name) != insert.columns.end()) {
+      *cell = std::move(value);
+      return absl::OkStatus();
+    }
   }
   ASSIGN_OR_RETURN(*cell, GivenValue(insert, column, std::move(value), position));
   return absl::OkStatus();
@@ -322,6 +363,7 @@ absl::StatusOr<Step> ChangePlanner::PlanValues(const syntax::Insert& insert,
       for (Values& row : values.rows) Reorder(order, &row);
     }
   }
+  PutFailingConstantFirst(&values);
   logical::RelationPtr relation =
       JoinSubqueries(logical::Make(std::move(values)), std::move(found.subqueries));
   Step step = planner_.BuildWith(*Simplify(std::move(relation), &binding_.estimator()), layout, {});
