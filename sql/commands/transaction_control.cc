@@ -72,6 +72,8 @@ Task<absl::StatusOr<std::string>> EndBlock(Frame* frame, const TransactionContro
   }
   const bool read_only = block.read_only();
   const Isolation isolation = block.isolation();
+  std::optional<bool> deferrable;
+  if (end->chain) deferrable = session.settings.Get("transaction_deferrable") == "on";
   if (commits) {
     CO_RETURN_IF_ERROR(co_await CommitBlock(frame));
   } else {
@@ -80,6 +82,7 @@ Task<absl::StatusOr<std::string>> EndBlock(Frame* frame, const TransactionContro
   if (end->chain) {
     session.locks.EndTransaction();
     block.Open(/*is_explicit=*/true, session.BlockOptions(read_only, isolation));
+    CO_RETURN_IF_ERROR(SetDeferrable(deferrable, /*as_default=*/false, &session.settings));
   }
   co_return tag;
 }

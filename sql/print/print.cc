@@ -63,7 +63,8 @@ std::string PrintTree(const syntax::Tree& tree, const PrintOptions& options) {
                          .level = &outermost};
   if (tree.change != nullptr) return WithLineBreaks(print::PrintChange(&printer, *tree.change));
   if (tree.query != nullptr)
-    return WithLineBreaks(print::PrintQuery(&printer, *tree.query, {.view = options.owner}));
+    return WithLineBreaks(print::PrintQuery(
+        &printer, *tree.query, {.view = options.owner, .matter = options.routine == nullptr}));
   if (options.old_and_new) {
     ExposeOwnColumns(*options.owner, Trigger::kOldRange, "old", &printer);
     ExposeOwnColumns(*options.owner, Trigger::kNewRange, "new", &printer);

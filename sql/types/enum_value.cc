@@ -1,6 +1,8 @@
 #include "sql/types/enum_value.h"
 
+#include <algorithm>
 #include <cstdint>
+#include <numeric>
 #include <string>
 #include <utility>
 #include <vector>
@@ -75,6 +77,29 @@ absl::StatusOr<Datum> EnumOfKey(const Type& type, absl::string_view key) {
       absl::c_partition_point(labels, [key](const EnumLabel& label) { return label.key < key; });
   if (found != labels.end() && found->key == key) return EnumValue(*found);
   return absl::DataLossError(absl::StrCat("a stored value is not a label of ", TypeName(type)));
+}
+
+std::vector<float> EnumSortOrders(const std::vector<EnumLabel>& labels) {
+  std::vector<float> orders(labels.size());
+  // The oldest label of a gap is the one whose key was made from the two around the gap.
+  for (std::vector<std::pair<size_t, size_t>> gaps = {{0, labels.size()}}; !gaps.empty();) {
+    const auto [begin, end] = gaps.back();
+    gaps.pop_back();
+    if (begin == end) continue;
+    const bool has_low = begin > 0, has_high = end < labels.size();
+    const std::string key =
+        KeyBetween(has_low ? labels[begin - 1].key : "", has_high ? labels[end].key : "");
+    const auto found = std::ranges::lower_bound(labels, key, {}, &EnumLabel::key);
+    const size_t oldest = std::clamp(static_cast<size_t>(found - labels.begin()), begin, end - 1);
+    const float low = has_low ? orders[begin - 1] : 0;
+    orders[oldest] = low + 1;
+    if (has_high) orders[oldest] = has_low ? (low + orders[end]) / 2 : orders[end] - 1;
+    gaps.emplace_back(begin, oldest);
+    gaps.emplace_back(oldest + 1, end);
+  }
+  if (std::ranges::adjacent_find(orders) != orders.end())
+    std::iota(orders.begin(), orders.end(), 1.0F);
+  return orders;
 }
 
 }  // namespace sql

@@ -30,6 +30,10 @@ absl::StatusOr<Datum> EnumOfName(const Type& type, absl::string_view name);
 // Fails with DATA_LOSS if the enum has no such key.
 absl::StatusOr<Datum> EnumOfKey(const Type& type, absl::string_view key);
 
+// Returns each label's pg_enum.enumsortorder. As in PostgreSQL, an added label lies halfway between
+// its neighbours, or 1 beyond the only one. If a real cannot hold that, all count from 1.
+std::vector<float> EnumSortOrders(const std::vector<EnumLabel>& labels);
+
 }  // namespace sql
 
 #endif  // SQL_TYPES_ENUM_VALUE_H_

@@ -1,6 +1,7 @@
 // The views of policies and privileges. The ACL columns stand with their objects.
 #include <algorithm>
 #include <functional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -101,28 +102,54 @@ void FillParameterAcls(const SessionFacts& session, ViewRows* rows) {
   }
 }
 
-void FillSharedDependencies(const SessionFacts& session, ViewRows* rows) {
-  const Catalog& catalog = session.catalog();
-  for (const Object* object : catalog.objects().Listed()) {
-    if (object->kind == Object::Kind::kRole) continue;
-    const auto add = [&](ObjectId role, const char* type) {
-      // As in PostgreSQL, nothing is recorded about the roles that cannot be dropped.
-      const Datum oid = RoleOidOf(session, role);
-      if (static_cast<uint64_t>(oid.integer()) < kFirstTableId) return;
-      rows->Add({{"dbid", Number(object->kind == Object::Kind::kDatabase
-                                     ? 0
-                                     : static_cast<int64_t>(object->database.value()))},
-                 {"classid", Number(static_cast<int64_t>(ListingOf(*object)))},
-                 {"objid", Number(OidOf(*object))},
-                 {"refclassid", Number(static_cast<int64_t>(ObjectClass::kRole))},
-                 {"refobjid", oid},
-                 {"deptype", Datum(type)}});
-    };
-    const ObjectId owner = OwnerOf(catalog, *object);
-    add(owner, "o");
-    for (const ObjectId role : RolesNamedBy(*object)) {
-      if (role != owner) add(role, "a");
+void AddSharedDependencies(const SessionFacts& session, const Object& object, ViewRows* rows) {
+  constexpr int64_t kDefaultAclClass = 826;
+  const bool is_database = object.kind == Object::Kind::kDatabase;
+  const auto add = [&](int64_t listing, int64_t dependent, ObjectId role, const char* type) {
+    if (role == ObjectId()) return;
+    // As in PostgreSQL, nothing is recorded about the roles that cannot be dropped.
+    const Datum oid = RoleOidOf(session, role);
+    if (static_cast<uint64_t>(oid.integer()) < kFirstTableId) return;
+    ObjectId database = is_database ? ObjectId() : object.database;
+    if (listing == kDefaultAclClass) database = object.id;
+    rows->Add({{"dbid", Number(static_cast<int64_t>(database.value()))},
+               {"classid", Number(listing)},
+               {"objid", Number(dependent)},
+               {"refclassid", Number(static_cast<int64_t>(ObjectClass::kRole))},
+               {"refobjid", oid},
+               {"deptype", Datum(type)}});
+  };
+  const auto add_owned = [&](int64_t listing, int64_t dependent, ObjectId owner,
+                             const std::set<ObjectId>& roles) {
+    add(listing, dependent, owner, "o");
+    for (const ObjectId role : roles) {
+      if (role != owner) add(listing, dependent, role, "a");
     }
+  };
+  std::set<ObjectId> in_own_acls;
+  int64_t default_oid = kFirstTableId;  // As in FillDefaultAcls().
+  for (const auto& [key, acl] : object.acls) {
+    std::set<ObjectId> roles;
+    for (const Grant& grant : acl) roles.insert({grant.grantee, grant.grantor});
+    if (const std::optional<DefaultAclKey> of = DefaultAclKey::Decode(key)) {
+      add_owned(kDefaultAclClass, default_oid++, of->creator, roles);
+    } else {
+      in_own_acls.merge(roles);
+    }
+  }
+  add_owned(static_cast<int64_t>(ListingOf(object)), OidOf(object),
+            OwnerOf(session.catalog(), object), in_own_acls);
+  const auto* const table = object.As<Table>();
+  if (table == nullptr) return;
+  for (const Policy& policy : table->row_security.policies) {
+    for (const ObjectId role : policy.roles)
+      add(static_cast<int64_t>(ObjectClass::kPolicy), policy.oid, role, "r");
+  }
+}
+
+void FillSharedDependencies(const SessionFacts& session, ViewRows* rows) {
+  for (const Object* object : session.catalog().objects().Listed()) {
+    if (object->kind != Object::Kind::kRole) AddSharedDependencies(session, *object, rows);
   }
 }
 

@@ -84,6 +84,12 @@ Datum IndexOptions(const Index& index) {
   return options.elements.empty() ? Datum() : Datum(std::move(options));
 }
 
+bool HasAttachedIndex(const Catalog& catalog, const Table& table, const Index& index) {
+  return std::ranges::any_of(catalog.PartitionsOf(table), [&](const Table* partition) {
+    return std::ranges::count(partition->indexes, index.name, &Index::parent) > 0;
+  });
+}
+
 void FillClass(const SessionFacts& session, ViewRows* rows) {
   ForEachTable(*rows, [&](const Table& table) {
     const bool has_rows = !IsView(table) && !table.sequence && !table.is_type();
@@ -127,7 +133,7 @@ void FillClass(const SessionFacts& session, ViewRows* rows) {
          {"relfilenode", Number(table.partitioning ? 0 : OidOf(table, index))},
          {"relpersistence", Datum(table.temporary() ? "t" : "p")},
          {"relkind", Datum(table.partitioning ? "I" : "i")},
-         {"relhassubclass", Datum(!session.catalog().PartitionsOf(table).empty())},
+         {"relhassubclass", Datum(HasAttachedIndex(session.catalog(), table, index))},
          {"relispartition", Datum(!index.parent.empty())},
          {"relnatts", Number(static_cast<int64_t>(index.columns.size() + index.include.size() +
                                                   index.repeated.size()))},

@@ -22,6 +22,7 @@
 #include "sql/rows/index_classes.h"
 #include "sql/types/absent_types.h"
 #include "sql/types/containers/range.h"
+#include "sql/types/enum_value.h"
 #include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/type_definition.h"
@@ -250,11 +251,12 @@ void FillEnum(const SessionFacts& session, ViewRows* rows) {
   int64_t oid = kFirstTableId;
   for (const auto* object : session.catalog().database_objects()) {
     if (object->kind != Table::Kind::kEnum) continue;
-    double order = 0;
+    const std::vector<float> orders = EnumSortOrders(LabelsOf(object->type));
+    auto order = orders.begin();
     for (const EnumLabel& label : LabelsOf(object->type)) {
       rows->Add({{"oid", Number(oid++)},
                  {"enumtypid", Number(OidOf(*object))},
-                 {"enumsortorder", Datum(++order)},
+                 {"enumsortorder", Datum(double{*order++})},
                  {"enumlabel", Text(label.name)}});
     }
   }

@@ -106,9 +106,10 @@ absl::StatusOr<std::vector<TableLock>> LockedWithView(const Catalog& catalog, co
 }
 
 // Locks the table, those below it, and the relations that it reads if it is a view. `catalog` has
-// the table, and `transaction` is not a snapshot. `draws` is for LockMarks::Note().
+// the table, and `transaction` is not a snapshot. `draws` is for LockMarks::Note(). It adds the
+// OIDs of all these relations to `locked`.
 Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* catalog,
-                                 SqlTransaction* transaction) {
+                                 SqlTransaction* transaction, std::set<int64_t>* locked) {
   const auto exclusive_from = [&](TableLockMode mode) {
     return lock.mode >= mode ? RowLock::kExclusive : RowLock::kShared;
   };
@@ -116,10 +117,11 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
     return LockExplicitly(transaction, MarkerRange(lock.table, name), how, draws);
   };
   const Table& table = *catalog->FindTable(lock.table);
+  locked->insert(OidOf(table));
   CO_ASSIGN_OR_RETURN(const std::vector<TableLock> below,
                       LockedWithView(*catalog, table, lock.mode));
   for (const TableLock& inner : below)
-    CO_RETURN_IF_ERROR(co_await TakeTableLock(inner, draws, catalog, transaction));
+    CO_RETURN_IF_ERROR(co_await TakeTableLock(inner, draws, catalog, transaction, locked));
   for (const LockMarker& marker : kLockMarkers) {
     if (lock.mode < marker.shared_from) break;
     CO_RETURN_IF_ERROR(co_await mark(marker.name, exclusive_from(marker.exclusive_from)));
@@ -136,8 +138,8 @@ Task<absl::Status> TakeTableLock(TableLock lock, uint64_t draws, const Catalog* 
                                               ? catalog->PartitionsOf(table)
                                               : DescendantsOf(*catalog, table);
   for (const Table* part : parts)
-    CO_RETURN_IF_ERROR(
-        co_await TakeTableLock({part->id, lock.mode, /*only=*/true}, draws, catalog, transaction));
+    CO_RETURN_IF_ERROR(co_await TakeTableLock({part->id, lock.mode, /*only=*/true}, draws, catalog,
+                                              transaction, locked));
   if (lock.mode < TableLockMode::kShare) co_return absl::OkStatus();
   for (const Index& index : table.indexes) {
     txn::KeyRange entries = IndexCodec(*catalog, table, index).All();
@@ -163,12 +165,17 @@ Task<absl::Status> TakeShownLock(TableLock lock, Frame* frame, SqlTransaction* t
                        .relation = OidOf(*catalog.FindTable(lock.table)),
                        .mode = kLockModeNames[static_cast<size_t>(lock.mode)]};
   shown.push_back(entry);
+  std::set<int64_t> locked;
   const absl::Status taken =
-      co_await TakeTableLock(lock, frame->session().inputs.draws(), &catalog, transaction);
+      co_await TakeTableLock(lock, frame->session().inputs.draws(), &catalog, transaction, &locked);
   shown.pop_back();
+  CO_RETURN_IF_ERROR(taken);
   entry.granted = true;
-  if (taken.ok() && std::ranges::count(shown, entry) == 0) shown.push_back(std::move(entry));
-  co_return taken;
+  for (const ShownTableLock& held : shown) {
+    if (held.mode == entry.mode) locked.erase(held.relation);
+  }
+  for (const int64_t relation : locked) shown.emplace_back(entry).relation = relation;
+  co_return absl::OkStatus();
 }
 
 // Any one of these allows the mode.

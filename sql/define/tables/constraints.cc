@@ -119,7 +119,11 @@ absl::Status AddForeignKey(const Editor& editor, const Constraint& written, Tabl
                  .validated = !written.not_valid};
   if (key.name.empty()) key.name = MakeName(editor, *table, written.columns, "fkey");
   ASSIGN_OR_RETURN(key.columns, ForeignKeyColumns(*table, written.columns));
-  ASSIGN_OR_RETURN(key.on_delete_columns, ForeignKeyColumns(*table, written.on_delete_columns));
+  ASSIGN_OR_RETURN(const auto assigned, ForeignKeyColumns(*table, written.on_delete_columns));
+  for (const ColumnId column : assigned) {
+    if (std::ranges::count(key.on_delete_columns, column) == 0)
+      key.on_delete_columns.push_back(column);
+  }
   ASSIGN_OR_RETURN(key.referenced_columns, ReferencedColumns(*parent, written.referenced_columns));
   for (const size_t column : parent->PositionsOf(key.referenced_columns)) {
     const bool is_new = editor.original().Find(parent->id) == nullptr;

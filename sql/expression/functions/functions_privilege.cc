@@ -238,6 +238,7 @@ absl::StatusOr<Datum> HasPrivilege(const PrivilegeInquiry& inquiry, const Functi
                  ((asked.privileges & privilege::kUsage) && rights.HasRightsOf(other)));
   }
   if (securables.empty()) return Datum();
+  if (asked.privileges == 0 && asked.options == 0) return Datum(false);  // Nobody has RULE.
   return Datum(rights.is_superuser() || std::ranges::any_of(securables, [&](const Securable& one) {
                  return (rights.On(one) & asked.privileges) ||
                         (rights.OptionsOn(one) & asked.options);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <iterator>
 #include <limits>
 #include <optional>
 #include <string>
@@ -51,15 +52,27 @@ std::string ClientEncoding(const Evaluation& in) {
 
 // --- Schemas ---
 
+// Whether new objects go into the temporary schema, which does not exist yet.
+bool AwaitsTemporarySchema(const Catalog& catalog) {
+  for (const std::string& listed : catalog.scope().search_path) {
+    if (listed == "pg_temp") return catalog.FindSchema(listed) == nullptr;
+    if (std::ranges::count(catalog.search_path(), listed) > 0) break;
+  }
+  return false;
+}
+
 std::optional<std::string> CurrentSchema(const Evaluation& in) {
-  std::vector<std::string> schemas = in.session->catalog().search_path();
-  if (schemas.empty()) return std::nullopt;
-  return std::move(schemas.front());
+  const Catalog& catalog = in.session->catalog();
+  if (AwaitsTemporarySchema(catalog)) return "pg_temp";
+  if (catalog.search_path().empty()) return std::nullopt;
+  return catalog.search_path().front();
 }
 
 Array CurrentSchemas(const Evaluation& in, bool implicit) {
   const Catalog& catalog = in.session->catalog();
   std::vector<std::string> schemas = implicit ? catalog.lookup_path() : catalog.search_path();
+  if (AwaitsTemporarySchema(catalog))
+    schemas.insert(schemas.end() - std::ssize(catalog.search_path()), "pg_temp");
   Array names;
   for (std::string& schema : schemas) names.elements.emplace_back(std::move(schema));
   return names;

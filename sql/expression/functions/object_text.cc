@@ -119,6 +119,22 @@ std::string ForeignKeyText(const Catalog& catalog, const Table& table, const For
   return absl::StrCat(text, DeferralClause(key.deferral), key.validated ? "" : " NOT VALID");
 }
 
+std::string ShownTree(const Display& display, const Table* owner, const syntax::Tree& tree,
+                      const Type* assigned_to) {
+  const NamesInCatalog names(display.catalog);
+  FormatOptions format = display.format;
+  format.names = &names;
+  return PrintTree(tree, {.catalog = display.catalog,
+                          .owner = owner,
+                          .old_and_new = display.old_and_new,
+                          .format = format,
+                          .pretty = display.pretty,
+                          .wrap_column = display.wrap_column,
+                          .assigned_to = assigned_to,
+                          .extension_of = ExtensionOfCall,
+                          .operator_schema = SchemaToPrintOperator});
+}
+
 }  // namespace
 
 bool IsInPgClass(const CatalogObject& object) {
@@ -177,18 +193,7 @@ std::string ShownText(const Display& display, const Table* owner, const Definiti
   if (!definition.resolved()) return definition.text;
   const absl::StatusOr<syntax::Tree> tree = OpenTree(*display.catalog, definition);
   if (!tree.ok()) return definition.text;
-  const NamesInCatalog names(display.catalog);
-  FormatOptions format = display.format;
-  format.names = &names;
-  return PrintTree(*tree, {.catalog = display.catalog,
-                           .owner = owner,
-                           .old_and_new = display.old_and_new,
-                           .format = format,
-                           .pretty = display.pretty,
-                           .wrap_column = display.wrap_column,
-                           .assigned_to = assigned_to,
-                           .extension_of = ExtensionOfCall,
-                           .operator_schema = SchemaToPrintOperator});
+  return ShownTree(display, owner, *tree, assigned_to);
 }
 
 std::string ShownDefault(const Display& display, const Table& table, const Column& column) {
@@ -201,14 +206,22 @@ std::string ShownIndexColumn(const Display& display, const Table& table, size_t 
   const Column& shown = table.columns[column];
   if (!shown.is_index_expression()) return QuoteIdentifier(shown.name);
   const std::string text = ShownText(display, &table, shown.generation);
-  const absl::StatusOr<syntax::Tree> tree = OpenExpression(*display.catalog, shown.generation);
+  absl::StatusOr<syntax::Tree> tree = OpenExpression(*display.catalog, shown.generation);
   if (!tree.ok()) return absl::StrCat("(", text, ")");
   // An index column with COLLATE is kept as an expression.
-  const auto* const collate = std::get_if<syntax::Collate>(&tree->expression->node);
+  auto* const collate = std::get_if<syntax::Collate>(&tree->expression->node);
   const auto* const key =
       collate ? std::get_if<syntax::ColumnKey>(&collate->operand->node) : nullptr;
   if (key != nullptr) {
     return absl::StrCat(QuoteIdentifier(FindColumnByNumber(table, key->column)->name), " COLLATE ",
+                        CollationName(*display.catalog, collate->id, collate->collation.back()));
+  }
+  if (collate != nullptr && shown.generation.resolved()) {
+    syntax::Tree operand;
+    operand.expression = std::move(collate->operand);
+    const std::string inner = ShownTree(display, &table, operand, nullptr);
+    return absl::StrCat(PrintsLikeCall(*operand.expression) ? inner : "(" + inner + ")",
+                        " COLLATE ",
                         CollationName(*display.catalog, collate->id, collate->collation.back()));
   }
   return PrintsLikeCall(*tree->expression) ? text : absl::StrCat("(", text, ")");
