@@ -2,7 +2,7 @@
 //
 // Guarantee:   an id enters the row before anybody sees it. Its transaction removes it in its own
 //              commit, and cannot commit otherwise. So a read of the row at any timestamp tells
-//              exactly which ids have their writes visible there.
+//              exactly which ids have their writes visible there (TX-ID-LEDGER).
 // Rollbacks:   write nothing. An open transaction locks a key of its own, its *token*. Sweep()
 //              records the ids with free tokens as aborted.
 // Concurrency: the gateway's loop. The object must outlive its tasks.

@@ -353,6 +353,8 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   // As in PostgreSQL, RESET ALL leaves the settings that the user may not change.
   const auto is_named = [&](const StoredSetting& other) {
     if (other.name == kPrioritySetting && !may_set_priority.ok()) return false;
+    // Only `off` stops the tracking, because that voids the earlier snapshots (TX-ID-LEDGER).
+    if (other.name == kTrackingSetting && other.value == "on" && written.resets()) return false;
     return other.role == setting.role && other.every_database == setting.every_database &&
            (setting.name.empty() ? MayChangeSetting(editor->original(), other.name)
                                  : other.name == setting.name);
@@ -373,6 +375,9 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   if (setting.name == kTrackingSetting) editor->result().need.Add(runtime::Level::k3, setting.name);
   std::vector<StoredSetting>& settings = editor->Edit<DatabaseDefinition>(keeper->id)->settings;
   const auto old = std::ranges::find_if(settings, is_named);
+  if (setting.name == kTrackingSetting && setting.value == "auto" && old != settings.end() &&
+      old->value == "on")
+    return absl::OkStatus();
   (old != settings.end() ? *old : settings.emplace_back()) = setting;
   return absl::OkStatus();
 }

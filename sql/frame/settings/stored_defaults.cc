@@ -105,7 +105,7 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
   }
   if (stored.name == kPlacementSetting && !written.role && !written.database.empty()) return stored;
   if (stored.name == kTrackingSetting && !written.role && !written.database.empty()) {
-    if (written.resets()) return stored;
+    if (written.resets() || stored.value == "auto") return stored;
     ASSIGN_OR_RETURN(const bool on, ParseBoolean(stored.value));
     stored.value = on ? "on" : "off";
     return stored;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -15,7 +16,9 @@
 #include "runtime/status_macros.h"
 #include "runtime/time.h"
 #include "sql/catalog/guarded_settings.h"
+#include "sql/catalog/rights.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/migration/commits.h"
 #include "sql/rows/row_codec.h"
 #include "sql/rows/writer_tag.h"
 #include "sql/types/error.h"
@@ -42,10 +45,50 @@ uint64_t DrawUntrackedId(const SessionFacts& session) {
   }
 }
 
-bool TracksIds(const DatabaseDefinition& database) {
+std::string TrackingOf(const DatabaseDefinition& database) {
   const auto found =
       std::ranges::find(database.settings, std::string(kTrackingSetting), &StoredSetting::name);
-  return found != database.settings.end() && found->value == "on";
+  return found != database.settings.end() ? found->value : "auto";
+}
+
+bool TracksIds(const DatabaseDefinition& database) { return TrackingOf(database) == "on"; }
+
+// Tells an application from a monitoring tool: it may use a column that stores ids or snapshots.
+bool UsesStoredIds(const Catalog& catalog) {
+  const Rights rights(catalog);
+  return std::ranges::any_of(catalog.database_objects(), [&](const Table* table) {
+    if (table->kind != Table::Kind::kStored || table->temporary()) return false;
+    return std::ranges::any_of(table->columns, [&](const Column& column) {
+      const TypeId type = column.type.id;
+      return (type == TypeId::kXid8 || type == TypeId::kPgSnapshot ||
+              type == TypeId::kTxidSnapshot) &&
+             rights.HasOnColumn(*table, &column, privilege::kSelect | privilege::kInsert);
+    });
+  });
+}
+
+Task<absl::Status> TurnTrackingOn(ObjectId id, TransactionCatalog* catalog,
+                                  txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await catalog->Refresh());
+  const DatabaseDefinition* const stored = catalog->current()->FindDatabase(id);
+  if (stored == nullptr || TrackingOf(*stored) != "auto") co_return absl::OkStatus();
+  const auto database = std::make_shared<DatabaseDefinition>(*stored);
+  std::erase_if(database->settings,
+                [](const StoredSetting& one) { return one.name == kTrackingSetting; });
+  database->settings.push_back({.role = "", .name = kTrackingSetting, .value = "on"});
+  catalog->Use(id);
+  catalog->Change({{id, database}});
+  co_return (co_await catalog->PrepareCommit(transaction)).status();
+}
+
+// Changes the setting from `auto` to `on`, in a transaction of its own.
+Task<absl::Status> TrackOnDemand(TransactionCore* core, ObjectId database) {
+  VersionedCatalog& catalogs = core->schema.catalogs();
+  CO_RETURN_IF_ERROR(co_await catalogs.world().level().Require(kIdsAsValues));
+  const auto turn_on = [database](TransactionCatalog* catalog, txn::Transaction* transaction) {
+    return TurnTrackingOn(database, catalog, transaction);
+  };
+  co_return co_await RunChangeExactlyOnce(&core->schema.gateway(), &catalogs, turn_on);
 }
 
 absl::Status IdsAreNotTracked() {
@@ -140,7 +183,11 @@ Task<absl::StatusOr<IdSnapshot>> TransactionIds::SnapshotAt(const SessionFacts* 
   if (!ledger || !ledger->IsComplete(state)) {
     if (core_.options.time.is_past() || core_.options.imported)
       co_return NotSupported("a snapshot of transaction ids from before they were tracked");
-    CO_RETURN_IF_ERROR(co_await StartLedger(session->catalog().scope().database));
+    const ObjectId id = session->catalog().scope().database;
+    const DatabaseDefinition* const database = session->catalog().FindDatabase(id);
+    if (database != nullptr && TrackingOf(*database) == "auto" && UsesStoredIds(session->catalog()))
+      CO_RETURN_IF_ERROR(co_await TrackOnDemand(&core_, id));
+    CO_RETURN_IF_ERROR(co_await StartLedger(id));
     co_return core_.transaction.NoteLoss(
         absl::AbortedError("the database has begun to track its transaction ids"));
   }

@@ -1,8 +1,9 @@
 // TransactionIds: the id that a transaction shows to SQL, and what it knows of the ids of others.
 //
 // Untracked:   an id comes from the node's clock, and costs nothing.
-// Tracked:     it comes from the database's IdLedger. The ALTER DATABASE that turns tracking on
-//              aborts the transactions that have an untracked id (SC-VERSIONED).
+// Tracked:     it comes from the database's IdLedger. ALTER DATABASE or an application's first
+//              snapshot turns tracking on. That aborts the transactions that have an untracked id
+//              (TX-ID-LEDGER).
 // Owner:       the SqlTransaction, from its first use of an id.
 #ifndef SQL_FRAME_TRANSACTION_TRANSACTION_IDS_H_
 #define SQL_FRAME_TRANSACTION_TRANSACTION_IDS_H_

@@ -1,14 +1,24 @@
-// Tests what xmin.slt and id_snapshots.slt cannot show: replays, levels and binary forms.
+// Tests what xmin.slt and id_snapshots.slt cannot show: replays, faults, levels and binary forms.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <chrono>
+#include <cstdint>
+#include <iterator>
+#include <set>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "runtime/cluster_level.h"
+#include "runtime/random.h"
 #include "sql/types/format.h"
 #include "tests/sql/session/replay_fixture.h"
+#include "tests/walk_seeds.h"
 
 namespace sql {
 namespace {
@@ -64,6 +74,74 @@ TEST_F(IdsAsValues, NewFormsWaitForLevel3) {
   for (const char* const text : kTexts)
     EXPECT_EQ(cluster_.Run("ada", text).status(), absl::OkStatus()) << text;
   EXPECT_EQ(Ada("SELECT pg_typeof(client_addr), one FROM old LIMIT 1"), "text|NULL");
+}
+
+// Clients on all nodes fill and read an outbox, while nodes are cut off and the database is altered.
+// Returns each snapshot that they took, with the ids of the others that its query saw.
+std::set<std::string> WalkOutbox(uint64_t seed, SqlCluster* sql) {
+  constexpr const char* kRead =
+      "SELECT pg_current_snapshot(), ARRAY(SELECT id FROM outbox "
+      "WHERE id IS DISTINCT FROM pg_current_xact_id_if_assigned() ORDER BY 1)";
+  constexpr const char* kWrite = "BEGIN; INSERT INTO outbox DEFAULT VALUES";
+  constexpr const char* kSteps[] = {
+      kRead,    kRead,    kRead,    kWrite,     kWrite,
+      "COMMIT", "COMMIT", "COMMIT", "ROLLBACK", "BEGIN READ ONLY; SELECT FROM outbox LIMIT 0"};
+  runtime::Random random(seed);
+  std::set<std::string> seen;
+  // These blocks have their ids before the first snapshot starts the tracking.
+  for (int number = 0; number < 3; ++number) {
+    sql->client(absl::StrCat("client", number), 1 + number);
+    sql->Run(absl::StrCat("client", number), kWrite);
+  }
+  for (uint32_t step = 1; step <= 240; ++step) {
+    if (step % 80 == 40) {
+      std::vector<std::vector<runtime::NodeId>> sides(2);
+      for (uint32_t node = 1; node <= 4; ++node)
+        sides[node == 1 + (step / 80) ? 1 : 0].emplace_back(node);
+      sql->cluster().universe().Partition(sides);
+    } else if (step % 80 == 50) {
+      sql->cluster().RunFor(std::chrono::seconds(12));
+      sql->cluster().universe().Heal();
+      sql->cluster().RunFor(std::chrono::seconds(3));
+    } else if (step % 20 == 0) {
+      sql->Run("owner",
+               "ALTER DATABASE isochron RESET ALL; ALTER DATABASE isochron SET work_mem = 4096");
+    }
+    const auto number = static_cast<int>(random.Uniform(0, 5));
+    const std::string name = absl::StrCat("client", number);
+    Client* const client = sql->client(name, 1 + (number % 4));
+    if (client->running()) continue;
+    for (std::string& row : client->TakeRows()) seen.insert(std::move(row));
+    sql->Begin(name, client->status().ok() ? kSteps[random.Uniform(0, std::ssize(kSteps) - 1)]
+                                           : "ROLLBACK");
+  }
+  // A statement may wait for a block that ends only in a later round.
+  for (int turn = 0; turn < 6 * 6; ++turn) {
+    const std::string name = absl::StrCat("client", turn % 6);
+    if (sql->client(name)->running()) sql->cluster().RunFor(std::chrono::seconds(2));
+    if (!sql->client(name)->running()) sql->Begin(name, "COMMIT");
+  }
+  return seen;
+}
+
+// TX-ID-LEDGER: of all rows that ever commit, a snapshot names exactly those that its query saw.
+TEST(IdWalks, SnapshotsNameTheVisibleRows) {
+  tests::WalkSeeds(3, [](uint64_t seed) -> std::string {
+    SqlCluster sql(seed);
+    sql.Run("owner", "CREATE TABLE outbox (id xid8 DEFAULT pg_current_xact_id())");
+    const std::set<std::string> seen = WalkOutbox(seed, &sql);
+    EXPECT_GT(seen.size(), 10u);
+    EXPECT_GT(sql.Run("owner", "TABLE outbox").TakeRows().size(), 5u);
+    for (const std::string& row : seen) {
+      const std::pair<std::string, std::string> parts = absl::StrSplit(row, '|');
+      const std::string named =
+          absl::StrCat("SELECT ARRAY(SELECT id FROM outbox WHERE pg_visible_in_snapshot(id, '",
+                       parts.first, "') ORDER BY 1)");
+      if (sql.Run("owner", named).TakeRows() != std::vector{parts.second})
+        return "a snapshot names other rows than its query saw: " + row;
+    }
+    return "";
+  });
 }
 
 TEST(SmallTypes, HaveTheBinaryFormsOfPostgresql) {
