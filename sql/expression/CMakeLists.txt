@@ -13,7 +13,8 @@ add_floor(
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
           functions/functions_array.cc functions/functions_bits.cc functions/functions_catalog.cc
           functions/functions_enum.cc functions/functions_extension.cc
-          search/fuzzy_functions.cc search/metaphone.cc terms/path_terms.cc
+          search/fuzzy_functions.cc search/metaphone.cc search/double_metaphone.cc
+          terms/path_terms.cc
           modules/intarray_functions.cc modules/ltree_functions.cc
           functions/functions_moment_reading.cc functions/functions_moment_text.cc
           functions/functions_network.cc functions/functions_number.cc

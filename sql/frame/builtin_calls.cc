@@ -1,13 +1,19 @@
 #include "sql/frame/builtin_calls.h"
 
+#include <algorithm>
+#include <cmath>
+#include <map>
 #include <optional>
 #include <utility>
+#include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/frame/row_versions.h"
+#include "sql/frame/shared/stored_statistics.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_builtins.h"
 #include "sql/views/view_rows.h"
@@ -15,6 +21,67 @@
 namespace sql {
 
 using runtime::Task;
+
+namespace {
+
+// Adds the tables that store the rows of `table`, with the statistics that the node has.
+void AddCountedTables(const Catalog& catalog, const Table& table, TableSizes* sizes,
+                      StatisticsByTable* known) {
+  if (table.kind != Table::Kind::kStored) return;
+  if (!table.partitioning) (*known)[table.id] = sizes->StatisticsOf(table.id);
+  for (const Table* const part : catalog.PartitionsOf(table))
+    AddCountedTables(catalog, *part, sizes, known);
+}
+
+// Returns the rows that the last analysis has found, or nullopt if there was none.
+std::optional<double> AnalyzedRows(const Catalog& catalog, const Table& table,
+                                   const StatisticsByTable& known) {
+  const auto own = known.find(table.id);
+  if (own != known.end() && own->second != nullptr && own->second->primary == table.primary().id)
+    return std::round(own->second->rows);
+  std::optional<double> sum;
+  for (const Table* const part : catalog.PartitionsOf(table)) {
+    if (const auto rows = AnalyzedRows(catalog, *part, known)) sum = sum.value_or(0) + *rows;
+  }
+  return sum;
+}
+
+// Sets reltuples in the rows of pg_class. Statistics are no part of the catalog, so only a query
+// that wants this column reads them.
+Task<absl::Status> FillTupleCounts(Frame* frame, const Catalog* catalog, const ViewRequest* request,
+                                   std::vector<Row>* rows) {
+  const std::vector<Column>& columns = request->view->columns;
+  const auto column =
+      static_cast<size_t>(std::ranges::find(columns, "reltuples", &Column::name) - columns.begin());
+  if (request->columns != nullptr && std::ranges::count(*request->columns, column) == 0)
+    co_return absl::OkStatus();
+  LoopShared& database = frame->session().database;
+  const std::vector<const Table*> tables = ViewRows(catalog, request).ListedObjects();
+  StatisticsByTable known;
+  for (const Table* const table : tables)
+    AddCountedTables(*catalog, *table, &database.sizes(), &known);
+  if (!database.catalogs().Kept()) {  // A region that is cut off uses what it has.
+    CO_ASSIGN_OR_RETURN(
+        known, co_await LoadStatistics(&database.gateway(), {}, catalog, std::move(known)));
+  }
+  std::map<int64_t, float> by_oid;
+  for (const Table* const table : tables) {
+    const std::optional<double> count = AnalyzedRows(*catalog, *table, known);
+    if (!count) continue;
+    by_oid[OidOf(*table)] = static_cast<float>(*count);
+    for (const Index& index : table->indexes) {
+      if (!index.partial() && !table->partitioning)
+        by_oid[OidOf(*table, index)] = static_cast<float>(*count);
+    }
+  }
+  for (Row& row : *rows) {
+    const auto found = by_oid.find(row.front().integer());
+    if (found != by_oid.end()) row[column] = Datum(static_cast<double>(found->second));
+  }
+  co_return absl::OkStatus();
+}
+
+}  // namespace
 
 Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, Row arguments) {
   if (const std::optional<VersionFact> fact = VersionFactOf(*function))
@@ -64,7 +131,12 @@ Task<absl::StatusOr<std::vector<Row>>> ReadViewInFrame(Frame* frame, const ViewR
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const auto* const fill =
       std::get_if<SystemView::WaitingFill>(&SystemViewOf(*catalog, *request->view)->rows);
-  if (fill == nullptr) co_return ReadCatalogView(*request, *frame);
+  if (fill == nullptr) {
+    std::vector<Row> listed = ReadCatalogView(*request, *frame);
+    if (request->view->name == "pg_class")
+      CO_RETURN_IF_ERROR(co_await FillTupleCounts(frame, catalog.get(), request, &listed));
+    co_return listed;
+  }
   ViewRows rows(catalog.get(), request);
   CO_RETURN_IF_ERROR(co_await (*fill)(frame, &rows));
   co_return rows.Take();

@@ -21,6 +21,7 @@ add_floor(
     session_views.cc
     sizes.cc
     xml_queries.cc
+    xml_schema.cc
     statistics_functions.cc
     cipher_functions.cc
     ciphers.cc

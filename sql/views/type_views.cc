@@ -234,7 +234,7 @@ void FillType(const SessionFacts& session, ViewRows* rows) {
   for (const SignatureType& type : kSignatureTypes) {
     const std::string name = absl::StrReplaceAll(type.name, {{"\"", ""}});
     if (!wanted(type.oid, name)) continue;
-    AddType({TypeId::kVoid}, name, {'P', false, 0}, rows);
+    AddType({TypeId::kVoid}, name, {'P', false, type.input}, rows);
     rows->Amend({{"oid", Number(type.oid)},
                  {"typlen", Number(type.length)},
                  {"typbyval", Datum(type.length > 0)},

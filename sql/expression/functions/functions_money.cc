@@ -2,9 +2,12 @@
 #include <algorithm>
 #include <cmath>
 #include <cstdint>
+#include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
@@ -60,6 +63,42 @@ Cents MoneyOfDecimal(const Decimal& dollars) {
 }
 Decimal DecimalOfMoney(int64_t cents) { return Decimal::FromScaled(cents, 2); }
 
+std::string WordsBelowThousand(uint64_t number) {
+  constexpr const char* kOnes[] = {"zero",    "one",     "two",       "three",    "four",
+                                   "five",    "six",     "seven",     "eight",    "nine",
+                                   "ten",     "eleven",  "twelve",    "thirteen", "fourteen",
+                                   "fifteen", "sixteen", "seventeen", "eighteen", "nineteen"};
+  constexpr const char* kTens[] = {"twenty", "thirty",  "forty",  "fifty",
+                                   "sixty",  "seventy", "eighty", "ninety"};
+  if (number < 20) return kOnes[number];
+  const bool hundreds = number >= 100;
+  const uint64_t rest = number % (hundreds ? 100 : 10);
+  std::string words =
+      hundreds ? absl::StrCat(kOnes[number / 100], " hundred") : kTens[(number / 10) - 2];
+  if (rest > 0)
+    absl::StrAppend(&words, hundreds && rest < 20 ? " and " : " ", WordsBelowThousand(rest));
+  return words;
+}
+
+// As in PostgreSQL, whole thousands have two blanks before "dollars".
+std::string MoneyInWords(int64_t amount) {
+  const auto bits = static_cast<uint64_t>(amount);
+  const uint64_t cents = amount < 0 ? 0 - bits : bits, dollars = cents / 100;
+  std::string words = amount < 0 ? "minus " : "";
+  uint64_t unit = 1'000'000'000'000'000;
+  for (const char* const name :
+       {" quadrillion ", " trillion ", " billion ", " million ", " thousand ", ""}) {
+    if (const uint64_t count = dollars / unit % 1000; count > 0)
+      absl::StrAppend(&words, WordsBelowThousand(count), name);
+    unit /= 1000;
+  }
+  absl::StrAppend(&words, dollars == 0 ? "zero" : "",
+                  dollars == 1 ? " dollar and " : " dollars and ", WordsBelowThousand(cents % 100),
+                  cents % 100 == 1 ? " cent" : " cents");
+  words[0] = absl::ascii_toupper(static_cast<unsigned char>(words[0]));
+  return words;
+}
+
 constexpr FunctionEntry kMoneyFunctions[] = {
     {"+(money, money) money", Wrap<AddMoney>},
     {"-(money, money) money", Wrap<SubtractMoney>},
@@ -76,6 +115,7 @@ constexpr FunctionEntry kMoneyFunctions[] = {
     {"*(money, float8) money", Wrap<MoneyTimesReal>},
     {"*(float8, money) money", Wrap<RealTimesMoney>},
     {"/(money, float8) money", Wrap<DivideMoneyByReal>},
+    {"cash_words(money) text", Wrap<MoneyInWords>},
     {"cashlarger(money, money) money", Wrap<LargerMoney>},
     {"cashsmaller(money, money) money", Wrap<SmallerMoney>},
 };

@@ -7,14 +7,8 @@ namespace sql {
 namespace {
 
 constexpr char kMissingFunctions[] =
-    // These are not written yet.
-    "cash_words cursor_to_xml schema_to_xml database_to_xml cursor_to_xmlschema query_to_xmlschema "
-    "table_to_xmlschema schema_to_xmlschema database_to_xmlschema query_to_xml_and_xmlschema "
-    "table_to_xml_and_xmlschema schema_to_xml_and_xmlschema database_to_xml_and_xmlschema "
     // PostgreSQL also refuses this one in a database whose encoding is UTF8.
     "to_ascii "
-    // The extension fuzzystrmatch has these in PostgreSQL.
-    "dmetaphone dmetaphone_alt "
     // These functions of pgstattuple, amcheck and pg_prewarm concern PostgreSQL's pages.
     "pgstatindex pgstatginindex pgstathashindex verify_heapam autoprewarm_dump_now "
     "autoprewarm_start_worker "

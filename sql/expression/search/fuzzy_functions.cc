@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
+#include "sql/expression/search/double_metaphone.h"
 #include "sql/expression/search/metaphone.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
@@ -102,6 +103,8 @@ constexpr FunctionEntry kFuzzyFunctions[] = {
     {"levenshtein_less_equal(text, text, int4) int4", Wrap<Levenshtein<true>>},
     {"levenshtein_less_equal(text, text, int4, int4, int4, int4) int4", Wrap<Levenshtein<true>>},
     {"metaphone(text, int4) text", Wrap<metaphone::Encode>},
+    {"dmetaphone(text) text", Wrap<double_metaphone::Primary>},
+    {"dmetaphone_alt(text) text", Wrap<double_metaphone::Alternate>},
     {"soundex(text) text", Wrap<Soundex>},
     {"text_soundex(text) text", Wrap<Soundex>},
     {"difference(text, text) int4", Wrap<SoundexAgreement>},

@@ -37,6 +37,7 @@ SELECT id FROM t WHERE a <@ {integers} ORDER BY id
 SELECT {integers} | {integers}, {integers} & {integers}, {integers} - {integers}, uniq({integers})
 SELECT subarray({integers}, {number}, {number}), {integers} - {number}, {integers} # {number}
 SELECT metaphone({word}, 20), metaphone({word}, 20), metaphone({word}, 20), metaphone({word}, 2)
+SELECT dmetaphone({word}), dmetaphone_alt({word})
 """.strip().splitlines()
 
 SCHEMA = """
