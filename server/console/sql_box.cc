@@ -181,6 +181,8 @@ Task<json> SqlBox::Run(std::string database, std::string text) {
 Task<json> SqlBox::RunOnce(std::string database, std::string text) {
   options_.application_name = "console panel";
   options_.counts_statements = false;
+  // No user's function may stand in for a built-in one, and run with the viewer's rights.
+  options_.settings.emplace_back("search_path", "pg_catalog");
   json reply = co_await Run(std::move(database), std::move(text));
   session_.reset();
   co_return reply;

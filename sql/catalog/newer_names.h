@@ -21,15 +21,23 @@ namespace sql {
 // `since` is the level of a built-in type or function.
 constexpr bool IsNewerName(runtime::Level since) { return since > runtime::Level::k2; }
 
-// Whether a user's object may hide a newer name. If the search path lists pg_catalog, the object's
-// schema must come before it. A temporary object's owner must be able to act as the current user,
-// so that a caller cannot change what a SECURITY DEFINER routine means.
+// Whether a user's object may hide a newer name. If the object is temporary, or the search path
+// lists pg_catalog before its schema, the current user must already depend on its owner. So a
+// caller cannot change what a SECURITY DEFINER routine with such a path means.
 inline bool MayHideNewerName(const Catalog& catalog, const Object& own) {
   const std::vector<std::string>& path = catalog.search_path();
-  if (std::ranges::find(path, "pg_catalog") < std::ranges::find(path, own.schema)) return false;
-  if (!own.temporary()) return true;
+  if (!own.temporary() &&
+      std::ranges::find(path, own.schema) <= std::ranges::find(path, "pg_catalog"))
+    return true;
+  catalog.objects();  // Any change of the catalog may be one of a membership or an owner.
   const Role* const user = catalog.FindRole(catalog.scope().user);
-  return user == nullptr || Rights(catalog, OwnerOf(catalog, own)).IsMemberOf(user->id);
+  const Rights owner(catalog, OwnerOf(catalog, own));
+  if (user == nullptr) return owner.is_superuser();
+  if (owner.IsMemberOf(user->id)) return true;
+  // The owner of a schema can replace all that the user takes from it anyway.
+  const Object* const schema = catalog.FindSchema(own.schema);
+  return !own.temporary() && schema != nullptr && owner.Owns(*schema) &&
+         !Rights(catalog).is_superuser();
 }
 
 // Whether a user's type or table on the search path takes the name of this type of pg_catalog.

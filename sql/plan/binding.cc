@@ -71,14 +71,6 @@ absl::StatusOr<const Table*> Binding::WithDescendants(const Table& table) {
   return &united;
 }
 
-std::optional<Type> Binding::FormerTypeOfAttribute(Attribute attribute) const {
-  const AttributeInfo& info = Info(attribute);
-  const bool is_client_address = info.type.id == TypeId::kInet && info.table != nullptr &&
-                                 info.table->kind == Table::Kind::kSystemView &&
-                                 info.table->name == "pg_stat_activity";
-  return is_client_address ? kTextType : FormerTypeOf(info.type);
-}
-
 Attribute Binding::AddTable(const Table& table) {
   if (table.kind != Table::Kind::kSystemView) relations_.insert(table.id);
   if (const SystemView* const view = SystemViewOf(catalog_, table))

@@ -103,8 +103,6 @@ class Binding {
   const AttributeInfo& Info(Attribute attribute) const { return attributes_[attribute]; }
   size_t attributes() const { return attributes_.size(); }
   ExpressionPtr Ref(Attribute attribute, int position = -1) const;
-  // Like FormerTypeOf() of its type. In release 0.2.0, pg_stat_activity.client_addr was a text too.
-  std::optional<Type> FormerTypeOfAttribute(Attribute attribute) const;
 
   // Stores a generated name for the lifetime of the binding.
   std::string_view Keep(std::string name) { return names_.emplace_back(std::move(name)); }

@@ -14,6 +14,7 @@
 #include "sql/plan/binding.h"
 #include "sql/plan/resolved_change.h"
 #include "sql/plan/system_view.h"
+#include "sql/types/client_address.h"
 #include "sql/types/standard_domains.h"
 #include "sql/types/text/collation.h"
 
@@ -30,6 +31,7 @@ class NeedFinder final : public syntax::TreeVisitor {
   void Visit(syntax::ExpressionPtr* expression) override {
     const syntax::Expression::Node& node = (*expression)->node;
     if (FormerTypeOf((*expression)->type)) See((*expression)->type);
+    if ((*expression)->type == kClientAddressType) need_.Add(Level::k3, "client_addr as an inet");
     if (const auto* const key = std::get_if<syntax::ColumnKey>(&node)) used_.insert(*key);
     if (const auto* const constant = std::get_if<syntax::TypedValue>(&node)) See(*constant);
     if (const auto* const collate = std::get_if<syntax::Collate>(&node)) {

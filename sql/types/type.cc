@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
+#include "sql/types/client_address.h"
 #include "sql/types/modifier.h"
 #include "sql/types/standard_domains.h"
 #include "sql/types/type_definition.h"
@@ -131,6 +132,7 @@ bool IsRegistered(TypeId id) {
 }
 
 std::optional<Type> FormerTypeOf(const Type& type) {
+  if (type == kClientAddressType) return kTextType;
   if (type.id != TypeId::kPgLsn && type.id != TypeId::kXid8) return std::nullopt;
   return Type{type.id == TypeId::kPgLsn ? TypeId::kText : TypeId::kBigint, type.array};
 }

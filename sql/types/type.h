@@ -276,8 +276,8 @@ constexpr bool NeedsDefinition(TypeId id) {
 constexpr bool IsPolymorphicId(TypeId id) { return NeedsDefinition(id) && id != TypeId::kRecord; }
 // Whether values can be compared, and therefore sorted and grouped. This is false for json.
 bool IsComparable(const Type& type);
-// Release 0.2.0 returned text in place of pg_lsn, and bigint in place of xid8. A value converts to
-// that type where its own does not fit. Returns nullopt for all other types.
+// Release 0.2.0 returned text in place of pg_lsn and of a client's address, and bigint in place of
+// xid8. A value converts to that type where its own does not fit. Returns nullopt for other types.
 std::optional<Type> FormerTypeOf(const Type& type);
 
 std::ostream& operator<<(std::ostream& out, const Type& type);

@@ -11,6 +11,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/expression/function_library.h"
 #include "sql/plan/definition_binder.h"
+#include "sql/types/client_address.h"
 #include "sql/views/catalog_rows.h"
 
 namespace sql {
@@ -18,6 +19,7 @@ namespace {
 
 Type ParseViewColumnType(absl::string_view name) {
   if (name == "int2vector") return kInt2VectorType;
+  if (name == "client_inet") return kClientAddressType;
   if (name == "oidvector") return kOidVectorType;
   const bool array = absl::ConsumeSuffix(&name, "[]");
   const std::optional<TypeId> id = FindType(name);

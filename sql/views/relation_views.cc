@@ -21,7 +21,7 @@
 namespace sql {
 namespace {
 
-constexpr double kNotCounted = -1;  // A value of pg_class.reltuples.
+constexpr double kNotCounted = -1;  // pg_class.reltuples, unless the frame finds statistics.
 
 // A column's id serves as pg_attribute.attnum, because it never changes and is never reused.
 int64_t NumberOf(const Column& column) { return column.id.value(); }
@@ -31,6 +31,11 @@ int64_t LastNumber(const Table& table) {
   int64_t last = 0;
   for (const Column& column : table.columns) last = column.hidden ? last : NumberOf(column);
   return last;
+}
+
+// Returns the value of pg_attribute.atttypmod. The modifiers of int2vector and inet are only marks.
+int32_t ShownModifier(const Type& type) {
+  return IsVector(type) || type.id == TypeId::kInet || type.definition ? -1 : type.modifier;
 }
 
 // Returns the value of pg_class.relkind.
@@ -169,8 +174,7 @@ void AddAttribute(const Catalog& catalog, uint32_t relation, int64_t number, con
              {"attnum", Number(number)},
              {"attndims", Number(column.type.array ? 1 : 0)},
              {"attcacheoff", Number(-1)},
-             {"atttypmod",
-              Number(IsVector(column.type) || column.type.definition ? -1 : column.type.modifier)},
+             {"atttypmod", Number(ShownModifier(column.type))},
              {"attbyval", Datum(length > 0 && length <= 8)},
              {"attstorage", Datum(StorageOf(column.type))},
              {"attnotnull", Datum(of_table && column.not_null)},

@@ -206,7 +206,9 @@ void ServerMessages::RowDescription(const std::vector<OutputColumn>& columns,
     Store(static_cast<uint16_t>(column.column_number), fields + 4);
     Store(static_cast<uint32_t>(OidOf(BaseTypeOf(column.type))), fields + 6);
     Store(static_cast<uint16_t>(LengthOf(column.type)), fields + 10);
-    Store(static_cast<uint32_t>(column.type.modifier), fields + 12);
+    // The modifier of an inet is only a mark (sql/types/client_address.h).
+    Store(static_cast<uint32_t>(column.type.id == TypeId::kInet ? -1 : column.type.modifier),
+          fields + 12);
     Store(static_cast<uint16_t>(FormatOf(formats, i)), fields + 16);
     bytes_.append(fields, sizeof(fields));
   }

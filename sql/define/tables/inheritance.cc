@@ -15,6 +15,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/define/tables/inherited_parts.h"
+#include "sql/define/tables/same_column_type.h"
 #include "sql/define/tables/sequences.h"
 
 namespace sql::define {
@@ -119,7 +120,7 @@ class ColumnMerger {
 
  private:
   static absl::Status CheckSameType(const char* what, const Column& one, const Column& other) {
-    if (one.type == other.type) return absl::OkStatus();
+    if (SameColumnType(one.type, other.type)) return absl::OkStatus();
     if (WithCollation(one.type, other.type.collation) == other.type) {
       return Error(sqlstate::kCollationMismatch, what, Quoted(one.name),
                    " has a collation conflict");

@@ -17,6 +17,7 @@
 #include "sql/define/tables/indexes.h"
 #include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/partitions.h"
+#include "sql/define/tables/same_column_type.h"
 #include "sql/define/tables/triggers.h"
 #include "sql/expression/functions/object_text.h"
 
@@ -443,7 +444,7 @@ bool HaveSameText(const Editor& editor, const Table& one, const Definition& of_o
 
 absl::Status CheckTypeInChild(const Column& original, const Table& table) {
   const Type& type = PartNamed(table.columns, original.name)->type;
-  if (type == original.type) return absl::OkStatus();
+  if (SameColumnType(type, original.type)) return absl::OkStatus();
   const bool same = WithCollation(type, original.type.collation) == original.type;
   return Error(same ? sqlstate::kCollationMismatch : sqlstate::kDatatypeMismatch, "child table ",
                Quoted(table.name), " has different ", same ? "collation" : "type", " for column ",

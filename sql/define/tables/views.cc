@@ -19,6 +19,7 @@
 #include "sql/define/extension_members.h"
 #include "sql/define/names.h"
 #include "sql/define/tables/indexes.h"
+#include "sql/define/tables/same_column_type.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/format.h"
@@ -44,7 +45,8 @@ absl::Status CheckReplacement(const Table& view, const std::vector<Column>& colu
       return Error(sqlstate::kInvalidTableDefinition, "cannot change name of view column ",
                    Quoted(old.name), " to ", Quoted(columns[i].name));
     }
-    if (WithoutDatabaseCollation(old.type) != WithoutDatabaseCollation(columns[i].type)) {
+    if (!SameColumnType(WithoutDatabaseCollation(old.type),
+                        WithoutDatabaseCollation(columns[i].type))) {
       return Error(sqlstate::kInvalidTableDefinition, "cannot change data type of view column ",
                    Quoted(old.name), " from ", TypeName(old.type), " to ",
                    TypeName(columns[i].type));
@@ -66,7 +68,7 @@ bool ReadsItself(const Editor& editor, const Table& view) {
   return seen.contains(view.id);
 }
 
-// Whether the view has a text or a bigint where its new query has a pg_lsn or an xid8, and the
+// Whether the view has a former type (FormerTypeOf()) where its new query has today's, and the
 // query gets values of these types only from the system's functions and views.
 bool NeedsFormerTypes(const Editor& editor, const Table& view, const DefiningQuery& query) {
   const auto is_new = [](const Type& type) { return FormerTypeOf(type).has_value(); };
@@ -79,9 +81,7 @@ bool NeedsFormerTypes(const Editor& editor, const Table& view, const DefiningQue
       return false;
   }
   for (size_t i = 0; i < std::min(view.columns.size(), query.columns.size()); ++i) {
-    const Type& type = query.columns[i].type;
-    // An inet may be pg_stat_activity.client_addr.
-    const std::optional<Type> former = type.id == TypeId::kInet ? kTextType : FormerTypeOf(type);
+    const std::optional<Type> former = FormerTypeOf(query.columns[i].type);
     if (former && SameKind(*former, view.columns[i].type)) return true;
   }
   return false;

@@ -270,11 +270,11 @@ Choice ChooseFunction(absl::Span<const Function* const> candidates,
     return ChooseWithUserCasts(candidates, types, *casts);
   const std::optional<std::vector<Type>> former = FormerTypesOf(types);
   if (!former || choice.result != Choice::Result::kFound) return choice;
-  // A pg_lsn also counts as a text if it meets a literal that is no position.
+  // A value also counts as a text if it meets a literal that its own type cannot read.
   const Signature chosen{candidates[choice.index]->arguments, candidates[choice.index]->variadic};
   bool needs_text = false;
   for (size_t i = 0; i < arguments.size(); ++i)
-    needs_text |= IsLiteralButNoLsn(arguments[i], chosen[i]);
+    needs_text |= IsLiteralOnlyForText(arguments[i], chosen[i]);
   if (!needs_text || absl::c_any_of(arguments, IsMeantAsLsn)) return choice;
   const Choice as_text = ChooseAmong(candidates, *former, is_operator);
   return as_text.result == Choice::Result::kFound ? as_text : choice;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "sql/expression/type_category.h"
+#include "sql/types/client_address.h"
 #include "sql/types/format.h"
 #include "sql/types/numbers/unsigned_value.h"
 
@@ -39,8 +40,13 @@ void UseFormerTypeToMatch(Type* a, Type* b) {
   }
 }
 
-bool IsLiteralButNoLsn(const ExpressionPtr& expression, const Type& type) {
-  if (type.id != TypeId::kPgLsn || !IsUnknown(expression->type)) return false;
+bool IsAddressAsText(const Type& from, const Type& to, CastContext context) {
+  return from == kClientAddressType && IsText(to.id) && context == CastContext::kImplicit;
+}
+
+bool IsLiteralOnlyForText(const ExpressionPtr& expression, const Type& type) {
+  if ((type.id != TypeId::kPgLsn && type.id != TypeId::kInet) || !IsUnknown(expression->type))
+    return false;
   const auto* const literal = As<Constant>(expression);
   return literal != nullptr && !literal->value.is_null() &&
          !FromText(type, literal->value.text(), {}).ok();

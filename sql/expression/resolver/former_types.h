@@ -1,4 +1,5 @@
-// The rules by which a pg_lsn stands for a text, and an xid8 for a bigint (FormerTypeOf()).
+// The rules by which a pg_lsn or a client's address stands for a text, and an xid8 for a bigint
+// (FormerTypeOf()).
 //
 // Release 0.2.0 returned those types in their place. A rule applies only where PostgreSQL's rules
 // end in an error, so no statement that PostgreSQL runs gets another result.
@@ -10,6 +11,7 @@
 
 #include "absl/types/span.h"
 #include "sql/expression/expression.h"
+#include "sql/expression/function.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -20,9 +22,12 @@ std::optional<std::vector<Type>> FormerTypesOf(absl::Span<const Type> types);
 // Replaces one of the two types by its former type, if that is in the other's category.
 void UseFormerTypeToMatch(Type* a, Type* b);
 
-// Whether `type` is pg_lsn or its array, and the expression is a literal that only text takes, such
-// as 'none'.
-bool IsLiteralButNoLsn(const ExpressionPtr& expression, const Type& type);
+// Whether this conversion gives the host() of a client's address. PostgreSQL's casts add the mask.
+bool IsAddressAsText(const Type& from, const Type& to, CastContext context);
+
+// Whether `type` is pg_lsn, inet or an array of them, and the expression is a literal that only
+// text takes, such as 'none'.
+bool IsLiteralOnlyForText(const ExpressionPtr& expression, const Type& type);
 
 // Whether an operand shows that the author meant positions, and not texts. That is so for a
 // constant of the type pg_lsn, and for a literal that starts like one, such as '16/B374G848'.

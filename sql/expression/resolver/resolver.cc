@@ -24,11 +24,13 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/missing_functions.h"
 #include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/resolver/unknown_literals.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/client_address.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
@@ -337,6 +339,8 @@ absl::StatusOr<ExpressionPtr> Resolver::Convert(ExpressionPtr operand, const Typ
                                         : CastRecord(this, operand, base, context, position));
       if (base == to) return operand;
     } else {
+      if (IsAddressAsText(operand->type, to, context))
+        operand = MakeExpression(kTextType, Call{BuiltIn("host").functions[0], {operand}});
       operand = Converted(std::move(operand), base, cut);
     }
   }
@@ -545,6 +549,8 @@ absl::StatusOr<Resolver::AggregateCall> Resolver::MakeAggregate(
   newest_function_ = Newer(newest_function_, aggregate);
   AggregateCall call{.arguments = std::move(arguments),
                      .result = Instantiated(catalog_, aggregate->result, generic)};
+  if (SameKind(call.result, kClientAddressType) && types[0] == kClientAddressType)
+    call.result = kClientAddressType;
   ASSIGN_OR_RETURN(call.aggregate,
                    ApplyCollation(catalog_, aggregate, &call.arguments, &call.result));
   return call;

@@ -14,6 +14,7 @@
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
+#include "sql/types/client_address.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 
@@ -77,11 +78,15 @@ absl::StatusOr<Type> Resolver::CommonType(const std::vector<ExpressionPtr>& expr
     }
   }
   // Release 0.2.0 had texts for positions, so its programs mix them with any literal.
-  const auto needs_text = [&](const ExpressionPtr& one) { return IsLiteralButNoLsn(one, *common); };
-  if (common && has_unknown && std::ranges::any_of(expressions, needs_text))
+  const auto needs_text = [&](const ExpressionPtr& one) {
+    return IsLiteralOnlyForText(one, *common);
+  };
+  if (common && has_unknown && FormerTypeOf(*common) &&
+      std::ranges::any_of(expressions, needs_text))
     common = FormerTypeOf(*common);
   // Drop the modifier, because a literal may exceed the other expressions' length limit.
-  if (common && has_unknown && !IsVector(*common)) common = PlainTypeOf(*common);
+  if (common && has_unknown && !IsVector(*common) && *common != kClientAddressType)
+    common = PlainTypeOf(*common);
   ASSIGN_OR_RETURN(const CollationPtr collation, CommonCollation(expressions));
   return WithCollation(common.value_or(kTextType), collation);
 }
@@ -161,9 +166,9 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArrayComparison(absl::string_view na
       if (found != nullptr && !found->arguments.back()->type.array)
         element = found->arguments.back()->type;
     }
-    if (element.id == TypeId::kPgLsn &&
+    if ((element.id == TypeId::kPgLsn || element == kClientAddressType) &&
         ((!compares && name != "!=") ||
-         (IsLiteralButNoLsn(array, ArrayTypeOf(element)) && !IsMeantAsLsn(array))))
+         (IsLiteralOnlyForText(array, ArrayTypeOf(element)) && !IsMeantAsLsn(array))))
       element = kTextType;
     ASSIGN_OR_RETURN(array, Cast(std::move(array), ArrayTypeOf(PlainTypeOf(element)),
                                  CastContext::kImplicit, position));
@@ -193,7 +198,6 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArray(std::vector<ExpressionPtr> ele
   std::vector<ExpressionPtr*> all;
   for (ExpressionPtr& element : elements) all.push_back(&element);
   ASSIGN_OR_RETURN(const Type type, Unite(std::move(all), "ARRAY", position));
-  if (IsVector(type)) return NotSupported("an array of " + TypeName(type), position);
   if (type.array)
     return InternalCall<NestArrays, false>("ARRAY", BaseTypeOf(type), std::move(elements));
   return MakeExpression(ArrayTypeOf(type), ArrayExpression{std::move(elements)});

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/access.h"
+#include "sql/plan/bind/cast_call.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/grouping_sets.h"
 #include "sql/plan/bind/routine_aggregate.h"
@@ -177,6 +178,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::FunctionC
   RETURN_IF_ERROR(CheckPlainCall(node, position));
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> arguments, BindAll(node.arguments));
   if (ExpressionPtr field = BindAsField(node, overloads, arguments)) return field;
+  if (overloads.functions.empty() && overloads.routines.empty()) {
+    const std::optional<Type> type = TypeCalledBy(&binding_, node);
+    if (type && CallCanCast(arguments[0]->type, *type))
+      return binding_.resolver().Cast(arguments[0], *type, CastContext::kExplicit, position);
+  }
   return CallWith(node, overloads, std::move(arguments), position, /*inlines=*/true);
 }
 

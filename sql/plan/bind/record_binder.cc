@@ -36,15 +36,13 @@ ExpressionPtr NullIfMissing(const Binding& binding, const Scope::TableEntry& ran
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::WithTypeOfDefinition(
     const syntax::Expression& written, ExpressionPtr value) {
-  const auto* const address = value->type.id == TypeId::kInet ? As<ColumnRef>(value) : nullptr;
-  const std::optional<Type> former = address != nullptr && address->slot < binding_.attributes()
-                                         ? binding_.FormerTypeOfAttribute(address->slot)
-                                         : FormerTypeOf(value->type);
+  const bool is_address = value->type.id == TypeId::kInet;
+  const std::optional<Type> former = FormerTypeOf(value->type);
   const bool resolves =
-      binding_.resolution() != nullptr && (binding_.resolution()->has_former_types() ||
-                                           (address != nullptr && binding_.reads_old_text()));
+      binding_.resolution() != nullptr &&
+      (binding_.resolution()->has_former_types() || (is_address && binding_.reads_old_text()));
   if (!former || (!resolves && *former != written.type)) return value;
-  if (address != nullptr) return binding_.resolver().MakeCall("host", {value}, written.position);
+  if (is_address) return binding_.resolver().MakeCall("host", {value}, written.position);
   const Call* const call = As<Call>(value);
   if (resolves &&
       (std::holds_alternative<syntax::Cast>(written.node) || As<Constant>(value) != nullptr ||

@@ -42,7 +42,10 @@ absl::Status Unify(Binding* binding, const syntax::CommonTable& table, const Que
     ExpressionPtr& value = next->columns[i].value;
     ASSIGN_OR_RETURN(const Type both,
                      resolver.CommonType({first.columns[i].value, value}, "UNION", position));
-    if (type != WithCollation(both, type.collation)) {
+    // The modifier of an inet is only a mark (sql/types/client_address.h).
+    const bool is_address =
+        type.id == TypeId::kInet && PlainTypeOf(type) == both && !type.definition;
+    if (!is_address && type != WithCollation(both, type.collation)) {
       return SqlError(
           {.sqlstate = sqlstate::kDatatypeMismatch,
            .message = absl::StrCat("recursive query \"", table.name, "\" column ", i + 1,

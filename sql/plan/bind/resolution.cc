@@ -12,6 +12,8 @@
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/stored_tree.h"
+#include "sql/expression/resolver/former_types.h"
+#include "sql/plan/bind/cast_call.h"
 #include "sql/plan/bind/column_name.h"
 #include "sql/plan/bind/expression_binder.h"
 #include "sql/plan/bind/row_identity.h"
@@ -43,6 +45,13 @@ syntax::ExpressionPtr CastNode(syntax::ExpressionPtr operand, const Type& type, 
   }
   return TypedNode(syntax::Cast{std::move(operand), {.name = {}, .resolved = type}, implicit},
                    type);
+}
+
+// Spells out how a client's address stands for a text, because a cast would add the mask.
+syntax::ExpressionPtr HostNode(syntax::ExpressionPtr address) {
+  syntax::FunctionCall call{.name = {"pg_catalog", "host"}, .arguments = {}};
+  call.arguments.push_back(std::move(address));
+  return TypedNode(std::move(call), kTextType);
 }
 
 // Takes back a conversion that belongs to the parent's result, and would change what the
@@ -237,7 +246,11 @@ void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
     node = syntax::Field{std::move(call->arguments[0]), call->name.back()};
   }
   if (auto* const call = std::get_if<syntax::FunctionCall>(&node)) {
-    status_.Update(ResolveCall(call));
+    if (const std::optional<Type> type = TypeCalledBy(&binding_, *call)) {
+      node = syntax::Cast{std::move(call->arguments[0]), {.name = {}, .resolved = *type}};
+    } else {
+      status_.Update(ResolveCall(call));
+    }
   } else if (auto* const field = std::get_if<syntax::Field>(&node)) {
     const std::vector<RecordField>& fields = FieldsOf(field->row->type);
     const auto found = std::ranges::find(fields, field->name, &RecordField::name);
@@ -281,6 +294,8 @@ void Resolution::Rewriter::Visit(syntax::ExpressionPtr* expression) {
   }
   if (note.cast && !note.casts_differ && HasName(*note.cast)) {
     const bool implicit = note.context != CastContext::kExplicit;
+    if (IsAddressAsText((*expression)->type, *note.cast, note.context))
+      *expression = HostNode(std::move(*expression));
     Type type = (*expression)->type;
     if (implicit) type.modifier = note.cast->modifier;
     // A function of any record sees the domain of its argument.
@@ -445,10 +460,9 @@ void Resolution::NoteStar(const syntax::Expression& star, const Binding& binding
   std::vector<ExpandedColumn>& expanded = values_[star.serial].star.emplace();
   for (const Scope::Column& column : columns) {
     const Type& type = binding.Info(column.attribute).type;
-    expanded.push_back({{column.key, std::string(column.name)},
-                        has_former_types_ || binding.reads_old_text()
-                            ? binding.FormerTypeOfAttribute(column.attribute).value_or(type)
-                            : type});
+    expanded.push_back(
+        {{column.key, std::string(column.name)},
+         has_former_types_ || binding.reads_old_text() ? FormerTypeOf(type).value_or(type) : type});
   }
 }
 

@@ -193,7 +193,8 @@ absl::StatusOr<ExpressionPtr> CallOfRoutine(Binding* binding, const RoutineMatch
   }
   for (const auto& [declared, literal] : literals) {
     const Type actual = polymorphic.Actual(catalog, declared).value_or(kUnknownType);
-    if (IsLiteralButNoLsn(literal, actual)) polymorphic.Add(declared, *FormerTypeOf(actual));
+    const std::optional<Type> former = FormerTypeOf(actual);
+    if (former && IsLiteralOnlyForText(literal, actual)) polymorphic.Add(declared, *former);
   }
   if (!polymorphic.Agree()) {
     return SqlError(sqlstate::kDatatypeMismatch, "arguments of polymorphic types are not all alike",
