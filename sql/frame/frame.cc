@@ -10,6 +10,7 @@
 #include "sql/catalog/routine.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/trigger_call.h"
+#include "sql/expression/functions/row_ids.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/identity.h"
@@ -297,7 +298,16 @@ const BoundStatement& Frame::ClientStatement() const {
 
 int64_t Frame::NewRowId() const {
   LoopShared& shared = session_.database;
-  return session_.inputs.RowId(shared.row_ids().Next(ToTimestamptz(shared.Now())));
+  runtime::Timestamp now = shared.Now();
+  const int64_t id = shared.row_ids().Next(ToTimestamptz(now));
+  // The wait lasts about a microsecond for each thread that draws ids. It also ends if the clock
+  // was set back, or stands still as a simulated one does.
+  constexpr int kClockReadsMax = 1000;
+  for (int i = 0; i < kClockReadsMax && RowIds::IsTooEarly(id, ToTimestamptz(now)); ++i) {
+    const runtime::Timestamp before = std::exchange(now, shared.Now());
+    if (now <= before) break;
+  }
+  return session_.inputs.RowId(id);
 }
 
 Containment::Containment(Frame* frame) : frame_(*frame) {

@@ -3,7 +3,7 @@
 //
 // Ids ascend on one node, and roughly ascend across nodes. An id is the time in microseconds times
 // 4096, plus the node number. Node numbers in a cluster must therefore differ modulo 4096, and a
-// node may generate at most a million ids per second on average.
+// node generates at most a million ids per second on average.
 #ifndef SQL_EXPRESSION_FUNCTIONS_ROW_IDS_H_
 #define SQL_EXPRESSION_FUNCTIONS_ROW_IDS_H_
 
@@ -26,7 +26,12 @@ class RowIds {
     return std::max(now, last + 1) * kNodes + node_;
   }
 
+  // Whether the drawer of `id` must wait for the clock. A restart takes longer than the lead that
+  // this allows, so the node's next process repeats no id.
+  static bool IsTooEarly(int64_t id, int64_t now) { return id / kNodes > now + kLeadMax; }
+
  private:
+  static constexpr int64_t kLeadMax = 10'000;  // In microseconds.
   static constexpr int64_t kNodes = 4096;
 
   const int64_t node_;
