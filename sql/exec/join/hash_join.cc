@@ -155,7 +155,7 @@ class HashJoinCursor final : public Cursor {
   const ExecutionContext& context_;
   JoinMeter meter_;
   bool may_end_early_ = false;
-  size_t enough_ = kBatchRows;  // For the next batch.
+  size_t enough_ = kBatchRows;  // The next batch may end at this many rows.
   bool is_paced_ = false;       // The caller has called Alternate().
   bool keeps_order_ = true;
   bool begun_ = false;

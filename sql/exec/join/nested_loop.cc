@@ -105,7 +105,7 @@ class NestedLoopCursor final : public Cursor {
   std::vector<bool> matched_;
   JoinedRows joined_;
   JoinMeter meter_;
-  size_t enough_ = kBatchRows;  // For the next batch.
+  size_t enough_ = kBatchRows;  // The next batch may end at this many rows.
   Batch left_rows_;
   size_t next_left_ = 0;
   bool left_ended_ = false;

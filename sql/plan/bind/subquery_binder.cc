@@ -16,6 +16,7 @@
 #include "sql/plan/bind/query_binder.h"
 #include "sql/plan/bind/same_subquery.h"
 #include "sql/plan/conditions.h"
+#include "sql/plan/logical_parts.h"
 #include "sql/plan/rewrites.h"
 #include "sql/types/error.h"
 
@@ -174,7 +175,11 @@ class WhereBinder {
       : binding_(*binding),
         relation_(std::move(relation)),
         given_(relation_->attributes),
-        binder_(binding, scope, clause, &found_) {}
+        binder_(binding, scope, clause, &found_) {
+    // No join looks rows up in a relation that is volatile or locks them. So a subquery that reads
+    // no row stays within its term, which can then move into the relation.
+    if (logical::HasVolatileStep(relation_)) found_.reach = Found::Reach::kAfterTerms;
+  }
 
   absl::Status Add(const syntax::Expression& term) {
     if (const auto* all = std::get_if<syntax::And>(&term.node)) {

@@ -338,10 +338,10 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
     used.AddAll(AttributesOf(inputs));
   }
   if (results.empty()) return Build(*node.input, wanted);
-  const logical::RelationPtr rows_needed = Allows(PlanRewrite::kLimitWindows)
-                                               ? LeadingRowsFor(window.calls, node.input, wanted)
-                                               : node.input;
-  Step input = Build(*rows_needed, {.attributes = used});
+  const WindowInput needed = Allows(PlanRewrite::kLimitWindows)
+                                 ? LeadingRowsFor(window.calls, node.input, wanted)
+                                 : WindowInput{node.input};
+  Step input = Build(*needed.rows, {.attributes = used});
   PrecomputeKeys(&window.calls, &input);
   for (WindowCallPlan& call : window.calls) {
     call.partition_by = Lower(call.partition_by, input.layout);
@@ -355,7 +355,11 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
   layout.insert(layout.end(), results.begin(), results.end());
   const double rows = input.plan->rows;
   window.input = std::move(input.plan);
-  return MakeStep(std::move(window), std::move(layout), rows);
+  Step step = MakeStep(std::move(window), std::move(layout), rows);
+  if (!needed.has_rows_ahead) return step;
+  // The sorts of a window are stable, so the rows ahead are still the last ones.
+  LimitPlan limit{.input = std::move(step.plan), .count = Lower(wanted.first, {})};
+  return MakeStep(std::move(limit), std::move(step.layout), rows);
 }
 
 }  // namespace sql

@@ -1,6 +1,7 @@
 #include "sql/plan/optimize/joined_subquery.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <variant>
 
 #include "sql/plan/logical_parts.h"
@@ -46,19 +47,38 @@ bool HasStepToRunOnce(const logical::RelationPtr& relation, const AttributeSet& 
   return found;
 }
 
+// Whether both terms compare the same value of the side `own` by its order, as those of BETWEEN do.
+bool AreBoundsOfOneValue(const ExpressionPtr& a, const ExpressionPtr& b, const AttributeSet& own) {
+  const auto bounded = [&own](const ExpressionPtr& term) -> ExpressionPtr {
+    const Call* const call = As<Call>(term);
+    if (call == nullptr) return nullptr;
+    const Comparison comparison = call->function->comparison;
+    if (comparison == Comparison::kNone || Satisfies(comparison, -1) == Satisfies(comparison, 1))
+      return nullptr;
+    return call->arguments[AttributesOf(*call->arguments[0]).HasAnyOf(own) ? 0 : 1];
+  };
+  const ExpressionPtr of_a = bounded(a);
+  const ExpressionPtr of_b = bounded(b);
+  return of_a != nullptr && of_b != nullptr && AlikeButForType(*of_a, *of_b);
+}
+
 // Removes and returns the conditions of a join that may enter a side with the attributes `own`.
 //
 // Precondition: they will see rows that the side itself would drop, so they are harmless on those.
 // If the statement has a security barrier, they are leakproof too. With `as_keys`, the other
-// operand of a comparison may fail if any join would compute it for each left row.
+// operand of a comparison may fail if any join would compute it for each left row. A lookup in an
+// index computes both bounds of a range, so the two count as one term.
 Conditions TakeEntering(Conditions* conditions, const AttributeSet& own, bool as_keys,
                         const Estimator& estimator) {
   const auto is_safe = [&own](const ExpressionPtr& operand) {
     return IsHarmless(operand) || !AttributesOf(*operand).HasAnyOf(own);
   };
-  bool is_first = true;
+  const ExpressionPtr first = conditions->empty() ? nullptr : conditions->front();
+  size_t number = 0;
   return TakeIf(conditions, [&](const ExpressionPtr& term) {
-    const bool runs_for_all = std::exchange(is_first, false) || IsEquality(term);
+    ++number;
+    const bool runs_for_all =
+        number == 1 || IsEquality(term) || (number == 2 && AreBoundsOfOneValue(first, term, own));
     if (IsVolatile(term) || !AttributesOf(*term).HasAnyOf(own) ||
         (estimator.has_barriers() && !IsLeakproof(term, own)))
       return false;

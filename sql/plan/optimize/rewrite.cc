@@ -123,6 +123,17 @@ bool HasCorrelatedSubquery(const ExpressionPtr& condition) {
   });
 }
 
+// Lowers the estimate of a recursion's working table within `step`, given the rows of its start.
+void EstimateWorkingTable(const RelationPtr& step, size_t table, double first_rows) {
+  constexpr double kGrowth = 10;  // As in PostgreSQL.
+  auto* const working = logical::As<logical::WorkingTable>(step);
+  if (working != nullptr && working->table == table)
+    working->rows = std::min(working->rows, kGrowth * std::max(1.0, first_rows));
+  logical::VisitParts(
+      &step->node, [&](RelationPtr* input) { EstimateWorkingTable(*input, table, first_rows); },
+      [](ExpressionPtr*) {});
+}
+
 // What stays in the joins above a step. The planner may evaluate it as soon as a row is read.
 struct JoinsAbove {
   const Conditions* conditions = nullptr;
@@ -232,6 +243,10 @@ class PushDown {
   RelationPtr operator()(logical::SetOperation node);
   RelationPtr operator()(logical::Recursion node) {
     node.first.relation = Into(std::move(node.first.relation), {});
+    if (estimator_->informed()) {
+      EstimateWorkingTable(node.next.relation, node.table,
+                           estimator_->RowsOf(*node.first.relation));
+    }
     node.next.relation = Into(std::move(node.next.relation), {});
     return Make(std::move(node));
   }

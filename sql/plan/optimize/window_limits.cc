@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 
+#include "sql/expression/evaluate.h"
+#include "sql/expression/functions/records.h"
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/unique_rows.h"
 
@@ -16,19 +19,37 @@ bool IsWindowFunction(const WindowCallPlan& call, const char* name) {
 }
 
 // How far a call looks ahead of its row.
-enum class WindowReach : uint8_t { kOwnRow, kPeers, kFurther };
+struct WindowReach {
+  int64_t rows = 0;
+  bool peers = false;
+};
 
-WindowReach ReachOfCall(const WindowCallPlan& call) {
+std::optional<WindowReach> ReachOfOffset(const ExpressionPtr& offset, bool forward) {
+  const ExpressionPtr folded = Fold(offset);
+  const Constant* const rows = As<Constant>(folded);
+  if (rows == nullptr || rows->value.is_null() || rows->value.integer() < 0) return std::nullopt;
+  return WindowReach{.rows = forward ? rows->value.integer() : 0};
+}
+
+// Returns nothing if the call may need its whole partition.
+std::optional<WindowReach> ReachOfCall(const WindowCallPlan& call) {
   using Frame = syntax::WindowFrame;
-  if (IsWindowFunction(call, "row_number") || IsWindowFunction(call, "dense_rank") ||
-      (IsWindowFunction(call, "lag") && call.arguments.size() == 1))
-    return WindowReach::kOwnRow;
-  if (IsWindowFunction(call, "rank")) return WindowReach::kPeers;
+  if (IsWindowFunction(call, "row_number") || IsWindowFunction(call, "dense_rank"))
+    return WindowReach{};
+  if (IsWindowFunction(call, "rank")) return WindowReach{.peers = true};
+  if (const bool leads = IsWindowFunction(call, "lead"); leads || IsWindowFunction(call, "lag")) {
+    if (call.arguments.size() > 1) return ReachOfOffset(call.arguments[1], leads);
+    return WindowReach{.rows = leads ? 1 : 0};
+  }
   const bool reads_frame = call.function->is_aggregate() || call.function->name.ends_with("_value");
-  if (!reads_frame ||
-      (call.frame.end != Frame::Bound::kCurrentRow && call.frame.end != Frame::Bound::kPreceding))
-    return WindowReach::kFurther;
-  return call.frame.unit == Frame::Unit::kRows ? WindowReach::kOwnRow : WindowReach::kPeers;
+  if (!reads_frame || call.frame.end == Frame::Bound::kUnbounded) return std::nullopt;
+  const bool counts_rows = call.frame.unit == Frame::Unit::kRows;
+  if (call.frame.end != Frame::Bound::kFollowing) return WindowReach{.peers = !counts_rows};
+  return counts_rows ? ReachOfOffset(call.bounds.back(), /*forward=*/true) : std::nullopt;
+}
+
+int64_t CountWithRowsAhead(int64_t count, int64_t ahead) {
+  return count <= 0 ? count : count + std::min(ahead, INT64_MAX - count);
 }
 
 // Returns the highest value of the operand at `side` for which the comparison holds, or null.
@@ -106,14 +127,16 @@ ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& co
 }
 
 // Precondition: nothing below is volatile. To end within a partition, that must be the only one.
-// All calls then have one order, which gives the wanted one, and none looks beyond its row's peers.
-logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
-                                    const logical::RelationPtr& input, const Wanted& wanted) {
+// All calls then have one order, which gives the wanted one. They look ahead either to their row's
+// peers, or by a constant number of rows.
+WindowInput LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
+                           const logical::RelationPtr& input, const Wanted& wanted) {
   if (wanted.first == nullptr || calls.empty() || logical::HasVolatileStep(input) ||
       std::ranges::any_of(calls, WindowCallHasEffects)) {
-    return input;
+    return {input};
   }
-  if (logical::RelationPtr partitions = LeadingPartitions(calls, input, wanted)) return partitions;
+  if (logical::RelationPtr partitions = LeadingPartitions(calls, input, wanted))
+    return {partitions};
   const std::vector<SortKey>& keys = calls.front().order_by;
   const auto same_key = [](const SortKey& a, const SortKey& b) {
     return Alike(*a.expression, *b.expression) && !IsVolatile(a.expression) &&
@@ -121,23 +144,29 @@ logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
            a.order.nulls_first == b.order.nulls_first;
   };
   const auto is_fixed = [&input](const ExpressionPtr& key) { return IsSameInAllRows(*input, key); };
-  WindowReach reach = WindowReach::kOwnRow;
+  WindowReach reach;
   for (const WindowCallPlan& call : calls) {
     if (!std::ranges::equal(call.order_by, keys, same_key) ||
         !std::ranges::all_of(call.partition_by, is_fixed))
-      return input;
-    reach = std::max(reach, ReachOfCall(call));
+      return {input};
+    const std::optional<WindowReach> own = ReachOfCall(call);
+    if (!own) return {input};
+    reach = {.rows = std::max(reach.rows, own->rows), .peers = reach.peers || own->peers};
   }
-  if (reach == WindowReach::kFurther || (reach == WindowReach::kPeers && keys.empty()) ||
+  if ((reach.peers && (keys.empty() || reach.rows > 0)) ||
       !Ordering{.columns = ColumnsOf(keys)}.Satisfies(wanted.order))
-    return input;
+    return {input};
   logical::Limit limit{.input = keys.empty() ? input : logical::Make(logical::Sort{input, keys}),
                        .count = wanted.first,
                        .offset = nullptr};
-  if (reach == WindowReach::kPeers) {
+  if (reach.peers) {
     for (const SortKey& key : keys) limit.ties.push_back(key.expression);
+  } else if (reach.rows > 0) {
+    limit.count = Fold(InternalCall<CountWithRowsAhead, true>(
+        "with_rows_ahead", kBigintType,
+        {wanted.first, MakeConstant(kBigintType, Datum(reach.rows))}));
   }
-  return logical::Make(std::move(limit));
+  return {.rows = logical::Make(std::move(limit)), .has_rows_ahead = reach.rows > 0};
 }
 
 }  // namespace sql

@@ -14,10 +14,17 @@ namespace sql {
 // as Wanted::first of the window, without an order.
 ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& conditions);
 
+struct WindowInput {
+  logical::RelationPtr rows;
+  // The rows after the wanted ones serve only the calls that look ahead. Their own results are
+  // wrong, so the plan must drop them.
+  bool has_rows_ahead = false;
+};
+
 // Returns those rows of `input` that the calls need for the rows `wanted.first`. If a call is
 // rank(), they include all rows that tie with the last one.
-logical::RelationPtr LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
-                                    const logical::RelationPtr& input, const Wanted& wanted);
+WindowInput LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
+                           const logical::RelationPtr& input, const Wanted& wanted);
 
 }  // namespace sql
 

@@ -184,6 +184,15 @@ OTHERS = [
     "SELECT * FROM grouped FULL JOIN latest USING (c) WHERE c IN (5, 6)",
     "SELECT at FROM o WHERE other NOT IN (SELECT id FROM pick) ORDER BY at DESC LIMIT 5",
     "SELECT at, m FROM o, (SELECT max(id) AS m FROM pick) p ORDER BY at DESC LIMIT 5",
+    "SELECT lead(at) OVER w, lag(c, 2) OVER w FROM o WINDOW w AS (ORDER BY at) ORDER BY at LIMIT 3",
+    "SELECT sum(total) OVER (ORDER BY at ROWS BETWEEN 1 PRECEDING AND 2 FOLLOWING) FROM o "
+    "ORDER BY at LIMIT 3 OFFSET 2",
+    "SELECT id FROM (SELECT *, random() FROM o) v WHERE c = (SELECT region FROM c WHERE id = 5)",
+    "SELECT id FROM (SELECT * FROM o FOR UPDATE) v WHERE c = (SELECT region FROM c WHERE id = 5)",
+    "SELECT id FROM (SELECT * FROM o FOR SHARE) v WHERE c = ANY (ARRAY(SELECT c FROM pick))",
+    "SELECT v.id FROM pick p JOIN appended v ON v.at BETWEEN p.c AND p.c + 3",
+    "WITH RECURSIVE r AS (SELECT id, c FROM o WHERE id = 990 UNION "
+    "SELECT v.id, v.c FROM r JOIN appended v ON v.id = r.c AND v.id > 900) TABLE r",
     "SELECT orders_of(5)",
     "EXECUTE optional (5)",
     "EXECUTE prefixed ('User99%')",
