@@ -3,6 +3,7 @@
 Each vector mixes a main topic with parts of two others and with noise, so the clusters overlap.
 Topics differ in popularity. The queries are drawn in the same way, and are not in the table.
 Each server searches with the lowest hnsw.ef_search that finds 95 % of the nearest ten.
+Isochron is measured again with an index that was created before the rows, and has grown with them.
 """
 
 import argparse
@@ -17,7 +18,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
-from typing import Iterator, NamedTuple
+from typing import Callable, Iterator, NamedTuple
 
 import psycopg2
 
@@ -28,6 +29,7 @@ from servers import Isochron, PostgreSql, Server  # noqa: E402
 RECALL = 0.95
 DEFAULT_EFFORT, HIGHEST_EFFORT = 40, 1000  # Values of hnsw.ef_search.
 ROWS_PER_TOPIC = 500
+ROWS_PER_TRANSACTION = 1000
 Cursor = psycopg2.extensions.cursor
 
 
@@ -89,14 +91,36 @@ def loaded(server: Server, rows: bytes, dimensions: int) -> Iterator[Cursor]:
         yield cursor
 
 
-def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[int]]) -> Figures:
+def build(cursor: Cursor) -> None:
+    cursor.execute("CREATE INDEX ON items USING hnsw (embedding vector_cosine_ops)")
+
+
+def grow(server: Server, cursor: Cursor, rows: int) -> None:
+    """Copies the rows to a new table that has the index, and waits until the server is idle."""
+    cursor.execute("ALTER TABLE items RENAME TO source")
+    cursor.execute("CREATE TABLE items (LIKE source, PRIMARY KEY (id))")
+    build(cursor)
+    for first in range(0, rows, ROWS_PER_TRANSACTION):
+        cursor.execute("INSERT INTO items SELECT * FROM source WHERE id >= %s AND id < %s",
+                       [first, first + ROWS_PER_TRANSACTION])
+    cursor.execute("ANALYZE items")
+    for _ in range(1800):
+        before = cpu_seconds(server)
+        time.sleep(2)
+        if 0 <= cpu_seconds(server) - before < 0.1:
+            return
+    raise TimeoutError("the rebalancing has not ended within an hour")
+
+
+def measure(server: Server, cursor: Cursor, queries: list[str], truth: list[set[int]],
+            make_index: Callable[[Cursor], None] = build) -> Figures:
     def recall(effort: int) -> float:
         cursor.execute(f"SET hnsw.ef_search = {effort}")
         pairs = zip(search(cursor, queries), truth, strict=True)
         return sum(len(found & right) for found, right in pairs) / sum(map(len, truth))
 
     began = time.monotonic()
-    cursor.execute("CREATE INDEX ON items USING hnsw (embedding vector_cosine_ops)")
+    make_index(cursor)
     build_seconds = time.monotonic() - began
     default_recall = recall(DEFAULT_EFFORT)
     enough = DEFAULT_EFFORT
@@ -144,6 +168,7 @@ def main() -> int:
         node = Isochron(flags.isochron, folder, 1)
         with loaded(node, rows, flags.dimensions) as cursor:
             ours = measure(node, cursor, queries, truth)
+            grown = measure(node, cursor, queries, truth, lambda it: grow(node, it, flags.rows))
     report = Report()
     report.record("index build", ours.build_seconds, "s", at_most=round(theirs.build_seconds, 1),
                   against=("pgvector", theirs.build_seconds))
@@ -154,6 +179,13 @@ def main() -> int:
     report.record("recall of the timed queries", 100 * ours.recall, "%", at_least=100 * RECALL,
                   against=("pgvector", 100 * theirs.recall))
     report.record("CPU time of a query", ours.query_milliseconds, "ms",
+                  at_most=round(2 * theirs.query_milliseconds, 2),
+                  against=("pgvector", theirs.query_milliseconds))
+    report.record("grown index: inserts and rebalancing", grown.build_seconds, "s")
+    report.record("grown index: recall with the default settings", 100 * grown.default_recall, "%",
+                  at_least=100 * RECALL)
+    report.record("grown index: ef_search of the timed queries", grown.effort, "")
+    report.record("grown index: CPU time of a query", grown.query_milliseconds, "ms",
                   at_most=round(2 * theirs.query_milliseconds, 2),
                   against=("pgvector", theirs.query_milliseconds))
     return report.finish(flags.json)

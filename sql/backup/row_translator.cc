@@ -66,6 +66,7 @@ absl::StatusOr<const RowTranslator::Part*> RowTranslator::TranslateKey(size_t st
     key->replace(start, prefix.size(), part.new_prefix);
     if (part.inverted && start == 0) {
       ASSIGN_OR_RETURN(const storage::Key row, part.inverted->RowKeyOf(*key));
+      if (row.empty()) return &part;  // It describes the leaves of a vector index.
       ASSIGN_OR_RETURN(const Part* const owner, TranslateKey(key->size() - row.size(), key));
       return owner != nullptr ? &part : nullptr;
     }

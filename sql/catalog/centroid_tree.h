@@ -2,7 +2,7 @@
 //
 // The tree has two levels: branches, and their leaves. A row belongs to a leaf whose centroid is
 // near its vector. The tree is part of the index's definition, and never changes under one index
-// id. So an entry depends only on its row and that definition, as in any other index.
+// id. So a new entry depends only on its row and that definition. It may move later (SC-VECTORS).
 // Format: docs/formats.md, "Vectors".
 #ifndef SQL_CATALOG_CENTROID_TREE_H_
 #define SQL_CATALOG_CENTROID_TREE_H_

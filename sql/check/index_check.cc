@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/vector_upkeep.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
 #include "sql/exec/write/peer_indexes.h"
@@ -66,7 +67,37 @@ Task<absl::StatusOr<uint64_t>> IndexCheck::FindEntries(const std::vector<txn::Sc
   co_return right + expected.size();
 }
 
+Task<absl::Status> IndexCheck::FollowMoves(std::vector<Expected>* expected) {
+  if (!index_.of_vectors() || expected->empty()) co_return absl::OkStatus();
+  const VectorIndex index(table_, index_);
+  if (grown_ == nullptr) {
+    const absl::StatusOr<GrownLeavesPtr> read =
+        co_await ReadGrownLeaves(subject_.snapshot, RowLock::kPlain, &index, /*cache=*/nullptr);
+    if (!read.ok() && !absl::IsDataLoss(read.status())) co_return read.status();
+    if (!read.ok())
+      subject_.problems->Add(&table_, OfIndex(table_, index_, "", "its leaves cannot be read"));
+    grown_ = read.value_or(std::make_shared<const GrownLeaves>());
+  }
+  std::vector<txn::Key> keys;
+  keys.reserve(expected->size());
+  for (const Expected& one : *expected) keys.push_back(index.AddressKey(one.entry.stored.key));
+  CO_ASSIGN_OR_RETURN(const txn::Values addresses,
+                      co_await subject_.snapshot->Get(keys, RowLock::kPlain));
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (!addresses[i]) continue;
+    const size_t leaf = VectorIndex::DecodeAddress(*addresses[i]).value_or(0);
+    // No search finds a leaf that the directory lacks, so its entries count as missing.
+    if (grown_->Find(leaf) == nullptr) continue;
+    StoredRow& entry = (*expected)[i].entry.stored;
+    entry.value = VectorIndex::AtHome(index.LeafOfKey(entry.key), entry.value).Moved();
+    entry.key = index.KeyIn(leaf, entry.key);
+    expected->push_back({(*expected)[i].row, {.stored = {keys[i], *addresses[i]}}});
+  }
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> IndexCheck::Compare(std::vector<Expected>* expected) {
+  CO_RETURN_IF_ERROR(co_await FollowMoves(expected));
   std::vector<txn::Key> keys;
   keys.reserve(expected->size());
   for (const Expected& one : *expected) keys.push_back(one.entry.stored.key);
@@ -192,6 +223,12 @@ Task<absl::Status> IndexCheck::FindExclusions(const std::vector<Expected>* prese
 
 // --- From entries to rows ---
 
+void IndexCheck::KeepEntries(std::vector<txn::ScannedRow>* page) const {
+  if (!index_.of_vectors()) return;
+  const VectorIndex index(table_, index_);
+  std::erase_if(*page, [&](const txn::ScannedRow& one) { return index.DescribesLeaves(one.key); });
+}
+
 Task<absl::Status> IndexCheck::FindRows(const std::vector<txn::ScannedRow>* entries) {
   std::vector<const txn::ScannedRow*> asked;
   std::vector<txn::Key> keys;
@@ -221,12 +258,17 @@ Task<absl::StatusOr<std::optional<std::string>>> IndexCheck::Judge(const txn::Ke
                                                                    std::optional<std::string> row) {
   if (!row) co_return std::optional<std::string>("an entry has no row");
   std::vector<txn::ScannedRow> rows = {{std::move(row_key), *std::move(row)}};
-  const absl::StatusOr<RowJob::Entries> entries =
+  absl::StatusOr<RowJob::Entries> entries =
       co_await build_->Add(subject_.snapshot, std::move(rows));
   if (!entries.ok() && !IsCausedByData(entries.status())) co_return entries.status();
-  const auto is_it = [entry](const RowJob::Entry& one) { return one.stored.key == *entry; };
   // A row without computable entries is reported as such.
-  if (!entries.ok() || std::ranges::any_of(*entries, is_it)) co_return std::optional<std::string>();
+  if (!entries.ok()) co_return std::optional<std::string>();
+  std::vector<Expected> expected;
+  expected.reserve(entries->size());
+  for (RowJob::Entry& one : *entries) expected.push_back({nullptr, std::move(one)});
+  CO_RETURN_IF_ERROR(co_await FollowMoves(&expected));
+  const auto is_it = [entry](const Expected& one) { return one.entry.stored.key == *entry; };
+  if (std::ranges::any_of(expected, is_it)) co_return std::optional<std::string>();
   co_return std::optional<std::string>("an entry does not match its row");
 }
 

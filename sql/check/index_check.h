@@ -16,6 +16,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/check/constraint_check.h"
+#include "sql/expression/vectors/grown_leaves.h"
 
 namespace sql::check {
 
@@ -33,6 +34,8 @@ class IndexCheck {
 
   // Looks up the entries of rows, which must be readable. Returns how many are right.
   runtime::Task<absl::StatusOr<uint64_t>> FindEntries(const std::vector<txn::ScannedRow>* rows);
+  // Removes the keys of the index that belong to no row.
+  void KeepEntries(std::vector<txn::ScannedRow>* page) const;
   // Looks up the rows of entries, and reports the entries that those rows should not have.
   runtime::Task<absl::Status> FindRows(const std::vector<txn::ScannedRow>* entries);
 
@@ -42,6 +45,8 @@ class IndexCheck {
     RowJob::Entry entry;
   };
 
+  // Corrects the entries of a vector index that have moved, and adds their addresses (SC-VECTORS).
+  runtime::Task<absl::Status> FollowMoves(std::vector<Expected>* expected);
   // Compares the entries with the stored ones, and keeps those that are right.
   runtime::Task<absl::Status> Compare(std::vector<Expected>* expected);
   runtime::Task<absl::Status> ReportOtherValue(const Expected* expected, StoredRow stored);
@@ -65,6 +70,7 @@ class IndexCheck {
   const TableRows rows_;
   std::vector<size_t> all_columns_;
   std::unique_ptr<RowJob> build_;
+  GrownLeavesPtr grown_;
   txn::Key last_missing_;  // A row may lack many entries, and is reported once.
 };
 

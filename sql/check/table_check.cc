@@ -100,8 +100,8 @@ Task<absl::Status> TableCheck::CheckRows() {
 Task<absl::Status> TableCheck::CheckEntries() {
   // Another node may have begun with an index that this one cannot check.
   if (IndexCheck* const index = indexes_[position_.index()].get()) {
-    CO_ASSIGN_OR_RETURN(const std::vector<txn::ScannedRow> page,
-                        co_await NextPage(&index->codec()));
+    CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> page, co_await NextPage(&index->codec()));
+    index->KeepEntries(&page);
     const bool counts = position_.stage() == pb::Position::COUNT;
     if (counts) {
       position_.set_counted(position_.counted() + page.size());

@@ -28,7 +28,7 @@ add_floor(
           write/table_triggers.cc write/table_writer.cc write/untouched_columns.cc
           write/table_load.cc
           pacing.cc moved_rows.cc open_partitions.cc stream_events.cc write/peer_indexes.cc
-          usage_tally.cc described_row.cc execution.cc
+          usage_tally.cc described_row.cc execution.cc vector_upkeep.cc
   FLOORS runtime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
            absl::flat_hash_set)

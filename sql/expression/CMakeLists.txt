@@ -50,6 +50,7 @@ add_floor(
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
           terms/term_query.cc terms/trigrams.cc
           functions/functions_embedding.cc vectors/clustering.cc vectors/distances.cc
+          vectors/grown_leaves.cc
           vectors/vector_index.cc
           resolver/range_calls.cc
           resolver/polymorphism.cc resolver/routine_choice.cc routine_text.cc

@@ -26,7 +26,7 @@ namespace sql {
 class ArrayCache;  // Defined in array_search.h.
 class Catalog;
 class RowAddresses;  // Defined in row_addresses.h.
-struct Crowding;     // Defined in vectors/vector_index.h.
+class VectorUpkeep;  // Defined in sql/exec/vector_upkeep.h.
 struct Table;
 struct Trigger;
 struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
@@ -74,8 +74,8 @@ class SessionFacts {
   virtual void EndAction() const {}
   // True under session_replication_role = replica: writes then skip checks and actions.
   virtual bool ignores_foreign_keys() const { return false; }
-  // Asks for a vector index to be rebalanced. It may be called beside the loop.
-  virtual void ReportCrowding(const Crowding& /*crowding*/) const {}
+  // Returns null if nothing rebalances vector indexes.
+  virtual VectorUpkeep* vector_upkeep() const { return nullptr; }
 
   // For WHERE CURRENT OF, returns one identifying column of the table's row under the cursor.
   virtual absl::StatusOr<Datum> KeyOfCurrentRow(const Table& table, size_t position) const;

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/exec/vector_upkeep.h"
 #include "txn/gateway/range_reader.h"
 
 namespace sql::flashback {
@@ -42,6 +44,23 @@ Task<absl::Status> KeepDifferent(RowAccess* other, ScannedRows* rows) {
   co_return absl::OkStatus();
 }
 
+// Deletes rows and their entries. Those of vector indexes may have moved (SC-VECTORS).
+Task<absl::Status> DeleteEntries(const Table* table, std::vector<txn::Key> keys, RowAccess* rows) {
+  for (const Index& index : table->indexes) {
+    if (!index.of_vectors()) continue;
+    const VectorIndex leaves(*table, index);
+    std::vector<txn::Key*> entries;
+    for (txn::Key& key : keys) {
+      if (key.starts_with(IndexPrefix(table->id, index.id))) entries.push_back(&key);
+    }
+    CO_ASSIGN_OR_RETURN(const std::vector<txn::Key> addresses,
+                        co_await FollowAddresses(rows, &leaves, std::move(entries)));
+    keys.insert(keys.end(), addresses.begin(), addresses.end());
+  }
+  for (txn::Key& key : keys) CO_RETURN_IF_ERROR(rows->Delete(std::move(key)));
+  co_return absl::OkStatus();
+}
+
 // Locks the table, and deletes the rows that `past` lacks. If that is null, no row stays.
 Task<absl::Status> DeleteNewerRows(const Table* table, RowJobContext context, RowAccess* past,
                                    RowAccess* present) {
@@ -56,7 +75,7 @@ Task<absl::Status> DeleteNewerRows(const Table* table, RowJobContext context, Ro
     if (past != nullptr) CO_RETURN_IF_ERROR(co_await KeepDifferent(past, &rows));
     CO_ASSIGN_OR_RETURN(std::vector<txn::Key> keys,
                         co_await job->Retract(present, std::move(rows)));
-    for (txn::Key& key : keys) CO_RETURN_IF_ERROR(present->Delete(std::move(key)));
+    CO_RETURN_IF_ERROR(co_await DeleteEntries(table, std::move(keys), present));
   }
   co_return absl::OkStatus();
 }

@@ -265,11 +265,7 @@ absl::StatusOr<Datum> Frame::DrawFraction() const {
   return session_.inputs.Note(std::move(call));
 }
 
-void Frame::ReportCrowding(const Crowding& crowding) const {
-  if (Setting("isochron.rebalance_vectors") != "on") return;
-  const runtime::OnLoop on_loop;
-  if (const auto& handler = session_.database.on_crowding()) handler(crowding);
-}
+VectorUpkeep* Frame::vector_upkeep() const { return session_.database.vector_upkeep(); }
 
 absl::StatusOr<RowAddresses*> Frame::UseRowAddresses() const {
   if (session_.route != nullptr) {

@@ -181,7 +181,7 @@ class Frame final : public SessionFacts {
   absl::StatusOr<Datum> KeyOfCurrentRow(const Table& table, size_t position) const override;
   absl::Status SetConfig(const std::string& name, const std::optional<std::string>& value,
                          bool local) const override;
-  void ReportCrowding(const Crowding& crowding) const override;
+  VectorUpkeep* vector_upkeep() const override;
   absl::StatusOr<Datum> DrawFraction() const override;
   absl::StatusOr<RowAddresses*> UseRowAddresses() const override;
 

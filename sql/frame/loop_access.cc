@@ -80,6 +80,13 @@ Task<T> NoteWhenGranted(Task<T> read, std::vector<std::optional<txn::ScanQuery>>
   co_return result;
 }
 
+bool IsInVectorIndex(const Catalog& catalog, const txn::Key& key) {
+  const Table* const table = catalog.FindTable(TableOfKey(key));
+  return table != nullptr && std::ranges::any_of(table->indexes, [&](const Index& index) {
+           return index.of_vectors() && key.starts_with(IndexPrefix(table->id, index.id));
+         });
+}
+
 }  // namespace
 
 LoopRows::LoopRows(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
@@ -271,6 +278,10 @@ Task<absl::StatusOr<txn::Values>> LoopRows::GetColumns(std::vector<txn::Key> key
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
+  // SC-VECTORS: addresses and leaves are not the user's rows, so a replay may find others.
+  if (!keys.empty() && frame_.stored_catalog() != nullptr &&
+      IsInVectorIndex(*frame_.stored_catalog(), keys.front()))
+    return StayOnLoop(rows_->Get(std::move(keys), lock));
   NoteCheckLocks(keys, lock);
   Asked asked = ExplicitParts(keys, lock);
   const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);

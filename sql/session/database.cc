@@ -112,7 +112,7 @@ Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gat
     RegisterCheckJob(this, runner);
     standby::RegisterPromotionJob(core_.get());
   }
-  rebalancer_ = std::make_unique<VectorRebalancer>(this);
+  rebalancer_ = std::make_unique<VectorRebalancer>(core_.get());
   if (options.primary != nullptr) return;
   lag_watch_ = std::make_unique<standby::LagWatch>(core_.get());
   learned_locks_keeper_ =

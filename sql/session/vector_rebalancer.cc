@@ -1,24 +1,20 @@
 #include "sql/session/vector_rebalancer.h"
 
 #include <algorithm>
-#include <functional>
+#include <chrono>
 #include <memory>
-#include <string>
 
-#include "absl/strings/str_cat.h"
+#include "runtime/admission/account.h"
+#include "runtime/deadline.h"
+#include "runtime/interrupt.h"
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "sql/catalog/oids.h"
-#include "sql/frame/results/first_value.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/shared/loop_shared.h"
-#include "sql/print/names.h"
-#include "sql/session/database.h"
-#include "sql/session/session.h"
-#include "storage/key_encoding.h"
-#include "txn/gateway/range_reader.h"
+#include "sql/frame/transaction/sql_transaction.h"
+#include "sql/session/vector_step.h"
 
 namespace sql {
 
@@ -26,103 +22,138 @@ using runtime::Task;
 
 namespace {
 
-// A table's advisory lock is this number plus its OID. The upper half spells "vect".
-constexpr int64_t kRebalancingLocks = int64_t{0x76656374} << 32;
+constexpr runtime::Duration kFirstLookAfter = std::chrono::milliseconds(250);
 
-// Any reader can turn its own setting on, so that must not overrule the database's.
+// Any user can turn its own setting on, so that must not overrule the database's.
 bool AllowsRebalancing(const Catalog& catalog, TableId database) {
   Settings settings;
   ApplyStoredDefaults(catalog, database, /*user=*/"", &settings);
   return settings.Get("isochron.rebalance_vectors") == "on";
 }
 
-// The search may have seen its own uncommitted rows, or an old snapshot.
-Task<absl::StatusOr<bool>> IsStillCrowded(txn::Gateway* gateway, VectorIndex index,
-                                          const Crowding* crowding) {
-  uint64_t planned = 0;
-  uint64_t entries = 0;
-  for (const size_t leaf : crowding->leaves) {
-    if (leaf >= index.leaves()) co_return false;  // It has searched an index that was rolled back.
-    planned += index.PlannedRowsOf(leaf);
-    txn::RangeReader pages(txn::NewestPages(gateway),
-                           {.range = storage::PrefixRange(index.PrefixOf(leaf))});
-    // No tree can spread the values that have no point.
-    pages.Keep([](const txn::ScannedRow& entry) { return !entry.value.empty(); });
-    CO_ASSIGN_OR_RETURN(const size_t count, co_await pages.Count());
-    entries += count;
-  }
-  co_return Crowding::Holds(entries, planned);
+size_t CachedBytesOf(const GrownLeaves& grown) {
+  constexpr size_t kOverhead = 128;
+  const size_t dimensions = grown.leaves.empty() ? 0 : grown.leaves.front().centroid->size();
+  return (1 + grown.leaves.size()) * (kOverhead + dimensions * sizeof(float));
 }
 
 }  // namespace
 
-VectorRebalancer::VectorRebalancer(Database* database) : database_(*database) {
-  database->core().on_crowding() = std::bind_front(&VectorRebalancer::Note, this);
+VectorRebalancer::VectorRebalancer(LoopShared* loop) : loop_(*loop) {
+  loop->set_vector_upkeep(this);
   scope_.Spawn(Run());
 }
 
-void VectorRebalancer::Note(const Crowding& crowding) {
-  constexpr size_t kReportsMax = 1000;
-  if (reports_.size() >= kReportsMax) reports_.erase(reports_.begin());
-  Crowding& report = reports_[{crowding.table, crowding.index}];
-  const double earlier = report.waste;
-  report = crowding;
-  report.waste += earlier;
-  if (report.waste >= 1) due_.Set();
+GrownLeavesPtr VectorRebalancer::LastKnown(VectorIndex::Id index) {
+  const runtime::OnLoop on_loop;
+  const auto found = cache_.find(index);
+  return found != cache_.end() ? found->second : nullptr;
 }
 
-Task<void> VectorRebalancer::Run() {
-  // After each attempt it rests that many times as long as the attempt took.
-  constexpr int kRest = 2;
-  constexpr int kRestAfterFailure = 20;
-  while ((co_await due_.Wait()).ok() && !scope_.closed()) {
-    const auto worst =
-        std::ranges::max_element(reports_, {}, [](const auto& each) { return each.second.waste; });
-    if (worst == reports_.end() || worst->second.waste < 1) {
-      due_.Reset();
-      continue;
-    }
-    Crowding crowding = std::move(reports_.extract(worst).mapped());
-    const runtime::MonotonicTime began = runtime::Now();
-    const absl::Status status = co_await Rebalance(std::move(crowding));
-    const runtime::Duration rest =
-        (status.ok() ? kRest : kRestAfterFailure) * (runtime::Now() - began);
-    if (!(co_await runtime::SleepFor(rest)).ok()) break;
+void VectorRebalancer::Remember(VectorIndex::Id index, GrownLeavesPtr grown) {
+  constexpr size_t kOtherIndexesBytesMax = 128 << 20;
+  const runtime::OnLoop on_loop;
+  const auto known = cache_.find(index);
+  if (known != cache_.end() && known->second->next_number > grown->next_number) return;
+  if (const auto old = cache_.extract(index)) cached_bytes_ -= CachedBytesOf(*old.mapped());
+  // Dropped indexes tend to have the lowest ids.
+  while (cached_bytes_ > kOtherIndexesBytesMax)
+    cached_bytes_ -= CachedBytesOf(*cache_.extract(cache_.begin()).mapped());
+  cached_bytes_ += CachedBytesOf(*grown);
+  cache_[index] = std::move(grown);
+}
+
+void VectorRebalancer::Note(VectorIndex::Id index, const Changes& changes) {
+  constexpr size_t kLeavesMax = 50'000;
+  const runtime::OnLoop on_loop;
+  if (changes_.size() >= kLeavesMax) changes_.clear();
+  for (const auto& [number, count] : changes) {
+    const LeafId leaf(index, number);
+    size_t& total = changes_[leaf];
+    total += count;
+    if (total < kChangesPerLook || watches_.size() >= kLeavesMax) continue;
+    changes_.erase(leaf);
+    const runtime::MonotonicTime soon = runtime::Now() + kFirstLookAfter;
+    Watch& watch = watches_.try_emplace(leaf, Watch{.due = soon}).first->second;
+    watch.due = std::min(watch.due, soon);
+    watch.pause = kFirstLookAfter;
+    reported_.Set();
   }
 }
 
-Task<absl::Status> VectorRebalancer::Rebalance(Crowding crowding) {
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
-                      co_await database_.NewestCatalog());
-  const Table* const table = catalog->FindTable(crowding.table);
-  const Index* const index = table != nullptr ? table->FindIndex(crowding.index) : nullptr;
-  if (index == nullptr || !index->of_vectors() || table->build_claim != 0 || table->temporary() ||
-      catalog->is_standby() || !AllowsRebalancing(*catalog, table->database))
-    co_return absl::OkStatus();
-  Session session(&database_,
-                  {.application_name = "vector rebalancer", .database_id = table->database});
-  FirstValue unread;
-  CO_RETURN_IF_ERROR(co_await session.Run(
-      "SET statement_timeout = 0; SET default_transaction_read_only = off", &unread));
-  // Other loops and nodes get the same reports. The lock ends with the session.
-  FirstValue locked;
-  CO_RETURN_IF_ERROR(co_await session.Run(absl::StrCat("SELECT pg_catalog.pg_try_advisory_lock(",
-                                                       kRebalancingLocks + OidOf(*table), ")"),
-                                          &locked));
-  if (!locked.value()->boolean()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(
-      const bool crowded,
-      co_await IsStillCrowded(&database_.core().gateway(), VectorIndex(*table, *index), &crowding));
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> newest,
-                      co_await database_.NewestCatalog());
-  const Table* const now = newest->FindTable(table->id);
-  if (!crowded || now == nullptr || now->revision != table->revision) co_return absl::OkStatus();
-  const std::string name = QuoteQualified(table->schema, index->name);
-  const absl::Status built = co_await session.Run("REINDEX INDEX " + name, &unread);
-  database_.core().world().log().Write(
-      built.ok() ? runtime::Severity::kInfo : runtime::Severity::kWarning, "sql.index_rebalanced",
-      {{"index", name}, {"outcome", built.ok() ? "done" : ReportOf(built).message}});
-  co_return built;
+Task<void> VectorRebalancer::Run() {
+  while (!scope_.closed()) {
+    if (watches_.empty()) {
+      backoffs_.clear();
+      reported_.Reset();
+    }
+    if (!(co_await reported_.Wait()).ok()) break;
+    bool has_looked = false;
+    // Note() only adds watches, which keeps the iterator valid.
+    for (auto next = watches_.begin(); next != watches_.end() && !scope_.closed();) {
+      const auto& [leaf, watch] = *next++;
+      if (watch.due > runtime::Now()) continue;
+      const auto backoff = backoffs_.find(leaf.first);
+      if (backoff != backoffs_.end() && backoff->second.until > runtime::Now()) continue;
+      has_looked = true;
+      co_await LookAt(leaf);
+    }
+    if (!has_looked && !(co_await runtime::SleepFor(kFirstLookAfter)).ok()) break;
+  }
+}
+
+Task<void> VectorRebalancer::LookAt(LeafId leaf) {
+  constexpr runtime::Duration kStepMax = std::chrono::minutes(2);
+  constexpr runtime::Duration kIdlePauseMax = std::chrono::minutes(5);
+  constexpr int kLevelMax = 4;
+  constexpr int kRestPerWait = 10;
+  const int level = backoffs_.contains(leaf.first) ? backoffs_[leaf.first].level : 0;
+  // Searches that take locks queue behind a waiting step, so it waits longer only if it must.
+  const runtime::Duration wait = std::chrono::milliseconds(100 << level);
+  const absl::StatusOr<bool> worked = co_await runtime::WithTimeout(kStepMax, TakeStep(leaf, wait));
+  if (!worked.ok()) {
+    backoffs_[leaf.first] = {std::min(level + 1, kLevelMax), runtime::Now() + kRestPerWait * wait};
+    if (level < kLevelMax || scope_.closed()) co_return;
+    loop_.world().log().Write(
+        runtime::Severity::kWarning, "sql.rebalancing_failed",
+        {{"table", leaf.first.first.value()}, {"error", ReportOf(worked.status()).message}});
+    co_return;
+  }
+  Watch& watch = watches_.at(leaf);
+  if (*worked) {
+    watch.worked = true;
+    watch.pause = kFirstLookAfter;
+    co_return;
+  }
+  // Only a leaf that has just had work shows that the obstacle is gone.
+  if (std::exchange(watch.worked, false)) backoffs_.erase(leaf.first);
+  watch.pause *= 4;
+  watch.due = runtime::Now() + watch.pause;
+  if (watch.pause > kIdlePauseMax) watches_.erase(leaf);
+}
+
+Task<absl::StatusOr<bool>> VectorRebalancer::TakeStep(LeafId leaf,
+                                                      runtime::Duration lock_wait_max) {
+  const auto [table_id, index_id] = leaf.first;
+  SqlTransaction transaction(&loop_.schema(), {});
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog, co_await transaction.Catalog());
+  const Table* const table = catalog->FindTable(table_id);
+  const Index* const index = table != nullptr ? table->FindIndex(index_id) : nullptr;
+  if (index == nullptr || !index->of_vectors() || table->temporary() || catalog->is_standby() ||
+      !AllowsRebalancing(*catalog, table->database))
+    co_return false;
+  const VectorIndex entries(*table, *index);
+  VectorStep step(&loop_, &entries);
+  txn::Key& start = watches_.at(leaf).start;
+  // Only the plan has a low priority, so that a step never rests while it holds locks.
+  CO_ASSIGN_OR_RETURN(const bool needed, co_await runtime::WithPriority(
+                                             runtime::Priority::kJob,
+                                             step.Plan(leaf.second, std::exchange(start, {}))));
+  if (!needed) co_return false;
+  const absl::Status committed = co_await step.Commit(&transaction, lock_wait_max);
+  start = step.next_start();
+  CO_RETURN_IF_ERROR(committed);
+  co_return true;
 }
 
 }  // namespace sql

@@ -1,42 +1,66 @@
-// VectorRebalancer: builds a vector index again when its rows have outgrown its leaves.
+// VectorRebalancer: keeps the leaves of vector indexes small, by steps (vector_step.h).
 //
-// Searches report crowded leaves. Once they have read as many needless entries as the index was
-// built for, the rebalancer runs an ordinary online REINDEX. So an index that nobody searches is
-// left alone, as during a load. If the node fails meanwhile, later searches report again.
+// Writers report the leaves that they change. They commit later, so the rebalancer looks at such a
+// leaf several times, with growing pauses. Searches report the leaves that still need work, for
+// example after a restart.
 //
 // Place:       one per Database, on its loop.
-// Concurrency: one loop. It builds one index at a time.
+// Concurrency: one loop. It runs one step at a time.
 #ifndef SQL_SESSION_VECTOR_REBALANCER_H_
 #define SQL_SESSION_VECTOR_REBALANCER_H_
 
+#include <cstddef>
 #include <map>
 #include <utility>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "runtime/event.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
-#include "sql/expression/vectors/vector_index.h"
+#include "runtime/time.h"
+#include "sql/exec/vector_upkeep.h"
 
 namespace sql {
 
-class Database;
+class LoopShared;
 
-class VectorRebalancer {
+class VectorRebalancer final : public VectorUpkeep {
  public:
-  explicit VectorRebalancer(Database* database);
+  explicit VectorRebalancer(LoopShared* loop);
 
   runtime::Task<void> Close() { return scope_.Close(); }
 
- private:
-  void Note(const Crowding& crowding);
-  runtime::Task<void> Run();
-  runtime::Task<absl::Status> Rebalance(Crowding crowding);
+  void Note(VectorIndex::Id index, const Changes& changes) override;
+  GrownLeavesPtr LastKnown(VectorIndex::Id index) override;
+  void Remember(VectorIndex::Id index, GrownLeavesPtr grown) override;
 
-  Database& database_;
-  // The last report for each index, with the waste of all its reports.
-  std::map<std::pair<TableId, IndexId>, Crowding> reports_;
-  runtime::Event due_;
+ private:
+  using LeafId = std::pair<VectorIndex::Id, size_t>;
+  struct Watch {
+    runtime::MonotonicTime due;
+    runtime::Duration pause = {};
+    bool worked = false;
+    txn::Key start = {};  // See VectorStep::next_start().
+  };
+  // An index has this from a failed step until its work is done.
+  struct Backoff {
+    int level = 0;  // Each failure raises it.
+    runtime::MonotonicTime until;
+  };
+
+  runtime::Task<void> Run();
+  // Takes a step if one is needed, and decides when to look again.
+  runtime::Task<void> LookAt(LeafId leaf);
+  // Returns whether there was work.
+  runtime::Task<absl::StatusOr<bool>> TakeStep(LeafId leaf, runtime::Duration lock_wait_max);
+
+  LoopShared& loop_;
+  std::map<LeafId, size_t> changes_;  // Those that have not led to a look yet.
+  std::map<LeafId, Watch> watches_;   // Only LookAt() removes one.
+  std::map<VectorIndex::Id, Backoff> backoffs_;
+  std::map<VectorIndex::Id, GrownLeavesPtr> cache_;
+  size_t cached_bytes_ = 0;
+  runtime::Event reported_;
   runtime::TaskScope scope_{runtime::Executor::Current()};
 };
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <map>
 #include <memory>
 #include <optional>
 #include <queue>
@@ -12,12 +13,14 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/flat_hash_set.h"
 #include "absl/strings/numbers.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/index_reader.h"
 #include "sql/exec/scan/inverted_scan.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/exec/vector_upkeep.h"
 #include "sql/expression/vectors/vector_index.h"
 #include "sql/types/internal_error.h"
 #include "storage/key_encoding.h"
@@ -58,17 +61,21 @@ class NearestScanCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     if (!target_ && table_scan_ == nullptr) CO_RETURN_IF_ERROR(Guarded([&] { Begin(); }));
     if (table_scan_ != nullptr) co_return co_await table_scan_->Next();
+    if (grown_ == nullptr) CO_RETURN_IF_ERROR(co_await RankLeaves());
     while (true) {
+      std::vector<txn::Key> keys;
       if (!reader_.has_more()) {
         while (ChooseLeaves()) CO_RETURN_IF_ERROR(co_await ReadEntries());
         if (candidates_.empty()) break;
+        keys = TakeCandidates();
+        if (keys.empty()) continue;
       }
       CO_ASSIGN_OR_RETURN(
           IndexReader::Found found,
-          co_await (reader_.has_more() ? reader_.More() : reader_.Get(TakeCandidates())));
+          co_await (reader_.has_more() ? reader_.More() : reader_.Get(std::move(keys))));
       if (!found.rows.empty()) co_return std::move(found.rows);
     }
-    ReportCrowding();
+    ReportImbalance();
     co_return Batch();
   }
 
@@ -100,7 +107,16 @@ class NearestScanCursor final : public Cursor {
       return;
     }
     wanted_rows_ = static_cast<size_t>(count.integer());
-    leaves_min_ = LeavesToSearch(*plan_.index, index_.leaves(), *context_.session);
+  }
+
+  Task<absl::Status> RankLeaves() {
+    const SessionFacts& session = *context_.session;
+    const RowLock lock = plan_.lock == RowLock::kPlain ? RowLock::kPlain : RowLock::kShared;
+    CO_ASSIGN_OR_RETURN(
+        grown_, co_await ReadGrownLeaves(context_.rows, lock, &index_, session.vector_upkeep()));
+    target_->RankLeaves(*grown_, LeavesToSearch(*plan_.index, index_.leaves(), session),
+                        LeavesToSearch(*plan_.index, grown_->leaves.size(), session));
+    co_return absl::OkStatus();
   }
 
   double cutoff() const {
@@ -121,8 +137,8 @@ class NearestScanCursor final : public Cursor {
     const uint64_t each = std::max<uint64_t>(
         1, leaves_.empty() ? index_.PlannedRows() / index_.leaves() : entries_ / leaves_.size());
     while (target_->has_leaves() && unread_.size() < kLeavesAtOnce &&
-           (leaves_.size() < leaves_min_ || entries_ + each * unread_.size() < wanted)) {
-      AddLeaf(leaves_.emplace_back(target_->TakeLeaf()));
+           (target_->has_required_leaves() || entries_ + each * unread_.size() < wanted)) {
+      AddLeaf(leaves_.emplace(target_->TakeLeaf(), 0).first->first);
     }
     if (unread_.empty() && starves && !std::exchange(has_read_nulls_, true))
       AddLeaf(VectorIndex::kNoDistanceLeaf);
@@ -155,11 +171,15 @@ class NearestScanCursor final : public Cursor {
 
   void AddCandidates(size_t leaf, std::vector<txn::ScannedRow>* entries) {
     CountFigure(context_, &StepFigures::read, entries->size());
-    if (leaf != VectorIndex::kNoDistanceLeaf) entries_ += entries->size();
-    target_->Enter(leaf);
+    if (leaf != VectorIndex::kNoDistanceLeaf) {
+      entries_ += entries->size();
+      leaves_[leaf] += entries->size();
+    }
     const double farthest = cutoff();
     for (txn::ScannedRow& entry : *entries) {
-      const double least = target_->LeastDistance(entry.value);
+      const VectorIndex::HomeEntry home = VectorIndex::AtHome(leaf, entry.value);
+      target_->Enter(home.leaf);
+      const double least = target_->LeastDistance(home.value);
       if (least > farthest) continue;
       candidates_.push_back({least, std::move(entry.key)});
     }
@@ -172,24 +192,32 @@ class NearestScanCursor final : public Cursor {
     // Only these are sorted, because the cutoff that they give drops most of the others.
     std::partial_sort(candidates_.rbegin(), candidates_.rbegin() + static_cast<ptrdiff_t>(count),
                       candidates_.rend());
-    const size_t prefix_bytes = index_.PrefixOf(0).size();
-    std::vector<txn::Key> keys(count);
-    for (txn::Key& key : keys) {
-      key = std::move(candidates_.back().entry);
-      key.erase(0, prefix_bytes);
+    std::vector<txn::Key> keys;
+    for (size_t i = 0; i < count; ++i) {
+      txn::Key key(index_.RowKeyOf(candidates_.back().entry));
       candidates_.pop_back();
+      if (!IsRepeated(key)) keys.push_back(std::move(key));
     }
-    fetched_ += keys.size();
+    fetched_ += count;
     return keys;
   }
 
-  void ReportCrowding() const {
-    uint64_t planned = 0;
-    for (const size_t leaf : leaves_) planned += index_.PlannedRowsOf(leaf);
-    if (!Crowding::Holds(entries_, planned)) return;
-    const double waste =
-        static_cast<double>(entries_ - planned) / static_cast<double>(index_.PlannedRows());
-    context_.session->ReportCrowding({plan_.table->id, plan_.index->id, leaves_, waste});
+  // SC-VECTORS: if an entry has moved since the snapshot, and the transaction has then changed its
+  // row, the snapshot still shows the old entry beside the new one.
+  bool IsRepeated(const txn::Key& row) {
+    return context_.rows->isolation() != Isolation::kSerializable && !taken_.insert(row).second;
+  }
+
+  void ReportImbalance() const {
+    const uint64_t grown_max = grown_->LeafRowsMax();
+    VectorUpkeep::Changes changes;
+    for (const auto& [leaf, entries] : leaves_) {
+      const GrownLeaves::Leaf* const grown = grown_->Find(leaf);
+      if (grown != nullptr ? entries > grown_max || grown->IsDepleted(entries)
+                           : entries > index_.HomeRowsMax(leaf, *grown_))
+        changes[leaf] = VectorUpkeep::kChangesPerLook;
+    }
+    ReportLeaves(*context_.session, index_, changes);
   }
 
   const ScanPlan& plan_;
@@ -202,8 +230,9 @@ class NearestScanCursor final : public Cursor {
   CursorPtr table_scan_;
 
   size_t wanted_rows_ = 0;
-  size_t leaves_min_ = 0;
-  std::vector<size_t> leaves_;  // Those that were chosen so far.
+  GrownLeavesPtr grown_;
+  std::map<size_t, uint64_t> leaves_;  // Those that were chosen so far, with their entries.
+  absl::flat_hash_set<txn::Key> taken_;
   std::vector<Unread> unread_;
   bool has_read_nulls_ = false;
   std::vector<Candidate> candidates_;  // In no order.

@@ -6,6 +6,7 @@
 #include "runtime/status_macros.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/usage_tally.h"
+#include "sql/exec/vector_upkeep.h"
 #include "sql/exec/write/constraint_queue.h"
 #include "sql/exec/write/constraints.h"
 #include "sql/exec/write/exclusion_check.h"
@@ -159,13 +160,39 @@ void TableWriter::AddInvertedEntries(const Part& part, const Change& change, con
   const std::vector<txn::Key> before = keys_of(rows.before, &old_value);
   const std::vector<txn::Key> after = keys_of(rows.after, &new_value);
   for (const txn::Key& key : before) {
-    if (std::ranges::binary_search(after, key)) continue;
+    if (new_value == old_value && std::ranges::binary_search(after, key)) continue;
     entries->push_back({.part = &part, .change = &change, .removed = key});
   }
   for (const txn::Key& key : after) {
     if (new_value == old_value && std::ranges::binary_search(before, key)) continue;
     entries->push_back({.part = &part, .change = &change, .added = StoredRow{key, new_value}});
   }
+}
+
+Task<absl::Status> TableWriter::LocateVectors(Entries* entries, Pass pass) const {
+  for (const Part& part : parts_) {
+    if (!part.index->of_vectors()) continue;
+    const VectorIndex index(table_, *part.index);
+    VectorUpkeep::Changes changes;
+    std::vector<txn::Key*> removed;
+    const Change* any_change = nullptr;
+    for (Entry& entry : *entries) {
+      if (entry.part != &part) continue;
+      any_change = entry.change;
+      if (entry.removed && pass != Pass::kAdditions) removed.push_back(&*entry.removed);
+      if (entry.added && !entry.added->value.empty()) ++changes[index.LeafOfKey(entry.added->key)];
+    }
+    CO_ASSIGN_OR_RETURN(std::vector<txn::Key> addresses,
+                        co_await FollowAddresses(context_.writes, &index, removed));
+    for (const txn::Key* key : removed) {
+      if (const size_t leaf = index.LeafOfKey(*key); leaf >= GrownLeaves::kFirstNumber)
+        ++changes[leaf];
+    }
+    for (txn::Key& key : addresses)
+      entries->push_back({.part = &part, .change = any_change, .removed = std::move(key)});
+    ReportLeaves(*context_.session, index, changes);
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> TableWriter::LearnChanges(const Changes* changes) {
@@ -217,6 +244,8 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     return absl::OkStatus();
   };
   CO_RETURN_IF_ERROR(Guarded(add_entries));
+  if (std::ranges::any_of(table_.indexes, &Index::of_vectors))
+    CO_RETURN_IF_ERROR(co_await LocateVectors(&entries, pass));
   std::vector<txn::Key> unchanged;
   if (context_.rows->isolation() != Isolation::kSerializable) {
     CO_RETURN_IF_ERROR(co_await LockChanges(&entries, pass, &unchanged));

@@ -152,6 +152,9 @@ class TableWriter {
   // `rows` are the rows of `change` with the index's expressions, or null where it has no entries.
   void AddInvertedEntries(const Part& part, const Change& change, const Change& rows,
                           Entries* entries) const;
+  // Makes the removals from vector indexes follow the entries that have moved (SC-VECTORS), and
+  // reports the changed leaves.
+  runtime::Task<absl::Status> LocateVectors(Entries* entries, Pass pass) const;
 
   // Takes the locks that the weaker isolation levels need before the statement ends, and adds to
   // `unchanged` the keys that REPEATABLE READ has yet to check.

@@ -126,6 +126,23 @@ size_t LeafOf(const CentroidTree& tree, FloatSpan point) {
   return best.second;
 }
 
+std::vector<std::vector<float>> MeansOfParts(const std::vector<std::vector<float>>& points,
+                                             size_t size_max) {
+  std::vector<Points> parts = {Points(points.begin(), points.end())};
+  for (size_t i = 0; i < parts.size(); ++i) {
+    while (parts[i].size() > size_max) {
+      std::vector<Points> halves = Divide(parts[i], 2);
+      if (halves.size() == 1) {
+        const auto middle = parts[i].begin() + std::ssize(parts[i]) / 2;
+        halves = {Points(parts[i].begin(), middle), Points(middle, parts[i].end())};
+      }
+      parts[i] = std::move(halves.front());
+      parts.push_back(std::move(halves.back()));
+    }
+  }
+  return MeansOf(parts);
+}
+
 size_t PointSample::bytes() const {
   return points_.empty() ? 0 : points_.size() * SampledBytesOf(points_.front().second.size());
 }

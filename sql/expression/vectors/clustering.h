@@ -21,6 +21,10 @@ inline constexpr uint64_t kClusteredRowsMin = 1000;
 // Returns the leaf to which a point belongs. Stored entries depend on it, so it must never change.
 size_t LeafOf(const CentroidTree& tree, FloatSpan point);
 
+// Halves the points by k-means until no part has more than `size_max`, and returns the means.
+std::vector<std::vector<float>> MeansOfParts(const std::vector<std::vector<float>>& points,
+                                             size_t size_max);
+
 // A uniform sample of points of one length. A small sample gives a tree with fewer leaves.
 class PointSample {
  public:

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "runtime/check.h"
+#include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/vectors/clustering.h"
 #include "sql/expression/vectors/distances.h"
@@ -28,7 +29,8 @@ constexpr size_t kVectorEntryHeadBytes = 2 * sizeof(float);
 }  // namespace
 
 VectorIndex::VectorIndex(const Table& table, const Index& index)
-    : prefix_(IndexPrefix(table.id, index.id)),
+    : id_(table.id, index.id),
+      prefix_(IndexPrefix(table.id, index.id)),
       type_(BaseTypeOf(table.columns[index.columns.front().column].type)),
       tree_(index.centroids.get()) {
   const IndexClass* const found =
@@ -41,9 +43,19 @@ uint64_t VectorIndex::PlannedRows() const {
   return tree_ != nullptr ? tree_->rows : vectors::kClusteredRowsMin;
 }
 
-// The estimate of a small leaf rests on few points, so none counts as below the average.
-uint64_t VectorIndex::PlannedRowsOf(size_t leaf) const {
-  return std::max(PlannedRows() / leaves(), tree_ != nullptr ? tree_->leaves[leaf].rows : 0);
+size_t VectorIndex::dimensions() const {
+  return tree_ != nullptr ? tree_->dimensions() : static_cast<size_t>(type_.modifier);
+}
+
+uint64_t VectorIndex::HomeRowsMax(size_t leaf, const GrownLeaves& grown) const {
+  constexpr uint64_t kWaitingRows = 128;
+  constexpr uint64_t kLowest = 16;
+  constexpr uint64_t kHighest = 4000;
+  // A search reads both kinds of leaves. So once most are grown, the others are kept nearly empty.
+  if (grown.leaves.size() >= leaves()) return std::max(kLowest, kWaitingRows / leaves());
+  if (tree_ == nullptr) return PlannedRows();
+  // The estimate of a small leaf rests on few points, so none counts as below the average.
+  return std::min(kHighest, std::max(PlannedRows() / leaves(), tree_->leaves[leaf].rows) * 5 / 2);
 }
 
 storage::Key VectorIndex::PrefixOf(size_t leaf) const {
@@ -52,11 +64,62 @@ storage::Key VectorIndex::PrefixOf(size_t leaf) const {
   return prefix;
 }
 
+size_t VectorIndex::LeafOfKey(absl::string_view entry) const {
+  return BinaryReader(entry.substr(prefix_.size())).Read<uint64_t>().value_or(kNoDistanceLeaf);
+}
+
+storage::Key VectorIndex::KeyIn(size_t leaf, absl::string_view entry) const {
+  const absl::string_view row = RowKeyOf(entry);
+  return PrefixOf(leaf).append(row.data(), row.size());
+}
+
+std::string VectorIndex::EncodeAddress(size_t leaf) {
+  std::string value;
+  storage::AppendVarint(leaf, &value);
+  return value;
+}
+
+absl::StatusOr<size_t> VectorIndex::DecodeAddress(absl::string_view value) {
+  storage::Decoder in(value);
+  const size_t leaf = in.TakeVarint();
+  RETURN_IF_ERROR(in.Finish("an address in a vector index"));
+  return leaf;
+}
+
+std::string VectorIndex::HomeEntry::Moved() const {
+  return EncodeAddress(leaf).append(value.data(), value.size());
+}
+
+VectorIndex::HomeEntry VectorIndex::AtHome(size_t leaf, absl::string_view value) {
+  if (leaf < GrownLeaves::kFirstNumber) return {leaf, value};
+  storage::Decoder in(value);
+  const size_t home = in.TakeVarint();
+  return {home, in.rest()};
+}
+
+absl::StatusOr<std::vector<float>> VectorIndex::RoundedPointOf(HomeEntry entry) const {
+  const auto [leaf, value] = entry;
+  const bool of_bits = type_.id == TypeId::kBit;
+  std::vector<float> point(dimensions());
+  if (leaf >= leaves() ||
+      value.size() < (of_bits ? (point.size() + 7) / 8 : kVectorEntryHeadBytes + point.size()))
+    return absl::DataLossError("an entry of a vector index is malformed");
+  if (of_bits) {
+    for (size_t i = 0; i < point.size(); ++i)
+      point[i] = static_cast<float>((static_cast<uint8_t>(value[i / 8]) >> (i % 8)) & 1);
+    return point;
+  }
+  if (tree_ != nullptr) point = tree_->leaves[leaf].centroid;
+  const Quantized offset{std::bit_cast<float>(storage::ReadFixed32(&value[0])),
+                         std::string(value.substr(kVectorEntryHeadBytes))};
+  for (size_t i = 0; i < point.size(); ++i) point[i] += offset.At(i);
+  return point;
+}
+
 std::optional<std::vector<float>> VectorIndex::PointOf(const Datum& value) const {
   if (value.is_null()) return std::nullopt;
   const bool of_bits = type_.id == TypeId::kBit;
-  const size_t dimensions = of_bits ? value.text().size() : DimensionsOf(type_.id, value);
-  if (dimensions != (tree_ != nullptr ? tree_->dimensions() : static_cast<size_t>(type_.modifier)))
+  if ((of_bits ? value.text().size() : DimensionsOf(type_.id, value)) != dimensions())
     return std::nullopt;
   std::vector<float> point;
   if (of_bits) {
@@ -114,19 +177,48 @@ std::optional<VectorTarget> VectorTarget::Of(const VectorIndex* index, const Dat
   target.point_ = *std::move(point);
   target.norm_ = vectors::Norm(target.point_);
   if (index->type_.id == TypeId::kBit) target.bits_ = vectors::PackBits(value.text());
-  target.leaves_.resize(index->leaves());
-  for (size_t leaf = 0; index->tree_ != nullptr && leaf < index->leaves(); ++leaf) {
-    const FloatSpan centroid = index->tree_->leaves[leaf].centroid;
-    target.leaves_[leaf] = {index->metric_ == VectorMetric::kInnerProduct
-                                ? -vectors::InnerProduct(target.point_, centroid)
-                                : vectors::SquaredDistance(target.point_, centroid),
-                            leaf};
-  }
-  std::ranges::make_heap(target.leaves_, std::greater());
   return target;
 }
 
+float VectorTarget::DistanceOf(FloatSpan centroid) const {
+  return index_->metric_ == VectorMetric::kInnerProduct
+             ? -vectors::InnerProduct(point_, centroid)
+             : vectors::SquaredDistance(point_, centroid);
+}
+
+// The two kinds are ranked apart, because a new row may be far from the centroid of its home.
+void VectorTarget::RankLeaves(const GrownLeaves& grown, size_t home_min, size_t grown_min) {
+  Ranking ranking(index_->leaves());
+  for (size_t leaf = 0; index_->tree_ != nullptr && leaf < ranking.size(); ++leaf)
+    ranking[leaf] = {DistanceOf(index_->tree_->leaves[leaf].centroid), leaf};
+  AddLeaves(std::exchange(ranking, {}), home_min);
+  ranking.reserve(grown.leaves.size());
+  for (const GrownLeaves::Leaf& leaf : grown.leaves)
+    ranking.emplace_back(DistanceOf(*leaf.centroid), leaf.number);
+  AddLeaves(std::move(ranking), grown_min);
+  std::ranges::reverse(required_);
+  std::ranges::make_heap(leaves_, std::greater());
+}
+
+void VectorTarget::AddLeaves(Ranking ranking, size_t required) {
+  std::ranges::make_heap(ranking, std::greater());
+  while (required > 0 && !ranking.empty()) {
+    std::ranges::pop_heap(ranking, std::greater());
+    const auto [distance, leaf] = ranking.back();
+    ranking.pop_back();
+    required_.push_back(leaf);
+    // Equal vectors may fill many leaves, which count as one.
+    if (ranking.empty() || ranking.front().first != distance) --required;
+  }
+  leaves_.insert(leaves_.end(), ranking.begin(), ranking.end());
+}
+
 size_t VectorTarget::TakeLeaf() {
+  if (has_required_leaves()) {
+    const size_t required = required_.back();
+    required_.pop_back();
+    return required;
+  }
   std::ranges::pop_heap(leaves_, std::greater());
   const size_t leaf = leaves_.back().second;
   leaves_.pop_back();
@@ -134,7 +226,7 @@ size_t VectorTarget::TakeLeaf() {
 }
 
 void VectorTarget::Enter(size_t leaf) {
-  if (leaf == VectorIndex::kNoDistanceLeaf) return;
+  if (leaf >= index_->leaves() || std::exchange(entered_, leaf) == leaf) return;
   if (index_->metric_ != VectorMetric::kInnerProduct) {
     offset_ = index_->OffsetIn(leaf, point_);
   } else if (index_->tree_ != nullptr) {
@@ -148,7 +240,8 @@ void VectorTarget::Enter(size_t leaf) {
 double VectorTarget::LeastDistance(absl::string_view stored) const {
   using enum VectorMetric;
   // The entry of a value without a point is empty.
-  if (stored.size() != (bits_.empty() ? kVectorEntryHeadBytes + point_.size() : bits_.size()))
+  if (!entered_ ||
+      stored.size() != (bits_.empty() ? kVectorEntryHeadBytes + point_.size() : bits_.size()))
     return -std::numeric_limits<double>::infinity();
   const VectorMetric metric = index_->metric_;
   if (metric == kHamming) return vectors::HammingDistance(bits_, stored);

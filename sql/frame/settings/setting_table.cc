@@ -169,7 +169,7 @@ constexpr SettingDefinition kSettings[] = {
      "How long ago reads outside of read-write transactions see the data", Staleness},
     {"isochron.read_timestamp", "",
      "At which time reads outside of read-write transactions see the data", PastTimestamp},
-    {"isochron.rebalance_vectors", "on", "Whether searches get crowded indexes rebuilt", Boolean},
+    {"isochron.rebalance_vectors", "on", "Whether vector indexes rebalance themselves", Boolean},
     {"isochron.serial_ids", "sequence",
      "Whether new serial and identity columns count from 1 or spread over shards", Choice, false,
      "sequence, spread"},

@@ -3,7 +3,6 @@
 #define SQL_FRAME_SHARED_LOOP_SHARED_H_
 
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -101,8 +100,8 @@ class LoopShared {
     return own_coordination_ ? *own_coordination_ : primary_->coordination();
   }
   TemporarySchemas& temporary_schemas() { return temporary_schemas_; }
-  // Takes the reports of searches in vector indexes. It may be empty.
-  std::function<void(const Crowding&)>& on_crowding() { return on_crowding_; }
+  VectorUpkeep* vector_upkeep() const { return vector_upkeep_; }
+  void set_vector_upkeep(VectorUpkeep* upkeep) { vector_upkeep_ = upkeep; }
   Forwarder& forwarder() { return forwarder_; }
   NodeShared& shared() { return *shared_; }
   LongTexts& long_texts() { return long_texts_; }
@@ -181,7 +180,7 @@ class LoopShared {
   std::optional<Coordination> own_coordination_;
   TemporarySchemas temporary_schemas_;
   Forwarder forwarder_{&world_, &gateway_};
-  std::function<void(const Crowding&)> on_crowding_;
+  VectorUpkeep* vector_upkeep_ = nullptr;
   runtime::Counter& internal_errors_;
   runtime::MonotonicTime lookups_renewed_ = runtime::Now();
   int64_t lookups_ = 0;

@@ -1,0 +1,85 @@
+"""Vector indexes whose entries have moved meet other features on a real node (SC-VECTORS).
+
+Usage: vectors_test.py ISOCHRON [TEST...]
+"""
+
+import sys
+import tempfile
+import unittest
+
+from node_process import Node, until
+
+ISOCHRON = sys.argv.pop(1)
+ROWS = 1200
+DRAWN = "ARRAY[random(), random(), random()]"
+
+
+class MovedEntries(unittest.TestCase):
+    def setUp(self):
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node = Node(ISOCHRON, self.folder, 1)
+        self.addCleanup(self.node.end)
+        self.node.start()
+        self.sql = self.node.sql
+        self.sql("CREATE EXTENSION vector; CREATE EXTENSION pgstattuple")
+
+    def await_moves(self, index):
+        """A moved entry has an address, which counts as another tuple."""
+        moved = f"SELECT tuple_count > 1.8 * {ROWS} FROM pgstattuple('{index}')"
+        until(f"moves in {index}", lambda: self.sql(moved) == ["t"], every=0.3)
+
+    def expect_right(self, rows="t", distance="v <-> '[0.5,0.5,0.5]'"):
+        query = f"SELECT id FROM {rows} ORDER BY ({distance})"
+        self.assertEqual(self.sql(f"{query} + 0, id LIMIT 9"), self.sql(f"{query}, id LIMIT 9"))
+        self.assertEqual([], self.sql("SELECT * FROM isochron.check()"))
+
+    def test_restore_flashback_restart_and_rebuilds(self):
+        self.sql(f"""CREATE TABLE t (id int PRIMARY KEY, v vector(3));
+            CREATE INDEX near ON t USING hnsw (v vector_l2_ops);
+            INSERT INTO t SELECT i, {DRAWN} FROM generate_series(1, {ROWS}) i;
+            INSERT INTO t VALUES (0, NULL), (-1, '[1e18,0,0]')""")
+        self.await_moves("near")
+        place = f"'{self.folder}/backup'"
+        self.sql(f"SELECT isochron.backup({place}, hurry => true)")
+        self.sql(f"SELECT isochron.restore({place}, tables => '{{t}}', into_schema => 'copy')")
+        self.sql("DELETE FROM copy.t WHERE id % 3 = 0")
+        self.expect_right("copy.t")
+        self.sql("TRUNCATE copy.t")
+        [mistake] = self.sql(f"""BEGIN; UPDATE t SET v = {DRAWN}; COMMIT;
+            SHOW isochron.commit_timestamp""")
+        self.await_moves("near")
+        self.sql(f"SELECT isochron.recover_table('t', before => '{mistake}')")
+        self.node.stop()
+        self.node.start()
+        self.expect_right()
+        for change in ("UPDATE t SET id = id + 1", "ALTER TABLE t ALTER id TYPE numeric",
+                       "REINDEX TABLE t"):
+            self.await_moves("near")
+            self.sql(change)
+            self.expect_right()
+
+    def test_partitions_cascades_expressions_and_bits(self):
+        self.sql(f"""CREATE TABLE owners (id int PRIMARY KEY);
+            INSERT INTO owners SELECT generate_series(0, 9);
+            CREATE TABLE t (id int PRIMARY KEY, v vector(3), b bit(20),
+                            owner int REFERENCES owners ON DELETE CASCADE) PARTITION BY RANGE (id);
+            CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (5000);
+            CREATE TABLE high PARTITION OF t DEFAULT;
+            CREATE INDEX ON t USING hnsw (b bit_hamming_ops);
+            CREATE INDEX halves ON low USING ivfflat ((v::halfvec(3)) halfvec_ip_ops)
+                WHERE owner IS NOT NULL;
+            INSERT INTO t SELECT i, {DRAWN}, (i * 7919)::bit(20), i % 10
+                FROM generate_series(1, {ROWS}) i""")
+        self.await_moves("low_b_idx")
+        self.await_moves("halves")
+        self.sql("""DELETE FROM owners WHERE id = 1;
+            UPDATE t SET id = id + 5000 WHERE owner = 2;
+            UPDATE t SET owner = NULL WHERE owner = 3;
+            INSERT INTO t SELECT * FROM t WHERE owner = 4
+                ON CONFLICT (id) DO UPDATE SET b = ~t.b, v = NULL""")
+        self.expect_right("t", "b <~> 12345::bit(20)")
+        self.expect_right("low WHERE owner IS NOT NULL", "v::halfvec(3) <#> '[1,2,3]'")
+
+
+if __name__ == "__main__":
+    unittest.main()
