@@ -237,7 +237,7 @@ absl::Status DefineColumns(const syntax::CreateTable& written,
   return absl::OkStatus();
 }
 
-// An unnamed UNIQUE gets no index if the table has that key already, for example from its parent.
+// As in PostgreSQL, an unnamed UNIQUE that repeats an earlier key gets no index of its own.
 bool RepeatsKey(const Constraint& written, const Table& table) {
   if (written.kind != Constraint::Kind::kUnique || !written.name.empty() ||
       !written.include.empty() ||
@@ -250,46 +250,6 @@ bool RepeatsKey(const Constraint& written, const Table& table) {
            index.nulls_not_distinct == written.nulls_not_distinct &&
            std::ranges::equal(index.columns, written.columns, {}, name_of);
   });
-}
-
-// A key with one of Isochron's own parameters is stored in another way, so it is never the same.
-bool AreSameKey(const Constraint& one, const Constraint& other) {
-  const auto is_plain_key = [](const Constraint& key) {
-    return key.kind <= Constraint::Kind::kUnique && key.using_index.empty() &&
-           std::ranges::all_of(key.storage, [](const syntax::StorageParameter& parameter) {
-             return parameter.name == "fillfactor" || parameter.name == "deduplicate_items";
-           });
-  };
-  return is_plain_key(one) && is_plain_key(other) && one.columns == other.columns &&
-         one.include == other.include && one.nulls_not_distinct == other.nulls_not_distinct &&
-         DeferralOf(one.timing) == DeferralOf(other.timing);
-}
-
-// As in PostgreSQL, equal keys of one statement become one: the primary key, or else the first. If
-// that has no name, it takes the first name of the others. `one` is an element of `all`.
-absl::Status AddMergedConstraint(const Constraint& one, const std::vector<Constraint>& all,
-                                 Table* table, Editor* editor) {
-  std::string name = one.name;
-  bool is_earlier = true;
-  for (const Constraint& other : all) {
-    if (&other == &one) is_earlier = false;
-    if (!AreSameKey(one, other)) continue;
-    if (one.kind == Constraint::Kind::kUnique &&
-        (is_earlier || other.kind == Constraint::Kind::kPrimaryKey)) {
-      return absl::OkStatus();
-    }
-    if (name.empty()) name = other.name;
-  }
-  if (name == one.name) return AddConstraint(one, table, editor);
-  return AddConstraint({.kind = one.kind,
-                        .name = name,
-                        .columns = one.columns,
-                        .include = one.include,
-                        .timing = one.timing,
-                        .storage = one.storage,
-                        .nulls_not_distinct = one.nulls_not_distinct,
-                        .position = one.position},
-                       table, editor);
 }
 
 // This needs the primary key, and the other keys may be interleaved too.
@@ -307,7 +267,7 @@ absl::Status DefineConstraints(const syntax::CreateTable& written,
   const auto add_all = [&](Constraint::Kind kind) -> absl::Status {
     for (const Constraint& constraint : written.constraints) {
       if (constraint.kind != kind || RepeatsKey(constraint, *table)) continue;
-      RETURN_IF_ERROR(AddMergedConstraint(constraint, written.constraints, table, editor));
+      RETURN_IF_ERROR(AddConstraint(constraint, table, editor));
     }
     return absl::OkStatus();
   };
