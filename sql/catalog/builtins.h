@@ -9,6 +9,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -32,6 +33,7 @@ struct Builtins {
   std::vector<std::shared_ptr<const Table>> views = {};  // Sorted by id.
   std::map<std::pair<std::string_view, std::string_view>, const Table*> views_by_name = {};
   std::map<TableId, const SystemView*> view_records = {};
+  std::set<TableId> newer_views = {};  // See newer_names.h.
   // Resolves the definitions that were loaded as text (sql/plan/definition_binder.h). May be null.
   absl::Status (*take_over_texts)(const ObjectSet& before, CatalogChanges* loaded) = nullptr;
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "sql/catalog/builtins.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/routine.h"
@@ -267,10 +268,17 @@ const Table* Catalog::Search(NameSpace space, std::string_view schema,
                              std::string_view name) const {
   if (schema == "pg_temp") return ObjectAs<Table>(Find(space, scope_.temporary_schema, name));
   if (!schema.empty()) return ObjectAs<Table>(Find(space, schema, name));
+  const Object* newer = nullptr;
   for (const std::string& listed : lookup_path_) {
-    if (const Object* const object = Find(space, listed, name)) return object->As<Table>();
+    const Object* const object = Find(space, listed, name);
+    if (object == nullptr) continue;
+    if (object->kind == Object::Kind::kSystemView && builtins().newer_views.contains(object->id)) {
+      newer = object;
+    } else if (newer == nullptr || MayHideNewerName(*this, *object)) {
+      return object->As<Table>();
+    }
   }
-  return nullptr;
+  return ObjectAs<Table>(newer);
 }
 
 const Table* Catalog::FindTable(std::string_view schema, std::string_view name) const {

@@ -1,4 +1,4 @@
-// Built-in types and functions that release 0.2.0 lacked yield to a user's own of the same name.
+// Built-in types, functions and views that release 0.2.0 lacked yield to a user's own namesakes.
 //
 // PostgreSQL looks in pg_catalog first. But a program for that release may have its own `point` or
 // `area()`, and must still find it. So a name without a schema keeps the meaning that it had there.
@@ -18,7 +18,7 @@
 
 namespace sql {
 
-// `since` is the level of a built-in type or function.
+// `since` is the level of a built-in type, function or view.
 constexpr bool IsNewerName(runtime::Level since) { return since > runtime::Level::k2; }
 
 // Whether a user's object may hide a newer name. If the object is temporary, or the search path

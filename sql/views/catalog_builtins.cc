@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/expression/function_library.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/types/client_address.h"
@@ -77,6 +78,7 @@ Builtins ExtendBuiltins(Builtins base, const std::vector<FunctionTable>& functio
       if (!added) continue;
       const Table* const table = base.views.emplace_back(DefinitionOfView(view)).get();
       base.views_by_name[{table->schema, table->name}] = table;
+      if (IsNewerName(view.since)) base.newer_views.insert(table->id);
     }
   }
   std::ranges::sort(base.views, {}, [](const auto& view) { return view->id; });
