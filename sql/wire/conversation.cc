@@ -99,7 +99,10 @@ Task<absl::Status> Conversation::ServeRequests() {
       CO_ASSIGN_OR_RETURN(message, channel_.NextBuffered());
     }
     if (!message.has_value()) {
+      // Open transactions go before new ones, because others may be waiting for their locks.
+      channel_.SetPatient(AtRest());
       CO_ASSIGN_OR_RETURN(message, co_await Listen());
+      channel_.SetPatient(false);
     }
     waiting_ = false;
     if (message->type == ClientMessageType::kTerminate) co_return absl::OkStatus();
@@ -231,8 +234,6 @@ Task<absl::Status> Conversation::Ready() {
   TellNotifications().IgnoreError();
   channel_.out().ReadyForQuery(session_.state());
   in_batch_ = false;
-  // Open transactions go before new ones, because others may be waiting for their locks.
-  channel_.SetPatient(AtRest());
   // Portals end with their transaction.
   if (AtRest()) {
     unnamed_portal_.description = nullptr;

@@ -28,7 +28,7 @@ using runtime::MonotonicTime;
 
 // The maximum number of posts, and of ready tasks, that one turn runs.
 constexpr int kPiecesPerTurn = 64;
-// A turn without other work handles so many events of patient sockets. A busy loop handles some
+// A turn without other work handles this many events of patient sockets. A busy loop handles some
 // after each poll, so none starves.
 constexpr int kPatientPerTurn = 16;
 constexpr int kPatientPerPoll = 4;
