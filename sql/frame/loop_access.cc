@@ -80,8 +80,10 @@ Task<T> NoteWhenGranted(Task<T> read, std::vector<std::optional<txn::ScanQuery>>
   co_return result;
 }
 
-bool IsInVectorIndex(const Catalog& catalog, const txn::Key& key) {
-  const Table* const table = catalog.FindTable(TableOfKey(key));
+// SC-VECTORS: such keys change without any change of a row, so a replay does not compare them.
+bool IsInVectorIndex(const Frame& frame, const txn::Key& key) {
+  const Catalog* const catalog = frame.stored_catalog().get();
+  const Table* const table = catalog != nullptr ? catalog->FindTable(TableOfKey(key)) : nullptr;
   return table != nullptr && std::ranges::any_of(table->indexes, [&](const Index& index) {
            return index.of_vectors() && key.starts_with(IndexPrefix(table->id, index.id));
          });
@@ -213,6 +215,7 @@ Task<T> LoopRows::Read(Task<T> read, Hold hold, std::vector<txn::Key> keys) {
     for (const txn::ScannedRow& row : result->rows) NoteFound(row.key, row.value, hold);
   } else if constexpr (std::is_same_v<T, absl::StatusOr<std::vector<txn::ScanPage>>>) {
     for (const txn::ScanPage& page : *result) {
+      if (!page.rows.empty() && IsInVectorIndex(frame_, page.rows.front().key)) continue;
       for (const txn::ScannedRow& row : page.rows) {
         if (!IsTally(row)) NoteFound(row.key, row.value, hold);
       }
@@ -278,9 +281,7 @@ Task<absl::StatusOr<txn::Values>> LoopRows::GetColumns(std::vector<txn::Key> key
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
   CountKeys(keys);
-  // SC-VECTORS: addresses and leaves are not the user's rows, so a replay may find others.
-  if (!keys.empty() && frame_.stored_catalog() != nullptr &&
-      IsInVectorIndex(*frame_.stored_catalog(), keys.front()))
+  if (!keys.empty() && IsInVectorIndex(frame_, keys.front()))
     return StayOnLoop(rows_->Get(std::move(keys), lock));
   NoteCheckLocks(keys, lock);
   Asked asked = ExplicitParts(keys, lock);

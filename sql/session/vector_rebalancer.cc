@@ -111,6 +111,11 @@ Task<void> VectorRebalancer::LookAt(LeafId leaf) {
   // Searches that take locks queue behind a waiting step, so it waits longer only if it must.
   const runtime::Duration wait = std::chrono::milliseconds(100 << level);
   const absl::StatusOr<bool> worked = co_await runtime::WithTimeout(kStepMax, TakeStep(leaf, wait));
+  if (absl::IsAlreadyExists(worked.status())) {
+    // Another loop is at work on this index.
+    backoffs_[leaf.first] = {.until = runtime::Now() + std::chrono::seconds(1)};
+    co_return;
+  }
   if (!worked.ok()) {
     backoffs_[leaf.first] = {std::min(level + 1, kLevelMax), runtime::Now() + kRestPerWait * wait};
     if (level < kLevelMax || scope_.closed()) co_return;

@@ -86,7 +86,7 @@ Task<absl::Status> VectorStep::Commit(SqlTransaction* transaction,
   CO_ASSIGN_OR_RETURN(const txn::Values directory,
                       co_await transaction->Get(std::move(keys), RowLock::kExclusive));
   if (directory.front().value_or("") != before_->stored)
-    co_return absl::AbortedError("another step has changed the index");
+    co_return absl::AlreadyExistsError("another step has changed the index");
   if (!entries_.empty()) CO_RETURN_IF_ERROR(co_await MoveEntries(transaction));
   CO_RETURN_IF_ERROR(WriteLeaves(transaction));
   co_return (co_await transaction->Commit(/*format=*/nullptr)).status();
