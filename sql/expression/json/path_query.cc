@@ -38,7 +38,9 @@ absl::Status WithoutDataError(const absl::Status& status) {
 
 class PathEvaluator {
  public:
-  PathEvaluator(const JsonPath& path, Jsonb root, Jsonb variables, const TimeZone* zone)
+  // A function's variables count as a document even if the call omits them. An operator has none.
+  PathEvaluator(const JsonPath& path, Jsonb root, Jsonb variables, const TimeZone* zone,
+                bool is_operator)
       : path_(path),
         root_ids_(root, 0),
         variable_ids_(variables, 1),
@@ -46,7 +48,7 @@ class PathEvaluator {
         variables_(variables),
         zone_(zone),
         lax_(!path.strict),
-        documents_(variables.is_object() ? 2 : 1) {}
+        documents_(is_operator ? 1 : 2) {}
 
   // After an error, `out` has the items that were found before it.
   absl::Status Run(bool only_existence, PathItems* out) {
@@ -362,8 +364,9 @@ absl::StatusOr<Datum> QueryPath(const Function& self, const Evaluation& in,
   const TimeZone* const zone = self.Has(kStable) ? &ZoneOf(in) : nullptr;
   ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(text));
   PathItems items;
-  const absl::Status status = PathEvaluator(path, Jsonb(document), variables, zone)
-                                  .Run(kWanted == PathResult::kExists, &items);
+  const absl::Status status =
+      PathEvaluator(path, Jsonb(document), variables, zone, self.is_operator)
+          .Run(kWanted == PathResult::kExists, &items);
   // In lax mode, the first item settles existence, whatever follows it.
   const bool settled = kWanted == PathResult::kExists && !path.strict && !items.empty();
   RETURN_IF_ERROR(silent || settled ? WithoutDataError(status) : status);
