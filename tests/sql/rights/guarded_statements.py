@@ -150,7 +150,7 @@ CREATE TYPE own.n AS RANGE (subtype = int, multirange_type_name = s.n)
 CREATE FUNCTION s.n() RETURNS int LANGUAGE plpgsql AS 'BEGIN END'
 CREATE OR REPLACE FUNCTION s.of() RETURNS int RETURN 2
 CREATE AGGREGATE own.n(int) (SFUNC = s.step, STYPE = int)
-CREATE AGGREGATE own.n(int) (SFUNC=int4pl, STYPE=int, MSFUNC=int4pl, MINVFUNC=s.step, MSTYPE=int)
+CREATE AGGREGATE own.n(int) (SFUNC=int4pl, STYPE=int, MSFUNC=s.step, MINVFUNC=s.step, MSTYPE=int)
 CREATE OPERATOR own.## (FUNCTION = s.f, RIGHTARG = int)
 CREATE CAST (s.oe AS s.mood) WITH INOUT
 ALTER OPERATOR s.## (NONE, int) SET SCHEMA own
