@@ -58,7 +58,6 @@ class Quick(ThreeNodes):
     def test_snapshots_show_exactly_the_committed_ids(self):
         read = self.session()
         read("CREATE TABLE outbox (id xid8 DEFAULT pg_current_xact_id())")
-        read("ALTER DATABASE isochron SET isochron.track_transactions = on")
 
         def write(run):
             for end in ["COMMIT", "COMMIT", "ROLLBACK"] * 5:
