@@ -78,12 +78,21 @@ absl::StatusOr<ObjectId> MakeSuperuser(const std::string& name, Editor* editor) 
   return role->id;
 }
 
+// Whether a role would lose access if rights were turned on.
+bool HasRoleThatNeedsGrants(const Editor& editor) {
+  return std::ranges::any_of(editor.original().roles(), [&editor](const Role* role) {
+    return !role->attributes.superuser && role->name != kBootstrapRole &&
+           role->name != editor.session().login_user();
+  });
+}
+
 }  // namespace
 
 absl::Status EnforceRights(Editor* editor) {
   if (editor->FindObject(kDatabaseOwnerRole) != nullptr) return absl::OkStatus();
-  // The change can lock applications out for good, so a script must not make it for the user.
-  if (const Object* const extension = ExtensionInScript(*editor)) {
+  // The change is for good, so a script must not make it if that locks a role out.
+  const Object* const extension = ExtensionInScript(*editor);
+  if (extension != nullptr && HasRoleThatNeedsGrants(*editor)) {
     return SqlError(
         {.sqlstate = sqlstate::kNotInPrerequisiteState,
          .message = absl::StrCat("extension ", Quoted(extension->name),
@@ -117,6 +126,8 @@ absl::Status EnforceRights(Editor* editor) {
   editor->Notice("this cluster enforces privileges from now on",
                  absl::StrCat("Roles have only what was granted to them. Role ",
                               Quoted(editor->session().login_user()), " is a superuser."));
+  // A script shows only its warnings.
+  if (extension != nullptr) editor->result().notices.back().sqlstate = sqlstate::kWarning;
   return absl::OkStatus();
 }
 

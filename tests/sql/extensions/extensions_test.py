@@ -104,7 +104,18 @@ class ExtensionsTest(unittest.TestCase):
         session.ask("DROP TABLE books")
         databases.Database(self.ours.port, "part").psql("DROP TABLE books")
 
-    def test_a_script_does_not_turn_rights_on(self):
+    def test_a_script_turns_rights_on_in_a_new_cluster(self):
+        node = Node(ISOCHRON, str(self.root), 3, clock="fixed:100us")
+        self.addCleanup(node.end)
+        node.start("--extensions", str(self.folder))
+        done = subprocess.run(["psql", "-X", f"postgresql://ada@{node.sql_address}/isochron", "-c",
+                               "CREATE EXTENSION desk CASCADE"],
+                              capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("WARNING:  this cluster enforces privileges from now on", done.stderr)
+        self.assertEqual(node.sql("SHOW is_superuser", user="ada"), ["on"])
+
+    def test_a_script_locks_no_role_out(self):
         node = Node(ISOCHRON, str(self.root), 2, clock="fixed:100us")
         self.addCleanup(node.end)
         node.start("--extensions", str(self.folder))
