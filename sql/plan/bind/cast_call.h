@@ -5,11 +5,13 @@
 #include <optional>
 #include <string>
 
+#include "sql/catalog/object.h"
 #include "sql/expression/function.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/type_category.h"
 #include "sql/plan/binding.h"
 #include "sql/types/type.h"
+#include "sql/types/type_definition.h"
 
 namespace sql {
 
@@ -25,6 +27,10 @@ inline std::optional<Type> TypeCalledBy(Binding* binding, const syntax::Function
   if (FindType(name) || FindExtensionType(name)) return std::nullopt;
   const auto type = RequireType({.name = call.name}, &binding->catalog());
   if (!type.ok() || (type->id != TypeId::kEnum && !IsDomain(*type))) return std::nullopt;
+  // Like a temporary function, a temporary type is called only with its schema.
+  if (call.name.size() == 1 && type->definition != nullptr &&
+      type->definition->schema.starts_with(kTemporarySchemaPrefix))
+    return std::nullopt;
   return *type;
 }
 
