@@ -36,6 +36,7 @@ class ParallelLoads(unittest.TestCase):
         cls.addClassCleanup(connection.close)
         connection.autocommit = True
         cls.cursor = connection.cursor()
+        cls.cursor.execute("SET isochron.isolation_levels = on")
         cls.address = node.host, node.sql_port
 
     def setUp(self):
