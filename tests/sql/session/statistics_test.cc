@@ -156,9 +156,10 @@ TEST_F(StatisticsTest, ASubqueryOnTheOutermostRowDoesNotRunForEachInnerRow) {
   const std::string inner = " FROM orders o WHERE o.shop = c.id AND ";
   const std::string none = "NOT EXISTS (SELECT FROM orders WHERE customer = c.id)";
   ExpectReads(outer + "EXISTS (SELECT" + inner + none + ")", "0", 20);
-  // These read the 3,000 orders of shop 1 once.
+  // This reads the 3,000 orders of shop 1 once.
   ExpectReads(outer + "NOT EXISTS (SELECT" + inner + none + ")", "2", 3020);
-  ExpectReads(outer + "0 = (SELECT count(*)" + inner + none + ")", "2", 3020);
+  // This scans them for the first customer, and once more to fill the hash table for the others.
+  ExpectReads(outer + "0 = (SELECT count(*)" + inner + none + ")", "2", 6020);
 }
 
 TEST_F(StatisticsTest, AStatementHasPlansForRareAndForCommonValues) {
