@@ -105,6 +105,7 @@ def test(walk: Walk) -> None:
     rows = [f"({i}, {walk.choice(values)}, {walk.choice(values)}, 'c')" for i in range(200)]
     for table in ("parts", "plain"):
         walk.run(f"INSERT INTO {table} (id, a, b, c) VALUES {', '.join(rows)}")
+    walk.run("SET isochron.isolation_levels = on")
     for _ in range(8):
         walk.run(f"BEGIN ISOLATION LEVEL {walk.choice(['SERIALIZABLE', 'READ COMMITTED'])}")
         text = change(walk) + " RETURNING id, a, b, c"

@@ -72,7 +72,7 @@ TEST_F(LockWaitsTest, AnInterruptedWaitKeepsTheEarlierLocksAndLeavesTheQueue) {
     EXPECT_TRUE(status.ok() || HasState(status, sqlstate::kLockNotAvailable)) << status;
     return status.ok();
   };
-  Must("ada", "SET isochron.replay = off");
+  Must("ada", "SET isochron.replay = off; SET isochron.isolation_levels = on");
   for (const std::string limit : {"lock_timeout", "statement_timeout"}) {
     for (const std::string level : {"serializable", "read committed"}) {
       Must("ada", "SET default_transaction_isolation = '" + level + "'");
