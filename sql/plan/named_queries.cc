@@ -198,11 +198,11 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
 }
 
 absl::StatusOr<Query> BindToRunOnce(Binding* binding, const CommonTables* with,
-                                    absl::FunctionRef<absl::StatusOr<Query>()> bind) {
+                                    absl::FunctionRef<absl::StatusOr<Query>()> binder) {
   const CommonTables visible{.outer = with};
   const size_t volatile_calls = binding->volatile_calls();
   const size_t changing_uses = UsesOfChangingTables(visible);
-  ASSIGN_OR_RETURN(Query query, bind());
+  ASSIGN_OR_RETURN(Query query, binder());
   if (binding->volatile_calls() == volatile_calls || binding->is_resolving() ||
       UsesOfChangingTables(visible) != changing_uses || IsCorrelated(query))
     return query;

@@ -131,12 +131,12 @@ class Export {
     if (options_.forest && depth_ > 0) xml_ += '\n';
     co_return absl::OkStatus();
   }
-  Task<absl::Status> AddTable(const Table& table) {
-    return AddRows("TABLE " + QuoteQualified(table.schema, table.name), table.name);
+  Task<absl::Status> AddTable(const Table* table) {
+    return AddRows("TABLE " + QuoteQualified(table->schema, table->name), table->name);
   }
   Task<absl::Status> AddSchema(SchemaTables schema) {
     Open(schema.name);
-    for (const Table* const table : schema.tables) CO_RETURN_IF_ERROR(co_await AddTable(*table));
+    for (const Table* const table : schema.tables) CO_RETURN_IF_ERROR(co_await AddTable(table));
     Close(schema.name);
     co_return absl::OkStatus();
   }
@@ -227,7 +227,7 @@ Task<absl::StatusOr<Datum>> TableAsXml(const Function* self, Row arguments, Fram
   if (table == nullptr || frame->catalog().FindTable(table->schema, table->name) != table)
     co_return SqlError(sqlstate::kUndefinedTable, absl::StrCat("no table has the OID ", oid));
   if (out.wants_description()) out.Describe(DescribeTable(*frame, out.options(), *table));
-  CO_RETURN_IF_ERROR(co_await out.AddTable(*table));
+  CO_RETURN_IF_ERROR(co_await out.AddTable(table));
   co_return out.Take();
 }
 

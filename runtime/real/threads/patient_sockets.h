@@ -52,7 +52,7 @@ class PatientSockets {
  private:
   absl::flat_hash_set<uint64_t> patient_;
   std::deque<uint64_t> order_;
-  absl::flat_hash_map<uint64_t, uint32_t> bits_;  // Of the watches in `order_`.
+  absl::flat_hash_map<uint64_t, uint32_t> bits_;  // The events of the watches in `order_`.
 };
 
 }  // namespace real

@@ -117,7 +117,7 @@ absl::StatusOr<ChosenSupport> ChooseTransition(const Editor& editor, const synta
 struct DefinedAggregateMode {
   Routine::Aggregate mode;
   uint32_t result = 0;
-  bool strict = false;  // Of the transition function.
+  bool strict = false;  // Whether the transition function is strict.
 };
 
 absl::StatusOr<DefinedAggregateMode> DefineAggregateMode(const syntax::AggregateMode& written,

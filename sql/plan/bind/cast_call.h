@@ -28,7 +28,7 @@ inline std::optional<Type> TypeCalledBy(Binding* binding, const syntax::Function
   const auto type = RequireType({.name = call.name}, &binding->catalog());
   if (!type.ok() || (type->id != TypeId::kEnum && !IsDomain(*type))) return std::nullopt;
   // Like a temporary function, a temporary type is called only with its schema.
-  if (call.name.size() == 1 && type->definition != nullptr &&
+  if (call.name.size() == 1 && type->definition &&
       type->definition->schema.starts_with(kTemporarySchemaPrefix))
     return std::nullopt;
   return *type;

@@ -103,7 +103,7 @@ absl::StatusOr<Query> BindCommonQuery(Binding* binding, const CommonTables& with
 // Returns the query that `bind` makes. If that is volatile and depends on no outer row, it runs
 // once for the whole statement. `with` may be null.
 absl::StatusOr<Query> BindToRunOnce(Binding* binding, const CommonTables* with,
-                                    absl::FunctionRef<absl::StatusOr<Query>()> bind);
+                                    absl::FunctionRef<absl::StatusOr<Query>()> binder);
 absl::StatusOr<Query> ExpandView(Binding* binding, const Table& view, int position);
 
 // --- FROM (from_binder.cc) ---

@@ -76,7 +76,7 @@ TEST_F(IdsAsValues, NewFormsWaitForLevel3) {
   EXPECT_EQ(Ada("SELECT pg_typeof(client_addr), one FROM old LIMIT 1"), "text|NULL");
 }
 
-// Clients on all nodes fill and read an outbox, while nodes are cut off and the database is altered.
+// Clients on all nodes fill and read an outbox, while nodes are cut off and the database changes.
 // Returns each snapshot that they took, with the ids of the others that its query saw.
 std::set<std::string> WalkOutbox(uint64_t seed, SqlCluster* sql) {
   constexpr const char* kRead =
