@@ -109,6 +109,12 @@ absl::StatusOr<CatalogObject> Resolve(const Editor& editor, ObjectKind kind,
   for (const std::string& schema : path) {
     const CatalogObject found = type ? CatalogObject{editor.catalog().FindType(schema, name.back())}
                                      : editor.FindRelation(schema, name.back());
+    // As in a query, a newer system view yields to a user's own relation.
+    if (name.size() == 1 && found.table != nullptr &&
+        found.table->kind == Table::Kind::kSystemView) {
+      const Table* const visible = editor.catalog().FindTable("", name.back());
+      if (const Table* const edited = editor.Find(visible->id)) return CatalogObject{edited};
+    }
     if (found.table != nullptr) return found;
     if (const absl::string_view extension = ExtensionWithType(editor, schema, name.back());
         type && !extension.empty()) {
