@@ -198,6 +198,7 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeArray(std::vector<ExpressionPtr> ele
   std::vector<ExpressionPtr*> all;
   for (ExpressionPtr& element : elements) all.push_back(&element);
   ASSIGN_OR_RETURN(const Type type, Unite(std::move(all), "ARRAY", position));
+  if (IsVector(type)) return NotSupported("an array of " + TypeName(type), position);
   if (type.array)
     return InternalCall<NestArrays, false>("ARRAY", BaseTypeOf(type), std::move(elements));
   return MakeExpression(ArrayTypeOf(type), ArrayExpression{std::move(elements)});

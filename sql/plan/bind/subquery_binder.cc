@@ -504,6 +504,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindSubquery(const syntax::Subqu
     return AddSubquery(SubqueryPlan::Kind::kScalar, std::move(query.relation), std::move(value),
                        type, "subquery");
   }
+  if (IsVector(type)) return NotSupported("an array of " + TypeName(type), position);
   type = type.array ? BaseTypeOf(type) : ArrayTypeOf(type);
   return AddSubquery(SubqueryPlan::Kind::kArray, std::move(query.relation), std::move(value), type,
                      "array");
