@@ -24,7 +24,7 @@
 namespace sql {
 namespace {
 
-// A table whose index was made before its rows.
+// The index is created on an empty table, and the rows are inserted afterwards.
 class GrowingVectors {
  public:
   explicit GrowingVectors(uint64_t seed = 1) : cluster_(seed), random_(seed) {
