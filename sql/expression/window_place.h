@@ -2,6 +2,7 @@
 #ifndef SQL_EXPRESSION_WINDOW_PLACE_H_
 #define SQL_EXPRESSION_WINDOW_PLACE_H_
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -21,6 +22,9 @@ struct RowRange {
 // The rows of a frame, in order. EXCLUDE leaves the rows before the gap, the current row if it
 // stays, and the rows after the gap. Any other frame has only the first part.
 using FrameRows = std::array<RowRange, 3>;
+inline size_t EndOfFrame(const FrameRows& frame) {
+  return std::max(frame.front().end, frame.back().end);
+}
 
 // The current row and the bounds around it, as positions in the sorted input.
 class WindowPlace {

@@ -38,7 +38,7 @@ add_floor(
           step_parts.cc write/routine_reach.cc write/write_order.cc
           key_libraries.cc kept_calls.cc premises.cc bind/hashed_subquery.cc bind/inlined_table.cc
           optimize/decided_choices.cc optimize/search_joins.cc optimize/sort_planner.cc
-          bind/field_call_binder.cc
+          bind/field_call_binder.cc optimize/whole_keys.cc window_reach.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

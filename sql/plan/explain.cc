@@ -181,6 +181,7 @@ class Explainer {
       Detail("Call", absl::StrCat(call.function->name, "(", Join(call.arguments), ") OVER (",
                                   absl::StrJoin(over, " "), ")"));
     }
+    if (plan.last_rank != nullptr) Detail("Last Rank", Text(plan.last_rank));
     Add(plan.input);
   }
   void operator()(const AppendPlan& plan) {
@@ -396,7 +397,8 @@ class Explainer {
   // Formats a span, for example "a = 1 and b >= 2 and b < 5".
   std::string SpanText(const KeySpan& span, const ScanPlan& scan) {
     std::vector<std::string> terms;
-    const auto name = [&](size_t place) {
+    const auto name = [&](size_t place) -> std::string {
+      if (span.whole_key) return "ctid";
       return IndexColumnLabel(catalog_, *scan.table, scan.index->columns[place].column);
     };
     if (span.search) return SearchText(*span.search, span, scan);

@@ -10,7 +10,9 @@ namespace sql {
 namespace {
 
 bool ScansWholeFamilies(const ScanPlan& scan, size_t key_columns) {
-  const auto is_wide = [&](const KeySpan& span) { return span.prefix.size() < key_columns; };
+  const auto is_wide = [&](const KeySpan& span) {
+    return !span.whole_key && span.prefix.size() < key_columns;
+  };
   return scan.partitions == nullptr && scan.hashed == nullptr &&
          scan.index == &scan.table->primary() && scan.limit == nullptr && scan.keys.empty() &&
          std::ranges::all_of(scan.spans, is_wide) &&

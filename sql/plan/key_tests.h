@@ -47,6 +47,8 @@ struct TableColumns {
   const PartitionTree* partitions = nullptr;  // Set for a partitioned table, except with ONLY.
   Estimator* estimator = nullptr;             // Set for a table that is read.
   bool by_primary_key = false;                // A scan may use no other index.
+  // In a partition: the stored keys to which the reader of the whole table restricts its rows.
+  const KeyTest* row_keys = nullptr;
 
   bool Has(Attribute attribute) const {
     return attribute >= first && attribute < first + table->columns.size();

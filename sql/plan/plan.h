@@ -83,6 +83,9 @@ struct KeySpan {
   std::optional<Search> search = {};
   std::vector<size_t> nulls = {};  // The positions in `prefix` that stand for IS NULL.
   bool not_null = false;           // The span has no bounds, but its next column is not null.
+  // The only position in `prefix` stands for all columns of the primary index. Its value is a
+  // record of them, or a stored key, which may be another table's.
+  bool whole_key = false;
 };
 
 // The lock mode of a read in a read-write transaction (TX-LOCKS).
@@ -169,7 +172,7 @@ struct ScanPlan {
 // read to fetch the row.
 inline bool ReadsOneRow(const ScanPlan& scan) {
   return scan.index != nullptr && scan.index == &scan.table->primary() && scan.spans.size() == 1 &&
-         scan.spans[0].arrays.empty() && scan.spans[0].nulls.empty() &&
+         scan.spans[0].arrays.empty() && scan.spans[0].nulls.empty() && !scan.spans[0].whole_key &&
          scan.spans[0].prefix.size() == scan.index->columns.size();
 }
 
@@ -291,6 +294,11 @@ struct WindowCallPlan {
 struct WindowPlan {
   PlanPtr input;
   std::vector<WindowCallPlan> calls;
+  // The input is sorted for all calls, so the step reads only as far as the next results need.
+  bool sorted = false;
+  // If set, the output ends before the first row whose column `rank_slot` is above this value.
+  ExpressionPtr last_rank = {};
+  size_t rank_slot = 0;
 };
 
 // Concatenates the rows of its inputs (UNION ALL).

@@ -269,6 +269,12 @@ bool IndexCodec::Has(absl::string_view key) const {
   return DecodeKey(key, no_slots, nullptr).value_or(true);
 }
 
+bool IndexCodec::IsKey(absl::string_view bytes) const {
+  if (!absl::StartsWith(bytes, prefix_)) return false;
+  const absl::InlinedVector<size_t, 32> no_slots(table_.columns.size(), kNone);
+  return DecodeKey(bytes, no_slots, nullptr).value_or(false);
+}
+
 absl::Status IndexCodec::ReadKeyColumn(absl::string_view key, size_t column, Row* row) const {
   absl::InlinedVector<size_t, 32> slots(table_.columns.size(), kNone);
   slots[column] = column;

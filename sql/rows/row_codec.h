@@ -73,6 +73,8 @@ class IndexCodec {
                                             absl::Span<const size_t> wanted) const;
   // Whether the key is one of the index, and not of another that shares the range.
   bool Has(absl::string_view key) const;
+  // Like Has(), but for bytes from a user: it is false for a malformed key.
+  bool IsKey(absl::string_view bytes) const;
   // Sets this column of a whole row to its value in `key`, which must belong to the index.
   absl::Status ReadKeyColumn(absl::string_view key, size_t column, Row* row) const;
   // Whether the keys give this column's value. An entry's value may still override it.

@@ -124,22 +124,21 @@ runtime::Task<absl::StatusOr<Datum>> FrameAggregate::AwaitValueAt(const WindowPl
 absl::StatusOr<Datum> FrameAggregate::ValueAt(const WindowPlace& at) {
   if (at.row == at.begin) {
     merges_ = !queues_.empty();
-    if (merges_ && accumulator_->rounds()) {
-      ASSIGN_OR_RETURN(merges_, SumsAreExact({at.begin, at.end}));
-    }
+    floats_ = {.end = at.begin};
   } else if (at.frame == frame_) {
     return value_;
   }
   frame_ = at.frame;
+  if (merges_ && accumulator_->rounds()) {
+    ASSIGN_OR_RETURN(merges_, SumsAreExact(EndOfFrame(frame_)));
+  }
   ASSIGN_OR_RETURN(value_, merges_ ? Merged(frame_) : Accumulated(frame_));
   return value_;
 }
 
-absl::StatusOr<bool> FrameAggregate::SumsAreExact(RowRange rows) {
-  // Each sum is a multiple of `unit`, and not above `total`.
-  double unit = std::numeric_limits<double>::infinity();
-  double total = 0;
-  for (size_t position = rows.begin; position < rows.end; ++position) {
+absl::StatusOr<bool> FrameAggregate::SumsAreExact(size_t end) {
+  auto& [position, unit, total] = floats_;
+  for (; position < end; ++position) {
     ASSIGN_OR_RETURN(const Row* const row, rows_.Get(position));
     const Datum& value = (*row)[row->size() - 2];
     if (value.is_null() || value.real() == 0 || !std::isfinite(value.real())) continue;

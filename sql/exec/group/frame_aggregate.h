@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <limits>
 #include <memory>
 #include <optional>
 
@@ -36,6 +37,7 @@ class FrameAggregate {
   FrameAggregate(const WindowCallPlan* call, const RowStore* rows, const ExecutionContext* context);
 
   // Appends the call's arguments and the result of its FILTER. Each row of the store needs this.
+  // If that fails, no frame may reach the row or pass it.
   absl::Status AddArguments(Row* row) const;
   // Call it for each row, in order.
   absl::StatusOr<Datum> ValueAt(const WindowPlace& at);
@@ -56,6 +58,13 @@ class FrameAggregate {
     std::unique_ptr<Accumulator> back;  // Has the rows from `middle` to `end`.
   };
 
+  // Each sum of the partition's floats before `end` is a multiple of `unit`, and not above `total`.
+  struct Floats {
+    size_t end = 0;
+    double unit = std::numeric_limits<double>::infinity();
+    double total = 0;
+  };
+
   absl::Span<const Datum> ArgumentsIn(const Row& row) const;
   // Whether the row passes FILTER, and a strict transition function does not skip it.
   bool EntersState(const Row& row) const;
@@ -66,8 +75,8 @@ class FrameAggregate {
   FrameRows MissingRows(const FrameRows& frame);
   absl::Status HoldMemory(size_t bytes);
   absl::Status Add(RowStore::Reader* rows, size_t position, Accumulator* accumulator) const;
-  // Whether no sum of the floats in these rows is rounded, in any order.
-  absl::StatusOr<bool> SumsAreExact(RowRange rows);
+  // Whether no sum of the partition's floats before `end` is rounded, in any order.
+  absl::StatusOr<bool> SumsAreExact(size_t end);
   absl::StatusOr<Datum> Accumulated(const FrameRows& frame);
   absl::StatusOr<Datum> Merged(const FrameRows& frame);
   absl::Status Advance(RowRange range, Queue* queue) const;
@@ -86,6 +95,7 @@ class FrameAggregate {
   bool merges_ = false;       // Whether the current partition uses `queues_`.
   FrameRows frame_ = {};      // With `value_`, the previous row's result.
   Datum value_;
+  Floats floats_;
 };
 
 }  // namespace sql

@@ -54,6 +54,25 @@ absl::Status FrameFinder::Arrive(const Row& current) {
   return absl::OkStatus();
 }
 
+absl::Status FrameFinder::Extend(size_t old_size) {
+  if (old_size == 0 || at_.end < old_size) return absl::OkStatus();
+  const size_t place = old_size - 1;
+  ASSIGN_OR_RETURN(const Row* const stored, ahead_.Get(place));
+  const Row last = *stored;
+  ASSIGN_OR_RETURN(at_.end,
+                   EndOfEqual(last, place, call_.partition_by.size(), rows_.size(), &ahead_));
+  if (at_.peers_end == old_size) {
+    ASSIGN_OR_RETURN(at_.peers_end, EndOfEqual(last, place, keys_.size(), at_.end, &ahead_));
+  }
+  // The last peer group may go on, so an edge that has passed it goes back into it.
+  for (Edge* const edge : {&start_, &end_}) {
+    if (call_.frame.unit != Shape::Unit::kGroups || edge->row < old_size) continue;
+    edge->row = place;
+    --edge->group;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status FrameFinder::Reset(const Row& first, Edge* edge) const {
   if (edge->bound != Shape::Bound::kPreceding && edge->bound != Shape::Bound::kFollowing)
     return absl::OkStatus();
@@ -75,7 +94,7 @@ absl::Status FrameFinder::Reset(const Row& first, Edge* edge) const {
   }
   if (offset.integer() < 0) return SqlError(kInvalidFrameSize, must_not_be("negative"));
   const int sign = edge->bound == Shape::Bound::kPreceding ? -1 : 1;
-  edge->offset = sign * std::min(offset.integer(), at_.size());
+  edge->offset = sign * std::min(offset.integer(), INT64_MAX / 2);  // No sum may overflow.
   return absl::OkStatus();
 }
 

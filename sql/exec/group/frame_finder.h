@@ -1,5 +1,7 @@
 // FrameFinder: walks over the sorted input of a window call, and finds the partition, the peers and
 // the frame of each row. All these bounds only move forward, so the walk takes linear time.
+//
+// The store may still grow. A bound at its end is then provisional.
 #ifndef SQL_EXEC_GROUP_FRAME_FINDER_H_
 #define SQL_EXEC_GROUP_FRAME_FINDER_H_
 
@@ -25,6 +27,8 @@ class FrameFinder {
 
   // Updates the place for `current`, which is the row at its position `row`.
   absl::Status Arrive(const Row& current);
+  // Call it when the store has grown from `old_size` rows. Then Arrive() may be repeated for a row.
+  absl::Status Extend(size_t old_size);
 
  private:
   using Shape = syntax::WindowFrame;

@@ -17,7 +17,7 @@ KeySpans::KeySpans(const ScanPlan* plan, const IndexCodec* codec)
 bool KeySpans::IsPoint(const KeySpan& span) const {
   const bool one_row = index_.unique || &index_ == &table_.primary();
   return one_row && span.nulls.empty() && !span.low && !span.high &&
-         span.prefix.size() == index_.columns.size();
+         (span.whole_key || span.prefix.size() == index_.columns.size());
 }
 
 absl::Status KeySpans::EvaluatePrefixes(const KeySpan& span, const Evaluation& in,
@@ -52,9 +52,26 @@ absl::Status KeySpans::AddPoints(const Evaluation& in, std::vector<txn::Key>* ke
   for (const KeySpan& span : spans_) {
     Prefixes prefixes;
     RETURN_IF_ERROR(EvaluatePrefixes(span, in, &prefixes));
-    for (const Prefix& prefix : prefixes) keys->push_back(codec_.UniqueKeyOf(prefix));
+    for (const Prefix& prefix : prefixes) {
+      if (span.whole_key) {
+        AddWholeKey(prefix.front(), keys);
+      } else {
+        keys->push_back(codec_.UniqueKeyOf(prefix));
+      }
+    }
   }
   return absl::OkStatus();
+}
+
+void KeySpans::AddWholeKey(const Datum& key, std::vector<txn::Key>* keys) const {
+  if (key.kind() != Datum::Kind::kRecord) {
+    if (codec_.IsKey(key.text())) keys->push_back(key.text());
+    return;
+  }
+  // A stored record lacks the fields that its type has gained since. They are null.
+  const Row& fields = key.record().fields;
+  if (fields.size() == index_.columns.size() && std::ranges::none_of(fields, &Datum::is_null))
+    keys->push_back(codec_.UniqueKeyOf(fields));
 }
 
 absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange>* ranges) const {

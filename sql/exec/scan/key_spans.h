@@ -40,6 +40,7 @@ class KeySpans {
   // contain a null. `prefixes` must be empty.
   static absl::Status EvaluatePrefixes(const KeySpan& span, const Evaluation& in,
                                        Prefixes* prefixes);
+  void AddWholeKey(const Datum& key, std::vector<txn::Key>* keys) const;
   void AddOverlapping(const Prefixes& prefixes, const Type& type, const Datum& value,
                       std::vector<txn::KeyRange>* ranges) const;
 

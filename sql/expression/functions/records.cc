@@ -130,7 +130,7 @@ absl::StatusOr<ExpressionPtr> MapFields(const ExpressionPtr& operand, const Type
   std::vector<ExpressionPtr> fields(FieldsOf(to).size());
   // The fields of ROW(...) are converted as written, so that its literals take their types from
   // `to`.
-  if (const auto* row = As<Call>(operand); row != nullptr && row->function->name == kRowFunction) {
+  if (const auto* row = As<Call>(operand); row != nullptr && BuildsRecord(*row)) {
     for (size_t i = 0; i < fields.size(); ++i) {
       ASSIGN_OR_RETURN(fields[i], convert(row->arguments[i], i));
     }
@@ -169,6 +169,10 @@ absl::StatusOr<size_t> FindField(const Type& type, absl::string_view name, int p
 
 ExpressionPtr MakeRecord(const Type& type, std::vector<ExpressionPtr> fields) {
   return InternalCall<BuildRecord, false>(kRowFunction, type, std::move(fields));
+}
+
+bool BuildsRecord(const Call& call) {
+  return call.function->routine == nullptr && call.function->name == kRowFunction;
 }
 
 ExpressionPtr MakeFieldAt(ExpressionPtr record, size_t index) {

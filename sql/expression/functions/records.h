@@ -30,6 +30,9 @@ ExpressionPtr InternalCall(const char* name, const Type& type,
   return MakeExpression(type, Call{function, std::move(arguments)});
 }
 
+// Whether MakeRecord() has made the call, so that its arguments are the fields.
+bool BuildsRecord(const Call& call);
+
 // Replaces a null by a row of nulls. The record's type must have a definition.
 ExpressionPtr OrRowOfNulls(const ExpressionPtr& record);
 

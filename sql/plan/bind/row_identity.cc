@@ -61,20 +61,6 @@ absl::Status KeyAtAddress(const Function&, Arguments arguments, const Evaluation
   return absl::OkStatus();
 }
 
-// No index has the identifying column of a partitioned table, so the columns of a key are added.
-std::vector<size_t> AddressedColumns(const Table& table) {
-  std::vector<size_t> columns = table.IdentifyingColumns();
-  if (!table.partitioning) return columns;
-  for (const Index& index : table.indexes) {
-    for (const IndexColumn& part : index.columns) {
-      const Column& column = table.columns[part.column];
-      if (index.unique && column.not_null && !column.hidden) columns.push_back(part.column);
-    }
-    if (columns.size() > 1) break;
-  }
-  return columns;
-}
-
 }  // namespace
 
 bool HasStoredRows(const Scope::TableEntry& range) {
@@ -109,7 +95,7 @@ ExpressionPtr AddressOfRow(const Binding& binding, const Scope::TableEntry& rang
                                                      .traits = kVolatile | kTakesNulls,
                                                      .since = runtime::Level::k3};
   const Table& table = *range.relation;
-  const std::vector<size_t> key = AddressedColumns(table);
+  const std::vector<size_t> key = table.IdentifyingColumns();
   // With the types, no address from before an ALTER TABLE can give a value of another type.
   std::string tag = absl::StrCat(table.id.value());
   for (const size_t column : key) absl::StrAppend(&tag, " ", OidOf(table.columns[column].type));

@@ -12,6 +12,7 @@
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/nearest_planner.h"
 #include "sql/plan/optimize/term_order.h"
+#include "sql/plan/optimize/whole_keys.h"
 #include "sql/plan/partition_tree.h"
 #include "sql/plan/rewrites.h"
 #include "sql/plan/term_tests.h"
@@ -199,6 +200,7 @@ class PathChooser {
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
       if (path && (!best || path->cost < best->cost)) best = std::move(path);
     }
+    ConsiderWholeKeys(&*best);
     if (best->unique || request_.table.by_primary_key) return *std::move(best);
     ConsiderLeafIndexes(&*best);
     if (indexes.size() > 1 && !request_.conditions.empty()) estimator_.NoteChoice();
@@ -216,6 +218,20 @@ class PathChooser {
   }
 
  private:
+  void ConsiderWholeKeys(AccessPath* best) {
+    const Table& table = *request_.table.table;
+    const std::optional<KeyTest> test = FindWholeKeyTest(request_.table, request_.conditions);
+    if (!test || IsOutdated(table, table.primary())) return;
+    Match match{.spans = {KeySpan{.whole_key = true}},
+                .prefix = table.primary().columns.size(),
+                .points = test->length(),
+                .selectivity = 0};
+    ExtendSpans(&match.spans, *test);
+    Imply(&match, *test);
+    if (AccessPath path = MakePath(table.primary(), std::move(match)); path.cost < best->cost)
+      *best = std::move(path);
+  }
+
   // Such a path is only an estimate, because each leaf chooses its own.
   void ConsiderLeafIndexes(AccessPath* best) {
     const PartitionTree* const tree = request_.table.partitions;
@@ -446,7 +462,7 @@ class PathChooser {
                                : std::max(match.points, request_.table.rows * match.selectivity);
     path.entries = entries;
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
-    path.cost = kLookupCost * match.points * PartitionsSearched() +
+    path.cost = kLookupCost * match.points * PartitionsSearched(match) +
                 entries * (path.covering ? 1 : kLookupCost);
     if (match.prefix > 0 || match.range) path.cost += estimator_.RowsOutside(request_.table, index);
     if (match.prefix == 0 && !match.range && entries < kTableRowsMin && !index.partial())
@@ -469,9 +485,9 @@ class PathChooser {
   }
 
   // Estimates in how many partitions each span is looked up.
-  double PartitionsSearched() const {
+  double PartitionsSearched(const Match& match) const {
     const PartitionTree* const tree = request_.table.partitions;
-    if (tree == nullptr) return 1;
+    if (tree == nullptr || (!match.spans.empty() && match.spans.front().whole_key)) return 1;
     const std::vector<ExpressionPtr>& keys = tree->node(0).level.keys;
     const ColumnRef* const key = keys.empty() ? nullptr : As<ColumnRef>(keys.front());
     const bool pruned =

@@ -327,6 +327,11 @@ void PhysicalPlanner::PrecomputeKeys(std::vector<WindowCallPlan>* calls, Step* i
 }
 
 Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wanted) {
+  return BuildWindow(node, wanted, nullptr);
+}
+
+Step PhysicalPlanner::BuildWindow(const logical::Window& node, Wanted wanted,
+                                  const RankLimit* limit) {
   AttributeSet used = wanted.attributes;
   WindowPlan window;
   Layout results;
@@ -338,10 +343,15 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
     used.AddAll(AttributesOf(inputs));
   }
   if (results.empty()) return Build(*node.input, wanted);
+  if (limit != nullptr)
+    wanted.rows = std::max(1.0, binding_.estimator().RowsAllowedBy(limit->last));
   const WindowInput needed = Allows(PlanRewrite::kLimitWindows)
-                                 ? LeadingRowsFor(window.calls, node.input, wanted)
+                                 ? InputForFirstRows(window.calls, node.input, wanted, limit)
                                  : WindowInput{node.input};
-  Step input = Build(*needed.rows, {.attributes = used});
+  window.sorted = needed.ordering.has_value();
+  Wanted below{.attributes = std::move(used)};
+  if (window.sorted) below.rows = wanted.rows;
+  Step input = Build(*needed.rows, below);
   PrecomputeKeys(&window.calls, &input);
   for (WindowCallPlan& call : window.calls) {
     call.partition_by = Lower(call.partition_by, input.layout);
@@ -355,11 +365,11 @@ Step PhysicalPlanner::BuildNode(const logical::Window& node, const Wanted& wante
   layout.insert(layout.end(), results.begin(), results.end());
   const double rows = input.plan->rows;
   window.input = std::move(input.plan);
-  Step step = MakeStep(std::move(window), std::move(layout), rows);
-  if (!needed.has_rows_ahead) return step;
-  // The sorts of a window are stable, so the rows ahead are still the last ones.
-  LimitPlan limit{.input = std::move(step.plan), .count = Lower(wanted.first, {})};
-  return MakeStep(std::move(limit), std::move(step.layout), rows);
+  if (window.sorted && limit != nullptr) {
+    window.last_rank = Lower(limit->last, {});
+    window.rank_slot = std::ranges::find(layout, limit->call->result) - layout.begin();
+  }
+  return MakeStep(std::move(window), std::move(layout), rows, needed.ordering.value_or(Ordering()));
 }
 
 }  // namespace sql

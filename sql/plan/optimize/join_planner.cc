@@ -13,6 +13,7 @@
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/search_joins.h"
 #include "sql/plan/optimize/term_order.h"
+#include "sql/plan/optimize/whole_keys.h"
 #include "sql/plan/optimize/window_limits.h"
 #include "sql/plan/rewrites.h"
 
@@ -271,11 +272,11 @@ Step JoinPlanner::Read(const Right& side, const Wanted& wanted) {
     return planner_.Scan(*scan, side.conditions, wanted);
   Wanted below = wanted;
   if (!side.conditions.empty()) below.first = nullptr;
-  if (const auto* const window = std::get_if<logical::Window>(&side.relation->node)) {
-    if (ExpressionPtr last = LastWantedRank(*window, side.conditions))
-      below = {.attributes = wanted.attributes, .first = std::move(last)};
-  }
   below.attributes.AddAll(AttributesOf(side.conditions));
+  if (const auto* const window = std::get_if<logical::Window>(&side.relation->node)) {
+    if (const std::optional<RankLimit> limit = FindRankLimit(*window, side.conditions))
+      return planner_.Filter(planner_.BuildWindow(*window, below, &*limit), side.conditions);
+  }
   return planner_.Filter(planner_.Build(*side.relation, below), side.conditions);
 }
 
@@ -438,8 +439,7 @@ Step JoinPlanner::Lookup(JoinKind kind, Step left, const Right& right, const Way
     plan.right.limit = MakeConstant(kBigintType, Datum(int64_t{1}));
   if (right.scan->table.partitions != nullptr) {
     for (const ExpressionPtr& condition : both) {
-      if (!Waits(*condition) && !IsVolatile(condition) && !on_row_key(condition))
-        path.filter.push_back(condition);
+      if (!Waits(*condition) && !IsVolatile(condition)) path.filter.push_back(condition);
     }
     plan.right.partitions = std::make_shared<const PartitionScan>(
         planner_.RequestFor(right.scan->table, path.filter, left.layout));

@@ -15,6 +15,7 @@
 #include "sql/plan/optimize/access_path.h"
 #include "sql/plan/optimize/implication.h"
 #include "sql/plan/optimize/physical_planner.h"
+#include "sql/plan/optimize/whole_keys.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -186,11 +187,6 @@ Conditions WithImpliedPredicates(const TableColumns& table, Conditions condition
 
 }  // namespace
 
-bool ReadsRowKey(const TableColumns& table, const Expression& condition) {
-  return table.partitions != nullptr &&
-         AttributesOf(condition).Has(table.first + table.partitions->row_key_column());
-}
-
 PartitionScan::PartitionScan(Request request)
     : request_(std::move(request)),
       bounds_are_in_order_(BoundsFollow(tree().node(0).level, order())) {}
@@ -257,6 +253,11 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
   scan.table.rows = request_.leaf_rows;
   scan.table.by_primary_key = request_.by_primary_key;
   binding.estimator().AddPartition(&scan.table, request_.profile);
+  std::optional<KeyTest> row_keys = request_.row_keys;
+  if (row_keys) {
+    for (ExpressionPtr& key : row_keys->values) key = tree().OnLeaf(key, leaf);
+    scan.table.row_keys = &*row_keys;
+  }
   Conditions conditions;
   for (const ExpressionPtr& condition : request_.conditions)
     conditions.push_back(tree().OnLeaf(condition, leaf));
@@ -307,14 +308,17 @@ absl::StatusOr<LeafScan> PartitionScan::Build(const ScanPlan& whole, size_t leaf
 
 // --- Entry points from PhysicalPlanner ---
 
-PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
-                                                   const Conditions& conditions,
+PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table, Conditions conditions,
                                                    const Layout& left) {
   const Catalog& catalog = binding_.catalog().unrecorded();
   Layout layout = RowLayout(*table.table, table.first);
   layout.insert(layout.end(), left.begin(), left.end());
   const size_t leaves = table.partitions->leaves().size();
   const Row* const parameters = binding_.estimator().run().parameters;
+  std::optional<KeyTest> row_keys = FindWholeKeyTest(table, conditions);
+  if (row_keys) row_keys->values = Lower(row_keys->values, layout);
+  std::erase_if(conditions,
+                [&table](const ExpressionPtr& one) { return ReadsRowKey(table, *one); });
   const Conditions of_leaves =
       binding_.literals() != nullptr
           ? WithLiteralsForLeaves(*table.partitions, conditions, binding_.literals())
@@ -322,6 +326,7 @@ PartitionScan::Request PhysicalPlanner::RequestFor(const TableColumns& table,
   return {.catalog = &catalog,
           .tree = table.partitions,
           .conditions = Lower(of_leaves, layout),
+          .row_keys = std::move(row_keys),
           .left_width = left.size(),
           .leaf_rows = table.rows / static_cast<double>(std::max<size_t>(1, leaves)),
           .first_step = binding_.AddSteps(PartitionScan::kStepsPerLeaf * leaves),
@@ -357,7 +362,6 @@ Step PhysicalPlanner::ScanPartitions(const logical::Scan& scan, Conditions condi
   Conditions waiting = TakeWaiting(&conditions);
   const auto on_row_key = [&table](const ExpressionPtr& one) { return ReadsRowKey(table, *one); };
   std::ranges::copy_if(conditions, std::back_inserter(waiting), on_row_key);
-  std::erase_if(conditions, on_row_key);
   AttributeSet read = wanted.attributes;
   std::vector<OrderColumn> order;
   std::vector<SortKey> sort_keys;

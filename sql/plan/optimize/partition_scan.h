@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <limits>
 #include <map>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -46,9 +47,10 @@ class PartitionScan {
     // They read a row of the table, followed by the left row of a lookup join, and do not wait.
     // Those that read the left row only narrow the scan. The join must test them.
     std::vector<ExpressionPtr> conditions = {};
-    size_t left_width = 0;                // Not 0 in a lookup join.
-    std::vector<OrderColumn> order = {};  // The order of the result, by positions in the table.
-    double leaf_rows = 0;                 // These two are estimates.
+    std::optional<KeyTest> row_keys = {};  // A test of ctid, which also only narrows the scan.
+    size_t left_width = 0;                 // Not 0 in a lookup join.
+    std::vector<OrderColumn> order = {};   // The order of the result, by positions in the table.
+    double leaf_rows = 0;                  // These two are estimates.
     double rows_wanted = std::numeric_limits<double>::infinity();
     size_t first_step = 0;
     TableProfile profile = {};

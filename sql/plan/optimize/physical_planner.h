@@ -49,6 +49,8 @@ struct Wanted {
   ExpressionPtr first = {};
 };
 
+struct RankLimit;  // Defined in window_limits.h.
+
 class PhysicalPlanner {
  public:
   explicit PhysicalPlanner(Binding* binding) : binding_(*binding) {}
@@ -100,13 +102,15 @@ class PhysicalPlanner {
   ScanPlan MakeScan(const logical::Scan& scan, const AccessPath& path, const Layout& layout,
                     const Layout& outer);
   // Describes a scan of a table's partitions. `left` is the left row of a lookup join, or empty.
+  // The caller must test the conditions on ctid.
   PartitionScan::Request RequestFor(const TableColumns& table,
-                                    const std::vector<ExpressionPtr>& conditions,
-                                    const Layout& left);
+                                    std::vector<ExpressionPtr> conditions, const Layout& left);
   // Returns the columns that a scan must read: those in `wanted` and those that the filter uses.
   static Layout LayoutOf(const TableColumns& table, const AttributeSet& wanted,
                          const std::vector<ExpressionPtr>& filter);
 
+  // `limit` may be null. The step may still return rows beyond it.
+  Step BuildWindow(const logical::Window& node, Wanted wanted, const RankLimit* limit);
   Step Apply(Step input, const logical::Subquery& subquery);
   // Runs `right` for each row of `left`. With `gives_way`, the caller adds LateralJoinPlan::hashed.
   Step LateralJoin(JoinKind kind, Step left, const logical::Relation& right,
@@ -213,9 +217,6 @@ class PhysicalPlanner {
   absl::Status mistake_;
   int presort_tries_ = 0;
 };
-
-// Whether the condition uses the ctid of a partitioned table, which no leaf has.
-bool ReadsRowKey(const TableColumns& table, const Expression& condition);
 
 }  // namespace sql
 

@@ -91,7 +91,8 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
                           .high = lower(span.high),
                           .search = span.search,
                           .nulls = span.nulls,
-                          .not_null = span.not_null});
+                          .not_null = span.not_null,
+                          .whole_key = span.whole_key});
   }
   if (!path.filter.empty()) plan.filter = MakeAnd(Lower(path.filter, layout));
   return plan;

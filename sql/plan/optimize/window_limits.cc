@@ -1,55 +1,118 @@
 #include "sql/plan/optimize/window_limits.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "sql/expression/evaluate.h"
-#include "sql/expression/functions/records.h"
 #include "sql/plan/logical_parts.h"
 #include "sql/plan/optimize/unique_rows.h"
+#include "sql/plan/window_reach.h"
 
 namespace sql {
 namespace {
 
-bool IsWindowFunction(const WindowCallPlan& call, const char* name) {
-  return call.function->is_window() && call.function->name == name;
-}
-
-// How far a call looks ahead of its row.
-struct WindowReach {
-  int64_t rows = 0;
-  bool peers = false;
-};
-
-std::optional<WindowReach> ReachOfOffset(const ExpressionPtr& offset, bool forward) {
-  const ExpressionPtr folded = Fold(offset);
+// Whether the call may read a row after the peers of its own.
+bool LooksPastPeers(const WindowCallPlan& call) {
+  const WindowReach reach = ReachOf(call);
+  if (reach == WindowReach::kFrame) return call.frame.end == syntax::WindowFrame::Bound::kFollowing;
+  if (reach != WindowReach::kLag) return reach != WindowReach::kRank;
+  if (call.arguments.size() == 1) return false;
+  const ExpressionPtr folded = Fold(call.arguments[1]);
   const Constant* const rows = As<Constant>(folded);
-  if (rows == nullptr || rows->value.is_null() || rows->value.integer() < 0) return std::nullopt;
-  return WindowReach{.rows = forward ? rows->value.integer() : 0};
+  return rows == nullptr || rows->value.is_null() || rows->value.integer() < 0;
 }
 
-// Returns nothing if the call may need its whole partition.
-std::optional<WindowReach> ReachOfCall(const WindowCallPlan& call) {
-  using Frame = syntax::WindowFrame;
-  if (IsWindowFunction(call, "row_number") || IsWindowFunction(call, "dense_rank"))
-    return WindowReach{};
-  if (IsWindowFunction(call, "rank")) return WindowReach{.peers = true};
-  if (const bool leads = IsWindowFunction(call, "lead"); leads || IsWindowFunction(call, "lag")) {
-    if (call.arguments.size() > 1) return ReachOfOffset(call.arguments[1], leads);
-    return WindowReach{.rows = leads ? 1 : 0};
+bool ReadsPeers(const WindowCallPlan& call) {
+  return ReachOf(call) == WindowReach::kFrame &&
+         call.frame.unit != syntax::WindowFrame::Unit::kRows;
+}
+
+// Returns the keys of PARTITION BY that may differ between the rows.
+std::vector<SortKey> VaryingPartitionKeys(const WindowCallPlan& call,
+                                          const logical::Relation& rows) {
+  std::vector<SortKey> keys;
+  for (const ExpressionPtr& key : call.partition_by) {
+    if (!IsSameInAllRows(rows, key)) keys.push_back({key, {}});
   }
-  const bool reads_frame = call.function->is_aggregate() || call.function->name.ends_with("_value");
-  if (!reads_frame || call.frame.end == Frame::Bound::kUnbounded) return std::nullopt;
-  const bool counts_rows = call.frame.unit == Frame::Unit::kRows;
-  if (call.frame.end != Frame::Bound::kFollowing) return WindowReach{.peers = !counts_rows};
-  return counts_rows ? ReachOfOffset(call.bounds.back(), /*forward=*/true) : std::nullopt;
+  return keys;
 }
 
-int64_t CountWithRowsAhead(int64_t count, int64_t ahead) {
-  return count <= 0 ? count : count + std::min(ahead, INT64_MAX - count);
+// Returns the keys that sort the rows for a call. Partitions may come in any order, so they follow
+// `wanted` where they can.
+std::vector<SortKey> SortKeysOfCall(const WindowCallPlan& call, const logical::Relation& rows,
+                                    const std::vector<OrderColumn>& wanted) {
+  std::vector<SortKey> keys = VaryingPartitionKeys(call, rows);
+  auto next = keys.begin();
+  for (const OrderColumn& column : wanted) {
+    const auto found = std::find_if(next, keys.end(), [&column](const SortKey& key) {
+      const ColumnRef* const read = As<ColumnRef>(key.expression);
+      return read != nullptr && read->slot == column.attribute;
+    });
+    if (found == keys.end()) continue;
+    found->order = column.order;
+    std::iter_swap(found, next++);
+  }
+  keys.insert(keys.end(), call.order_by.begin(), call.order_by.end());
+  return keys;
+}
+
+// Returns keys that start with those of each call. Fails if a call needs all rows in any case.
+std::optional<std::vector<SortKey>> SortKeysOfCalls(const std::vector<WindowCallPlan>& calls,
+                                                    const logical::Relation& rows,
+                                                    const std::vector<OrderColumn>& wanted) {
+  const auto same_key = [](const SortKey& a, const SortKey& b) {
+    return Alike(*a.expression, *b.expression) && a.order.descending == b.order.descending &&
+           a.order.nulls_first == b.order.nulls_first;
+  };
+  std::vector<SortKey> longest;
+  for (const WindowCallPlan& call : calls) {
+    std::vector<SortKey> keys = SortKeysOfCall(call, rows, wanted);
+    if (ReachOf(call) == WindowReach::kPartition && keys.size() == call.order_by.size())
+      return std::nullopt;
+    if (keys.size() > longest.size()) keys.swap(longest);
+    if (!std::equal(keys.begin(), keys.end(), longest.begin(), same_key)) return std::nullopt;
+  }
+  for (const SortKey& key : longest) {
+    if (IsVolatile(key.expression) || Waits(*key.expression)) return std::nullopt;
+  }
+  return longest;
+}
+
+Ordering OrderingForCall(const WindowCallPlan& call, const logical::Relation& rows,
+                         const std::vector<SortKey>& keys) {
+  Ordering ordering;
+  for (const SortKey& key : keys) {
+    const ColumnRef* const column = As<ColumnRef>(key.expression);
+    if (column == nullptr) break;
+    ordering.columns.push_back({.attribute = column->slot, .order = key.order});
+  }
+  for (const ExpressionPtr& key : call.partition_by) {
+    if (As<ColumnRef>(key) != nullptr && IsSameInAllRows(rows, key))
+      ordering.constants.Add(As<ColumnRef>(key)->slot);
+  }
+  return ordering;
+}
+
+// Limits the input if the number of needed rows is known, so that a sort keeps only these.
+logical::RelationPtr SortedForCalls(const std::vector<WindowCallPlan>& calls,
+                                    const logical::RelationPtr& input,
+                                    const std::vector<SortKey>& keys, const ExpressionPtr& first) {
+  logical::RelationPtr sorted = keys.empty() ? input : logical::Make(logical::Sort{input, keys});
+  if (first == nullptr || std::ranges::any_of(calls, LooksPastPeers)) return sorted;
+  logical::Limit limit{.input = std::move(sorted), .count = first, .offset = nullptr};
+  if (std::ranges::any_of(calls, ReadsPeers)) {
+    for (const SortKey& key : keys) limit.ties.push_back(key.expression);
+    // The call with the fewest keys has the most peers.
+    for (const WindowCallPlan& call : calls) {
+      if (ReadsPeers(call))
+        limit.ties.resize(std::min(limit.ties.size(), SortKeysOfCall(call, *input, {}).size()));
+    }
+  }
+  return logical::Make(std::move(limit));
 }
 
 // Returns the highest value of the operand at `side` for which the comparison holds, or null.
@@ -75,7 +138,7 @@ ExpressionPtr UpperBoundOf(const ExpressionPtr& condition, size_t side) {
                                        number(0)});
 }
 
-// Returns the partitions that have the wanted rows, or null.
+// Returns the partitions that have the wanted rows, or else all rows.
 // Precondition: the wanted order starts with columns by which all calls are partitioned.
 logical::RelationPtr LeadingPartitions(const std::vector<WindowCallPlan>& calls,
                                        const logical::RelationPtr& input, const Wanted& wanted) {
@@ -92,7 +155,7 @@ logical::RelationPtr LeadingPartitions(const std::vector<WindowCallPlan>& calls,
     limit.ties.push_back(*std::ranges::find_if(calls.front().partition_by, is_column));
     sort.keys.push_back({limit.ties.back(), column.order});
   }
-  if (sort.keys.empty()) return nullptr;
+  if (sort.keys.empty() || wanted.first == nullptr) return input;
   limit.input = logical::Make(std::move(sort));
   return logical::Make(std::move(limit));
 }
@@ -106,67 +169,50 @@ bool WindowCallHasEffects(const WindowCallPlan& call) {
 
 }  // namespace
 
-// Precondition: no condition is volatile, because it would see fewer rows.
-ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& conditions) {
-  if (std::ranges::any_of(conditions, IsVolatile)) return nullptr;
-  AttributeSet ranks;
-  for (const logical::Window::Call& call : window.calls) {
-    if (IsWindowFunction(call.plan, "row_number") || IsWindowFunction(call.plan, "rank"))
-      ranks.Add(call.result);
-  }
+// Precondition: all rows are one partition of the call. No condition is volatile, because it would
+// see fewer rows.
+std::optional<RankLimit> FindRankLimit(const logical::Window& window,
+                                       const Conditions& conditions) {
+  if (std::ranges::any_of(conditions, IsVolatile)) return std::nullopt;
   for (const ExpressionPtr& condition : conditions) {
-    const Call* const call = As<Call>(condition);
-    if (call == nullptr || call->function->comparison == Comparison::kNone) continue;
+    const Call* const test = As<Call>(condition);
+    if (test == nullptr || test->function->comparison == Comparison::kNone) continue;
     for (const size_t side : {0, 1}) {
-      const ColumnRef* const column = As<ColumnRef>(call->arguments[side]);
-      if (column == nullptr || !ranks.Has(column->slot)) continue;
-      if (ExpressionPtr bound = UpperBoundOf(condition, side)) return bound;
+      const ColumnRef* const column = As<ColumnRef>(test->arguments[side]);
+      if (column == nullptr) continue;
+      const auto call =
+          std::ranges::find(window.calls, column->slot, &logical::Window::Call::result);
+      if (call == window.calls.end() || ReachOf(call->plan) != WindowReach::kRank ||
+          !VaryingPartitionKeys(call->plan, *window.input).empty()) {
+        continue;
+      }
+      if (ExpressionPtr last = UpperBoundOf(condition, side))
+        return RankLimit{&*call, std::move(last)};
     }
   }
-  return nullptr;
+  return std::nullopt;
 }
 
-// Precondition: nothing below is volatile. To end within a partition, that must be the only one.
-// All calls then have one order, which gives the wanted one. They look ahead either to their row's
-// peers, or by a constant number of rows.
-WindowInput LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
-                           const logical::RelationPtr& input, const Wanted& wanted) {
-  if (wanted.first == nullptr || calls.empty() || logical::HasVolatileStep(input) ||
+// Precondition: nothing below is volatile, and no call has effects. To stop within a partition, one
+// order must serve all calls. Without a limit on a rank, it must also give the wanted order.
+WindowInput InputForFirstRows(const std::vector<WindowCallPlan>& calls,
+                              const logical::RelationPtr& input, const Wanted& wanted,
+                              const RankLimit* limit) {
+  if (!std::isfinite(wanted.rows) || logical::HasVolatileStep(input) ||
       std::ranges::any_of(calls, WindowCallHasEffects)) {
     return {input};
   }
-  if (logical::RelationPtr partitions = LeadingPartitions(calls, input, wanted))
-    return {partitions};
-  const std::vector<SortKey>& keys = calls.front().order_by;
-  const auto same_key = [](const SortKey& a, const SortKey& b) {
-    return Alike(*a.expression, *b.expression) && !IsVolatile(a.expression) &&
-           !Waits(*a.expression) && a.order.descending == b.order.descending &&
-           a.order.nulls_first == b.order.nulls_first;
-  };
-  const auto is_fixed = [&input](const ExpressionPtr& key) { return IsSameInAllRows(*input, key); };
-  WindowReach reach;
-  for (const WindowCallPlan& call : calls) {
-    if (!std::ranges::equal(call.order_by, keys, same_key) ||
-        !std::ranges::all_of(call.partition_by, is_fixed))
-      return {input};
-    const std::optional<WindowReach> own = ReachOfCall(call);
-    if (!own) return {input};
-    reach = {.rows = std::max(reach.rows, own->rows), .peers = reach.peers || own->peers};
+  if (const auto keys = SortKeysOfCalls(calls, *input, wanted.order)) {
+    Ordering ordering = OrderingForCall(calls.front(), *input, *keys);
+    if (limit != nullptr) {
+      const bool counts_rows = limit->call->plan.function->name == "row_number";
+      return {SortedForCalls(calls, input, *keys, counts_rows ? limit->last : nullptr),
+              std::move(ordering)};
+    }
+    if (ordering.Satisfies(wanted.order))
+      return {SortedForCalls(calls, input, *keys, wanted.first), std::move(ordering)};
   }
-  if ((reach.peers && (keys.empty() || reach.rows > 0)) ||
-      !Ordering{.columns = ColumnsOf(keys)}.Satisfies(wanted.order))
-    return {input};
-  logical::Limit limit{.input = keys.empty() ? input : logical::Make(logical::Sort{input, keys}),
-                       .count = wanted.first,
-                       .offset = nullptr};
-  if (reach.peers) {
-    for (const SortKey& key : keys) limit.ties.push_back(key.expression);
-  } else if (reach.rows > 0) {
-    limit.count = Fold(InternalCall<CountWithRowsAhead, true>(
-        "with_rows_ahead", kBigintType,
-        {wanted.first, MakeConstant(kBigintType, Datum(reach.rows))}));
-  }
-  return {.rows = logical::Make(std::move(limit)), .has_rows_ahead = reach.rows > 0};
+  return {LeadingPartitions(calls, input, wanted)};
 }
 
 }  // namespace sql

@@ -1,7 +1,8 @@
-// Lets window functions stop early: for `row_number() <= n` and `rank() <= n`, and under a LIMIT.
+// Lets window functions stop early: under a LIMIT, and for a condition such as `rank() <= n`.
 #ifndef SQL_PLAN_OPTIMIZE_WINDOW_LIMITS_H_
 #define SQL_PLAN_OPTIMIZE_WINDOW_LIMITS_H_
 
+#include <optional>
 #include <vector>
 
 #include "sql/plan/conditions.h"
@@ -10,21 +11,24 @@
 
 namespace sql {
 
-// If the conditions bound a row's number or rank, returns that bound, and else null. It may serve
-// as Wanted::first of the window, without an order.
-ExpressionPtr LastWantedRank(const logical::Window& window, const Conditions& conditions);
+// No row is wanted once the result of the call is above `last`.
+struct RankLimit {
+  const logical::Window::Call* call = nullptr;
+  ExpressionPtr last;
+};
+std::optional<RankLimit> FindRankLimit(const logical::Window& window, const Conditions& conditions);
 
 struct WindowInput {
   logical::RelationPtr rows;
-  // The rows after the wanted ones serve only the calls that look ahead. Their own results are
-  // wrong, so the plan must drop them.
-  bool has_rows_ahead = false;
+  // Set if `rows` are sorted for all calls, so that the step may read only as many as it needs.
+  std::optional<Ordering> ordering = {};
 };
 
-// Returns those rows of `input` that the calls need for the rows `wanted.first`. If a call is
-// rank(), they include all rows that tie with the last one.
-WindowInput LeadingRowsFor(const std::vector<WindowCallPlan>& calls,
-                           const logical::RelationPtr& input, const Wanted& wanted);
+// Returns the input from which the calls best compute the first rows that are wanted. `limit` may
+// be null.
+WindowInput InputForFirstRows(const std::vector<WindowCallPlan>& calls,
+                              const logical::RelationPtr& input, const Wanted& wanted,
+                              const RankLimit* limit);
 
 }  // namespace sql
 

@@ -39,6 +39,11 @@ INSERT INTO days SELECT *, date '2000-01-01' + id, date '2000-01-01' + id, note 
 CREATE INDEX ON days0 (id); CREATE INDEX ON days0 (c); CREATE INDEX ON days0 (at);
 CREATE INDEX ON days1 (id); CREATE INDEX ON days1 (c); CREATE INDEX ON days1 (at);
 CREATE INDEX ON days1 (due);
+CREATE TABLE lines (LIKE o, PRIMARY KEY (status, c, id));
+INSERT INTO lines TABLE o; CREATE INDEX ON lines (c);
+CREATE TABLE elder (LIKE o);
+CREATE TABLE heir (PRIMARY KEY (c, id)) INHERITS (elder);
+INSERT INTO heir TABLE o;
 CREATE FUNCTION noted() RETURNS TABLE (id int, s text) STABLE LANGUAGE sql AS
   'SELECT id, s FROM days';
 CREATE FUNCTION since(int) RETURNS SETOF o STABLE LANGUAGE sql AS 'SELECT * FROM o WHERE at >= $1';
@@ -202,6 +207,32 @@ OTHERS = [
     "SELECT id FROM pages WHERE words @@ (SELECT to_tsquery('simple', 'w5'))",
     "SELECT p.id FROM c JOIN pages p ON tags @> ARRAY[c.id] WHERE c.id < 3",
     "SELECT p.id FROM c LEFT JOIN pages p ON doc @> jsonb_build_object('c', c.id) WHERE c.id < 3",
+]
+OTHERS += [
+    f"SELECT other, {calls} FROM o WINDOW w AS (ORDER BY other) ORDER BY other LIMIT 5"
+    for calls in (
+        "sum(total) OVER (w RANGE BETWEEN 1 PRECEDING AND 2 FOLLOWING)",
+        "sum(total) OVER (w GROUPS BETWEEN 1 FOLLOWING AND 2 FOLLOWING)",
+        "sum(other) OVER (w ROWS BETWEEN CURRENT ROW AND five() FOLLOWING)",
+        "lead(other, other + 2) OVER w, lag(other, -1) OVER w",
+        "lead(other) OVER w, rank() OVER w, count(*) OVER (PARTITION BY other)",
+    )
+] + [
+    "SELECT id FROM (SELECT id, dense_rank() OVER (ORDER BY other) n FROM o) q WHERE n <= 2",
+    "SELECT id FROM numbered WHERE total = 1 ORDER BY c LIMIT 3",
+    "SELECT at FROM (SELECT at, total, lag(total) OVER (ORDER BY at) FROM o) q "
+    "WHERE total > lag ORDER BY at LIMIT 3",
+]
+# In these tables, ctid is no column of an index.
+OTHERS += [
+    use.format(table, f"FROM {table} WHERE c = 500 ORDER BY id LIMIT")
+    for table in ("part", "days", "lines", "elder")
+    for use in (
+        "DELETE FROM {} WHERE (tableoid, ctid) IN (SELECT tableoid, ctid {} 2) RETURNING id",
+        "DELETE FROM {} WHERE c + 0 = 500 AND ctid = ANY (ARRAY(SELECT ctid {} 9)) RETURNING id",
+        "UPDATE {} SET total = 0 WHERE c + 0 = 500 AND ctid = (SELECT ctid {} 1) RETURNING id",
+        "SELECT id FROM {} t JOIN (SELECT ctid, c {} 2) s ON t.ctid = s.ctid AND t.c + 0 = s.c",
+    )
 ]
 # Each level of this query looks a row up in the one below.
 _LEVEL = ", s{1} AS (SELECT o.id, s.c FROM o LEFT JOIN s{0} s ON s.id = o.other)"

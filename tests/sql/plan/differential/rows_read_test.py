@@ -60,12 +60,14 @@ def mistakes_of(query, ours, theirs):
         yield f"has no hash join that takes over:\n    {plan}"
 
 
-def main(isochron, pattern=""):
-    queries = [query for query in BOUNDS if re.search(pattern, query)]
+@contextlib.contextmanager
+def both_servers(isochron, schema):
+    """Yields a cursor of a new node and one of PostgreSQL, or None if that is not installed."""
     with contextlib.ExitStack() as stack:
         if not (folder := stack.enter_context(server())):
             print("no PostgreSQL server is installed: nothing to compare with")
-            return SKIPPED
+            yield None
+            return
         theirs = connect(host=folder, user="postgres", options="-c jit=off")
         stack.callback(theirs.connection.close)
         node = Node(isochron, stack.enter_context(tempfile.TemporaryDirectory()), 1)
@@ -74,11 +76,18 @@ def main(isochron, pattern=""):
         until("the node answers", node.answers)
         ours = connect(host=node.host, port=node.sql_port, user="isochron")
         for cursor in (ours, theirs):
-            for statement in SCHEMA:
+            for statement in schema:
                 cursor.execute(statement)
-            cursor.execute("VACUUM ANALYZE")
+        yield ours, theirs
+
+
+def main(isochron, pattern=""):
+    queries = [query for query in BOUNDS if re.search(pattern, query)]
+    with both_servers(isochron, [*SCHEMA, "VACUUM ANALYZE"]) as cursors:
+        if not cursors:
+            return SKIPPED
         mistakes = [f"{query}\n  {mistake}"
-                    for query in queries for mistake in mistakes_of(query, ours, theirs)]
+                    for query in queries for mistake in mistakes_of(query, *cursors)]
     print(*mistakes, f"{len(queries)} queries: {len(mistakes)} mistakes", sep="\n")
     return 1 if mistakes else 0
 
