@@ -4,12 +4,13 @@
 #include <iterator>
 #include <numeric>
 #include <optional>
+#include <set>
 #include <utility>
 
+#include "sql/catalog/key_space.h"
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
 #include "sql/plan/date_bounds.h"
-#include "sql/plan/key_tests.h"
 
 namespace sql {
 
@@ -71,6 +72,23 @@ Comparison OppositeOf(Comparison comparison) {
   return comparison;
 }
 
+// Returns the value if it is the same for all rows, and can be computed now.
+std::optional<Datum> ValueForPruning(const ExpressionPtr& value, size_t width,
+                                     const Evaluation& in) {
+  const bool unknown = AnyPart(*value, [&](const Expression& part) {
+    if (const auto* const column = std::get_if<ColumnRef>(&part.node))
+      return column->slot < width || in.row == nullptr;
+    if (const auto* const parameter = std::get_if<ParameterRef>(&part.node))
+      return in.parameters == nullptr || parameter->index >= in.parameters->size();
+    return std::holds_alternative<VariableRef>(part.node) && in.variables == nullptr;
+  });
+  const Volatility most = in.session != nullptr ? Volatility::kStable : Volatility::kImmutable;
+  if (unknown || VolatilityOf(*value) > most || Waits(*value)) return std::nullopt;
+  // The scan reports an error if it reaches the value.
+  absl::StatusOr<Datum> result = Evaluate(*value, in);
+  return result.ok() ? std::optional(*std::move(result)) : std::nullopt;
+}
+
 // Selects among the partitions of one level.
 class LevelPruner {
  public:
@@ -128,20 +146,8 @@ class LevelPruner {
 
   // --- From conditions to facts ---
 
-  // Returns the value if it is the same for all rows, and can be computed now.
   std::optional<Datum> ValueOf(const ExpressionPtr& value) const {
-    const bool unknown = AnyPart(*value, [this](const Expression& part) {
-      if (const auto* const column = std::get_if<ColumnRef>(&part.node))
-        return column->slot < width_ || in_.row == nullptr;
-      if (const auto* const parameter = std::get_if<ParameterRef>(&part.node))
-        return in_.parameters == nullptr || parameter->index >= in_.parameters->size();
-      return std::holds_alternative<VariableRef>(part.node) && in_.variables == nullptr;
-    });
-    const Volatility most = in_.session != nullptr ? Volatility::kStable : Volatility::kImmutable;
-    if (unknown || VolatilityOf(*value) > most || Waits(*value)) return std::nullopt;
-    // The scan reports an error if it reaches the value.
-    absl::StatusOr<Datum> result = Evaluate(*value, in_);
-    return result.ok() ? std::optional(*std::move(result)) : std::nullopt;
+    return ValueForPruning(value, width_, in_);
   }
 
   KeyFacts* FactsOn(const ExpressionPtr& operand, Conjunction* all) const {
@@ -371,6 +377,28 @@ std::vector<size_t> PruneLeaves(const PartitionTree& tree,
   std::vector<size_t> leaves;
   AddUnprunedLeaves(tree, 0, conditions, in, &leaves);
   return leaves;
+}
+
+void PruneByRowKeys(const PartitionTree& tree, const KeyTest& row_keys, const Evaluation& in,
+                    std::vector<size_t>* leaves) {
+  std::set<TableId> named;
+  const auto add = [&named](const Datum& key) {
+    if (!key.is_null()) named.insert(TableOfKey(key.text()));
+  };
+  for (const ExpressionPtr& written : row_keys.values) {
+    const std::optional<Datum> value = ValueForPruning(written, tree.table().columns.size(), in);
+    if (!value) return;
+    if (row_keys.array && !value->is_null()) {
+      std::ranges::for_each(value->array().elements, add);
+    } else {
+      add(*value);
+    }
+  }
+  // The keys of an interleaved table start with the id of another table.
+  std::erase_if(*leaves, [&](size_t leaf) {
+    const Table& table = *tree.leaves()[leaf].table;
+    return !table.interleave_in && !named.contains(table.id);
+  });
 }
 
 }  // namespace sql

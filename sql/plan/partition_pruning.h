@@ -11,6 +11,7 @@
 
 #include "sql/expression/evaluate.h"
 #include "sql/expression/expression.h"
+#include "sql/plan/key_tests.h"
 #include "sql/plan/partition_tree.h"
 
 namespace sql {
@@ -22,6 +23,10 @@ namespace sql {
 // the planner calls this with an empty `in`, and the executor again with the parameters.
 std::vector<size_t> PruneLeaves(const PartitionTree& tree,
                                 const std::vector<ExpressionPtr>& conditions, const Evaluation& in);
+
+// Removes the leaves that cannot have a row with any of these values of ctid.
+void PruneByRowKeys(const PartitionTree& tree, const KeyTest& row_keys, const Evaluation& in,
+                    std::vector<size_t>* leaves);
 
 }  // namespace sql
 

@@ -195,7 +195,9 @@ PartitionScan::PartitionScan(Request request)
 // value that is fixed for the run. Pruning ignores all other conditions.
 std::vector<size_t> PartitionScan::Leaves(const Evaluation& in) const {
   if (request_.disabled.Has(PlanRewrite::kPrunePartitions)) return PruneLeaves(tree(), {}, in);
-  return PruneLeaves(tree(), request_.conditions, in);
+  std::vector<size_t> leaves = PruneLeaves(tree(), request_.conditions, in);
+  if (request_.row_keys) PruneByRowKeys(tree(), *request_.row_keys, in, &leaves);
+  return leaves;
 }
 
 std::vector<std::vector<size_t>> PartitionScan::Chains(std::vector<size_t> leaves) const {

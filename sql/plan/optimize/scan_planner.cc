@@ -156,7 +156,8 @@ Step PhysicalPlanner::Scan(const logical::Scan& scan, std::vector<ExpressionPtr>
                         Allows(PlanRewrite::kHashedScans) && SearchOf(wanted.order) == nullptr;
   if (table.partitions != nullptr) {
     Step step = ScanPartitions(scan, conditions, path, wanted);
-    if (may_hash && !AnyWaits(conditions))
+    // A condition on ctid puts a filter above the scan.
+    if (may_hash && !AnyWaits(conditions) && std::holds_alternative<ScanPlan>(step.plan->node))
       AddHashedScan(scan, std::move(conditions), wanted, path.cost, &step);
     return step;
   }
