@@ -1,4 +1,6 @@
 // Plans ORDER BY. An index may give the whole order, or that of the first keys.
+#include "sql/plan/optimize/sort_planner.h"
+
 #include <algorithm>
 #include <cmath>
 #include <optional>
@@ -41,24 +43,6 @@ const Node* ProducerAs(const logical::RelationPtr& rows, Attribute attribute) {
   return producer != nullptr ? std::get_if<Node>(&producer->node) : nullptr;
 }
 
-// Returns the hidden column under which an index of a table in `rows` has the value.
-std::optional<Attribute> HiddenColumnFor(const ExpressionPtr& value,
-                                         const logical::RelationPtr& rows) {
-  std::optional<Attribute> read;
-  AttributesOf(*value).ForEach([&read](Attribute attribute) { read = attribute; });
-  if (!read) return std::nullopt;
-  if (As<ColumnRef>(value) == nullptr) {
-    const auto* const scan = ProducerAs<logical::Scan>(rows, *read);
-    return scan != nullptr ? IndexedValueOf(scan->table, *value) : std::nullopt;
-  }
-  // The select list, or a subquery, may have computed the key.
-  const auto* const extend = ProducerAs<logical::Extend>(rows, *read);
-  if (extend == nullptr) return std::nullopt;
-  const auto column = std::ranges::find(extend->columns, *read, &logical::Computed::attribute);
-  if (column->value->type != value->type) return std::nullopt;
-  return HiddenColumnFor(column->value, extend->input);
-}
-
 // Returns the columns for as many of the first keys as have one.
 std::vector<OrderColumn> LeadingColumnsOf(const std::vector<SortKey>& keys,
                                           const logical::RelationPtr& rows, bool by_expressions) {
@@ -94,6 +78,23 @@ std::vector<SortKey> DecidedKeys(std::vector<SortKey> keys, Premises* premises) 
 }
 
 }  // namespace
+
+std::optional<Attribute> HiddenColumnFor(const ExpressionPtr& value,
+                                         const logical::RelationPtr& rows) {
+  std::optional<Attribute> read;
+  AttributesOf(*value).ForEach([&read](Attribute attribute) { read = attribute; });
+  if (!read) return std::nullopt;
+  if (As<ColumnRef>(value) == nullptr) {
+    const auto* const scan = ProducerAs<logical::Scan>(rows, *read);
+    return scan != nullptr ? IndexedValueOf(scan->table, *value) : std::nullopt;
+  }
+  // The select list, or a subquery, may have computed the key.
+  const auto* const extend = ProducerAs<logical::Extend>(rows, *read);
+  if (extend == nullptr) return std::nullopt;
+  const auto column = std::ranges::find(extend->columns, *read, &logical::Computed::attribute);
+  if (column->value->type != value->type) return std::nullopt;
+  return HiddenColumnFor(column->value, extend->input);
+}
 
 // Precondition of skipping the sort: each key is a column, or the expression of an index. A key
 // under another collation is a call.

@@ -9,6 +9,7 @@
 
 #include "sql/expression/evaluate.h"
 #include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/sort_planner.h"
 #include "sql/plan/optimize/unique_rows.h"
 #include "sql/plan/window_reach.h"
 
@@ -82,16 +83,19 @@ std::optional<std::vector<SortKey>> SortKeysOfCalls(const std::vector<WindowCall
   return longest;
 }
 
-Ordering OrderingForCall(const WindowCallPlan& call, const logical::Relation& rows,
-                         const std::vector<SortKey>& keys) {
+// A key that an index computes is named by its hidden column, if `wanted` names it so.
+Ordering OrderingForCall(const WindowCallPlan& call, const logical::RelationPtr& rows,
+                         const std::vector<SortKey>& keys, const std::vector<OrderColumn>& wanted) {
   Ordering ordering;
   for (const SortKey& key : keys) {
     const ColumnRef* const column = As<ColumnRef>(key.expression);
-    if (column == nullptr) break;
-    ordering.columns.push_back({.attribute = column->slot, .order = key.order});
+    std::optional<Attribute> hidden = HiddenColumnFor(key.expression, rows);
+    if (hidden && std::ranges::count(wanted, *hidden, &OrderColumn::attribute) == 0) hidden.reset();
+    if (!hidden && column == nullptr) break;
+    ordering.columns.push_back({.attribute = hidden ? *hidden : column->slot, .order = key.order});
   }
   for (const ExpressionPtr& key : call.partition_by) {
-    if (As<ColumnRef>(key) != nullptr && IsSameInAllRows(rows, key))
+    if (As<ColumnRef>(key) != nullptr && IsSameInAllRows(*rows, key))
       ordering.constants.Add(As<ColumnRef>(key)->slot);
   }
   return ordering;
@@ -203,7 +207,7 @@ WindowInput InputForFirstRows(const std::vector<WindowCallPlan>& calls,
     return {input};
   }
   if (const auto keys = SortKeysOfCalls(calls, *input, wanted.order)) {
-    Ordering ordering = OrderingForCall(calls.front(), *input, *keys);
+    Ordering ordering = OrderingForCall(calls.front(), input, *keys, wanted.order);
     if (limit != nullptr) {
       const bool counts_rows = limit->call->plan.function->name == "row_number";
       return {SortedForCalls(calls, input, *keys, counts_rows ? limit->last : nullptr),
