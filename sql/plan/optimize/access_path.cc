@@ -462,9 +462,12 @@ class PathChooser {
                                : std::max(match.points, request_.table.rows * match.selectivity);
     path.entries = entries;
     path.rows = std::min(entries, std::max(1.0, request_.table.rows * selectivity_));
-    path.cost = kLookupCost * match.points * PartitionsSearched(match) +
+    // A whole key names one leaf, and each leaf has a primary index.
+    const bool whole_key = !match.spans.empty() && match.spans.front().whole_key;
+    path.cost = kLookupCost * match.points * (whole_key ? 1 : PartitionsSearched()) +
                 entries * (path.covering ? 1 : kLookupCost);
-    if (match.prefix > 0 || match.range) path.cost += estimator_.RowsOutside(request_.table, index);
+    if (!whole_key && (match.prefix > 0 || match.range))
+      path.cost += estimator_.RowsOutside(request_.table, index);
     if (match.prefix == 0 && !match.range && entries < kTableRowsMin && !index.partial())
       path.cost += kTableRowsMin - entries;
     const bool sorted = order.empty() || path.ordering.Satisfies(order);
@@ -485,9 +488,9 @@ class PathChooser {
   }
 
   // Estimates in how many partitions each span is looked up.
-  double PartitionsSearched(const Match& match) const {
+  double PartitionsSearched() const {
     const PartitionTree* const tree = request_.table.partitions;
-    if (tree == nullptr || (!match.spans.empty() && match.spans.front().whole_key)) return 1;
+    if (tree == nullptr) return 1;
     const std::vector<ExpressionPtr>& keys = tree->node(0).level.keys;
     const ColumnRef* const key = keys.empty() ? nullptr : As<ColumnRef>(keys.front());
     const bool pruned =

@@ -233,6 +233,8 @@ OTHERS += [
         "DELETE FROM {} WHERE c + 0 = 500 AND ctid = ANY (ARRAY(SELECT ctid {} 9)) RETURNING id",
         "UPDATE {} SET total = 0 WHERE c + 0 = 500 AND ctid = (SELECT ctid {} 1) RETURNING id",
         "SELECT id FROM {} t JOIN (SELECT ctid, c {} 2) s ON t.ctid = s.ctid AND t.c + 0 = s.c",
+        "WITH b AS MATERIALIZED (SELECT tableoid, ctid {1} 9) DELETE FROM {0} t USING b "
+        "WHERE t.ctid = b.ctid AND t.tableoid = b.tableoid RETURNING id",
     )
 ]
 # Each level of this query looks a row up in the one below.

@@ -72,7 +72,9 @@ def main(isochron, queries):
             return SKIPPED
         for seed in range(int(queries)):
             draw = random.Random(seed)
-            query = f"SET work_mem = '{draw.choice(['64kB', '4MB'])}'; {draw_query(draw)}"
+            # Only Isochron spills, because PostgreSQL would take seconds for some frames.
+            cursors[0].execute(f"SET work_mem = '{draw.choice(['64kB', '4MB'])}'")
+            query = draw_query(draw)
             result, right = (result_of(cursor, query) for cursor in cursors)
             assert result == right, f"seed {seed}: {query}\n{result}\n{right}"
     return 0
