@@ -5,15 +5,11 @@ usage: file_joins_test.py ISOCHRON
 All results must be PostgreSQL's. Exits with 77 if PostgreSQL is not installed.
 """
 
-import contextlib
 import re
 import sys
-import tempfile
 
-from differential_test import SKIPPED, server
-from node_process import Node, until
-from rows_read_test import OUR_COUNT, THEIR_COUNT, measure, plan_of
-from whole_node_test import connect
+from differential_test import SKIPPED
+from rows_read_test import OUR_COUNT, THEIR_COUNT, both_servers, measure, plan_of
 
 ITEMS = 120_000
 SCHEMA = [
@@ -88,21 +84,10 @@ def check(ours, theirs):
 
 
 def main(isochron):
-    with contextlib.ExitStack() as stack:
-        if not (folder := stack.enter_context(server())):
-            print("no PostgreSQL server is installed: nothing to compare with")
+    with both_servers(isochron, SCHEMA) as cursors:
+        if not cursors:
             return SKIPPED
-        theirs = connect(host=folder, user="postgres", options="-c jit=off")
-        stack.callback(theirs.connection.close)
-        node = Node(isochron, stack.enter_context(tempfile.TemporaryDirectory()), 1)
-        stack.callback(node.end)
-        node.start()
-        until("the node answers", node.answers)
-        ours = connect(host=node.host, port=node.sql_port, user="isochron")
-        for cursor in (ours, theirs):
-            for statement in SCHEMA:
-                cursor.execute(statement)
-        check(ours, theirs)
+        check(*cursors)
     return 0
 
 
