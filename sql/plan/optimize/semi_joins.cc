@@ -7,6 +7,7 @@
 
 #include "sql/plan/conditions.h"
 #include "sql/plan/logical_parts.h"
+#include "sql/plan/optimize/access_path.h"
 #include "sql/plan/optimize/join_keys.h"
 #include "sql/plan/optimize/term_order.h"
 #include "sql/plan/rewrites.h"
@@ -30,20 +31,35 @@ ExpressionPtr RightKeyOf(const ExpressionPtr& condition, const logical::PairJoin
   return nullptr;
 }
 
+// Whether it costs far less to look up the left rows than to read them. A filter that no index
+// serves may leave few rows of a table, and still read all of it.
+bool PaysToLookUpLeft(const logical::PairJoin& join, Estimator* estimator) {
+  constexpr double kGainMin = 10;
+  const double lookups = estimator->RowsOf(*join.right);
+  if (kGainMin * lookups <= estimator->RowsOf(*join.left)) return true;
+  const auto* const left = logical::As<logical::Join>(join.left);
+  if (left == nullptr || left->inputs.size() != 1) return false;
+  const auto* const scan = logical::As<logical::Scan>(left->inputs.front());
+  if (scan == nullptr || scan->table.table->indexes.empty()) return false;
+  AccessRequest request{.table = scan->table, .conditions = left->conditions};
+  const double read = ChooseAccess(request).cost;
+  MoveBehind(&request.conditions, join.conditions);
+  request.for_lookup_join = true;
+  return kGainMin * lookups * ChooseAccess(request).cost <= read;
+}
+
 // Turns a semi join with a much smaller right side into an inner join with the distinct right keys.
 // The left rows can then be looked up instead of scanned.
 //
 // Precondition: each condition has a RightKeyOf(). Right rows with equal keys then match the same
 // left rows, and a left row matches one value of the keys at most.
 RelationPtr DriveByRight(logical::PairJoin join, Estimator* estimator) {
-  constexpr double kFewer = 10;
   std::vector<ExpressionPtr> keys;
   keys.reserve(join.conditions.size());
   for (const ExpressionPtr& condition : join.conditions)
     keys.push_back(RightKeyOf(condition, join));
   if (!estimator->Allows(PlanRewrite::kDriveByRight) || keys.empty() ||
-      std::ranges::count(keys, nullptr) > 0 ||
-      kFewer * estimator->RowsOf(*join.right) > estimator->RowsOf(*join.left))
+      std::ranges::count(keys, nullptr) > 0 || !PaysToLookUpLeft(join, estimator))
     return logical::Make(std::move(join));
   RelationPtr few =
       logical::Make(logical::Distinct{.input = std::move(join.right), .keys = std::move(keys)});

@@ -220,6 +220,9 @@ OTHERS += [
 ] + [
     "SELECT id FROM (SELECT id, dense_rank() OVER (ORDER BY other) n FROM o) q WHERE n <= 2",
     "SELECT id, lead(id) OVER (ORDER BY lower(email)) FROM c ORDER BY lower(email) LIMIT 5",
+    "SELECT id FROM o WHERE note = 'N500' AND id IN (SELECT c FROM pick)",
+    "DELETE FROM part WHERE c + 0 = 500 AND id IN "
+    "(SELECT id FROM part WHERE c = 500 LIMIT 9 FOR UPDATE SKIP LOCKED) RETURNING id",
     "SELECT id FROM numbered WHERE total = 1 ORDER BY c LIMIT 3",
     "SELECT at FROM (SELECT at, total, lag(total) OVER (ORDER BY at) FROM o) q "
     "WHERE total > lag ORDER BY at LIMIT 3",
