@@ -45,6 +45,7 @@ struct CostOfRead {
   uint64_t allocations = 0;
   bool used_store = false;  // Every read of LevelDB compares keys.
   bool waited = false;
+  bool changed = false;  // The answer to a query with `changed_since`.
 };
 
 runtime::Task<CostOfRead> MeasureRead(Transaction* transaction, ReadQuery query) {
@@ -56,6 +57,7 @@ runtime::Task<CostOfRead> MeasureRead(Transaction* transaction, ReadQuery query)
                   .used_store = storage::KeyComparisons() != comparisons,
                   .waited = runtime::Now() != begin};
   CHECK(result.ok()) << result.status();
+  cost.changed = result->changed.has_value();
   for (const std::optional<std::string>& value : result->values) cost.rows += value ? 1 : 0;
   for (const ScanPage& page : result->pages) cost.rows += page.rows.size();
   co_return cost;
@@ -81,13 +83,13 @@ class CachedReads : public Protocol {
             .checks_cache = checked};
   }
 
-  runtime::Task<Transaction*> BeginOnLeader() {
-    std::unique_ptr<Transaction> transaction = cluster.gateway(leader)->Begin();
+  runtime::Task<Transaction*> BeginOn(int node) {
+    std::unique_ptr<Transaction> transaction = cluster.gateway(node)->Begin();
     Transaction* const begun = transaction.get();
-    cluster.Begin(leader, BeOwner(std::move(transaction)));
+    cluster.Begin(node, BeOwner(std::move(transaction)));
     co_return begun;
   }
-  Transaction* Begin() { return cluster.Await(leader, BeginOnLeader()).value(); }
+  Transaction* Begin() { return cluster.Await(leader, BeginOn(leader)).value(); }
   CostOfRead ReadIn(Transaction* transaction, ReadQuery query) {
     return cluster.Await(leader, MeasureRead(transaction, std::move(query))).value();
   }
@@ -137,6 +139,42 @@ TEST_F(CachedReads, AShortRangeIsReadFromTheStoreOnce) {
   ExpectCached({.scans = {{.range = {"b150", "b250"}}}}, 100);
   ExpectCached({.scans = {{.range = {"b160", "b170"}, .backward = true, .rows_max = 3}}}, 3);
   ExpectCached({.keys = {"b2", "b200"}}, 1);
+}
+
+TEST_F(CachedReads, AnUnchangedKeyIsCheckedWithoutTheStore) {
+  Read({.scans = {{.range = {"b150", "b160"}}}});
+  const Timestamp since = MustCommit(1, {Put("b150", "new")});
+  MustCommit(1, {Put("c", "other")});
+  const CostOfRead cost = Read({.keys = {"b150", "b151", "b151 absent"}, .changed_since = since});
+  EXPECT_FALSE(cost.changed);
+  EXPECT_FALSE(cost.used_store);
+}
+
+TEST_F(CachedReads, NoChangeIsHiddenByTheCache) {
+  Read({.scans = {{.range = {"b150", "b160"}}}});
+  const Timestamp since = MustCommit(1, {Put("c", "other")});
+  MustCommit(
+      1, {Put("b150", "new"), {"b152", std::nullopt}, Put("b154 new", "v"), Put("b156 gone", "v")});
+  MustCommit(1, {{"b156 gone", std::nullopt}});
+  for (const char* key : {"b150", "b152", "b154 new", "b156 gone"}) {
+    EXPECT_TRUE(Read({.keys = {key, "b159"}, .changed_since = since}).changed)
+        << "TX-CACHE: a change of " << key << " was missed";
+  }
+}
+
+TEST_F(CachedReads, AFollowerReadsAheadInAPlainCall) {
+  const int follower = cluster.FollowerOf(1);
+  const auto read_ahead = [&] {
+    cluster.RunFor(1s);
+    Transaction* const transaction = cluster.Await(follower, BeginOn(follower)).value();
+    transaction->Speculate({.reads_ahead = true});
+    return cluster.Await(follower, MeasureRead(transaction, {.keys = {"b150"}})).value();
+  };
+  EXPECT_EQ(read_ahead().rows, 1u);
+  MustCommit(1, {{"b150", std::nullopt}});
+  const uint64_t plain_calls = Count("txn.at_once");
+  EXPECT_EQ(read_ahead().rows, 0u);
+  EXPECT_EQ(Count("txn.at_once"), plain_calls + 1);
 }
 
 // Returns one row for each row of its input.

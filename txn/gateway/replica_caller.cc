@@ -170,6 +170,12 @@ Task<EachFound> ReadEachRemotely(runtime::Network* network, NodeId node,
   co_return found;
 }
 
+// A replica that has left its group may still exist, but gets no more commits.
+bool IsMember(const ShardMap& map, GroupId group, NodeId node) {
+  const std::optional<ShardLocation> shard = map.FindGroup(group);
+  return shard && std::ranges::count(shard->nodes, node) > 0;
+}
+
 }  // namespace
 
 // The state of one round of hedged requests. Lives in the frame of Hedged().
@@ -199,11 +205,18 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaCaller::Read(ReplicaRead read, Monotoni
   const bool newest = read.at == ReplicaRead::At::kNewest;
   runtime::Account* const account = AccountFor(read.wanted);
   // A leader on this node nearly always answers at once, which needs no race and no timer.
-  if (Leads(read.group) && (newest || read.wanted.program == nullptr)) {
-    if (std::optional<ReplicaRows> rows = local_->TryRead(read)) {
+  // A follower does too, if the read accepts its safe time.
+  const bool at_leader = Leads(read.group) && (newest || read.wanted.program == nullptr);
+  if (at_leader ||
+      (read.at == ReplicaRead::At::kAtLeast && IsMember(map_, read.group, world_.node()))) {
+    if (std::optional<ReplicaRows> rows = TryReadHere(read)) {
       leaders_.Learn(read.group, rows->leader);
+      if (!at_leader)
+        nearest_.Behind(read.group, world_.node(), truetime_.Now().latest - rows->safe_time, Now());
       co_return *std::move(rows);
     }
+  }
+  if (at_leader) {
     read.wait_max = newest ? deadline - Now() : Duration(0);
     absl::StatusOr<ReplicaRows> rows = co_await ReadLocally(local_, read);
     if (rows.ok()) {

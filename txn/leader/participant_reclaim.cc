@@ -62,9 +62,16 @@ runtime::Task<absl::StatusOr<std::optional<Key>>> Participant::FindChange(GroupP
   CO_RETURN_IF_ERROR(CheckInShard(group, locks));
   if (!group->current()) co_return NoState(group_);
   if (MachineOf(group).newest_commit() <= since) co_return std::nullopt;
+  // TX-CACHE: the cache has only the newest versions, so a key that hits at `since` is unchanged.
+  const auto hits = [&](const Lock& lock) {
+    std::optional<storage::Cell> row;
+    return MachineOf(group).GetCached(lock.range.start, since, &row);
+  };
+  const bool few = locks.size() <= kFewWatchedKeys;
+  if (few) std::erase_if(locks, hits);  // Each hit copies its row, so many would hold up the loop.
+  if (locks.empty()) co_return std::nullopt;
   CO_ASSIGN_OR_RETURN(ShardRead read, MachineOf(group).NewLockedRead({}));
-  const auto blocks =
-      locks.size() <= kFewWatchedKeys ? runtime::Blocks::kSeldom : runtime::Blocks::kForClient;
+  const auto blocks = few ? runtime::Blocks::kSeldom : runtime::Blocks::kForClient;
   auto search = [read = std::move(read), locks = std::move(locks), since]() mutable {
     return SearchLockedKeys(&read.view(), &locks, since, std::numeric_limits<size_t>::max());
   };

@@ -197,8 +197,7 @@ bool ReplicaReads::ReadFromCache(const GroupPtr& group, const RowsWanted& wanted
 
 std::optional<ReplicaRows> ReplicaReads::TryRead(const ReplicaRead& read) {
   const GroupPtr group = host_ == nullptr ? nullptr : host_->FindGroup(read.group);
-  if (group == nullptr || group->witness() || !group->current() || read.wanted.may_take_long() ||
-      read.at == ReplicaRead::At::kAtLeast) {
+  if (group == nullptr || group->witness() || !group->current() || read.wanted.may_take_long()) {
     return std::nullopt;
   }
   group->KeepUp();
@@ -216,7 +215,10 @@ std::optional<ReplicaRows> ReplicaReads::TryRead(const ReplicaRead& read) {
   const Timestamp at = rows.timestamp;
   if (at > group->applied_state().timestamp) group->Wake();
   rows.safe_time = SafeTime(group, ranges, AppliedThrough(group, ranges, at));
-  if (rows.safe_time < at || !ReadFromCache(group, read.wanted, at, &rows.found)) {
+  if (read.at == ReplicaRead::At::kAtLeast) {
+    rows.timestamp = std::max(at, NotAhead(group, truetime_.Now().latest, rows.safe_time));
+  }
+  if (rows.safe_time < at || !ReadFromCache(group, read.wanted, rows.timestamp, &rows.found)) {
     return std::nullopt;
   }
   for (const KeyRange& range : ranges) MachineOf(group).load().Count(range.start);

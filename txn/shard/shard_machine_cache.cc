@@ -39,6 +39,9 @@ bool ShardMachine::GetCached(const Key& key, Timestamp at, std::optional<storage
     std::vector<storage::Row> rows;
     if (*row) rows.push_back({key, (*row)->timestamp, (*row)->value});
     CheckHit({.range = PointRange(key), .at = at}, rows);
+    // Participant::FindChange() assumes that a hit on a leader is the newest row.
+    if (leading_ && at != Timestamp::Max())
+      CheckHit({.range = PointRange(key), .at = Timestamp::Max()}, rows);
   }
   return true;
 }
