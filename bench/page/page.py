@@ -27,7 +27,7 @@ PAGE = "docs/operate/performance.md"
 BUILT_IN = ("commit-wait", "paxos", "transactions")
 EXECUTABLES = ("loops", "runtime", "scale")
 # Only a benchmark that hangs should take this long.
-MINUTES_MAX = 25
+MINUTES_MAX = 40
 
 
 class Failure(Exception):

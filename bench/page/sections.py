@@ -83,6 +83,12 @@ SECTIONS = {
             "a TPC-C mix, against the same": rate_of("tpcc"),
         },
     ),
+    "own-cores": Section(
+        "standbys",
+        f"--only {','.join(tables.WORKLOADS)} --levels serializable,all-nodes --own-cores"
+        " --seconds 2 --rounds 8 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1",
+        tables.own_cores, (POSTGRESQL, SYSBENCH),
+    ),
     "growth": Section("shards", "--only growth", tables.growth),
     "statement-cost": Section("sessions", "--only cost"),
     "large-tables": Section("sql", "--only large --rows 2000000", tables.statements, (POSTGRESQL,)),

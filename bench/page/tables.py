@@ -95,6 +95,10 @@ def small_transactions(lines: Lines) -> str:
     ])
 
 
+def kept(line: dict[str, Any], reference: dict[str, Any]) -> str:
+    return f"{100 * line['rate'] / reference['rate']:.0f} %"
+
+
 def all_nodes(lines: Lines) -> str:
     def row(work: str) -> list[str]:
         alone, spread, deferred, proxies = (
@@ -104,11 +108,23 @@ def all_nodes(lines: Lines) -> str:
         return [
             f"`{work}`", times(spread["ratio"]), times(spread["first_cpu_ratio"]),
             f"{spread['messages']:.1f}",
-            *(f"{100 * one['rate'] / alone['rate']:.0f} %" for one in (spread, deferred, proxies)),
+            *(kept(one, alone) for one in (spread, deferred, proxies)),
         ]
 
     headings = ["rate", "leader's CPU", "messages", "kept", "with deferred locks", "with proxies"]
     return table(["clients on all nodes", *headings], map(row, WORKLOADS))
+
+
+def own_cores(lines: Lines) -> str:
+    def row(work: str) -> list[str]:
+        alone, spread = (find(lines, work=work, server=s) for s in ("serializable", "all-nodes"))
+        return [
+            f"`{work}`", number(alone["rate"]), times(alone["ratio"]), times(spread["ratio"]),
+            kept(spread, alone),
+        ]
+
+    headings = ["name", "a second", "clients on the leader", "on all nodes", "kept"]
+    return table(headings, map(row, WORKLOADS))
 
 
 def budgets(lines: Lines) -> str:

@@ -6,6 +6,7 @@ import signal
 import subprocess
 import sys
 from pathlib import Path
+from typing import Sequence
 
 sys.path.insert(
     0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "..", "tests", "cluster")
@@ -22,12 +23,16 @@ def with_children(pid: int) -> list[int]:
 class Isochron:
     user = "isochron"
 
-    def __init__(self, isochron: str, folder: str, count: int, *flags: str) -> None:
+    def __init__(
+        self, isochron: str, folder: str, count: int, *flags: str, first_prefix: Sequence[str] = ()
+    ) -> None:
+        """Starts `count` nodes. `first_prefix` precedes the command of the first."""
         self.name = "one node" if count == 1 else f"{count} nodes"
         # The nodes share one clock, so commit wait can be short, as in `isochron demo`.
         self.nodes = [
             Node(isochron, folder, number, clock="fixed:100us") for number in range(1, count + 1)
         ]
+        self.nodes[0].prefix = list(first_prefix)
         if count == 1:
             self.nodes[0].start(*flags)
         else:
@@ -54,8 +59,14 @@ class PostgreSql:
     name = "PostgreSQL"
     user = "postgres"
 
-    def __init__(self, folder: str, standbys: int = 0, serializable: bool = True) -> None:
-        """Starts a primary and `standbys` standbys. A commit waits for one standby's disk."""
+    def __init__(
+        self, folder: str, standbys: int = 0, serializable: bool = True,
+        first_prefix: Sequence[str] = (),
+    ) -> None:
+        """Starts a primary and `standbys` standbys. A commit waits for one standby's disk.
+
+        `first_prefix` precedes the command of the primary.
+        """
         # Sequential scans are off: PostgreSQL would use them for small tables, and then every
         # serializable transaction would conflict with every other.
         strict = ["-c", "default_transaction_isolation=serializable", "-c", "enable_seqscan=off"]
@@ -67,7 +78,7 @@ class PostgreSql:
         # Isochron compares text bytewise, as this locale does.
         self._run("initdb", "-Atrust", "-Upostgres", "--locale=C", "-EUTF8", self._data("primary"))
         self.port = free_port()
-        self._servers = [self._start("primary", self.port)]
+        self._servers = [self._start("primary", self.port, prefix=first_prefix)]
         for number in range(standbys):
             name = f"standby{number}"
             self._run(
@@ -101,10 +112,12 @@ class PostgreSql:
             cwd="/",
         )
 
-    def _start(self, name: str, port: int, *settings: str) -> subprocess.Popen[bytes]:
+    def _start(
+        self, name: str, port: int, *settings: str, prefix: Sequence[str] = ()
+    ) -> subprocess.Popen[bytes]:
         process = subprocess.Popen(
             [
-                *AS_POSTGRES, f"{self.binaries()}/postgres", "-D", self._data(name),
+                *prefix, *AS_POSTGRES, f"{self.binaries()}/postgres", "-D", self._data(name),
                 "-p", str(port), "-k", "", "-c", "shared_buffers=512MB", "-c", "max_wal_size=4GB",
                 "-c", "max_connections=200", *self._level, *settings,
             ],

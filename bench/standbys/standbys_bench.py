@@ -8,6 +8,8 @@ and all servers and clients share this machine, so only the ratios are meaningfu
 the leading node, against the primary's, says what separate machines would do. The clients use one
 node, except in the lines "all-nodes" and "deferred", which are at SERIALIZABLE too. In the latter
 they defer locks. In the line "proxies", two HAProxy processes take the place of the other nodes.
+With --own-cores, the leading node and the primary run on half of the cores, and the other servers
+and the clients on the rest.
 The benchmark needs root and Debian's packages postgresql and sysbench. For --budget it also needs
 linux-perf, and for "proxies" haproxy.
 """
@@ -159,7 +161,8 @@ class Comparison:
         }
         count = max(sample.transactions, 1)
         each = {key: total / count for key, total in totals.items() if total is not None}
-        return {"rate": sample.rate, **each}
+        cores = len(os.sched_getaffinity(one.server.first_processes()[0]))
+        return {"rate": sample.rate, "first_cores": cores, **each}
 
     def _report(self, name: str, figures: dict[str, Figures], compared: str) -> None:
         theirs = figures[self._theirs.name]
@@ -197,6 +200,7 @@ def parse_flags() -> argparse.Namespace:
     for flag, default, _, meaning in numbers:
         parser.add_argument(f"--{flag}", type=int, default=default, help=f"{meaning} ({default})")
     parser.add_argument("--budget", action="store_true", help="divide the leader's time by layer")
+    parser.add_argument("--own-cores", action="store_true", help="reserve cores for the leader")
     parser.add_argument("--json", help="write the figures to this file")
     flags = parser.parse_args()
     flags.isochron = os.path.abspath(flags.isochron)
@@ -215,16 +219,30 @@ def parse_flags() -> argparse.Namespace:
         parser.error("--budget needs Debian's package linux-perf")
     if "proxies" in flags.levels and not shutil.which("haproxy"):
         parser.error("the level 'proxies' needs Debian's package haproxy")
+    if flags.own_cores and len(os.sched_getaffinity(0)) < 2:
+        parser.error("--own-cores needs at least two cores")
     return flags
+
+
+def reserve_cores() -> list[str]:
+    """Keeps this program and its children off half of the cores.
+
+    Returns the prefix of a command that runs on those cores.
+    """
+    cores = sorted(os.sched_getaffinity(0))
+    half = len(cores) // 2
+    os.sched_setaffinity(0, cores[half:])
+    return ["taskset", "--cpu-list", ",".join(map(str, cores[:half]))]
 
 
 def main() -> None:
     flags = parse_flags()
+    prefix = reserve_cores() if flags.own_cores else []
     with contextlib.ExitStack() as ends:
         folder = ends.enter_context(tempfile.TemporaryDirectory())
-        ours = Isochron(flags.isochron, folder, 3)
+        ours = Isochron(flags.isochron, folder, 3, first_prefix=prefix)
         ends.callback(ours.end)
-        theirs = PostgreSql(folder, standbys=2, serializable=False)
+        theirs = PostgreSql(folder, standbys=2, serializable=False, first_prefix=prefix)
         ends.callback(theirs.end)
         proxies: list[Proxy] = []
         for _ in ours.nodes[1:] if "proxies" in flags.levels else ():

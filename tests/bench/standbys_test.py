@@ -49,6 +49,12 @@ class Standbys(unittest.TestCase):
         self.assertEqual(ours["server"], "proxies")
         self.assertGreater(ours["rate"], 0)
 
+    @unittest.skipUnless(len(os.sched_getaffinity(0)) > 1, "needs two cores")
+    def test_the_leader_and_the_primary_get_half_of_the_cores(self):
+        lines = figures("--only=read", "--levels=all-nodes", "--clients=3", "--own-cores")
+        half = len(os.sched_getaffinity(0)) // 2
+        self.assertEqual([line["first_cores"] for line in lines], [half, half])
+
     @unittest.skipUnless(shutil.which("perf"), "needs perf")
     def test_a_budget_divides_the_time_of_the_leader(self):
         theirs, ours = figures("--only=write", "--levels=serializable", "--budget")
