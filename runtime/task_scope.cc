@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/tear_down.h"
 
 namespace runtime {
 
@@ -29,7 +30,7 @@ TaskScope::TaskScope(Executor& executor, CancelScope* parent)
 }
 
 TaskScope::~TaskScope() {
-  if (executor_.crashing()) DestroyTasks();
+  if (executor_.crashing() || TearDown::active()) DestroyTasks();
   CHECK_EQ(size_, 0u) << "a task scope ended with tasks in it: await Close() or Join() first";
 }
 

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
 #include "runtime/deadline.h"
+#include "runtime/tear_down.h"
 
 namespace simulated {
 namespace {
@@ -140,6 +141,7 @@ void SimulatedNetwork::Unserve(const std::string& method) {
   const std::shared_ptr<ServedMethod> served = node.mapped();
   const absl::Status reason = absl::UnavailableError(absl::StrCat(method, " is no longer served"));
   const auto end_calls = [this, served, reason](bool those_started) {
+    const runtime::TearDown tear_down;
     for (auto next = served_calls_.begin(); next != served_calls_.end();) {
       const auto call = next++;
       if (call->second->method != served || call->second->started != those_started) continue;

@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/tear_down.h"
 
 namespace real {
 
@@ -90,6 +91,7 @@ void ServedMethod::Close() {
 }
 
 void ServedMethod::DestroyCalls() {
+  const runtime::TearDown tear_down;
   while (!calls_.empty()) {
     calls_.front().End(absl::UnavailableError(absl::StrCat(name_, " is no longer served")));
   }

@@ -254,6 +254,24 @@ TEST_P(CallsTest, HandlersThatIgnoreCancellationAreDestroyedWithTheirRegistratio
   EXPECT_EQ(reply.get().status().code(), absl::StatusCode::kUnavailable);
 }
 
+Task<void> WaitForEverAsAChild(Waiting* waiting) { (co_await WaitForEver(waiting)).IgnoreError(); }
+
+Task<Reply> WaitForAChild(Waiting* waiting) {
+  runtime::TaskScope children(runtime::Executor::Current());
+  children.Spawn(WaitForEverAsAChild(waiting));
+  co_await children.Join();
+  co_return "";
+}
+
+TEST_P(CallsTest, TheTasksOfAHandlerAreDestroyedWithIt) {
+  Waiting waiting;
+  auto served = Serve([&](NodeId, const std::string&) { return WaitForAChild(&waiting); });
+  std::future<Reply> reply = std::async(std::launch::async, [&] { return Call("x"); });
+  waiting.began.Wait();
+  served = Network::Registration();
+  EXPECT_EQ(reply.get().status().code(), absl::StatusCode::kUnavailable);
+}
+
 // Leaks `value` on purpose, so that it still exists when its world ends, as in a crash.
 template <typename T>
 T& Abandoned(T value) {

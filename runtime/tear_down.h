@@ -1,0 +1,28 @@
+// TearDown: lets the owner of a suspended task destroy it, although it has tasks of its own.
+//
+// A TaskScope must normally be empty when it ends. While a TearDown exists on the thread, the scope
+// destroys its tasks instead, as in a crash. A network needs that for the calls of a method that is
+// no longer served.
+//
+// Place:       on the stack of a function that does not suspend.
+#ifndef RUNTIME_TEAR_DOWN_H_
+#define RUNTIME_TEAR_DOWN_H_
+
+namespace runtime {
+
+class TearDown {
+ public:
+  TearDown() { ++depth_; }
+  ~TearDown() { --depth_; }
+  TearDown(const TearDown&) = delete;
+  TearDown& operator=(const TearDown&) = delete;
+
+  static bool active() { return depth_ > 0; }
+
+ private:
+  static inline constinit thread_local int depth_ = 0;
+};
+
+}  // namespace runtime
+
+#endif  // RUNTIME_TEAR_DOWN_H_
