@@ -7,6 +7,8 @@
 #include <sys/resource.h>
 
 #include <atomic>
+#include <chrono>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <future>
@@ -260,10 +262,21 @@ Task<bool> BriefWorkLeavesTheLoopWhenItWaits(RealWorld* world) {
   co_return true;
 }
 
+int64_t TimesBlocked() {
+  rusage usage{};
+  getrusage(RUSAGE_THREAD, &usage);
+  return usage.ru_nvcsw;
+}
+
 Task<bool> BriefWorkStaysThoughItTakesLong(RealWorld* world) {
-  bool stays = true;
-  for (int i = 0; i < 5; ++i) stays = stays && co_await RunsOnLoop(world, &Compute);
-  co_return stays;
+  for (int in_a_row = 0; in_a_row < 5;) {
+    const int64_t before = TimesBlocked();
+    if (!co_await RunsOnLoop(world, &Compute)) co_return false;
+    in_a_row = TimesBlocked() == before ? in_a_row + 1 : 0;
+    // A page fault can block the thread too. The helpers then rightly take over for 100 ms.
+    if (in_a_row == 0) (co_await runtime::SleepFor(std::chrono::milliseconds(100))).IgnoreError();
+  }
+  co_return true;
 }
 
 TEST(HelperThreads, TakeOverBriefWorkOnlyIfItBlocks) {
