@@ -48,7 +48,8 @@ function(add_seeds name scenario seeds count labels)
   add_test(NAME simulation.seeds.${name}
            COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/seeds_test.py
                    $<TARGET_FILE:isochron> ${scenario} ${seeds} ${count})
-  set_tests_properties(simulation.seeds.${name} PROPERTIES LABELS "${labels}" TIMEOUT 1800)
+  # scripts/test runs these at the lowest priority, so one may last as long as all other tests.
+  set_tests_properties(simulation.seeds.${name} PROPERTIES LABELS "${labels}" TIMEOUT 3600)
 endfunction()
 
 set(transactional bank append register write-skew long-fork phantom external rebalance txn-liar)
