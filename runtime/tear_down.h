@@ -2,7 +2,7 @@
 //
 // A TaskScope must normally be empty when it ends. While a TearDown exists on the thread, the scope
 // destroys its tasks instead, as in a crash. A network needs that for the calls of a method that is
-// no longer served.
+// no longer served. So a coroutine must declare its scope after the state that the tasks use.
 //
 // Place:       on the stack of a function that does not suspend.
 #ifndef RUNTIME_TEAR_DOWN_H_
