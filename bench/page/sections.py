@@ -72,7 +72,7 @@ SECTIONS = {
     "small-transactions": Section(
         "standbys",
         f"--only {','.join(tables.WORKLOADS)} --levels serializable,proxies,all-nodes,deferred"
-        " --seconds 3 --rounds 6 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1"
+        " --seconds 2 --rounds 6 --warm-up 5 --rest 10 --scale 10 --rows 100000 --warehouses 1"
         " --budget",
         tables.small_transactions, (POSTGRESQL, SYSBENCH, PERF, HAPROXY),
         {
