@@ -1,8 +1,8 @@
 // TearDown: lets the owner of a suspended task destroy it, although it has tasks of its own.
 //
 // A TaskScope must normally be empty when it ends. While a TearDown exists on the thread, the scope
-// destroys its tasks instead, as in a crash. A network uses it to destroy the running handlers of an
-// unregistered method. A handler must declare its scope after the locals that its tasks use, so
+// destroys its tasks instead, as in a crash. A network uses it to destroy the running handlers of
+// an unregistered method. A handler must declare its scope after the locals that its tasks use, so
 // that the tasks are destroyed first.
 //
 // Place:       on the stack of a function that does not suspend.
