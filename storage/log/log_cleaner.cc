@@ -11,6 +11,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/time.h"
+#include "storage/log/log_format.h"
 #include "storage/log/log_recovery.h"
 
 namespace storage {
@@ -25,6 +26,10 @@ constexpr size_t kMoveBytesInExcess = 1 << 20;
 constexpr double kMuchExcess = 0.25;
 // The number of undersized segments that is tolerated.
 constexpr size_t kSmallSegmentsMax = 8;
+// What cleaning a segment may write besides its records: a new segment's head, and two batches that
+// are padded to a page.
+constexpr size_t kCleaningOverhead =
+    kSegmentHeadBytes + 2 * (kLogPageBytes + 2 * kBatchHeaderBytes);
 
 }  // namespace
 
@@ -38,8 +43,10 @@ LogCleaner::LogCleaner(runtime::World* world, std::string directory, LogStoreOpt
       scope_(runtime::Executor::Current()) {}
 
 double LogCleaner::Excess() const {
-  // Live data is stored twice, and an equal amount of dead data is allowed.
-  const uint64_t allowed = 4 * index_->live_bytes() + 3 * options_.segment_bytes;
+  // Live data is stored twice, and an equal amount of dead data is allowed. So is the overhead:
+  // cleaning cannot remove it, and would go on for ever.
+  const uint64_t allowed = 4 * index_->live_bytes() + 3 * options_.segment_bytes +
+                           index_->segments().size() * kCleaningOverhead;
   return static_cast<double>(index_->file_bytes()) / static_cast<double>(allowed) - 1;
 }
 

@@ -6,6 +6,7 @@
 #include <leveldb/env.h>
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <string>
 #include <utility>
@@ -402,6 +403,22 @@ TEST(LogStore, FilesStayBelowTwiceTheLiveDataPlusAFewSegments) {
   EXPECT_EQ(groups[20].meta, "idle 119");
   EXPECT_EQ(groups[20].truncated_before, Slot(3));
   EXPECT_THAT(rig.Read(GroupId(119)).value(), ElementsAre(At(3, "kept")));
+}
+
+// In a small segment, the padding of the cleaner's own batches can outweigh the records.
+TEST(LogStore, TheCleanerOfAnIdleLogComesToRest) {
+  for (const size_t entry_bytes : {100u, 1000u, 2100u, 4100u, 9000u}) {
+    LogRig rig(16, {.segment_bytes = 16 << 10});
+    ASSERT_TRUE(rig.Open().ok());
+    for (uint64_t slot = 1; slot <= 300; ++slot) {
+      ASSERT_TRUE(rig.Write(Entry(1, slot, std::string(entry_bytes, 'v'))).ok());
+    }
+    rig.RunFor(std::chrono::seconds(10));
+    const std::vector<std::string> segments = rig.Segments();
+    rig.RunFor(std::chrono::seconds(1));
+    EXPECT_TRUE(rig.Segments() == segments) << "with entries of " << entry_bytes << " bytes";
+    EXPECT_THAT(rig.Read(GroupId(1)).value(), SizeIs(300));
+  }
 }
 
 TEST(LogStore, ManyRestartsLeaveFewSegments) {
