@@ -9,6 +9,14 @@
 #ifndef RUNTIME_TEAR_DOWN_H_
 #define RUNTIME_TEAR_DOWN_H_
 
+#include <memory>
+
+#include "absl/status/status.h"
+#include "runtime/deadline.h"
+#include "runtime/event.h"
+#include "runtime/executor.h"
+#include "runtime/task.h"
+
 namespace runtime {
 
 class TearDown {
@@ -23,6 +31,23 @@ class TearDown {
  private:
   static inline constinit thread_local int depth_ = 0;
 };
+
+namespace internal {
+
+inline Task<absl::Status> AwaitPostedWork() {
+  const auto done = std::make_shared<Event>();
+  Executor::Current().Post([done] { done->Set(); });
+  co_return co_await done->Wait();
+}
+
+}  // namespace internal
+
+// Waits until the handlers that were unregistered on this executor have ended or are destroyed.
+// That takes one turn of the executor, even if the caller is cancelled.
+inline Task<void> AwaitUnregisteredHandlers() {
+  // A network posts their destruction, and posted work runs in order.
+  (co_await Shielded(internal::AwaitPostedWork())).IgnoreError();
+}
 
 }  // namespace runtime
 

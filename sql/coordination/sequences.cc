@@ -14,6 +14,7 @@
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/tear_down.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "sql/coordination/sequences.pb.h"
@@ -212,8 +213,7 @@ Sequences::Sequences(runtime::World* world, truetime::TrueTime* truetime, txn::G
 
 Task<void> Sequences::Close() {
   reservations_ = {};
-  // The calls of other nodes that were just cancelled end their transactions in this turn.
-  (co_await runtime::Yield()).IgnoreError();
+  co_await runtime::AwaitUnregisteredHandlers();
   co_await scope_.Close();
   std::vector<Task<absl::Status>> returns;
   for (const auto& [key, supply] : supplies_) {

@@ -92,6 +92,20 @@ TEST(ReadOnlyTest, AStrongReadSeesAllThatWasAcknowledged) {
   }
 }
 
+// A write that has read ahead is checked only for changes after the timestamp of its read.
+TEST(ReadOnlyTest, ACachedRowOfAFollowerIsTheRowAtItsTimestamp) {
+  TransactionCluster cluster(1);
+  MustWrite(cluster, 4, "a", "1");
+  cluster.RunFor(2s);
+  const int follower = cluster.FollowerOf(1);
+  ASSERT_EQ(Text(ReadAt(cluster, follower, {"a"}, ReadBound::Bounded(10s))), "1 ");
+  cluster.universe().link(Node(cluster.AwaitLeader(1)), Node(follower)).cut = true;
+  MustWrite(cluster, 4, "a", "2");
+  const auto read = ReadAt(cluster, follower, {"a"}, ReadBound::Bounded(10s));
+  ASSERT_EQ(Text(read), "1 ");
+  EXPECT_EQ(Text(ReadAt(cluster, 4, {"a"}, ReadBound::At(read->at))), "1 ");
+}
+
 TEST(ReadOnlyTest, ReadsThePastAtAnyNode) {
   TransactionCluster cluster(1);
   const Timestamp first = MustWrite(cluster, 1, "a", "1");
@@ -448,6 +462,38 @@ TEST(GatewayTest, Closes) {
   TransactionCluster cluster(5);
   MustWrite(cluster, 4, "a", "1");
   EXPECT_THAT(cluster.Await(4, CloseGateway(cluster.gateway(4))), Optional(absl::OkStatus()));
+}
+
+Task<absl::StatusOr<std::string>> WriteForACaller(Gateway* gateway) {
+  CO_RETURN_IF_ERROR((co_await WriteOne(gateway, "a", "2")).status());
+  co_return "";
+}
+
+Task<void> CallTheWriter(runtime::World* world) {
+  EXPECT_FALSE((co_await world->network().Call(Node(4), "/test/Write", "", 60s)).ok());
+}
+
+Task<absl::Status> ServeAndClose(runtime::World* world, Gateway* gateway, int* calls) {
+  runtime::Network::Registration served = world->network().Serve(
+      "/test/Write", &runtime::Executor::Current(), [gateway, calls](NodeId, const std::string&) {
+        ++*calls;
+        return WriteForACaller(gateway);
+      });
+  CO_RETURN_IF_ERROR(co_await runtime::SleepFor(2s));
+  served = {};
+  co_return co_await CloseGateway(gateway);
+}
+
+// A node stops like this while a new node's request to join waits for a leader.
+TEST(GatewayTest, ClosesWhileAnUnregisteredHandlerHasATransaction) {
+  TransactionCluster cluster(5);
+  MustWrite(cluster, 4, "a", "1");
+  for (const int node : {2, 3}) cluster.universe().node(Node(node)).Pause();
+  cluster.Begin(1, CallTheWriter(&cluster.world(1)));
+  int calls = 0;
+  EXPECT_THAT(cluster.Await(4, ServeAndClose(&cluster.world(4), cluster.gateway(4), &calls)),
+              Optional(absl::OkStatus()));
+  EXPECT_EQ(calls, 1);
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/tear_down.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/leader/shard_server.h"
@@ -53,6 +54,7 @@ GatewayCore::GatewayCore(runtime::World* world, truetime::TrueTime* truetime, Sh
 }
 
 Task<void> GatewayCore::Close() {
+  co_await runtime::AwaitUnregisteredHandlers();  // They may still have transactions.
   CHECK(open_.empty()) << "transactions outlive their gateway";
   co_await upkeep_.Close();
   co_await releases_.Join();
