@@ -269,14 +269,15 @@ int64_t TimesBlocked() {
 }
 
 Task<bool> BriefWorkStaysThoughItTakesLong(RealWorld* world) {
-  for (int in_a_row = 0; in_a_row < 5;) {
+  int in_a_row = 0;
+  for (int round = 0; round < 100 && in_a_row < 5; ++round) {
     const int64_t before = TimesBlocked();
     if (!co_await RunsOnLoop(world, &Compute)) co_return false;
     in_a_row = TimesBlocked() == before ? in_a_row + 1 : 0;
     // A page fault can block the thread too. The helpers then rightly take over for 100 ms.
     if (in_a_row == 0) (co_await runtime::SleepFor(std::chrono::milliseconds(100))).IgnoreError();
   }
-  co_return true;
+  co_return in_a_row == 5;
 }
 
 TEST(HelperThreads, TakeOverBriefWorkOnlyIfItBlocks) {
