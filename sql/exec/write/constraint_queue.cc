@@ -377,8 +377,16 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
   // A new child still has the key that was noted, unless a later write has changed it.
   const bool rewritten = acted_ || keeps_order_ || context_.has_several_writers;
   const bool searches = subject.kind == Kind::kNewChild ? rewritten : subject.kind != Kind::kUnique;
+  std::optional<Row> refused_child;
+  const auto violated = [&](Batch keys) {
+    Row first = keys.front();
+    absl::Status refusal = Violated(subject, std::move(keys));
+    if (!refusal.ok() && subject.kind == Kind::kNewChild) refused_child = std::move(first);
+    return refusal;
+  };
+  absl::Status status;
   RowStore orphans(context_.memory);
-  for (size_t next = 0; next < work->keys->size();) {
+  for (size_t next = 0; next < work->keys->size() && status.ok();) {
     CO_ASSIGN_OR_RETURN(Batch keys, work->keys->TakeBatch(&next));
     if (subject.kind == Kind::kUnique) {
       CO_ASSIGN_OR_RETURN(
@@ -390,12 +398,14 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
     if (searches) {
       for (Row& key : keys) CO_RETURN_IF_ERROR(orphans.Add(std::move(key)));
     } else if (!keys.empty()) {
-      CO_RETURN_IF_ERROR(Violated(subject, std::move(keys)));
+      status = violated(std::move(keys));
     }
   }
-  if (orphans.empty()) co_return absl::OkStatus();
-  const KeySink violated = [&](Batch keys) { return Violated(subject, std::move(keys)); };
-  co_return co_await FindChildren(context, subject.reference, &orphans, violated);
+  if (!orphans.empty())
+    status = co_await FindChildren(context, subject.reference, &orphans, violated);
+  if (refused_child)
+    CO_RETURN_IF_ERROR(co_await CheckParentNotRemoved(context, subject.reference, *refused_child));
+  co_return status;
 }
 
 absl::Status ConstraintQueue::Violated(const Subject& subject, Batch keys) {

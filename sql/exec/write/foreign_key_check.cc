@@ -164,6 +164,19 @@ Task<absl::Status> FindChildren(CheckContext context, const BoundReference* refe
   }
 }
 
+Task<absl::Status> CheckParentNotRemoved(CheckContext context, const BoundReference* reference,
+                                         Row key) {
+  if (context.rows->isolation() != Isolation::kRepeatableRead) co_return absl::OkStatus();
+  // PostgreSQL checks only the newest rows of a partitioned table.
+  if (reference->parent_partitions != nullptr) co_return absl::OkStatus();
+  std::optional<txn::Key> entry = ParentEntries(context.catalog, reference).Of(key);
+  if (!entry) co_return absl::OkStatus();
+  std::vector<txn::Key> entries = {*std::move(entry)};
+  CO_ASSIGN_OR_RETURN(const txn::Values seen, co_await context.rows->Get(entries, RowLock::kPlain));
+  if (!seen.front().has_value()) co_return absl::OkStatus();
+  co_return co_await context.rows->LockUnchanged(std::move(entries), RowLock::kShared);
+}
+
 Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* reference,
                                    ChangedSide side, Batch keys) {
   CO_ASSIGN_OR_RETURN(Batch missing,
@@ -172,10 +185,15 @@ Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* r
   if (context.memory == nullptr) context.memory = &own_memory;
   RowStore orphans(context.memory);
   for (Row& key : missing) CO_RETURN_IF_ERROR(orphans.Add(std::move(key)));
+  std::optional<Row> refused_child;
   const KeySink fail = [&](const Batch& found) {
+    if (side == ChangedSide::kChild) refused_child = found.front();
     return ReferenceViolation(*reference, side, found.front(), *context.format);
   };
-  co_return co_await FindChildren(context, reference, &orphans, fail);
+  absl::Status status = co_await FindChildren(context, reference, &orphans, fail);
+  if (refused_child)
+    CO_RETURN_IF_ERROR(co_await CheckParentNotRemoved(context, reference, *refused_child));
+  co_return status;
 }
 
 Task<absl::StatusOr<Batch>> DuplicatedKeys(CheckContext context, const Table* table,

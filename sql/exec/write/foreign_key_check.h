@@ -60,6 +60,10 @@ runtime::Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context,
 using KeySink = std::function<absl::Status(Batch keys)>;
 runtime::Task<absl::Status> FindChildren(CheckContext context, const BoundReference* reference,
                                          const RowStore* keys, KeySink found);
+// Call this before a new child is refused for its `key`. At REPEATABLE READ, it fails with 40001 if
+// the snapshot has the parent and another transaction has removed it since.
+runtime::Task<absl::Status> CheckParentNotRemoved(CheckContext context,
+                                                  const BoundReference* reference, Row key);
 // Fails with 23503 if the foreign key is violated for one of `keys`.
 runtime::Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* reference,
                                             ChangedSide side, Batch keys);

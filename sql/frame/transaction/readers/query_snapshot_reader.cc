@@ -169,7 +169,7 @@ std::optional<absl::Status> QuerySnapshotReader::MayReadSnapshot(absl::Span<cons
 template <typename T, typename Call>
 Task<absl::StatusOr<T>> QuerySnapshotReader::InSnapshot(absl::Status allowed, Call call) {
   CO_RETURN_IF_ERROR(allowed);
-  const txn::ReadBound bound = txn::ReadBound::At(read_at_);
+  const txn::ReadBound bound = txn::ReadBound::At(block_snapshot_.value_or(read_at_));
   // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
   if (core_.transaction.speculates()) CO_RETURN_IF_ERROR(co_await core_.transaction.ConfirmReads());
   txn::Transaction* const transaction = core_.transaction.get();
