@@ -43,11 +43,19 @@ absl::Status CheckDatabaseNames(const ParsedText& statements, const Frame& frame
   return absl::OkStatus();
 }
 
+// TX-READ-AHEAD. Over outdated rows, a recursive query may never end. A second attempt cannot take
+// back a seeded random number.
+bool MaySpeculate(const Frame& frame, const PlannedStatement& plan) {
+  // Each WITH query that writes has one working table, and is not recursive.
+  const bool may_recurse = plan.working_tables > plan.changes.size();
+  return !frame.block().open() && plan.changes_rows && !may_recurse && !frame.session().seeded;
+}
+
 Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, &frame->statement()));
   SqlTransaction& transaction = *frame->transaction();
-  if (!frame->block().open() && run->plan().changes_rows) transaction.Speculate();
+  if (MaySpeculate(*frame, run->plan())) transaction.Speculate();
   uint64_t given = 0;
   const size_t rows_max = run->plan().changes_rows ? 0 : frame->statement().rows_max;
   if (rows_max > 0) {

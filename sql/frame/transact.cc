@@ -145,6 +145,8 @@ class LoneStep final : public RunningStep {
   Isolation isolation() const override { return Served(options_.isolation); }
   Remedy RemedyForConflict() override { return Remedy::kLockInOrder; }
 
+  // Forgets the notices of a failed attempt unless its reads were true (TX-READ-AHEAD).
+  Task<void> ConfirmNotices(SqlTransaction* transaction, absl::Status error);
   // Ends an attempt that has failed. Returns whether it needs a read-write transaction instead.
   bool Fail(const absl::Status& error, bool has_sent);
 
@@ -157,6 +159,7 @@ class LoneStep final : public RunningStep {
 
 Task<absl::Status> LoneStep::Try() {
   SessionState& state = session();
+  const size_t notices = caller().notices().size();
   absl::Status status;
   {
     // Rows that have been sent must come again before the commit, so they are not held back.
@@ -189,11 +192,17 @@ Task<absl::Status> LoneStep::Try() {
       traced().StopTracing();
       co_return co_await held.Release();
     }
+    if (caller().notices().size() > notices) co_await ConfirmNotices(&transaction, status);
     if (!Fail(status, held.seen())) co_return status;
   }
   Undo(status);
   options_ = state.DefaultOptions();
   co_return co_await Try();
+}
+
+Task<void> LoneStep::ConfirmNotices(SqlTransaction* transaction, absl::Status error) {
+  // A commit whose outcome is unknown may have failed its check.
+  if (absl::IsUnknown(error) || !(co_await transaction->ConfirmReads()).ok()) ForgetNotices();
 }
 
 bool LoneStep::Fail(const absl::Status& error, bool has_sent) {

@@ -41,6 +41,9 @@ Task<absl::StatusOr<Datum>> SleepSeconds(const Function*, Row arguments, Frame* 
   constexpr double kSecondsMax = 1e9;
   const double seconds =
       frame->session().inputs.repeating() ? 0 : std::clamp(arguments[0].real(), 0.0, kSecondsMax);
+  // TX-READ-AHEAD: the length may come from an outdated row.
+  if (frame->transaction() != nullptr && !frame->block().open())
+    CO_RETURN_IF_ERROR(co_await frame->transaction()->ConfirmReads());
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
       std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds))));
   co_return VoidValue();

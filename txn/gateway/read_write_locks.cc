@@ -24,6 +24,8 @@ namespace {
 // A transaction in more groups than this names them only once it has had to wait.
 constexpr size_t kGroupsAlwaysNamed = 64;
 constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
+// How long a transaction waits for a lock while it has unchecked reads.
+constexpr runtime::Duration kUncheckedWaitMax = std::chrono::milliseconds(10);
 constexpr runtime::Duration kWithdrawalMax = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -59,6 +61,7 @@ WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
     // The tries also serve as keep-alives, and end before a second try would begin (TX-PATIENT).
     const GatewayOptions& options = core_.options();
     terms.try_max = std::min({options.attempt_max / 2, options.keep_alive_every, lock_wait_max_});
+    if (reads_.Count(Ground::kNone) > 0) terms.try_max = kUncheckedWaitMax;
   }
   for (const auto& [other, known] : ledger_.groups()) {
     if (other != group) terms.groups.push_back(other);
@@ -82,6 +85,10 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
     if (!RefusalOf(reply.status())) ledger_.At(group).may_wait = true;
     if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
     if (state_ == State::kEnded) co_return end_;
+    // TX-READ-AHEAD: an outdated row may have led to this lock. The next attempt locks first.
+    if (reads_.Count(Ground::kNone) > 0) {
+      co_return Refuse(Refusal::Kind::kAborted, "it has met a lock before its reads were checked");
+    }
     waited_at_ = GatewayCore::Now();
     if (waited_at_ - begin >= lock_wait_max_) co_return lock_wait_error_;
   }

@@ -22,6 +22,8 @@ namespace {
 // As in PostgreSQL, a loop that ends after a few rows has locked only a few.
 constexpr int64_t kFirstRowsAhead = 10;
 constexpr int64_t kRowsAhead = 50;
+// TX-READ-AHEAD: a loop over an outdated row may never end, so the reads are checked at this jump.
+constexpr size_t kConfirmingJump = 10'000;
 
 constexpr char kInvalidTermination[] = "2D000";
 constexpr char kNoActiveHandler[] = "0Z002";
@@ -92,6 +94,8 @@ absl::Status Machine::Execute(const Jump& jump) {
   }
   next_ = program_.labels[jump.to];
   RETURN_IF_ERROR(Leave(jump.scopes));
+  if (++jumps_ == kConfirmingJump && frame_.transaction() != nullptr && !frame_.block().open())
+    return Await(frame_.transaction()->ConfirmReads());
   return runtime::CheckInterrupt();
 }
 

@@ -125,6 +125,7 @@ class Machine {
   SqlRunner sql_;
   std::vector<Scope> scopes_;
   size_t next_ = 0;
+  size_t jumps_ = 0;
   Place place_;  // Where the running instruction comes from.
   std::optional<runtime::Task<absl::Status>> waiting_;
   bool reraises_ = false;  // The error that is passing has its context already.

@@ -81,8 +81,11 @@ runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
   const bool speculated = std::exchange(speculates_, false);
   if (transaction_ == nullptr || !(speculated || transaction_->follows() || transaction_->defers()))
     co_return absl::OkStatus();
-  co_return NoteLoss(
-      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
+  absl::Status confirmed =
+      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads());
+  // A routine may catch the error, so the next call must fail too.
+  speculates_ = speculated && !confirmed.ok();
+  co_return NoteLoss(std::move(confirmed));
 }
 
 void LazyTransaction::StopDeferring() {

@@ -71,11 +71,12 @@ Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
 
 // A locking read sees the newest rows, also those that a schema change has written or removed.
 Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
-  // The error may come from a row that was read ahead, or from a commit that is only proposed.
   const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
                        HasState(error, sqlstate::kLockNotAvailable) ||
                        HasState(error, sqlstate::kQueryCancelled);
-  if (!absl::IsAborted(error) && !stopped) {
+  // The error may come from a row that was read ahead, or from a commit that is only proposed. In a
+  // statement that speculates, even a timeout can have such a row's values in its context.
+  if (!absl::IsAborted(error) && (!stopped || core_.transaction.speculates())) {
     if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
   }
   const std::string state = ReportOf(error).sqlstate;
