@@ -103,7 +103,8 @@ TEST(ReadOnlyTest, ACachedRowOfAFollowerIsTheRowAtItsTimestamp) {
   MustWrite(cluster, 4, "a", "2");
   const auto read = ReadAt(cluster, follower, {"a"}, ReadBound::Bounded(10s));
   ASSERT_EQ(Text(read), "1 ");
-  EXPECT_EQ(Text(ReadAt(cluster, 4, {"a"}, ReadBound::At(read->at))), "1 ");
+  EXPECT_TRUE(ReadAt(cluster, 4, {"a"}, ReadBound::At(read->at)).value().values == read->values)
+      << "TX-AT-ONCE: the row had been replaced at the timestamp of its read";
 }
 
 TEST(ReadOnlyTest, ReadsThePastAtAnyNode) {
