@@ -207,7 +207,7 @@ void PlayStalledDisk(Universe* universe) {
   const std::string deposit = stage.Run(alice, "deposit 50", kDeposit);
   stage.Say(StrCat("Alice deposits 50 through node 2, and gets ", deposit, " after ",
                    TimeSince(universe, start), "."));
-  // Outside a block, his write would follow hers, although the leader cannot apply it (TX-FOLLOW).
+  // Bob uses a block, because a lone write would not wait for Alice's commit (TX-FOLLOW).
   const std::string balance =
       stage.Run(bob, "deposit 50", StrCat("BEGIN; ", kDeposit, " RETURNING balance; COMMIT"));
   stage.Say(StrCat("Bob deposits 50 too and asks for the balance. He gets ", balance, "."));

@@ -41,7 +41,7 @@ Task<absl::StatusOr<Datum>> SleepSeconds(const Function*, Row arguments, Frame* 
   constexpr double kSecondsMax = 1e9;
   const double seconds =
       frame->session().inputs.repeating() ? 0 : std::clamp(arguments[0].real(), 0.0, kSecondsMax);
-  // TX-READ-AHEAD: the length may come from an outdated row.
+  // TX-READ-AHEAD: the time to sleep may come from an outdated row.
   if (frame->transaction() != nullptr && !frame->block().open())
     CO_RETURN_IF_ERROR(co_await frame->transaction()->ConfirmReads());
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(

@@ -44,7 +44,7 @@ LogCleaner::LogCleaner(runtime::World* world, std::string directory, LogStoreOpt
 
 double LogCleaner::Excess() const {
   // Live data is stored twice, and an equal amount of dead data is allowed. So is the overhead:
-  // cleaning cannot remove it, and would go on for ever.
+  // each cleaning writes it again, so the cleaner would otherwise never stop.
   const uint64_t allowed = 4 * index_->live_bytes() + 3 * options_.segment_bytes +
                            index_->segments().size() * kCleaningOverhead;
   return static_cast<double>(index_->file_bytes()) / static_cast<double>(allowed) - 1;

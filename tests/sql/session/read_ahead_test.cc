@@ -1,5 +1,5 @@
-// Tests that a client notices nothing of an outdated row that its statement has read at a follower
-// (TX-READ-AHEAD).
+// Tests that an outdated row, which a statement has read at a follower, is in no notice or error
+// and causes no long wait (TX-READ-AHEAD).
 #include <gtest/gtest.h>
 
 #include <chrono>
