@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(isochron VERSION 0.3.0 LANGUAGES C CXX)
+project(isochron VERSION 0.4.0 LANGUAGES C CXX)
 
 option(BUILD_TESTING "Build the tests" ON)
 

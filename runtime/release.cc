@@ -8,7 +8,7 @@ namespace runtime {
 namespace {
 
 // The release that introduced each level, from level 1 on.
-constexpr const char* kReleaseOfLevel[] = {"0.1.0", "0.2.0", "0.3.0"};
+constexpr const char* kReleaseOfLevel[] = {"0.1.0", "0.2.0", "0.3.0", "0.4.0"};
 static_assert(std::size(kReleaseOfLevel) == NumberOf(kNewestLevel));
 
 }  // namespace

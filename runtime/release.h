@@ -22,11 +22,12 @@ enum class Level : uint32_t {  // NOLINT(performance-enum-size): peers may name 
   k1 = 1,                      // Release 0.1.0.
   k2 = 2,                      // Release 0.2.0.
   k3 = 3,                      // Release 0.3.0.
+  k4 = 4,                      // Release 0.4.0.
 };
 
 // The levels that this build reads.
 inline constexpr Level kOldestLevel = Level::k1;
-inline constexpr Level kNewestLevel = Level::k3;
+inline constexpr Level kNewestLevel = Level::k4;
 
 constexpr uint32_t NumberOf(Level level) { return static_cast<uint32_t>(level); }
 // Converts a number from a file or a message. Release 0.1.0 leaves it out, so 0 means level 1.

@@ -25,7 +25,7 @@ endforeach()
 
 # clang-tidy checks the C++ that CI has not seen yet, and with --long all that is new since the last
 # release. Move `linted` on only to a commit of main on which CI has passed.
-set(linted aba18f48)
+set(linted 8d991679)
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)

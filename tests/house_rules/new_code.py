@@ -6,7 +6,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-LAST_RELEASE = "f4f406f6"  # 0.2.0. Each release moves this on.
+LAST_RELEASE = "8d991679"  # 0.3.0. Each release moves this on.
 
 Lines = dict[str, set[int]]  # Line numbers, from 1, by path.
 
