@@ -76,4 +76,4 @@ add_floor(
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span
-           absl::inlined_vector ICU::uc ICU::i18n LibXml2::LibXml2)
+           absl::inlined_vector ICU::uc ICU::i18n LibXml2::LibXml2 gmp)

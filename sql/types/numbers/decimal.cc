@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <array>
-#include <boost/multiprecision/cpp_int.hpp>
+#include <boost/multiprecision/gmp.hpp>
 #include <cmath>
 #include <functional>
 #include <limits>
@@ -23,7 +23,9 @@
 namespace sql {
 
 using Small = __int128;
-using Big = boost::multiprecision::cpp_int;
+// GMP converts and divides in less than quadratic time, so no operation needs an interrupt check.
+using Big =
+    boost::multiprecision::number<boost::multiprecision::gmp_int, boost::multiprecision::et_off>;
 using Kind = Decimal::Kind;
 
 struct Decimal::Large {
@@ -96,8 +98,8 @@ struct DecimalParts {
   }
 
   static Decimal Make(const Big& value, int scale) {
-    constexpr Small kMax = std::numeric_limits<Small>::max();
-    if (value <= kMax && value >= -kMax) return Make(static_cast<Small>(value), scale);
+    if (mpz_sizeinbase(value.backend().data(), 2) <= std::numeric_limits<Small>::digits)
+      return Make(static_cast<Small>(value), scale);
     Decimal result;
     result.scale_ = scale;
     result.large_ = std::make_shared<const Decimal::Large>(Decimal::Large{value});
@@ -236,7 +238,7 @@ Decimal Decimal::FromScaled(int64_t value, int scale) { return Parts::Make(Small
 Decimal Decimal::FromWideScaled(Small value, int scale) { return Parts::Make(value, scale); }
 
 absl::StatusOr<Decimal> Decimal::FromDigits(bool negative, absl::string_view digits, int scale) {
-  // With a leading zero, cpp_int would parse the digits as octal.
+  // With a leading zero, GMP would parse the digits as octal.
   digits.remove_prefix(std::min(digits.find_first_not_of('0'), digits.size()));
   if (scale > kScaleMax) return Overflow();
   const int shown = std::max(scale, 0);
@@ -392,7 +394,7 @@ int Decimal::Compare(const Decimal& a, const Decimal& b) {
   const std::optional<Small> x = Parts::SmallAt(a, scale), y = Parts::SmallAt(b, scale);
   if (x && y) return (*x > *y) - (*x < *y);
   if (a.sign() != b.sign()) return a.sign() - b.sign();
-  return Parts::BigAt(a, scale).compare(Parts::BigAt(b, scale));
+  return std::clamp(Parts::BigAt(a, scale).compare(Parts::BigAt(b, scale)), -1, 1);
 }
 
 size_t Decimal::Hash() const {
@@ -404,7 +406,8 @@ size_t Decimal::Hash() const {
 }
 
 size_t Decimal::heap_bytes() const {
-  return large_ == nullptr ? 0 : sizeof(Large) + large_->value.backend().size() * sizeof(uint64_t);
+  if (large_ == nullptr) return 0;
+  return sizeof(Large) + mpz_size(large_->value.backend().data()) * sizeof(mp_limb_t);
 }
 
 absl::StatusOr<Decimal> Decimal::FromText(absl::string_view text) {
