@@ -1,5 +1,6 @@
 #include "sql/types/text/xml_parser.h"
 
+#include <libxml/SAX2.h>
 #include <libxml/parser.h>
 #include <libxml/parserInternals.h>
 #include <libxml/xmlmemory.h>
@@ -7,6 +8,8 @@
 #include <libxml/xpathInternals.h>
 #include <unicode/utf8.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
@@ -50,10 +53,19 @@ absl::string_view FromLibxml(const xmlChar* text) {
 }
 
 constinit thread_local xmlXPathContext* running_xpath = nullptr;
+constinit thread_local xmlParserCtxt* running_parser = nullptr;
 
-// The library has no callback during a search, so its allocations check for interrupts, and thus
-// for the statement's memory. An interrupt uses up the search's steps.
+// Unlike xmlStopParser(), this frees no input, so it is safe at any point of the parser.
+void StopParserIfInterrupted() {
+  if (running_parser == nullptr || !runtime::Interrupted()) return;
+  running_parser->instate = XML_PARSER_EOF;
+  running_parser->disableSAX = 1;
+}
+
+// The library has no callback for interrupts, so its allocations check for them, and thus for the
+// statement's memory. An interrupt uses up a search's steps.
 void* AllocateForLibxml(size_t bytes) {
+  StopParserIfInterrupted();
   if (running_xpath != nullptr && runtime::Interrupted()) running_xpath->opCount = kXpathStepsMax;
   return std::malloc(bytes);
 }
@@ -107,39 +119,85 @@ struct ParsedXml {
   bool has_valid_namespaces = false;
 };
 
-// Content is parsed inside an added element.
-absl::StatusOr<ParsedXml> ParseWithLibxml(absl::string_view text, bool document) {
-  constexpr size_t kChunkBytes = 16 << 10;
-  PrepareLibxml();
-  const XmlOwner<xmlParserCtxt> parser(
-      xmlCreatePushParserCtxt(nullptr, nullptr, nullptr, 0, nullptr), xmlFreeParserCtxt);
-  // The library limits the growth of entities only while it replaces them.
-  xmlCtxtUseOptions(parser.get(), XML_PARSE_NOENT | XML_PARSE_NONET | XML_PARSE_IGNORE_ENC);
-  absl::string_view body = text;
-  XmlDeclaration::Take(&body);
-  const absl::string_view parts[] = {text.substr(0, text.size() - body.size()),
-                                     document ? "" : "<content>", body,
-                                     document ? "" : "</content>"};
-  bool stopped = false;
-  const auto feed = [&](absl::string_view chunk, bool last) {
-    xmlParseChunk(parser.get(), chunk.data(), static_cast<int>(chunk.size()), last ? 1 : 0);
-    stopped = parser->wellFormed == 0 || parser->disableSAX != 0 || runtime::Interrupted();
-  };
-  for (const absl::string_view part : parts) {
-    for (size_t at = 0; at < part.size() && !stopped; at += kChunkBytes)
-      feed(part.substr(at, kChunkBytes), /*last=*/false);
+// The library walks through an element's attributes to append one. So it gets a few at a time, for
+// a temporary child, and they move from there to the end of the element's list.
+void StartXmlElement(void* context, const xmlChar* name, const xmlChar* prefix, const xmlChar* uri,
+                     int namespace_count, const xmlChar** namespaces, int attribute_count,
+                     int defaulted, const xmlChar** attributes) {
+  constexpr int kBatch = 256, kPointersPerAttribute = 5;
+  const auto* const parser = static_cast<xmlParserCtxt*>(context);
+  const int written = attribute_count - defaulted;
+  xmlSAX2StartElementNs(context, name, prefix, uri, namespace_count, namespaces,
+                        std::min(written, kBatch), 0, attributes);
+  if (written <= kBatch || parser->disableSAX != 0) return;
+  xmlNode* const element = parser->node;
+  xmlAttr* last = element->properties;
+  while (last != nullptr && last->next != nullptr) last = last->next;
+  for (int done = kBatch; done < written && parser->disableSAX == 0; done += kBatch) {
+    xmlSAX2StartElementNs(context, name, prefix, uri, 0, nullptr, std::min(written - done, kBatch),
+                          0, attributes + (ptrdiff_t{done} * kPointersPerAttribute));
+    xmlNode* const child = parser->node;
+    if (child == element || last == nullptr) return;  // The library has failed, and says so.
+    xmlSAX2EndElementNs(context, name, prefix, uri);
+    for (last->next = std::exchange(child->properties, nullptr); last->next != nullptr;) {
+      last->next->prev = last;
+      last = last->next;
+      last->parent = element;
+    }
+    xmlUnlinkNode(child);
+    xmlFreeNode(child);
   }
-  if (!stopped) feed("", /*last=*/true);
-  XmlOwner<xmlDoc> tree(parser->myDoc, xmlFreeDoc);
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
-  if (!stopped && xmlDocGetRootElement(tree.get()) != nullptr)
-    return ParsedXml{std::move(tree), parser->nsWellFormed != 0};
+}
+
+// Makes the parser check the text without building a tree. It then hardly allocates.
+void BuildNoXmlTree(xmlSAXHandler* handler) {
+  handler->startElementNs = [](void*, auto...) { StopParserIfInterrupted(); };
+  handler->endElementNs = nullptr;
+  handler->characters = handler->ignorableWhitespace = handler->cdataBlock = nullptr;
+  handler->comment = nullptr;
+  handler->processingInstruction = nullptr;
+}
+
+// The parser goes on after an error, so its last one may be only a consequence.
+void KeepFirstXmlError(void* /*context*/, xmlError* error) {
+  auto* const first = static_cast<std::string*>(running_parser->_private);
   const absl::string_view why =
-      absl::StripAsciiWhitespace(absl::NullSafeStringView(parser->lastError.message));
+      absl::StripAsciiWhitespace(absl::NullSafeStringView(error->message));
+  if (first->empty() && (error->level == XML_ERR_FATAL || error->code == XML_ERR_NO_MEMORY))
+    *first = absl::StrCat("line ", error->line, ": ", CheckText(why).ok() ? why : "");
+}
+
+// This is the parser that PostgreSQL uses. The library's push parser accepts other texts, and
+// gives other values. Content is parsed inside an added element.
+absl::StatusOr<ParsedXml> ParseWithLibxml(absl::string_view text, bool document, bool wants_tree) {
+  PrepareLibxml();
+  std::string wrapped;
+  if (!document) {
+    absl::string_view body = text;
+    XmlDeclaration::Take(&body);
+    wrapped =
+        absl::StrCat(text.substr(0, text.size() - body.size()), "<content>", body, "</content>");
+    text = wrapped;
+  }
+  std::string error;
+  const XmlOwner<xmlParserCtxt> parser(xmlNewParserCtxt(), xmlFreeParserCtxt);
+  parser->_private = &error;
+  parser->sax->serror = KeepFirstXmlError;
+  parser->sax->startElementNs = StartXmlElement;
+  // The library limits the growth of entities only while it replaces them in a tree.
+  if (!wants_tree && !absl::StrContains(text, "<!ENTITY")) BuildNoXmlTree(parser->sax);
+  running_parser = parser.get();
+  XmlOwner<xmlDoc> tree(
+      xmlCtxtReadMemory(parser.get(), text.data(), static_cast<int>(text.size()), nullptr, nullptr,
+                        XML_PARSE_NOENT | XML_PARSE_NONET | XML_PARSE_IGNORE_ENC),
+      xmlFreeDoc);
+  running_parser = nullptr;
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (tree != nullptr && parser->disableSAX == 0)
+    return ParsedXml{std::move(tree), parser->nsWellFormed != 0};
   return SqlError({.sqlstate = document ? kInvalidXmlDocument : kInvalidXmlContent,
                    .message = document ? "invalid XML document" : "invalid XML content",
-                   .detail = absl::StrCat("line ", parser->lastError.line, ": ",
-                                          CheckText(why).ok() ? why : "")});
+                   .detail = std::move(error)});
 }
 
 absl::Status AppendXmlNode(xmlNode* node, std::string* out) {
@@ -181,15 +239,16 @@ absl::StatusOr<Array> ValuesOfXpathResult(const xmlXPathObject& found) {
 absl::Status CheckXml(absl::string_view text, bool document) {
   // Only a document can have a DTD, but every document counts as content.
   if (!document && absl::StrContains(text, "<!DOCTYPE") &&
-      ParseWithLibxml(text, /*document=*/true).ok())
+      ParseWithLibxml(text, /*document=*/true, /*wants_tree=*/false).ok())
     return absl::OkStatus();
-  return ParseWithLibxml(text, document).status();
+  return ParseWithLibxml(text, document, /*wants_tree=*/false).status();
 }
 
 absl::StatusOr<Array> SearchXml(const std::string& path, absl::string_view document,
                                 const XmlNamespaces& namespaces) {
   if (path.empty()) return SqlError("22000", "empty XPath expression");
-  ASSIGN_OR_RETURN(const ParsedXml parsed, ParseWithLibxml(document, /*document=*/true));
+  ASSIGN_OR_RETURN(const ParsedXml parsed,
+                   ParseWithLibxml(document, /*document=*/true, /*wants_tree=*/true));
   if (!parsed.has_valid_namespaces)
     return SqlError(kInvalidXmlDocument, "the XML document has an invalid namespace");
   const XmlOwner<xmlXPathContext> context(xmlXPathNewContext(parsed.tree.get()),
