@@ -63,6 +63,9 @@ struct KeySpan {
   struct Bound {
     ExpressionPtr value;
     bool inclusive = true;
+    // The filter tests it too. If its value fails, the span has no such bound, and only a row
+    // within the other bound raises the error.
+    bool is_tested = false;
   };
   std::vector<ExpressionPtr> prefix = {};
   // The positions in `prefix` that hold arrays. The span is repeated for each array element.

@@ -88,9 +88,11 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
     bool null = false;
     for (const auto& [bound, to] : {std::pair(&span.low, &low), std::pair(&span.high, &high)}) {
       if (!*bound) continue;
-      ASSIGN_OR_RETURN(Datum value, Evaluate(*(*bound)->value, in));
-      null = null || value.is_null();
-      *to = {.value = std::move(value), .inclusive = (*bound)->inclusive};
+      absl::StatusOr<Datum> value = Evaluate(*(*bound)->value, in);
+      if (!value.ok() && (*bound)->is_tested) continue;
+      RETURN_IF_ERROR(value.status());
+      null = null || value->is_null();
+      *to = {.value = *std::move(value), .inclusive = (*bound)->inclusive};
     }
     if (null) continue;
     if (index_.columns[span.prefix.size()].by_extent) {

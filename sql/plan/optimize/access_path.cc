@@ -85,6 +85,19 @@ void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
   *spans = std::move(extended);
 }
 
+// In `g BETWEEN k AND k + 1`, where k is of another table, a row must pass the first bound before
+// the second one may fail. `other` may be null.
+void AddBound(KeyTest test, const KeyTest* other, std::optional<KeySpan::Bound> KeySpan::* end,
+              Match* match) {
+  const ExpressionPtr& value = test.values[0];
+  const bool is_tested = other != nullptr && other->condition < test.condition &&
+                         !AttributesOf(*value).empty() && !IsHarmless(value) && !Waits(*value);
+  for (KeySpan& span : match->spans)
+    span.*end = {value, /*inclusive=*/Satisfies(test.comparison, 0), is_tested};
+  test.exact &= !is_tested;
+  Imply(match, test);
+}
+
 void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
   const KeyTest* const low = FindTest(tests, column, [](Comparison comparison) {
     return comparison == Comparison::kGreater || comparison == Comparison::kGreaterEqual;
@@ -101,17 +114,8 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
     return Imply(match, *present);
   }
   match->range = true;
-  for (KeySpan& span : match->spans) {
-    if (low != nullptr)
-      span.low = {.value = low->values[0],
-                  .inclusive = low->comparison == Comparison::kGreaterEqual};
-    if (high != nullptr)
-      span.high = {.value = high->values[0],
-                   .inclusive = high->comparison == Comparison::kLessEqual};
-  }
-  for (const KeyTest* test : {low, high}) {
-    if (test != nullptr) Imply(match, *test);
-  }
+  if (low != nullptr) AddBound(*low, high, &KeySpan::low, match);
+  if (high != nullptr) AddBound(*high, low, &KeySpan::high, match);
 }
 
 void AddOverlap(const std::vector<KeyTest>& tests, size_t column, Match* match) {

@@ -66,8 +66,8 @@ bool AreBoundsOfOneValue(const ExpressionPtr& a, const ExpressionPtr& b, const A
 //
 // Precondition: they will see rows that the side itself would drop, so they are harmless on those.
 // If the statement has a security barrier, they are leakproof too. With `as_keys`, the other
-// operand of a comparison may fail if any join would compute it for each left row. A lookup in an
-// index computes both bounds of a range, so the two count as one term.
+// operand of a comparison may fail if any join would compute it for each left row. The second
+// bound of a range may enter too, because it fails only for a row that has passed the first.
 Conditions TakeEntering(Conditions* conditions, const AttributeSet& own, bool as_keys,
                         const Estimator& estimator) {
   const auto is_safe = [&own](const ExpressionPtr& operand) {
