@@ -171,6 +171,10 @@ absl::StatusOr<const PassingRowCheck::Demands*> PassingRowCheck::DemandsOf(
   }
   if (stored.partition) {
     ASSIGN_OR_RETURN(demands.bound, PartitionConstraint::Make(catalog, stored));
+    if (demands.bound->KeysWait()) {
+      demands.bound.reset();
+      demands.untestable |= has_left || (old != nullptr && !old->partition);
+    }
   }
   // A subscriber keeps no row of a table that is new or truncated.
   const bool keeps_rows =

@@ -86,7 +86,7 @@ Task<absl::Status> ConstraintCheck::Test(const std::vector<Row>* rows) {
       if (column.not_null && !column.is_index_expression() && row[i].is_null())
         CO_RETURN_IF_ERROR(Report(OfColumn(column, "a null violates NOT NULL"), row));
     }
-    CO_RETURN_IF_ERROR(TestBound(row));
+    if (bound_->bound != nullptr) CO_RETURN_IF_ERROR(co_await TestBound(&row));
     for (const Rule& rule : rules_) {
       // An outer join gives a materialized view nulls of any domain.
       if (table_.view && row[rule.column].is_null()) continue;
@@ -113,13 +113,13 @@ bool ConstraintCheck::Passes(const Rule& rule, const Row& row, const Datum& valu
   return ToText(type, value, {}) == ToText(type, stored, {});
 }
 
-absl::Status ConstraintCheck::TestBound(const Row& row) {
-  if (bound_->bound == nullptr) return absl::OkStatus();
-  const absl::StatusOr<bool> holds = Guarded([&] { return bound_->bound->Holds(row); });
-  if (holds.value_or(false)) return absl::OkStatus();
-  return Report({"partition bound", "", "a row lies outside the bound of its partition",
-                 "Delete the row from the partition, and insert it into the partitioned table."},
-                row, holds.status());
+Task<absl::Status> ConstraintCheck::TestBound(const Row* row) {
+  const absl::StatusOr<bool> holds =
+      co_await bound_->bound->AwaitHolds(row, subject_.context.session.get());
+  if (holds.value_or(false)) co_return absl::OkStatus();
+  co_return Report({"partition bound", "", "a row lies outside the bound of its partition",
+                    "Delete the row from the partition, and insert it into the partitioned table."},
+                   *row, holds.status());
 }
 
 Task<absl::Status> ConstraintCheck::TestReference(const BoundReference* reference,

@@ -52,7 +52,7 @@ class ConstraintCheck {
 
   absl::Status BindDomains(size_t column);
   bool Passes(const Rule& rule, const Row& row, const Datum& value) const;
-  absl::Status TestBound(const Row& row);
+  runtime::Task<absl::Status> TestBound(const Row* row);
   runtime::Task<absl::Status> TestReference(const BoundReference* reference,
                                             const std::vector<Row>* rows);
   // Returns `error` if the row has not caused it.

@@ -81,16 +81,21 @@ absl::StatusOr<bool> OpenPartitions::HasKeptLayout(const Table& leaf, TableId ro
   return PartitionChanged(leaf);
 }
 
-absl::Status OpenPartitions::CheckPresentBound(const Table& leaf, const Row& row) const {
-  const runtime::OnLoop on_loop;
-  const std::shared_ptr<const Catalog> catalog = PresentCatalog();
-  const Table* const present = catalog->FindTable(leaf.id);
-  // An AFTER trigger may change an open leaf, and a referential action may write it afterwards.
-  if (present == nullptr || !HaveSameLayout(leaf, *present)) return PartitionChanged(leaf);
-  ASSIGN_OR_RETURN(const TableRules* const rules, RulesOf(*catalog, *present));
-  if (rules->bound == nullptr) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool holds, Guarded([&] { return rules->bound->Holds(row); }));
-  return holds ? absl::OkStatus() : PartitionChanged(leaf);
+runtime::Task<absl::Status> OpenPartitions::CheckPresentBound(const Table* leaf,
+                                                              const Row* row) const {
+  std::shared_ptr<const Catalog> catalog;
+  const TableRules* rules = nullptr;
+  {
+    const runtime::OnLoop on_loop;
+    catalog = PresentCatalog();
+    const Table* const present = catalog->FindTable(leaf->id);
+    // An AFTER trigger may change an open leaf, and a referential action may write it afterwards.
+    if (present == nullptr || !HaveSameLayout(*leaf, *present)) co_return PartitionChanged(*leaf);
+    CO_ASSIGN_OR_RETURN(rules, RulesOf(*catalog, *present));
+  }
+  if (rules->bound == nullptr) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool holds, co_await rules->bound->AwaitHolds(row, context_.session));
+  co_return holds ? absl::OkStatus() : PartitionChanged(*leaf);
 }
 
 }  // namespace sql

@@ -19,6 +19,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/exec/execute.h"
 
 namespace sql {
@@ -59,7 +60,7 @@ class OpenPartitions {
   // Fails unless the leaf is still a partition of `root`. Returns whether it has kept its layout.
   absl::StatusOr<bool> HasKeptLayout(const Table& leaf, TableId root) const;
   // Fails if a row of the open leaf now belongs in another partition.
-  absl::Status CheckPresentBound(const Table& leaf, const Row& row) const;
+  runtime::Task<absl::Status> CheckPresentBound(const Table* leaf, const Row* row) const;
 
  private:
   std::shared_ptr<const Catalog> PresentCatalog() const;

@@ -104,7 +104,7 @@ class TableJob final : public RowJob {
     return {.row = row, .session = self_contained_ ? nullptr : context_.session.get()};
   }
   absl::Status CheckNotNull(const Row& row) const;
-  absl::Status CheckBound(const Row& row) const;
+  Task<absl::Status> CheckBound(const Row* row) const;
   // `entry` keeps its buffers for the next row, unless the sink takes them.
   absl::Status AddEntries(const txn::Key& source, Row* row, Entry* entry,
                           const EntrySink& sink) const;
@@ -316,7 +316,7 @@ Task<absl::Status> TableJob::Derive(NextRow next, EntrySink sink) {
     if (!new_values_.empty() || !generated_.empty())
       CO_RETURN_IF_ERROR(co_await ComputeValues(&old.values, row));
     if (!not_null_.empty()) CO_RETURN_IF_ERROR(CheckNotNull(*row));
-    if (bound_) CO_RETURN_IF_ERROR(Guarded([&] { return CheckBound(*row); }));
+    if (bound_) CO_RETURN_IF_ERROR(co_await CheckBound(row));
     for (const ExpressionPtr& checked : domain_checks_) {
       Evaluator check(*checked, On(row));
       if (!check.Run()) co_await check.Finish();
@@ -376,10 +376,10 @@ absl::Status TableJob::CheckNotNull(const Row& row) const {
   return absl::OkStatus();
 }
 
-absl::Status TableJob::CheckBound(const Row& row) const {
-  ASSIGN_OR_RETURN(const bool holds, bound_->Holds(row));
-  if (holds) return absl::OkStatus();
-  return SqlError(Violation(
+Task<absl::Status> TableJob::CheckBound(const Row* row) const {
+  CO_ASSIGN_OR_RETURN(const bool holds, co_await bound_->AwaitHolds(row, On(row).session));
+  if (holds) co_return absl::OkStatus();
+  co_return SqlError(Violation(
       sqlstate::kCheckViolation,
       is_narrowed_default_ ? absl::StrCat("updated partition constraint for default partition \"",
                                           table_.name, "\" would be violated by some row")

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/evaluator.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/plan/attribute.h"
@@ -79,6 +80,13 @@ absl::StatusOr<Row> PartitionLevel::KeyOf(const Row& row) const {
     ASSIGN_OR_RETURN(key.emplace_back(), Evaluate(*part, {.row = &row}));
   }
   return key;
+}
+
+runtime::Task<absl::StatusOr<Row>> PartitionLevel::AwaitKey(const Row* row,
+                                                            const SessionFacts* session) const {
+  RowEvaluator key(&keys, {.row = row, .session = session});
+  if (!key.Run()) co_await key.Finish();
+  co_return key.TakeRow();
 }
 
 // --- PartitionTree ---
@@ -206,14 +214,27 @@ absl::Status PartitionTree::AddChecksOfLastLeaf() {
 absl::StatusOr<PartitionTree::Descent> PartitionTree::Descend(const Row& row) const {
   if (table().is_union())
     return Descent{.leaf = row[table_oid_column_].is_null() ? 0 : SourceOf(row)};
-  for (Descent descent{.last = &nodes_.front()};;) {
+  Descent descent{.last = &nodes_.front()};
+  do {
     ASSIGN_OR_RETURN(descent.key, descent.last->level.KeyOf(row));
-    const std::optional<size_t> found = descent.last->level.map.Find(descent.key);
-    if (!found) return descent;
-    const Branch& branch = descent.last->branches[*found];
-    if (!branch.node) return Descent{.leaf = branch.first_leaf};
-    descent.last = &nodes_[*branch.node];
+  } while (StepDown(&descent));
+  return descent;
+}
+
+bool PartitionTree::StepDown(Descent* descent) const {
+  const std::optional<size_t> found = descent->last->level.map.Find(descent->key);
+  if (!found) return false;
+  const Branch& branch = descent->last->branches[*found];
+  if (branch.node) {
+    descent->last = &nodes_[*branch.node];
+  } else {
+    descent->leaf = branch.first_leaf;
   }
+  return branch.node.has_value();
+}
+
+bool PartitionTree::KeysWait() const {
+  return std::ranges::any_of(nodes_, [](const Node& node) { return AnyWaits(node.level.keys); });
 }
 
 absl::StatusOr<std::optional<size_t>> PartitionTree::Find(const Row& row) const {
@@ -223,6 +244,21 @@ absl::StatusOr<std::optional<size_t>> PartitionTree::Find(const Row& row) const 
 
 absl::StatusOr<size_t> PartitionTree::Route(const Row& row, const SessionFacts& session) const {
   ASSIGN_OR_RETURN(const Descent descent, Descend(row));
+  return RequireLeaf(descent, session);
+}
+
+runtime::Task<absl::StatusOr<size_t>> PartitionTree::AwaitRoute(const Row* row,
+                                                                const SessionFacts* session) const {
+  if (table().is_union()) co_return Guarded([&] { return Route(*row, *session); });
+  Descent descent{.last = &nodes_.front()};
+  do {
+    CO_ASSIGN_OR_RETURN(descent.key, co_await descent.last->level.AwaitKey(row, session));
+  } while (StepDown(&descent));
+  co_return Guarded([&] { return RequireLeaf(descent, *session); });
+}
+
+absl::StatusOr<size_t> PartitionTree::RequireLeaf(const Descent& descent,
+                                                  const SessionFacts& session) {
   if (descent.leaf) return *descent.leaf;
   const PartitionLevel& level = descent.last->level;
   std::vector<std::string> names;
@@ -304,13 +340,30 @@ absl::StatusOr<PartitionConstraint> PartitionConstraint::Make(const Catalog& cat
   return constraint;
 }
 
+bool PartitionConstraint::Test::Accepts(const Row& key) const {
+  const std::optional<size_t> found = level.map.Find(key);
+  return found && level.map.partitions()[*found]->id == expected;
+}
+
 absl::StatusOr<bool> PartitionConstraint::Holds(const Row& row) const {
-  for (const auto& [level, expected] : tests_) {
-    ASSIGN_OR_RETURN(const Row key, level.KeyOf(row));
-    const std::optional<size_t> found = level.map.Find(key);
-    if (!found || level.map.partitions()[*found]->id != expected) return false;
+  for (const Test& test : tests_) {
+    ASSIGN_OR_RETURN(const Row key, test.level.KeyOf(row));
+    if (!test.Accepts(key)) return false;
   }
   return true;
+}
+
+runtime::Task<absl::StatusOr<bool>> PartitionConstraint::AwaitHolds(
+    const Row* row, const SessionFacts* session) const {
+  for (const Test& test : tests_) {  // The constraint is immutable.
+    CO_ASSIGN_OR_RETURN(const Row key, co_await test.level.AwaitKey(row, session));
+    if (!test.Accepts(key)) co_return false;
+  }
+  co_return true;
+}
+
+bool PartitionConstraint::KeysWait() const {
+  return std::ranges::any_of(tests_, [](const Test& test) { return AnyWaits(test.level.keys); });
 }
 
 }  // namespace sql

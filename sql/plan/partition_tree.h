@@ -4,6 +4,9 @@
 // The tree of a union (sql/catalog/inheritance.h) has one node without branches. Its first leaf is
 // the parent itself, and its keys are the columns that the checks of its leaves restrict.
 //
+// A key waits if it calls a routine that is not inlined. Only the methods that return a Task can
+// compute such a key, and their arguments must outlive them.
+//
 // Both are immutable and point into one catalog, which caches them (bind/table_expression.h).
 #ifndef SQL_PLAN_PARTITION_TREE_H_
 #define SQL_PLAN_PARTITION_TREE_H_
@@ -16,6 +19,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/task.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/partition_map.h"
 #include "sql/expression/evaluate.h"
@@ -30,6 +34,7 @@ struct PartitionLevel {
   std::vector<ExpressionPtr> keys = {};
 
   absl::StatusOr<Row> KeyOf(const Row& row) const;
+  runtime::Task<absl::StatusOr<Row>> AwaitKey(const Row* row, const SessionFacts* session) const;
 };
 
 class PartitionTree {
@@ -77,6 +82,10 @@ class PartitionTree {
   absl::StatusOr<std::optional<size_t>> Find(const Row& row) const;
   // Like Find(), but fails with 23514 if there is none.
   absl::StatusOr<size_t> Route(const Row& row, const SessionFacts& session) const;
+  runtime::Task<absl::StatusOr<size_t>> AwaitRoute(const Row* row,
+                                                   const SessionFacts* session) const;
+  // Whether the key of any level waits.
+  bool KeysWait() const;
   // Returns the leaf that a row was read from.
   size_t SourceOf(const Row& row) const;
 
@@ -100,6 +109,9 @@ class PartitionTree {
   absl::Status AddLeavesOfUnion(const Table& united);
   absl::Status AddChecksOfLastLeaf();
   absl::StatusOr<Descent> Descend(const Row& row) const;
+  // Follows the branch for the descent's key. Returns whether that leads to another level.
+  bool StepDown(Descent* descent) const;
+  static absl::StatusOr<size_t> RequireLeaf(const Descent& descent, const SessionFacts& session);
 
   const Catalog* catalog_;
   std::deque<Node> nodes_;
@@ -122,11 +134,15 @@ class PartitionConstraint {
 
   // Whether a row of the partition is within its bound, and within those of its ancestors.
   absl::StatusOr<bool> Holds(const Row& row) const;
+  runtime::Task<absl::StatusOr<bool>> AwaitHolds(const Row* row, const SessionFacts* session) const;
+  bool KeysWait() const;
 
  private:
   struct Test {
     PartitionLevel level;
     TableId expected;
+
+    bool Accepts(const Row& key) const;
   };
   std::vector<Test> tests_;
 };

@@ -75,7 +75,8 @@ struct TableRules {
   std::shared_ptr<const PartitionConstraint> bound = {};  // Set for a partition.
   // Set for a partitioned table. Its rows obey the rules of their leaves, which include these.
   const PartitionTree* partitions = nullptr;
-  bool partition_checks_wait = false;  // One of the checks that only a partition has may wait.
+  // A partition key may wait, or one of the checks that only a partition has.
+  bool partition_checks_wait = false;
 
   const IndexRules& Of(const Index& index) const {
     return indexes[static_cast<size_t>(&index - table->indexes.data())];

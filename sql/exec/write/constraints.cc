@@ -31,7 +31,8 @@ RowConstraints::RowConstraints(const TableRules* rules, const ExecutionContext* 
     : table_(*rules->table),
       rules_(*rules),
       context_(*context),
-      waits_(AnyWaits(rules->checks) || std::ranges::any_of(rules->generated, GenerationWaits)) {
+      waits_(AnyWaits(rules->checks) || std::ranges::any_of(rules->generated, GenerationWaits) ||
+             (rules->bound != nullptr && rules->bound->KeysWait())) {
   for (size_t i = 0; i < table_.columns.size(); ++i) {
     if (table_.columns[i].not_null) not_null_.push_back(i);
   }
@@ -81,9 +82,17 @@ absl::Status RowConstraints::CheckNotNull(const Row& row) const {
 }
 
 absl::Status RowConstraints::CheckBound(const Row& row) const {
-  if (rules_.bound == nullptr) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool holds, rules_.bound->Holds(row));
-  if (holds) return absl::OkStatus();
+  return rules_.bound == nullptr ? absl::OkStatus() : JudgeBound(rules_.bound->Holds(row), row);
+}
+
+runtime::Task<absl::Status> RowConstraints::AwaitBound(const Row* row) const {
+  if (rules_.bound == nullptr) co_return absl::OkStatus();
+  const absl::StatusOr<bool> holds = co_await rules_.bound->AwaitHolds(row, context_.session);
+  co_return Guarded([&] { return JudgeBound(holds, *row); });
+}
+
+absl::Status RowConstraints::JudgeBound(const absl::StatusOr<bool>& holds, const Row& row) const {
+  if (holds.value_or(true)) return holds.status();
   return SqlError({.sqlstate = sqlstate::kCheckViolation,
                    .message = absl::StrCat("new row for relation \"", table_.name,
                                            "\" violates partition constraint"),
@@ -108,7 +117,7 @@ runtime::Task<absl::Status> RowConstraints::Check(const Row* row) const {
     if (!check.Run()) co_await check.Finish();
     CO_RETURN_IF_ERROR(Guarded([&] { return Judge(i, check.TakeValue(), *row); }));
   }
-  co_return Guarded([&] { return CheckBound(*row); });
+  co_return co_await AwaitBound(row);
 }
 
 absl::Status RowConstraints::Judge(size_t check, const absl::StatusOr<Datum>& result,

@@ -31,16 +31,19 @@ class RowConstraints {
   runtime::Task<absl::Status> Generate(Row* row) const;
   // Fails with 23502 (NOT NULL) or 23514 (CHECK, or the bound of a partition).
   runtime::Task<absl::Status> Check(const Row* row) const;
-  // Whether a generated column or a CHECK may wait. If not, Apply() does the work of both above.
+  // Whether a generated column, a CHECK or the bound may wait. If not, Apply() does the work of
+  // both above.
   bool waits() const { return waits_; }
   absl::Status Apply(Row* row) const;
   // The part of Apply() that does the work of Generate().
   absl::Status GenerateAtOnce(Row* row) const;
-  // The part of Check() that tests the bound.
+  // The parts of Apply() and of Check() that test the bound.
   absl::Status CheckBound(const Row& row) const;
+  runtime::Task<absl::Status> AwaitBound(const Row* row) const;
 
  private:
   absl::Status CheckNotNull(const Row& row) const;
+  absl::Status JudgeBound(const absl::StatusOr<bool>& holds, const Row& row) const;
   // Returns the violation of CHECK number `check` if `result` is false.
   absl::Status Judge(size_t check, const absl::StatusOr<Datum>& result, const Row& row) const;
   std::string FailingRow(const Row& row) const;

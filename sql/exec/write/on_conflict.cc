@@ -279,7 +279,7 @@ Task<absl::StatusOr<std::optional<Row>>> OnConflict::Updated(const Row* existing
     CO_ASSIGN_OR_RETURN(const bool kept, co_await changer_.FireBefore(existing, &updated));
     if (!kept) co_return std::nullopt;
   }
-  CO_ASSIGN_OR_RETURN(const bool stays, changer_.StaysInPartition(updated));
+  CO_ASSIGN_OR_RETURN(const bool stays, co_await changer_.StaysInPartition(&updated));
   if (!stays) {
     co_return SqlError(
         {.sqlstate = sqlstate::kFeatureNotSupported,

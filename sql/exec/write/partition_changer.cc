@@ -85,8 +85,18 @@ Task<absl::StatusOr<bool>> PartitionChanger::FireBefore(const Row* before, Row* 
 
 absl::StatusOr<PartitionChanger::Routed> PartitionChanger::FindLeaf(const Row& row) {
   RETURN_IF_ERROR(constraints_.CheckBound(row));
-  Routed routed;
-  ASSIGN_OR_RETURN(routed.leaf, tree_.Route(row, *context_.session));
+  ASSIGN_OR_RETURN(const size_t leaf, tree_.Route(row, *context_.session));
+  return InLeaf(leaf, row);
+}
+
+Task<absl::StatusOr<PartitionChanger::Routed>> PartitionChanger::AwaitLeaf(const Row* row) {
+  CO_RETURN_IF_ERROR(co_await constraints_.AwaitBound(row));
+  CO_ASSIGN_OR_RETURN(const size_t leaf, co_await tree_.AwaitRoute(row, context_.session));
+  co_return Guarded([&] { return InLeaf(leaf, *row); });
+}
+
+absl::StatusOr<PartitionChanger::Routed> PartitionChanger::InLeaf(size_t leaf, const Row& row) {
+  Routed routed{.leaf = leaf};
   ASSIGN_OR_RETURN(routed.changer, ChangerOf(routed.leaf));
   routed.stays = !row[tree_.table_oid_column()].is_null() && tree_.SourceOf(row) == routed.leaf;
   if (routed.stays) {
@@ -107,11 +117,6 @@ absl::StatusOr<const RowConstraints*> PartitionChanger::GeneratingSource(const R
   return source->rules().generated.empty() ? nullptr : &source->constraints();
 }
 
-absl::StatusOr<PartitionChanger::Routed> PartitionChanger::RouteAgain(Row left, Row* after) {
-  rows_.TakeValues(tree_.SourceOf(*after), std::move(left), after);
-  return Guarded([&] { return FindLeaf(*after); });
-}
-
 absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
   return Guarded([&]() -> absl::Status {
     ASSIGN_OR_RETURN(Routed routed, FindLeaf(*after));
@@ -119,7 +124,8 @@ absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
     if (source != nullptr) {
       Row left = rows_.ValuesFor(tree_.SourceOf(*after), *after);
       RETURN_IF_ERROR(source->GenerateAtOnce(&left));
-      ASSIGN_OR_RETURN(routed, RouteAgain(std::move(left), after));
+      rows_.TakeValues(tree_.SourceOf(*after), std::move(left), after);
+      ASSIGN_OR_RETURN(routed, FindLeaf(*after));
     }
     RETURN_IF_ERROR(routed.changer->PrepareAtOnce(&routed.row));
     rows_.Take(routed.leaf, std::move(routed.row), after);
@@ -129,12 +135,13 @@ absl::Status PartitionChanger::PrepareAtOnce(Row* after) {
 
 Task<absl::StatusOr<std::optional<PartitionChanger::Routed>>> PartitionChanger::Route(
     const Row* before, Row* after) {
-  CO_ASSIGN_OR_RETURN(Routed routed, Guarded([&] { return FindLeaf(*after); }));
+  CO_ASSIGN_OR_RETURN(Routed routed, co_await AwaitLeaf(after));
   CO_ASSIGN_OR_RETURN(const RowConstraints* const source, GeneratingSource(*after, routed));
   if (source != nullptr) {
     Row left = rows_.ValuesFor(tree_.SourceOf(*after), *after);
     CO_RETURN_IF_ERROR(co_await source->Generate(&left));
-    CO_ASSIGN_OR_RETURN(routed, RouteAgain(std::move(left), after));
+    rows_.TakeValues(tree_.SourceOf(*after), std::move(left), after);
+    CO_ASSIGN_OR_RETURN(routed, co_await AwaitLeaf(after));
   }
   if (routed.stays) co_return routed;
   if (before != nullptr) {
@@ -162,6 +169,7 @@ Task<absl::Status> PartitionChanger::Remove(const Row* before, const Row* after)
 }
 
 Task<absl::Status> PartitionChanger::ReadAhead(const Batch* rows) {
+  if (rules_.partition_checks_wait && tree_.KeysWait()) co_return absl::OkStatus();
   std::map<size_t, Batch> by_leaf;
   for (const Row& row : *rows) {
     // A row without a leaf fails when it is its turn.

@@ -64,11 +64,12 @@ class PartitionChanger {
   // Returns the leaf's changer, which is made for its definition in `catalog` if there is none.
   absl::StatusOr<RowChanger*> Bind(size_t leaf, const Catalog& catalog);
   absl::StatusOr<Routed> FindLeaf(const Row& row);
+  // The same if a key may wait.
+  runtime::Task<absl::StatusOr<Routed>> AwaitLeaf(const Row* row);
+  absl::StatusOr<Routed> InLeaf(size_t leaf, const Row& row);
   // Returns the constraints of the leaf that a moving row leaves, if it has generated columns.
   // Otherwise returns null.
   absl::StatusOr<const RowConstraints*> GeneratingSource(const Row& after, const Routed& routed);
-  // Gives `after` the values of `left`, a row of its old leaf, and routes it again.
-  absl::StatusOr<Routed> RouteAgain(Row left, Row* after);
   runtime::Task<absl::Status> Remove(const Row* before, const Row* after);
   // The changes of each leaf, by their run and the leaf's number.
   using Runs = std::map<std::pair<size_t, size_t>, RowChanger::Changes>;

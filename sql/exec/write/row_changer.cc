@@ -108,11 +108,15 @@ Task<absl::StatusOr<bool>> RowChanger::Check(const Row* before, Row* after) {
   co_return true;
 }
 
-absl::StatusOr<bool> RowChanger::StaysInPartition(const Row& after) const {
-  if (!partitions_) return rules_.bound != nullptr ? rules_.bound->Holds(after) : true;
-  const size_t leaf = partitions_->tree().SourceOf(after);
-  ASSIGN_OR_RETURN(const RowChanger* const changer, partitions_->ChangerOf(leaf));
-  return changer->StaysInPartition(partitions_->rows().ValuesFor(leaf, after));
+Task<absl::StatusOr<bool>> RowChanger::StaysInPartition(const Row* after) const {
+  if (!partitions_) {
+    if (rules_.bound == nullptr) co_return true;
+    co_return co_await rules_.bound->AwaitHolds(after, context_.session);
+  }
+  const size_t leaf = partitions_->tree().SourceOf(*after);
+  CO_ASSIGN_OR_RETURN(const RowChanger* const changer, partitions_->ChangerOf(leaf));
+  const Row stored = partitions_->rows().ValuesFor(leaf, *after);
+  co_return co_await changer->StaysInPartition(&stored);
 }
 
 Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* checks,

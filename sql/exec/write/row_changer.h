@@ -93,7 +93,7 @@ class RowChanger {
   runtime::Task<absl::StatusOr<bool>> Check(const Row* before, Row* after);
 
   // Whether the new version of a row still belongs to the partition that stores the old one.
-  absl::StatusOr<bool> StaysInPartition(const Row& after) const;
+  runtime::Task<absl::StatusOr<bool>> StaysInPartition(const Row* after) const;
 
   // Whether another part of the statement, and not a trigger or a function, has changed the row.
   absl::StatusOr<bool> IsOwnChange(const txn::Key& key) const;

@@ -221,6 +221,10 @@ Task<absl::Status> TableWriter::LearnProposed(const std::vector<Row>* proposed) 
 Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   CO_RETURN_IF_ERROR(rules_.writable);
   if (index_waits_) CO_RETURN_IF_ERROR(co_await LearnChanges(&changes));
+  for (size_t i = 0; table_.partition && HasSchemaChanged(context_) && i < changes.size(); ++i) {
+    if (changes[i].after == nullptr) continue;
+    CO_RETURN_IF_ERROR(co_await context_.partitions->CheckPresentBound(&table_, changes[i].after));
+  }
   PackedParts packed;
   if (pass == Pass::kBoth && IsLoad(changes))
     CO_RETURN_IF_ERROR(co_await PackParts(&changes, &packed));
@@ -231,8 +235,6 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   const auto add_entries = [&]() -> absl::Status {
     for (const Change& change : changes) {
       if (context_.batch && MovesRow(change)) return BatchMovesRow();
-      if (change.after != nullptr && table_.partition && HasSchemaChanged(context_))
-        RETURN_IF_ERROR(context_.partitions->CheckPresentBound(table_, *change.after));
       for (size_t i = 0; i < parts_.size(); ++i) {
         if (packed.empty() || packed[i].empty())
           RETURN_IF_ERROR(AddEntry(parts_[i], change, &entries));

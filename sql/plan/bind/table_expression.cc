@@ -94,6 +94,7 @@ absl::Status BindPartitionRules(const Catalog& catalog, TableRules* rules) {
   }
   if (!table.partitioning) return absl::OkStatus();
   ASSIGN_OR_RETURN(rules->partitions, PartitionTreeOf(catalog, table));
+  rules->partition_checks_wait = rules->partitions->KeysWait();
   for (const Table* partition : rules->partitions->with_own_rules()) {
     ASSIGN_OR_RETURN(const TableRules* const own, RulesOf(catalog.unrecorded(), *partition));
     rules->partition_checks_wait |= AnyWaits(own->checks);
