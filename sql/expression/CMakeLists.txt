@@ -23,7 +23,7 @@ add_floor(
           functions/commit_timestamp.cc
           functions/functions_macaddr.cc functions/functions_money.cc functions/functions_xid.cc
           functions/functions_xml.cc
-          functions/functions_set.cc
+          functions/functions_send.cc functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc
           functions/functions_unicode.cc

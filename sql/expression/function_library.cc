@@ -107,6 +107,7 @@ std::vector<FunctionTable> CoreTables() {
        .entries = TransactionIdFunctions(),
        .since = runtime::Level::k3},
       {.subject = "XML", .entries = XmlFunctions(), .since = runtime::Level::k3},
+      {.subject = "Bits and bytes", .entries = SendFunctions(), .since = runtime::Level::k4},
   };
   std::vector<FunctionTable> tables = TablesOfDataTypes();
   tables.insert(tables.end(), others.begin(), others.end());

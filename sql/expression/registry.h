@@ -72,6 +72,7 @@ FunctionEntries ShapeFunctions();
 FunctionEntries CubeFunctions();
 FunctionEntries EarthFunctions();
 FunctionEntries BitFunctions();
+FunctionEntries SendFunctions();
 FunctionEntries LsnFunctions();
 FunctionEntries MoneyFunctions();
 FunctionEntries MacaddrFunctions();

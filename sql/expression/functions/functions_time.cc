@@ -37,6 +37,13 @@ absl::StatusOr<Datum> DatePart(const Function& self, const Evaluation& in, const
   ASSIGN_OR_RETURN(const Datum part, ExtractField(self, in, field, value));
   return part.is_null() ? Datum() : Datum(part.decimal().ToDouble());
 }
+// Unlike extract(), date_part() takes a date as its midnight.
+absl::StatusOr<Datum> PartOfDate(const Evaluation& in, const std::string& field, int64_t date) {
+  ASSIGN_OR_RETURN(const int64_t midnight, TimestampOfDate(date));
+  ASSIGN_OR_RETURN(const Datum part,
+                   Extract(field, {TypeId::kTimestamp}, Datum(midnight), ZoneOf(in)));
+  return part.is_null() ? Datum() : Datum(part.decimal().ToDouble());
+}
 // The loop of extract(), or with `kAsReal` of date_part(). It looks the field up only once.
 template <bool kAsReal>
 std::optional<ColumnValues> ExtractFromColumn(const LoopCall& call) {
@@ -47,10 +54,11 @@ std::optional<ColumnValues> ExtractFromColumn(const LoopCall& call) {
   const std::optional<TimeField> field = FindTimeField(name.At(0).text());
   if (!field) return std::nullopt;
   const TimeZone& zone = ZoneOf(call.in);
+  const bool is_cast = kAsReal && call.function.arguments[1].id == TypeId::kDate;
   ColumnBuilder parts(call.rows);
   for (size_t row = 0; row < call.rows; ++row) {
     const int64_t moment = moments.integers()[row];
-    if (IsInfinite(moment)) return std::nullopt;
+    if (IsInfinite(moment) || (is_cast && !TimestampOfDate(moment).ok())) return std::nullopt;
     const auto part = ExtractFromFinite(*field, call.function.arguments[1], Datum(moment), zone);
     if (!part.ok() || !part->has_value()) return std::nullopt;
     if constexpr (kAsReal) {
@@ -252,12 +260,20 @@ absl::StatusOr<Datum> Overlaps(const Function& self, const Evaluation& in, Argum
   return second.end.is_null() ? Datum() : Datum(false);
 }
 
+int64_t TimetzWithOffset(int64_t timetz, int offset) {
+  const auto [time, old_offset] = ZonedTime::Unpack(timetz);
+  return ZonedTime{TimeOfDayOf(time + (offset - old_offset) * kPerSecond), offset}.Pack();
+}
 absl::StatusOr<int64_t> TimetzInZone(const Evaluation& in, const std::string& name,
                                      int64_t timetz) {
   ASSIGN_OR_RETURN(const TimeZone zone, TimeZone::Find(name));
-  const auto [time, old_offset] = ZonedTime::Unpack(timetz);
-  const int offset = zone.OffsetAt(in.session->transaction_start());
-  return ZonedTime{TimeOfDayOf(time + (offset - old_offset) * kPerSecond), offset}.Pack();
+  return TimetzWithOffset(timetz, zone.OffsetAt(in.session->transaction_start()));
+}
+absl::StatusOr<int64_t> TimetzAtOffset(const Interval& offset, int64_t timetz) {
+  ASSIGN_OR_RETURN(const TimeZone zone, ZoneOfOffset(offset));
+  if (std::abs(zone.OffsetAt(0)) > ZonedTime::kOffsetMax)
+    return SqlError(sqlstate::kZoneOverflow, "time zone displacement out of range");
+  return TimetzWithOffset(timetz, zone.OffsetAt(0));
 }
 
 constexpr FunctionEntry kTimeFunctions[] = {
@@ -272,7 +288,7 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"extract(text, timestamp) numeric", Wrap<ExtractField>},
     {"extract(text, timestamptz) numeric", Wrap<ExtractField>, kStable},
     {"extract(text, interval) numeric", Wrap<ExtractField>},
-    {"date_part(text, date) float8", Wrap<DatePart>},
+    {"date_part(text, date) float8", Wrap<PartOfDate>},
     {"date_part(text, time) float8", Wrap<DatePart>},
     {"date_part(text, timetz) float8", Wrap<DatePart>},
     {"date_part(text, timestamp) float8", Wrap<DatePart>},
@@ -311,6 +327,7 @@ constexpr FunctionEntry kTimeFunctions[] = {
     {"timezone(text, timetz) timetz", Wrap<TimetzInZone>, kStable},
     {"timezone(interval, timestamptz) timestamp", Wrap<LocalAtOffset>},
     {"timezone(interval, timestamp) timestamptz", Wrap<MomentAtOffset>},
+    {"timezone(interval, timetz) timetz", Wrap<TimetzAtOffset>, 0, runtime::Level::k4},
 
     {"justify_hours(interval) interval", Wrap<JustifyHours>},
     {"justify_days(interval) interval", Wrap<JustifyDays>},
@@ -346,6 +363,7 @@ constexpr FunctionEntry kTimeFunctions[] = {
 constexpr LoopEntry kTimeFunctionLoops[] = {
     {Wrap<ExtractField>, ExtractFromColumn<false>},
     {Wrap<DatePart>, ExtractFromColumn<true>},
+    {Wrap<PartOfDate>, ExtractFromColumn<true>},
 };
 
 }  // namespace

@@ -103,6 +103,9 @@ absl::StatusOr<int64_t> DateAtTimetz(int64_t date, int64_t timetz) {
   ASSIGN_OR_RETURN(const int64_t midnight, TimestampOfDate(date));
   return AddToTimestamp(midnight, {.microseconds = time - offset * kPerSecond});
 }
+absl::StatusOr<int64_t> TimetzAtDate(int64_t timetz, int64_t date) {
+  return DateAtTimetz(date, timetz);
+}
 
 constexpr FunctionEntry kTimeOperators[] = {
     {"+(date, int4) date", Wrap<DatePlusDays>},
@@ -139,6 +142,8 @@ constexpr FunctionEntry kTimeOperators[] = {
     {"+(timetz, interval) timetz", Wrap<MoveTimetz<1>>},
     {"-(timetz, interval) timetz", Wrap<MoveTimetz<-1>>},
     {"+(date, timetz) timestamptz", Wrap<DateAtTimetz>},
+    {"+(timetz, date) timestamptz", Wrap<TimetzAtDate>, 0, runtime::Level::k4},
+    {"+(interval, timetz) timetz", Wrap<IntervalPlus<MoveTimetz<1>>>, 0, runtime::Level::k4},
 };
 
 constexpr LoopEntry kTimeOperatorLoops[] = {

@@ -183,7 +183,16 @@ Choice ChooseAmong(absl::Span<const Function* const> candidates, const std::vect
     const Choice own = ChooseOfExtension(candidates, generic);
     if (own.result == Choice::Result::kFound) return own;
   }
-  const Choice choice = Choose(signatures, generic, is_operator);
+  Choice choice = Choose(signatures, generic, is_operator);
+  if (choice.result == Choice::Result::kAmbiguous) {
+    // An overload that release 0.3.0 lacked must not make a call of its programs ambiguous.
+    std::vector<Signature> older = signatures;
+    for (size_t i = 0; i < candidates.size(); ++i) {
+      if (candidates[i]->since > runtime::Level::k3) older[i] = Signature();
+    }
+    const Choice former = Choose(older, generic, is_operator);
+    if (former.result == Choice::Result::kFound) choice = former;
+  }
   for (size_t i = 0; i < candidates.size() && choice.result == Choice::Result::kAmbiguous; ++i) {
     const bool follows_first =
         !signatures[i].arguments.empty() && TakesCompatibleTypes(*candidates[i]) &&
