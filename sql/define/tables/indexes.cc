@@ -26,6 +26,7 @@
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/plan/bind/column_name.h"
+#include "sql/rows/index_classes.h"
 #include "sql/rows/key_datum.h"
 #include "sql/syntax/parse.h"
 
@@ -140,6 +141,13 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const Definition
     return RequireColumn(*table, FindColumnByNumber(*table, plain->column)->name);
   RETURN_IF_ERROR(AppendColumn(std::move(column), table));
   return table->columns.size() - 1;
+}
+
+// With an operator class of text, an index tells upper from lower case in a citext.
+bool ComparesCitextAsText(const syntax::Name& operator_class, const Type& type) {
+  if (operator_class.empty() || ClassTypeOf(type) != Type{TypeId::kCitext}) return false;
+  const IndexClass* const found = FindIndexClass(IndexMethod::kBtree, operator_class.back(), type);
+  return found != nullptr && found->type == kTextType;
 }
 
 absl::Status AddIndexColumn(const Editor& editor, const syntax::ColumnOrder& written, Table* table,
@@ -281,13 +289,19 @@ absl::StatusOr<size_t> ColumnToIndex(const Editor& editor, const syntax::ColumnO
   ASSIGN_OR_RETURN(const size_t column,
                    plain ? RequireColumn(*table, written.column)
                          : AddIndexExpression(editor, {.text = written.expression_text}, table));
-  if (written.collation.empty()) return column;
   const Type type = table->columns[column].type;
+  const std::string text = plain ? QuoteIdentifier(written.column) : written.expression_text;
+  if (ComparesCitextAsText(written.operator_class, type)) {
+    if (table->columns[column].hidden) EraseColumn(column, table);
+    syntax::ColumnOrder cast = written;
+    cast.expression_text = absl::StrCat("(", text, ")::pg_catalog.text");
+    return ColumnToIndex(editor, cast, table);
+  }
+  if (written.collation.empty()) return column;
   ASSIGN_OR_RETURN(const CollationPtr collation,
                    CollationOfColumn(editor, written.collation, type));
   if (collation == type.collation) return column;
   if (table->columns[column].hidden) EraseColumn(column, table);
-  const std::string text = plain ? QuoteIdentifier(written.column) : written.expression_text;
   const std::string name = absl::StrJoin(
       written.collation, ".",
       [](std::string* out, const std::string& part) { *out += QuoteIdentifier(part); });

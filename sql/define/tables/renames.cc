@@ -98,6 +98,13 @@ absl::Status Apply(const AlterTable::RenameColumn& action, Table* table, Editor*
     return Error(sqlstate::kDuplicateColumn, OfRelation("column", action.to, *table),
                  " already exists");
   }
+  const bool has_system_columns = table->kind == Table::Kind::kStored;
+  // CREATE TABLE and ADD COLUMN accept these names, so that a dump of such a table still loads.
+  for (const char* const system : {"ctid", "xmin", "xmax", "cmin", "cmax", "tableoid"}) {
+    if (action.to != system || !has_system_columns) continue;
+    return Error(sqlstate::kDuplicateColumn, "column name ", Quoted(action.to),
+                 " conflicts with a system column name");
+  }
   table->columns[position].name = action.to;
   return absl::OkStatus();
 }
