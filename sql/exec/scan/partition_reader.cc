@@ -16,6 +16,7 @@
 #include "sql/exec/scan/shard_work.h"
 #include "sql/exec/spill/sort_rows.h"
 #include "sql/expression/batches/column_batch.h"
+#include "sql/expression/evaluator.h"
 #include "sql/types/internal_error.h"
 
 namespace sql {
@@ -104,7 +105,13 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
                             co_await (opens ? FirstRowsOf(&chain) : chain.cursor->Next()));
         if (chain.rows.empty()) chain.cursor.reset();
       }
-      if (!chain.rows.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Offer(&chain); }));
+      if (chain.rows.empty()) continue;
+      CO_RETURN_IF_ERROR(Guarded([&] {
+        chain.conversion->Convert(&chain.rows);
+        return absl::OkStatus();
+      }));
+      if (!computed_keys_.empty()) CO_RETURN_IF_ERROR(co_await AppendComputedKeys(&chain.rows));
+      CO_RETURN_IF_ERROR(Guarded([&] { return Offer(&chain); }));
     }
     co_return Guarded([&]() -> absl::StatusOr<Batch> { return TakeRows(); });
   }
@@ -302,15 +309,21 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     };
   }
 
-  // Enters a chain's new rows into the merge.
-  absl::Status Offer(Chain* chain) {
-    chain->conversion->Convert(&chain->rows);
-    for (const ExpressionPtr& key : computed_keys_) {
-      for (Row& row : chain->rows) {
-        ASSIGN_OR_RETURN(Datum value, Evaluate(*key, On(&context_, &row)));
+  // A key waits if it calls a routine that is not inlined.
+  Task<absl::Status> AppendComputedKeys(Batch* rows) {
+    for (const ExpressionPtr& key : computed_keys_) {  // Only Begin() changes them.
+      for (Row& row : *rows) {
+        Evaluator evaluator(*key, On(&context_, &row));
+        if (!evaluator.Run()) co_await evaluator.Finish();
+        CO_ASSIGN_OR_RETURN(Datum value, evaluator.TakeValue());
         row.push_back(std::move(value));
       }
     }
+    co_return absl::OkStatus();
+  }
+
+  // Enters a chain's new rows into the merge.
+  absl::Status Offer(Chain* chain) {
     ready_.push_back(chain);
     std::ranges::push_heap(ready_, ComesLater());
     if (chains_.size() == 1) return absl::OkStatus();
