@@ -46,6 +46,17 @@ bool HasEachOf(const std::vector<ExpressionPtr>& all, const std::vector<Expressi
   });
 }
 
+// An index on a citext with an operator class of text is stored as one on a cast of the column.
+std::vector<ExpressionPtr> WithoutCastsOfCitext(std::vector<ExpressionPtr> keys) {
+  for (ExpressionPtr& key : keys) {
+    const auto* const call = As<Call>(key);
+    if (call == nullptr || !call->function->is_cast || key->type.id != TypeId::kText) continue;
+    const ExpressionPtr operand = call->arguments.front();
+    if (operand->type.id == TypeId::kCitext) key = operand;
+  }
+  return keys;
+}
+
 // Finds the unique index on exactly the target's keys. A full index is preferred to a partial one.
 absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
                                           const ChangeTarget& target, Attribute first,
@@ -64,17 +75,24 @@ absl::StatusOr<const Index*> InferArbiter(const syntax::OnConflict& conflict,
   if (conflict.index_predicate != nullptr) {
     ASSIGN_OR_RETURN(where, binder->BindCondition(*conflict.index_predicate));
   }
+  const auto is_wanted = [&wanted](const std::vector<ExpressionPtr>& keys) {
+    return HasEachOf(keys, wanted) && HasEachOf(wanted, keys);
+  };
   const Index* partial = nullptr;
+  const Index* by_text = nullptr;  // It finds fewer conflicts than an index that ignores case.
   for (const Index& index : target.table().indexes) {
     if (!index.is_key() || index.invalid) continue;
     const std::vector<ExpressionPtr> keys = KeysOf(target.rules(), index, first);
-    if (!HasEachOf(keys, wanted) || !HasEachOf(wanted, keys)) continue;
+    const bool is_exact = is_wanted(keys);
+    if (!is_exact && !is_wanted(WithoutCastsOfCitext(keys))) continue;
     if (index.deferrable()) return DeferrableArbiter();
-    if (!index.partial()) return &index;
-    if (Implies(Fold(where), OnAttributes(target.rules().Of(index).predicate, first)))
-      partial = &index;
+    if (is_exact && !index.partial()) return &index;
+    if (!index.partial() ||
+        Implies(Fold(where), OnAttributes(target.rules().Of(index).predicate, first)))
+      (is_exact ? partial : by_text) = &index;
   }
   if (partial != nullptr) return partial;
+  if (by_text != nullptr) return by_text;
   return SqlError(
       sqlstate::kInvalidColumnReference,
       "there is no unique or exclusion constraint matching the ON CONFLICT specification",
