@@ -115,7 +115,8 @@ inline constexpr TypeId kLastTypeId = TypeId::kRange;
 // The first level whose nodes have the type. A type after those of the last release has the newest.
 constexpr runtime::Level SinceOf(TypeId id) {
   if (id <= TypeId::kTstzRange) return runtime::Level::k1;
-  return id <= TypeId::kRegoperator ? runtime::Level::k2 : runtime::kNewestLevel;
+  if (id <= TypeId::kRegoperator) return runtime::Level::k2;
+  return id <= TypeId::kRange ? runtime::Level::k3 : runtime::kNewestLevel;
 }
 
 struct TypeDefinition;  // Defined in type_definition.h.

@@ -18,7 +18,7 @@ from node_process import LIMIT, Node, until
 HERE = Path(__file__).resolve().parent
 ISOCHRON, VERSION = str(Path(sys.argv.pop(1)).resolve()), sys.argv.pop(1)
 LEVEL = "SELECT level, release, newest_level, nodes_behind FROM isochron.cluster_level"
-NEWEST = 3
+NEWEST = 4
 AT_NEWEST = f"at level {NEWEST} (release 0.{NEWEST}.0)"
 
 

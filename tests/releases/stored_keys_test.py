@@ -69,8 +69,9 @@ class StoredKeys(unittest.TestCase):
         self.ask(f"""{define('n')}; CREATE TABLE t (n int, m int GENERATED ALWAYS AS (f(n))
             STORED); CREATE INDEX ON t (f(n)); INSERT INTO t VALUES (1), (2)""")
         self.ask(f"SELECT isochron.backup('{self.folder}/backups', tables => '{{t}}')")
-        # A lone node raises its level when it needs to.
-        for body, level, row in (("n + 0", "2", "2|2"), ("2 * n", "3", "1|2")):
+        # A lone node finalizes when it needs a higher level.
+        [newest] = self.ask("SELECT newest_level FROM isochron.cluster_level")
+        for body, level, row in (("n + 0", "2", "2|2"), ("2 * n", newest, "1|2")):
             self.ask(f"DROP TABLE t; {define(body)}")
             self.ask(f"SELECT isochron.restore('{self.folder}/backups')")
             self.assertEqual([level], self.ask(LEVEL))

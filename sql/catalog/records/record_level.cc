@@ -121,6 +121,9 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 
     // Release 0.3.0.
     {Level::k3, "Index", 70, 70, "a vector index", /*value_max=*/7},
+    {Level::k3, "Index", 70, 70, "a bloom index", /*value_max=*/8},
+    {Level::k3, "Index", 80, 80, runtime::feature::kKeyLibraries.name},
+    {Level::k3, "KeyLibrary", 1, 3},
     {Level::k3, "Index", 90, 91, "a vector index"},
     {Level::k3, "IndexParameter", 1, 2},
     {Level::k3, "Check", 62, 62, "table inheritance"},
@@ -131,7 +134,15 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
     {Level::k3, "Routine", 23, 23, "the moving mode of an aggregate"},
     {Level::k3, "OperatorOrCast", 1, 16},
     {Level::k3, "Table", 41, 41, "an operator or a cast"},
+    {Level::k3, "Table", 72, 72, runtime::feature::kDatabaseConnectionLimits.name},
+    {Level::k3, "Table", 120, 120, runtime::feature::kAuditTrail.name, /*value_max=*/2},
+    {Level::k3, "Table", 130, 130, runtime::feature::kStandby.name},
+    {Level::k3, "Table", 135, 135, runtime::feature::kSubscriptions.name},
+    {Level::k3, "Subscription", 1, 7},
     {Level::k3, "Table", 145, 145, "an extension with scripts or members"},
+    {Level::k3, "Extension", 1, 5},
+    {Level::k3, "Member", 1, 2},
+    {Level::k3, "Dumped", 1, 2},
 });
 
 // Release 0.2.0 cannot call a routine that has one of these, and warns of it at each login.

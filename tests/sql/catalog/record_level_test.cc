@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
 
 #include "sql/catalog/catalog.pb.h"
@@ -37,6 +38,25 @@ TEST(RecordLevel, DependsOnTheNumberOfAnOption) {
   index->set_method(99);
   EXPECT_EQ(NeedOfMessage(record).level, runtime::kNewestLevel);
   EXPECT_EQ(NeedOfMessage(record).what, "the stored field Index.method");
+}
+
+TEST(RecordLevel, Is3ForWhatThatLevelAdded) {
+  using Record = isochron::sql::Table;
+  const std::function<void(Record*)> changes[] = {
+      [](Record* record) { record->add_indexes()->set_method(8); },
+      [](Record* record) { record->add_indexes()->add_libraries()->set_fingerprint(1); },
+      [](Record* record) { record->set_connection_limit(1); },
+      [](Record* record) { record->set_audit(2); },
+      [](Record* record) { record->set_standby(1); },
+      [](Record* record) { record->mutable_subscription()->set_synchronous_commit("off"); },
+      [](Record* record) { record->mutable_extension()->add_members()->add_initial_acls(); },
+      [](Record* record) { record->mutable_extension()->add_dumped()->set_condition("true"); },
+  };
+  for (const auto& change : changes) {
+    Record record;
+    change(&record);
+    EXPECT_EQ(NeedOfMessage(record).level, Level::k3) << record.ShortDebugString();
+  }
 }
 
 TEST(RecordLevel, DependsOnTheNameOfASetting) {
