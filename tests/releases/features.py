@@ -1,4 +1,4 @@
-"""Creates the objects of features.sql in a cluster, and uses them as features.slt says."""
+"""Creates the objects of this folder's .sql files in a cluster, and uses them by its .slt files."""
 
 import contextlib
 import sys
@@ -16,6 +16,8 @@ from story import blocks
 # so it stays valid wherever an archive is unpacked.
 PLACES = "/proc/self/cwd/backups"
 PASSPHRASE = "SET backup.passphrase = 'sesame'"
+# Each name is a pair of a .sql and a .slt file, with the first level that can run them.
+SINCE = {"features": 2, "features_3": 3, "old_results": 3}
 
 
 class RegionalNode(Node):
@@ -34,22 +36,43 @@ def connect(node: Node, database: str = "app",
     return contextlib.closing(Session(node.sql_port, user, database))
 
 
-def create(node: Node) -> None:
-    node.sql("CREATE DATABASE app")
-    node.sql("ALTER DATABASE app SET app.colour = 'green'")
-    with connect(node) as session:
-        for paragraph in (HERE / "features.sql").read_text().split("\n\n"):
+def publisher(node: Node) -> str:
+    """Returns the connection string of the subscription in an archive."""
+    return f"host={node.host} port={node.sql_port} dbname=second"
+
+
+def store(node: Node, database: str, name: str) -> None:
+    """Runs the file NAME.sql."""
+    with connect(node, database) as session:
+        for paragraph in (HERE / f"{name}.sql").read_text().split("\n\n"):
             session.ask(paragraph)
 
 
-def use(node: Node, database: str = "app") -> None:
-    """Raises AssertionError at the first wrong result. It changes rows, so it works only once."""
+def check(node: Node, database: str, name: str) -> None:
+    """Runs the file NAME.slt, and raises AssertionError at the first wrong result.
+
+    It changes rows, so it works only once.
+    """
     with contextlib.ExitStack() as stack:
         session = stack.enter_context(connect(node, database))
-        for block in blocks(HERE / "features.slt"):
+        for block in blocks(HERE / f"{name}.slt"):
             if block.verb == "session":
                 session = stack.enter_context(connect(node, database, block.argument))
                 continue
             result = session.run(block.text)
             expected = (block.argument.removeprefix("error ").removeprefix("ok"), block.data)
-            assert (result.error, result.rows) == expected, f"features.slt:{block.line}: {result}"
+            assert (result.error, result.rows) == expected, f"{name}.slt:{block.line}: {result}"
+
+
+def create(node: Node, level: int) -> None:
+    """Makes the database app with all kinds of objects that `level` has."""
+    node.sql("CREATE DATABASE app")
+    node.sql("ALTER DATABASE app SET app.colour = 'green'")
+    for name in (name for name, since in SINCE.items() if since <= level):
+        store(node, "app", name)
+
+
+def use(node: Node, level: int, database: str = "app") -> None:
+    """Uses all that create() has made at `level`."""
+    for name in (name for name, since in SINCE.items() if since <= level):
+        check(node, database, name)

@@ -17,8 +17,10 @@ from pathlib import Path
 
 import features
 from features import HERE, PASSPHRASE, PLACES, RegionalNode, connect
+from layout import expect_row_files, expect_shards, shards_of
 from node_process import ARCHIVE_PORTS, Node, free_port, start_cluster, until
 
+LEVEL = 3  # That of the release which this script records.
 TABLES = "every_type keyless parent child spread altered counted Mixed".split()
 QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT id, v FROM spread WHERE k = 3 ORDER BY 1",
@@ -37,7 +39,18 @@ QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT md5(body), md5(lo_get(4242)) FROM shop.large",
     "SELECT enum_range(NULL::shop.mood), obj_description('shop.items'::regclass)",
     "SELECT datname FROM pg_database ORDER BY 1",
+    "SELECT n, count(*), sum(id), sum(length(note)) FROM stored.adopted GROUP BY 1 ORDER BY 1",
+    "SELECT n, count(*), sum(id) FROM stored.folded GROUP BY 1 ORDER BY 1",
+    "SELECT id, n FROM stored.adopted WHERE id IN (99, 100, 101, 29999) ORDER BY 1",
+    "SELECT * FROM stored.near_end, stored.between, stored.far_end",
 ]
+
+
+def restart(nodes: list[Node], *flags: str) -> None:
+    for node in nodes:
+        node.stop()
+        node.start(*flags)
+        until("the node answers", node.answers)
 
 
 def record_placements(node: Node, size: int) -> None:
@@ -54,6 +67,51 @@ def record_placements(node: Node, size: int) -> None:
         """)
     until("the placements are met",
           lambda: node.sql("SELECT bool_and(met) FROM isochron.named_placements") == ["t"])
+
+
+def record_ranges(node: Node) -> None:
+    """Leaves a shard with two ranges. A table with settings of its own lies between them."""
+    node.sql("""
+        CREATE TABLE stored.near_end AS SELECT 0 AS n;
+        CREATE TABLE stored.between WITH (max_shard_size = '1GB') AS SELECT 0 AS n;
+        CREATE TABLE stored.far_end AS SELECT 0 AS n""")
+    ends = ("stored.near_end", "stored.far_end")
+    with connect(node, "isochron") as session:
+        expect_shards(session.ask, 2, *ends)
+
+        def joined() -> bool:
+            session.ask(";".join(f"UPDATE {table} SET n = n + 1" for table in ends))
+            return len(shards_of(session.ask, *ends)) == 1
+
+        until("the join", joined)
+
+
+def record_row_files(nodes: list[Node]) -> None:
+    """Leaves files that a large commit has made, and files that folding has made."""
+    node = nodes[0]
+    node.sql("""
+        CREATE TABLE stored.adopted (id int PRIMARY KEY, n int, note text);
+        CREATE TABLE stored.folded (id int PRIMARY KEY, n int)""")
+    node.sql("INSERT INTO stored.adopted "
+             "SELECT id, id % 5, repeat('x', 150) FROM generate_series(1, 30000) id")
+    expect_row_files(node.sql, "stored.adopted", "n < 0")
+    for n in range(3):
+        node.sql(f"INSERT INTO stored.folded SELECT generate_series({n}, 299, 3), {n}")
+    restart(nodes, "--tiny-files")  # With this flag, even small tables are folded at once.
+    expect_row_files(node.sql, "stored.folded", "n < 0")
+
+
+def record_subscription(node: Node) -> None:
+    """The database isochron follows the table `sent` of the database second."""
+    table = "CREATE TABLE sent (id int PRIMARY KEY)"
+    node.sql(table)
+    with connect(node, "second") as publisher:
+        publisher.ask(f"{table}; INSERT INTO sent VALUES (1); CREATE PUBLICATION sent FOR ALL TABLES")
+        node.sql(f"CREATE SUBSCRIPTION follower CONNECTION '{features.publisher(node)}' "
+                 "PUBLICATION sent")
+        until("the copy", lambda: node.sql("TABLE sent") == ["1"])
+        publisher.ask("INSERT INTO sent VALUES (2)")
+        until("the change", lambda: node.sql("SELECT count(*) FROM sent") == ["2"])
 
 
 def record_history(node: Node) -> dict[str, str]:
@@ -117,16 +175,21 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         for script in ("contents.sql", "objects.sql"):
             for statement in (HERE / script).read_text().split(";\n"):
                 nodes[0].sql(statement)
-        features.create(nodes[0])
+        features.create(nodes[0], LEVEL)
+        features.store(nodes[0], "isochron", "old_results")
         nodes[0].sql("ALTER ROLE r_login SUPERUSER")  # Rights are enforced from here on.
         nodes[0].sql("CREATE DATABASE swedish LOCALE_PROVIDER icu ICU_LOCALE 'sv' "
                      "TEMPLATE template0")
         record_placements(nodes[0], size)
+        nodes[0].sql("CREATE SCHEMA stored")
+        record_ranges(nodes[0])
+        record_row_files(nodes)
         # A restart moves the rows into LevelDB's tables. Later writes are only in the logs.
-        nodes[0].stop()
-        nodes[0].start()
-        until("the node answers", nodes[0].answers)
+        restart(nodes)
         nodes[0].sql("UPDATE spread SET v = v || ' again' WHERE id % 7 = 0")
+        for table in ("stored.adopted", "stored.folded"):
+            nodes[0].sql(f"UPDATE {table} SET n = 9 WHERE id = 99; DELETE FROM {table} WHERE id = 100")
+        record_subscription(nodes[0])
         (folder / "moments.json").write_text(json.dumps(record_history(nodes[0]), indent=1))
         record_jobs(nodes[0])
         answers = {query: nodes[0].sql(query) for query in QUERIES}
@@ -134,6 +197,7 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         for node in nodes:
             node.stop(how)
             Path(node.log).unlink()
+            Path(node.data, "work.spare").unlink()  # It has only zeros, and a node makes it again.
     finally:
         for node in nodes:
             node.end()

@@ -15,12 +15,18 @@ from unittest import mock
 
 import features
 from features import PASSPHRASE, PLACES, RegionalNode, connect
+from layout import expect_row_files, shards_of
 from node_process import Node, until
 
 ISOCHRON = str(Path(sys.argv.pop(1)).resolve())
 ARCHIVES = sorted(Path(__file__).resolve().parent.glob("*.tar.xz"))
 BEFORE_OBJECTS = ("0e8add7.tar.xz", "83c5f3a.tar.xz")  # These releases cannot run objects.sql.
 BEFORE_FEATURES = (*BEFORE_OBJECTS, "84835c8.tar.xz", "0.1.0.tar.xz")  # Nor these features.sql.
+LEVEL = "SELECT level FROM isochron.cluster_level"
+
+
+def level_of(path):
+    return 1 if path.name in BEFORE_FEATURES else int(path.name.split(".")[1])
 
 
 def moment(name):
@@ -119,7 +125,7 @@ class Releases(unittest.TestCase):
     def check_holds(self, app):
         self.assertEqual([f"{PLACES}/chain", f"{PLACES}/scheduled", "slot unread"], app.ask(
             "SELECT name FROM isochron.history_holds "
-            "WHERE name ~ '^(/|slot)' AND state = 'holding' ORDER BY 1"))
+            "WHERE name ~ '^(/|slot unread)' AND state = 'holding' ORDER BY 1"))
         app.ask(f"SET isochron.read_timestamp = '{moment('held')}'")
         self.assertEqual(["1|read|NULL", "2|full|NULL"], app.ask(
             "SELECT id, v, hidden FROM fed WHERE id < 100 ORDER BY id"))
@@ -161,7 +167,38 @@ class Releases(unittest.TestCase):
         with connect(node, "swedish") as session:
             self.assertEqual(["t|t"], session.ask("SELECT 'z' < 'ä', 'a' < 'B'"))
 
-    def check_features(self, nodes):
+    def check_layout(self, nodes):
+        """The archive has row files and a shard of several ranges, and both take writes."""
+        ask = nodes[0].sql
+        for node in nodes:
+            self.assertTrue(list(Path(node.data).rglob("*.rows")))
+        for table in ("stored.adopted", "stored.folded"):
+            expect_row_files(ask, table, "n < 0")
+            self.assertEqual(["9", "1|1"], ask(
+                f"INSERT INTO {table} VALUES (100, 8); DELETE FROM {table} WHERE id = 99 RETURNING n;"
+                f"SELECT count(*), count(*) FILTER (WHERE id = 100) FROM {table} WHERE n > 7"))
+            self.assertRaisesRegex(RuntimeError, "duplicate key", ask,
+                                   f"INSERT INTO {table} VALUES (101)")
+        [shard] = shards_of(ask, "stored.near_end", "stored.far_end")
+        self.assertNotIn(shard, shards_of(ask, "stored.between"))
+        self.assertEqual(["t"], ask(f"SELECT count(*) > 1 FROM isochron.ranges WHERE shard = {shard}"))
+        ask("UPDATE stored.near_end SET n = -1; UPDATE stored.far_end SET n = -1")
+        self.assertEqual(["-1|0|-1"], nodes[-1].sql(
+            "SELECT * FROM stored.near_end, stored.between, stored.far_end"))
+
+    def check_subscription(self, node):
+        """It goes on from its position. A repeated change would break the primary key."""
+        self.assertEqual(["t"], node.sql("SELECT subenabled FROM pg_subscription"))
+        with connect(node, "second") as publisher:
+            publisher.ask("INSERT INTO sent VALUES (3)")
+        node.sql(f"ALTER SUBSCRIPTION follower CONNECTION '{features.publisher(node)}'")
+        until("the new row", lambda: node.sql("TABLE sent ORDER BY id") == ["1", "2", "3"])
+
+    def check_features(self, nodes, level):
+        if level >= 3:
+            self.check_layout(nodes)
+            self.check_subscription(nodes[0])
+            features.check(nodes[0], "isochron", "old_results")
         with connect(nodes[-1]) as app:
             app.ask("INSERT INTO fed VALUES (3, 'new')")
             app.ask("INSERT INTO tickets VALUES (2, '2001-01-01')")
@@ -170,7 +207,7 @@ class Releases(unittest.TestCase):
             self.check_jobs(nodes[0])
             self.check_placements(nodes)
             self.check_locale(nodes[0])
-            features.use(nodes[0])
+            features.use(nodes[0], level)
             self.check_schedules(app)
 
     def check(self, size, ending):
@@ -182,7 +219,9 @@ class Releases(unittest.TestCase):
             if path.name not in BEFORE_FEATURES:
                 if ending == "killed":  # The other ending is checked at the archive's own level.
                     until("the finalize", lambda: finalizes(nodes[0]))
-                self.check_features(nodes)
+                self.check_features(nodes, level_of(path))
+                if ending == "stopped":  # A lone node would finalize if it lacked a feature.
+                    self.assertEqual([str(level_of(path))], nodes[0].sql(LEVEL))
             self.check_writes(nodes[0])
             if path.name not in BEFORE_OBJECTS:
                 self.check_objects(nodes[0])
@@ -222,7 +261,11 @@ class Releases(unittest.TestCase):
             self.check_objects(node)
             self.check_definitions(node)
             self.check_locale(node)
-            features.use(node)
+            features.use(node, level_of(path))
+            if level_of(path) >= 3:
+                features.check(node, "isochron", "old_results")
+                self.assertEqual(["follower|f|2"], node.sql(
+                    "SELECT subname, subenabled, (SELECT count(*) FROM sent) FROM pg_subscription"))
 
             rows = "SELECT id, v FROM fed WHERE id < 100 ORDER BY id"
             with connect(node) as app:
@@ -235,7 +278,7 @@ class Releases(unittest.TestCase):
                 app.ask(sealed)
             with connect(node, "earlier") as earlier:
                 self.assertEqual(["1|read", "2|between"], earlier.ask(rows))
-            features.use(node, "opened")
+            features.use(node, level_of(path), "opened")
             self.doCleanups()
 
     def test_an_increment_continues_an_old_backup(self):
@@ -247,7 +290,8 @@ class Releases(unittest.TestCase):
                          "incremental => true)")
                 app.ask(words)
                 app.ask("ALTER TABLE words RENAME TO terms")
-                self.assertIn("needs level 3", app.run(words).message)
+                if level_of(path) < 3:
+                    self.assertIn("needs level 3", app.run(words).message)
                 app.ask("SELECT isochron.finalize()")
                 for _ in range(2):
                     self.assertIn("-incremental of tables terms", app.ask(words)[0])

@@ -22,7 +22,8 @@ import features
 from node_process import LIMIT, Node, start_cluster, until
 
 NEW, FOLDER, PREVIOUS = sys.argv.pop(1), Path(sys.argv.pop(1)), sys.argv.pop(1)
-COMMIT, LEVEL = {"0.1.0": ("487edb9", 1), "0.2.0": ("f4f406f6", 2)}[PREVIOUS]
+COMMIT, LEVEL = {
+    "0.1.0": ("487edb9", 1), "0.2.0": ("f4f406f6", 2), "0.3.0": ("8d991679", 3)}[PREVIOUS]
 REPOSITORY = Path(__file__).parents[2]
 SKIPPED = 77
 
@@ -122,7 +123,7 @@ class Upgrade(unittest.TestCase):
                 "FROM pg_class WHERE relname = 'mixed'"))
 
     def check_transaction_shapes(self, at):
-        """The earlier release counts no transactions, and its statements must not pass for them."""
+        """Before level 3, nodes count no transactions. Their statements must not pass for them."""
         at.sql("BEGIN; SELECT 1 AS shaped; COMMIT")
         self.assertEqual(["1|0"], at.sql(
             "SELECT count(*) FILTER (WHERE query LIKE '%shaped%'), "
@@ -230,10 +231,14 @@ class Definitions(unittest.TestCase):
             UNION SELECT format('SELECT NULL::%s::text', oid::regtype) FROM pg_type
             UNION SELECT format('SELECT %I FROM %s', attname, attrelid::regclass) FROM pg_attribute
             """)
-        stored = self.accepted(self.new, "BEGIN; CREATE VIEW v AS {}; ROLLBACK;", queries)
+        create = "BEGIN; CREATE VIEW v AS {}; ROLLBACK;"
+        stored = self.accepted(self.new, create, queries)
         self.assertGreater(len(stored), 2900)  # The previous release knows about so many.
         known = self.accepted(self.old, "PREPARE p AS {}; DEALLOCATE ALL;", stored)
         self.assertEqual([], sorted(set(stored) - set(known)))
+        if LEVEL >= 3:  # Nor is a view refused that the previous release stores.
+            refused = sorted(set(queries) - set(stored))
+            self.assertEqual([], self.accepted(self.old, create, refused))
 
     def test_a_star_means_the_columns_of_the_previous_release(self):
         views = self.old.sql("SELECT oid::regclass FROM pg_class "
@@ -258,12 +263,12 @@ class Definitions(unittest.TestCase):
         self.new.sql("CREATE TABLE t AS TABLE isochron.nodes; INSERT INTO t TABLE isochron.nodes")
 
     def check_features(self, maker, user):
-        features.create(maker)
+        features.create(maker, LEVEL)
         place = f"{self.folder}/backups"
         maker.sql(f"SELECT isochron.backup('{place}', database => 'app')")
-        features.use(user)
+        features.use(user, LEVEL)
         user.sql(f"SELECT isochron.restore('{place}', into_database => 'copy')")
-        features.use(maker, "copy")
+        features.use(maker, LEVEL, "copy")
 
     @unittest.skipIf(LEVEL < 2, "the release lacks these features")
     def test_the_previous_release_uses_new_objects_and_backups(self):
