@@ -24,8 +24,8 @@ def shards_of(ask: Ask, *tables: str) -> set[int]:
 
 def leaders_of(ask: Ask, *tables: str) -> set[int]:
     """Returns the nodes that lead the shards of the tables, and 0 for a shard without a leader."""
-    return {int(node) for node in ask(
-        f"SELECT coalesce(leader, 0) FROM isochron.shards WHERE shard IN ({_shards_query(tables)})")}
+    shards = f"isochron.shards WHERE shard IN ({_shards_query(tables)})"
+    return {int(node) for node in ask(f"SELECT coalesce(leader, 0) FROM {shards}")}
 
 
 def expect_shards(ask: Ask, count: int, *tables: str) -> None:
@@ -48,8 +48,9 @@ def expect_leaders(ask: Ask, nodes: set[int], *tables: str) -> None:
 def expect_row_files(ask: Ask, table: str, never: str) -> None:
     """Waits until the table has rows in files.
 
-    `never` compares a column without an index to a constant outside its values, such as "n < 0".
-    A scan with this condition skips the blocks of files.
+    `never` compares a column without an index to a constant, such as "n < 0", and none of those
+    rows meets it. A scan then skips their blocks, but only in a table of at least 1,000 rows.
     """
+    ask(f"ANALYZE {table}")
     scan = f"EXPLAIN ANALYZE SELECT count(*) FROM {table} WHERE {never}"
     until(f"row files of {table}", lambda: "Blocks Skipped" in "".join(ask(scan)), every=0.5)

@@ -11,7 +11,8 @@ CREATE TABLE newer_types (
   mac macaddr8, page xml, snapshot pg_snapshot, span span, spans span_multirange,
   days datemultirange, half halfvec(2), sparse sparsevec(3), name information_schema.sql_identifier,
   word text COLLATE "en_US.utf8", changed timestamptz);
-CREATE TRIGGER stamp BEFORE UPDATE ON newer_types FOR EACH ROW EXECUTE FUNCTION moddatetime(changed);
+CREATE TRIGGER stamp BEFORE UPDATE ON newer_types FOR EACH ROW
+  EXECUTE FUNCTION moddatetime(changed);
 CREATE TABLE plots (id int PRIMARY KEY, area box, centre point, outline polygon, room cube,
                     path ltree, EXCLUDE USING gist (area WITH &&));
 CREATE INDEX ON plots USING gist (room);

@@ -20,7 +20,7 @@ from features import HERE, PASSPHRASE, PLACES, RegionalNode, connect
 from layout import expect_row_files, expect_shards, shards_of
 from node_process import ARCHIVE_PORTS, Node, free_port, start_cluster, until
 
-LEVEL = 3  # That of the release which this script records.
+LEVEL = 3  # The recorded release has this level.
 TABLES = "every_type keyless parent child spread altered counted Mixed".split()
 QUERIES = [f'SELECT * FROM "{table}" ORDER BY 1, 2' for table in TABLES] + [
     "SELECT id, v FROM spread WHERE k = 3 ORDER BY 1",
@@ -96,7 +96,7 @@ def record_row_files(nodes: list[Node]) -> None:
              "SELECT id, id % 5, repeat('x', 150) FROM generate_series(1, 30000) id")
     expect_row_files(node.sql, "stored.adopted", "n < 0")
     for n in range(3):
-        node.sql(f"INSERT INTO stored.folded SELECT generate_series({n}, 299, 3), {n}")
+        node.sql(f"INSERT INTO stored.folded SELECT generate_series({n}, 1499, 3), {n}")
     restart(nodes, "--tiny-files")  # With this flag, even small tables are folded at once.
     expect_row_files(node.sql, "stored.folded", "n < 0")
 
@@ -106,7 +106,8 @@ def record_subscription(node: Node) -> None:
     table = "CREATE TABLE sent (id int PRIMARY KEY)"
     node.sql(table)
     with connect(node, "second") as publisher:
-        publisher.ask(f"{table}; INSERT INTO sent VALUES (1); CREATE PUBLICATION sent FOR ALL TABLES")
+        publisher.ask(f"{table}; INSERT INTO sent VALUES (1)")
+        publisher.ask("CREATE PUBLICATION sent FOR ALL TABLES")
         node.sql(f"CREATE SUBSCRIPTION follower CONNECTION '{features.publisher(node)}' "
                  "PUBLICATION sent")
         until("the copy", lambda: node.sql("TABLE sent") == ["1"])
@@ -188,7 +189,8 @@ def record(isochron: str, folder: Path, size: int, how: signal.Signals) -> None:
         restart(nodes)
         nodes[0].sql("UPDATE spread SET v = v || ' again' WHERE id % 7 = 0")
         for table in ("stored.adopted", "stored.folded"):
-            nodes[0].sql(f"UPDATE {table} SET n = 9 WHERE id = 99; DELETE FROM {table} WHERE id = 100")
+            nodes[0].sql(f"UPDATE {table} SET n = 9 WHERE id = 99;"
+                         f"DELETE FROM {table} WHERE id = 100")
         record_subscription(nodes[0])
         (folder / "moments.json").write_text(json.dumps(record_history(nodes[0]), indent=1))
         record_jobs(nodes[0])

@@ -172,16 +172,19 @@ class Releases(unittest.TestCase):
         ask = nodes[0].sql
         for node in nodes:
             self.assertTrue(list(Path(node.data).rglob("*.rows")))
+        # These rows stay in LevelDB. They make the table long enough for a scan by blocks.
+        ask("INSERT INTO stored.folded SELECT generate_series(10001, 11000), 0")
         for table in ("stored.adopted", "stored.folded"):
             expect_row_files(ask, table, "n < 0")
             self.assertEqual(["9", "1|1"], ask(
-                f"INSERT INTO {table} VALUES (100, 8); DELETE FROM {table} WHERE id = 99 RETURNING n;"
+                f"INSERT INTO {table} VALUES (100, 8);"
+                f"DELETE FROM {table} WHERE id = 99 RETURNING n;"
                 f"SELECT count(*), count(*) FILTER (WHERE id = 100) FROM {table} WHERE n > 7"))
             self.assertRaisesRegex(RuntimeError, "duplicate key", ask,
                                    f"INSERT INTO {table} VALUES (101)")
         [shard] = shards_of(ask, "stored.near_end", "stored.far_end")
         self.assertNotIn(shard, shards_of(ask, "stored.between"))
-        self.assertEqual(["t"], ask(f"SELECT count(*) > 1 FROM isochron.ranges WHERE shard = {shard}"))
+        self.assertGreater(len(ask(f"SELECT 1 FROM isochron.ranges WHERE shard = {shard}")), 1)
         ask("UPDATE stored.near_end SET n = -1; UPDATE stored.far_end SET n = -1")
         self.assertEqual(["-1|0|-1"], nodes[-1].sql(
             "SELECT * FROM stored.near_end, stored.between, stored.far_end"))
