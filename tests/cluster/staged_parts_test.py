@@ -12,12 +12,15 @@ import tempfile
 import time
 import unittest
 
+from layout import expect_shards
 from node_process import LIMIT, Node
 
 ISOCHRON = sys.argv.pop(1)
-# 20 MB, of which one row is stored in pieces.
-VALUE = "repeat(md5(id::text), CASE id WHEN 7 THEN 30000 ELSE 300 END)"
+# The short rows are staged as row files. The long ones are too large for that, and make 20 MB of
+# records in LevelDB. Row 7 is stored in several pieces.
+VALUE = "repeat(md5(id::text), CASE WHEN id = 7 THEN 30000 WHEN id % 30 = 0 THEN 9000 ELSE 30 END)"
 ROWS = 2000
+ALL_BUFFERS = 1000
 
 
 class StagedParts(unittest.TestCase):
@@ -25,16 +28,17 @@ class StagedParts(unittest.TestCase):
     def setUpClass(cls):
         cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         # The crashes aim at the staging, the installation, and the time after the reply.
-        cls.images = [cls.crash(buffers) for buffers in (1, 2, 1000)]
+        cls.images = [cls.crash(buffers) for buffers in (1, 6, ALL_BUFFERS)]
 
     @classmethod
     def crash(cls, buffers):
         """Kills a node after that many write buffers or the commit. Returns its directory."""
         node = Node(ISOCHRON, cls.folder, buffers)
         cls.addClassCleanup(node.end)
-        node.start("--shards", "1")
+        node.start("--shards", "1", "--write-buffer", "4")
         node.sql("CREATE TABLE t (id int PRIMARY KEY, v text)")
         node.sql("SELECT isochron.split_at('t', '100')")
+        expect_shards(node.sql, 2, "t")
         with concurrent.futures.ThreadPoolExecutor() as pool:
             insert = f"INSERT INTO t SELECT id, {VALUE} FROM generate_series(1, {ROWS}) id"
             commit = pool.submit(node.sql, insert)
@@ -43,6 +47,7 @@ class StagedParts(unittest.TestCase):
             while not commit.done() and len(logs) <= buffers:
                 logs.update(pathlib.Path(node.data).glob("store/*/*.log"))
                 time.sleep(0.005)
+            assert commit.done() == (buffers == ALL_BUFFERS), f"the crash missed buffer {buffers}"
             if commit.done():
                 commit.result()
             node.end()
@@ -66,7 +71,7 @@ class StagedParts(unittest.TestCase):
             whole.append(counts != "0|0")
             node.sql("INSERT INTO t VALUES (0, '')")
             self.doCleanups()
-        self.assertTrue(whole[-1])
+        self.assertEqual((False, True), (whole[0], whole[-1]))
 
     def test_recover(self):
         def recover(image, data):
