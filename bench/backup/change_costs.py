@@ -8,6 +8,7 @@ import time
 
 from backup_drill import ask
 from costs import cpu_seconds
+from layout import expect_leaders, expect_shards
 from node_process import Node, until
 from servers import Isochron
 
@@ -97,6 +98,8 @@ def measure_stream(isochron: str, folder: str) -> None:
         one = lag_of_stream(isochron, here)
         for key in range(1, FAR_SHARDS):
             here.sql(f"SELECT isochron.split_at('far', {key})")
+        expect_shards(here.sql, FAR_SHARDS, "far")
+        expect_leaders(here.sql, {there.number}, "far")
         many = lag_of_stream(isochron, here)
     print(f"a stream's lag over 1 far shard: {one:.0f} ms; over {FAR_SHARDS}: {many:.0f} ms, which"
           f" is {(many - one) / ROUND_TRIP_MS:+.1f} round trips of {ROUND_TRIP_MS} ms")

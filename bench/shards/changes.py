@@ -8,6 +8,7 @@ import time
 import urllib.request
 
 from bank import Bank
+from layout import expect_shards
 from node_process import Node, start_cluster, until
 from reporting import Record, Say
 
@@ -25,6 +26,7 @@ def leads(isochron: str, folder: str, record: Record, say: Say) -> None:
         start_cluster(nodes)
         bank = Bank(nodes, folder, accounts=1000, clients=8, shards=6)
         until("accounts", bank.has_begun)
+        expect_shards(nodes[0].sql, 6, "bank_accounts")
         time.sleep(3)
         quiet = time.time()
         time.sleep(5)

@@ -6,6 +6,7 @@ import subprocess
 import time
 
 from growth import at_rest
+from layout import expect_shards, shards_of
 from node_process import Node, start_cluster
 from own_processors import OwnProcessors
 from reporting import Record, Say
@@ -81,8 +82,10 @@ def cut(isochron: str, folder: str, say: Say) -> float:
             processors = OwnProcessors(nodes, PROCESSOR)
         except OSError as refused:
             say(f"all nodes share the machine's processors, and so may gain nothing: {refused}")
+        assert len(shards_of(nodes[0].sql, "hot")) == 1, "the table was split before the load"
         load = Load(nodes, folder)
         whole = load.rate()
+        expect_shards(nodes[0].sql, 2, "hot")
         at_rest(nodes[0])
         count, leaders = (
             nodes[0]

@@ -27,9 +27,11 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("sql", "profile")]
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name)
+                for name in ("sql", "profile", "../tests/cluster")]
 import layers  # noqa: E402
 from costs import measured  # noqa: E402
+from layout import expect_shards  # noqa: E402
 from proxy import Proxy  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
 from workloads import LOADS, WORKLOADS, Client, Sample, Sizes, Workload  # noqa: E402
@@ -84,6 +86,7 @@ class Comparison:
         sizes = Sizes(flags.scale, flags.rows, flags.warehouses, flags.items)
         client = Client(flags.isochron, ours.port, ours.user, sizes)
         self._flags = flags
+        self._node = ours.nodes[0]
         self._theirs = Contender(
             theirs.name, theirs, Client(flags.isochron, theirs.port, theirs.user, sizes)
         )
@@ -120,6 +123,8 @@ class Comparison:
             if one is self._theirs:
                 one.server.psql("VACUUM ANALYZE")
                 one.server.psql("CHECKPOINT")
+        if load == "accounts":  # Most transfers must commit in two phases.
+            expect_shards(self._node.sql, 3, "accounts")
         if f"{load}-load" in TIMED_LOADS:
             self._report(f"{load}-load", figures, "seconds")
         time.sleep(self._flags.rest)
