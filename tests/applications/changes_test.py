@@ -18,6 +18,7 @@ import psycopg2
 import psycopg2.extras
 
 from databases import HAS_POSTGRESQL, POSTGRESQL, Database, isochron, postgresql
+from layout import expect_shards, keep_apart
 from node_process import Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
@@ -239,7 +240,7 @@ class Subscription(unittest.TestCase):
         INSERT INTO parted SELECT * FROM {0};"""
 
     def test_copy_and_changes(self):
-        [source] = self.enterContext(isochron(ISOCHRON, 1))
+        [source] = self.enterContext(isochron(ISOCHRON, 1, "--replicas", "1"))
         target = self.enterContext(postgresql())
 
         def compare():
@@ -254,6 +255,8 @@ class Subscription(unittest.TestCase):
         source.psql(self.SCHEMA + self.ROWS.format("generate_series(1, 4)") + """
             CREATE PUBLICATION p FOR TABLE typed, keyless, filtered (id, v) WHERE (v > 2), parted
             WITH (publish_via_partition_root)""")
+        # The stream must put transactions together from several shards.
+        keep_apart(source.lines, "typed", "keyless", "low", "high")
         subscribe(target, [source], "WITH (binary)")
         await_copy(target)
         compare()
@@ -453,6 +456,7 @@ class Faults(unittest.TestCase):
             catch_up(sources[node.number - 1], target)
         stop.set()
         bank.join()
+        expect_shards(sources[0].lines, 5, "accounts")
         catch_up(sources[0], target)
         query = "SELECT * FROM accounts ORDER BY id"
         self.assertEqual(ask(target, query), ask(sources[0], query))

@@ -42,6 +42,10 @@ class Database(NamedTuple):
     def psql(self, script: str) -> str:
         return self.run("psql", "-XqA", "-v", "ON_ERROR_STOP=1", "-f", "-", text=script)
 
+    def lines(self, text: str) -> list[str]:
+        """Returns one line for each row."""
+        return self.run("psql", "-XqAt", "-c", text).splitlines()
+
     @contextlib.contextmanager
     def cursor(self) -> Iterator[psycopg2.extensions.cursor]:
         """Opens a connection in autocommit mode."""

@@ -11,6 +11,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 
 from databases import Database, isochron, postgresql
+from layout import expect_leaders, expect_shards
 from node_process import Node, start_cluster, until
 
 SERVER = sys.argv.pop(1)
@@ -142,8 +143,8 @@ class Pgbench(unittest.TestCase):
         database.run("pgbench", "-i", "-q", "-s1")
         for table in self.TABLES:
             survivor.sql(f"ALTER TABLE {table} SET (leader_zone = '{victim.zone}')")
-        leaders = "SELECT DISTINCT leader FROM isochron.shards WHERE tables LIKE '%pgbench%'"
-        until("all leaders on one node", lambda: survivor.sql(leaders) == [str(victim.number)])
+        expect_shards(survivor.sql, len(self.TABLES), *self.TABLES)
+        expect_leaders(survivor.sql, {victim.number}, *self.TABLES)
 
         def committed():
             return int(survivor.sql("SELECT count(*) FROM pgbench_history")[0])

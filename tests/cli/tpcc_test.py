@@ -10,6 +10,7 @@ import sys
 import tempfile
 import unittest
 
+from layout import keep_apart
 from node_process import LIMIT, Node
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
@@ -52,7 +53,7 @@ class Tpcc(unittest.TestCase):
         folder = cls.enterClassContext(tempfile.TemporaryDirectory())
         cls.node = Node(ISOCHRON, folder, 1, clock="fixed:50us")
         cls.addClassCleanup(cls.node.end)
-        cls.node.start()
+        cls.node.start("--replicas", "1")
 
     def command(self, *arguments):
         return subprocess.run(
@@ -67,6 +68,7 @@ class Tpcc(unittest.TestCase):
 
     def test_every_transaction_keeps_the_conditions_at_each_level(self):
         self.result("load", *SIZE)
+        keep_apart(self.node.sql, "tpcc.district", "tpcc.stock", "tpcc.order_line")
         for level in ("serializable", "repeatable-read", "read-committed"):
             missing = {"new_order", "payment", "order_status", "delivery", "stock_level"}
             while missing:

@@ -8,11 +8,13 @@ import tempfile
 import time
 
 import network
+from layout import expect_leaders
 from node_process import Node, start_cluster, until
 
 NAMES = ["node1", "node2", "node3"]
 SKIPPED = 77
 ROWS = 6
+PARTITIONS = [f"counter{key}" for key in range(ROWS)]
 
 
 def is_relaying(node, peer):
@@ -23,17 +25,13 @@ def is_relaying(node, peer):
     return bool(events) and "network.relayed" in events[-1]
 
 
-def spread_leaders(node):
-    """Assigns shard leaders to the nodes round-robin. Returns whether every request succeeded."""
-    shards = node.sql("SELECT shard, leader FROM isochron.shards ORDER BY shard")
-    try:
-        for index, row in enumerate(shards):
-            shard, leader = row.split("|")
-            if leader != str(index % 3 + 1):
-                node.sql(f"SELECT isochron.transfer_leader({shard}, {index % 3 + 1})")
-    except RuntimeError:
-        return False
-    return True
+def create_counters(nodes):
+    """Each row has a shard. The zones keep the master from gathering the leaders on one node."""
+    nodes[0].sql("CREATE TABLE counters (id int PRIMARY KEY, n int) PARTITION BY LIST (id)")
+    for key, name in enumerate(PARTITIONS):
+        nodes[0].sql(f"CREATE TABLE {name} PARTITION OF counters FOR VALUES IN ({key})"
+                     f" WITH (leader_zone = '{nodes[key % 3].zone}')")
+    nodes[0].sql(f"INSERT INTO counters SELECT id, 0 FROM generate_series(0, {ROWS - 1}) id")
 
 
 def write_and_read_everywhere(nodes, count):
@@ -47,10 +45,8 @@ def write_and_read_everywhere(nodes, count):
 
 def check(net, nodes):
     start_cluster(nodes, "--allow", "all trust")
-    keys = ", ".join(f"({key})" for key in range(2, ROWS + 1))
-    nodes[0].sql(f"CREATE TABLE counters (id int PRIMARY KEY, n int) WITH (split_at = '{keys}')")
-    nodes[0].sql(f"INSERT INTO counters SELECT id, 0 FROM generate_series(1, {ROWS}) id")
-    until("every node leads shards", lambda: spread_leaders(nodes[0]))
+    create_counters(nodes)
+    expect_leaders(nodes[0].sql, {1, 2, 3}, *PARTITIONS)
     count = write_and_read_everywhere(nodes, 0)
     for cuts in [[(0, 1), (1, 0)], [(1, 2)]]:
         one, other = (nodes[end] for end in cuts[0])
@@ -60,6 +56,7 @@ def check(net, nodes):
         count = write_and_read_everywhere(nodes, count)
         print(f"{cuts} cut: all statements done in {time.monotonic() - begin:.1f} s", flush=True)
         until("both ends use a relay", lambda: is_relaying(one, other) and is_relaying(other, one))
+        expect_leaders(nodes[0].sql, {1, 2, 3}, *PARTITIONS)
         net.heal()
         until("direct routes", lambda: not is_relaying(one, other) and not is_relaying(other, one))
     write_and_read_everywhere(nodes, count)

@@ -7,6 +7,7 @@ import sys
 import tempfile
 import unittest
 
+from layout import expect_shards
 from node_process import Node
 
 ISOCHRON = sys.argv.pop(1)
@@ -242,6 +243,7 @@ class NearReads(unittest.TestCase):
         # With this many shards a block asks no replica, and reads more than a second ago.
         points = ", ".join(f"({n})" for n in range(33))
         node.sql(f"CREATE TABLE many (id int PRIMARY KEY) WITH (split_at = '{points}')")
+        expect_shards(node.sql, 34, "many")
         node.sql("""CREATE ROLE ann NOSUPERUSER; CREATE TABLE t AS SELECT 'secret' AS ssn;
             CREATE VIEW v AS TABLE t; GRANT SELECT ON v TO ann""")
         near = "SET ROLE ann; COMMIT; BEGIN READ ONLY; SET LOCAL isochron.max_staleness = '10s';"

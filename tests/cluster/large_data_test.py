@@ -15,6 +15,7 @@ from pathlib import Path
 from unittest import mock
 
 import psycopg2
+from layout import expect_shards
 from node_process import Node, until
 
 ISOCHRON = sys.argv.pop(1)
@@ -90,6 +91,7 @@ class LargeData(unittest.TestCase):
         self.cursor.execute(f"INSERT INTO t SELECT i, i * 7919 % {ROWS}, i % {ROWS - 1} "
                             f"FROM generate_series(0, {ROWS - 1}) i")
         self.cursor.execute("INSERT INTO t VALUES (-1), (-2)")
+        expect_shards(self.node.sql, 2, "t")
         self.assert_duplicate("(b)=(0)", "CREATE UNIQUE INDEX ON t (b DESC)")
         self.assert_duplicate("(b)=(0)", "ALTER TABLE t ADD UNIQUE (b) DEFERRABLE")
         self.cursor.execute("CREATE UNIQUE INDEX by_a ON t (a)")

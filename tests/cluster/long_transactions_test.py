@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from layout import expect_leaders, expect_shards
 from node_process import Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
@@ -51,13 +52,18 @@ class LongTransactions(unittest.TestCase):
             except RuntimeError as error:
                 # The shard master may have made the same move since the query.
                 self.assertIn(f"node {node} leads shard {shard} already", str(error))
+        expect_leaders(self.sql, {node}, "t")
+
+    def split_at(self, key):
+        self.sql(f"SELECT isochron.split_at('t', '{key}')")
+        expect_shards(self.sql, 2, "t")
 
     def test_locks_survive_hand_overs_a_split_and_a_shutdown(self):
         self.sql("INSERT INTO t VALUES (1, 'old'), (200, 'old')")
         self.expect("BEGIN; UPDATE t SET v = 'new'")
         for change in (
             lambda: self.lead_from(2),
-            lambda: self.sql("SELECT isochron.split_at('t', '100')"),
+            lambda: self.split_at(100),
             lambda: self.lead_from(3),
             self.nodes[2].stop,
         ):
@@ -68,7 +74,7 @@ class LongTransactions(unittest.TestCase):
 
     def test_commits_that_overlap_hand_overs_succeed(self):
         self.sql("INSERT INTO t VALUES (1, ''), (2, 'x'), (200, ''), (201, 'x')")
-        self.sql("SELECT isochron.split_at('t', '100')")
+        self.split_at(100)
         append = "UPDATE t SET v = v || (SELECT v FROM t WHERE id = {0} + 1) WHERE id = {0}"
         commits = 0
         with ThreadPoolExecutor(1) as pool:
@@ -93,7 +99,7 @@ class LongTransactions(unittest.TestCase):
             waiter.result()
 
     def test_a_large_transaction_outlives_its_leader(self):
-        self.sql("SELECT isochron.split_at('t', '5000')")
+        self.split_at(5000)
         self.lead_from(3)
         self.expect("BEGIN")
         self.expect("INSERT INTO t SELECT i, repeat('x', 500) FROM generate_series(1, 10000) i")
@@ -101,6 +107,7 @@ class LongTransactions(unittest.TestCase):
         self.expect("SAVEPOINT s; DELETE FROM t WHERE id > 9; SELECT count(*) FROM t", "10")
         self.expect("ROLLBACK TO s")
         self.assertEqual(["0"], self.sql("SELECT count(*) FROM t"))
+        expect_leaders(self.sql, {3}, "t")
         self.nodes[2].stop(signal.SIGKILL)
         self.expect("COMMIT")
         self.nodes[2].start()

@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 
 import psycopg2
+from layout import expect_row_files
 from node_process import Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
@@ -82,12 +83,13 @@ class Quick(ThreeNodes):
 class Slow(ThreeNodes):
     def test_xmin_outlasts_the_horizon(self):
         run = self.session()
-        run("CREATE TABLE kept (id int PRIMARY KEY, s text); CREATE INDEX ON kept (s)")
+        run("CREATE TABLE kept (id int PRIMARY KEY, s text, n int DEFAULT 0)")
+        run("CREATE INDEX ON kept (s)")
         insert = "INSERT INTO kept SELECT g, md5(g::text) FROM generate_series(%s, %s) g"
         returned = run(insert + " RETURNING id, xmin", 1, 60)
         run(insert, 61, 90)
         run(insert, 91, 92)
-        query = "SELECT id, xmin FROM kept ORDER BY id"
+        query = "SELECT id, xmin FROM kept WHERE id <= 92 ORDER BY id"
         before = run(query)
         self.assertEqual(returned, before[:60])
         written = run("SELECT now()::text")[0][0]
@@ -101,6 +103,9 @@ class Slow(ThreeNodes):
                 return error.pgcode == "72000"
 
         until("the horizon", is_collected, every=0.3)
+        # The table must be long for this check, which can skip only the earlier rows.
+        run("INSERT INTO kept SELECT g, NULL, 2 * mod(g, 2) FROM generate_series(1001, 2000) g")
+        expect_row_files(self.nodes[0].sql, "kept", "n = 1")
         self.assertEqual([], run("SELECT problem FROM isochron.check('{kept}')"))
         for number in range(3):
             self.assertEqual(before, self.session(number)(query))

@@ -57,6 +57,7 @@ TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
   // The changes precede a merge, in the shard that ends.
   MustSucceed(&cluster, "SELECT isochron.split_at('t', 100)");
   MustSucceed(&cluster, "UPDATE t SET n = 2 WHERE id IN (5, 15000, 29000)");
+  ASSERT_EQ(cluster.CountShards({"t"}), 2);
   MustSucceed(&cluster, "SELECT isochron.merge_at('t', 100)");
   cluster.universe().RunFor(5s);
   EXPECT_LT(CostOfIncrement(&cluster), 2 * small);
@@ -68,10 +69,10 @@ TEST(ChangeCosts, AnIncrementCostsTheSameAtTenTimesTheData) {
 
 TEST(ChangeCosts, AnIncrementSkipsTheIdleTablesBehindABusyOne) {
   ZonedCluster cluster(1ms, {}, /*caches_rows=*/false);
-  // New tables take turns over the first shards, so it takes many to have several in each.
   for (int i = 0; i < 18; ++i) {
     MustSucceed(&cluster, absl::StrCat("CREATE TABLE t", i, " (id int PRIMARY KEY)"));
   }
+  ASSERT_EQ(cluster.CountShards({"t0", "t12", "t17"}), 1);
   CostOfIncrement(&cluster);
   MustSucceed(&cluster,
               "INSERT INTO t0 SELECT generate_series(1, 300); INSERT INTO t12 VALUES (1)");
@@ -106,6 +107,7 @@ TEST(ChangeCosts, AStreamAsksAHundredFarShardsInOneTrip) {
   const double one = trips(0);
   MustSucceed(&cluster, "SELECT count(isochron.split_at('far', i)) FROM generate_series(1, 99) i");
   cluster.universe().RunFor(2s);
+  ASSERT_EQ(cluster.CountShards({"far"}), 100);
   EXPECT_LE(trips(0), one + 2);
   MustSucceed(&cluster, "INSERT INTO far SELECT generate_series(0, 99)");
   EXPECT_LE(trips(100), one + 2);

@@ -90,6 +90,8 @@ class RoundTrips : public testing::Test {
     zones_.CreateTable("log_here (id serial PRIMARY KEY)", 1);
     Must("CREATE SEQUENCE tickets; CREATE ROLE ada LOGIN");
     zones_.AwaitLeaders();
+    ASSERT_EQ(
+        zones_.CountShards({"accounts_here", "tellers_here", "accounts_away", "tellers_away"}), 4);
   }
   ZonedCluster::Answer Run(const TripRow& row) {
     const std::string number = absl::StrCat(++runs_);
@@ -172,6 +174,7 @@ TEST_F(RoundTrips, ReadCommittedReadsItsSnapshotAndLocksInOneTripEach) {
 TEST_F(RoundTrips, ReadCommittedFindsAHolderOfLockTableFromEveryShard) {
   Must("CREATE TABLE wide (id int PRIMARY KEY, v int) WITH (split_at = '(100), (200)')");
   Must("INSERT INTO wide VALUES (150, 0)");
+  ASSERT_EQ(zones_.CountShards({"wide"}), 3);
   zones_.KeepBusy(2, R"(DO $$ BEGIN
     IF NOT EXISTS (SELECT FROM wide WHERE id = 250) THEN
       LOCK wide; INSERT INTO wide VALUES (250, 0); PERFORM pg_sleep(5);

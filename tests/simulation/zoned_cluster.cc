@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
 #include "paxos/group.h"
 #include "runtime/check.h"
@@ -232,6 +233,14 @@ void ZonedCluster::AwaitLeaders() {
     universe_.RunFor(1s);
     calm = std::ranges::all_of(wanted, met) ? calm + 1 : 0;
   }
+}
+
+int ZonedCluster::CountShards(const std::vector<std::string>& tables) {
+  const Answer counted = Run(
+      1, {absl::StrCat("SELECT count(DISTINCT shard) FROM isochron.tables, unnest(shards) shard ",
+                       "WHERE relid = ANY ('{", absl::StrJoin(tables, ","), "}'::regclass[])")});
+  CHECK(counted.status.ok()) << counted.status;
+  return std::stoi(counted.value);
 }
 
 void ZonedCluster::RestartAll() {

@@ -39,6 +39,9 @@ class ZonedCluster {
   void CreateTable(const std::string& definition, int node);
   // Waits until the tables and the first shard have their leaders.
   void AwaitLeaders();
+  // The number of shards in which these tables lie together, as node 1 knows it. New tables start
+  // in one shard, so a test that means several asserts that.
+  int CountShards(const std::vector<std::string>& tables);
   // Crashes all nodes, and waits until they are open again.
   void RestartAll();
 
