@@ -31,7 +31,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name)
                 for name in ("sql", "profile", "../tests/cluster")]
 import layers  # noqa: E402
 from costs import measured  # noqa: E402
-from layout import expect_shards  # noqa: E402
+from layout import expect_shards, lead_from, leaders_of  # noqa: E402
 from proxy import Proxy  # noqa: E402
 from servers import Isochron, PostgreSql, Server  # noqa: E402
 from workloads import LOADS, WORKLOADS, Client, Sample, Sizes, Workload  # noqa: E402
@@ -54,6 +54,7 @@ COLUMNS = [
     ("first_cpu_ratio", "its ratio", ".2f"), ("messages", "messages", ".1f"),
     ("switches", "switches", ".1f"), ("retries", "retries", ".2f"),
 ]
+TABLES = "SELECT relid::regclass FROM isochron.tables WHERE database = current_database()"
 Figures = dict[str, float]
 
 
@@ -87,6 +88,7 @@ class Comparison:
         client = Client(flags.isochron, ours.port, ours.user, sizes)
         self._flags = flags
         self._node = ours.nodes[0]
+        self._tables: list[str] = []  # Those of the last load.
         self._theirs = Contender(
             theirs.name, theirs, Client(flags.isochron, theirs.port, theirs.user, sizes)
         )
@@ -117,12 +119,15 @@ class Comparison:
 
     def _load(self, load: str) -> None:
         figures = {}
+        earlier = self._node.sql(TABLES)
         for one in (self._theirs, self._ours):
             _, costs = measured(one.server, lambda: LOADS[load](one.client))
             figures[one.name] = {"seconds": costs.seconds, "cpu_ms": 1000 * costs.cpu_seconds}
             if one is self._theirs:
                 one.server.psql("VACUUM ANALYZE")
                 one.server.psql("CHECKPOINT")
+        self._tables = [name for name in self._node.sql(TABLES) if name not in earlier]
+        assert self._tables, f"the load {load} made no table"
         if load == "accounts":  # Most transfers must commit in two phases.
             expect_shards(self._node.sql, 3, "accounts")
         if f"{load}-load" in TIMED_LOADS:
@@ -159,7 +164,12 @@ class Comparison:
     def _sample(self, name: str, one: Contender, seconds: int) -> Figures:
         workload = WORKLOADS[name]
         clients = self._flags.clients or workload.clients
+        # The first node's CPU time counts as the leader's, but idle leaders are spread over nodes.
+        if one is not self._theirs:
+            lead_from(self._node.sql, self._node.number, *self._tables)
         sample, costs = measured(one.server, lambda: one.run(workload, clients, seconds))
+        if one is not self._theirs:
+            self._check_leaders(name, one)
         totals = {
             "cpu_ms": 1000 * costs.cpu_seconds, "first_cpu_ms": 1000 * costs.first_cpu_seconds,
             "messages": costs.messages, "switches": costs.switches, "retries": sample.retries,
@@ -168,6 +178,13 @@ class Comparison:
         each = {key: total / count for key, total in totals.items() if total is not None}
         cores = len(os.sched_getaffinity(one.server.first_processes()[0]))
         return {"rate": sample.rate, "first_cores": cores, **each}
+
+    def _check_leaders(self, name: str, one: Contender) -> None:
+        """Says so if a leader has left the first node during a sample, as a busy node's may."""
+        leaders = leaders_of(self._node.sql, *self._tables)
+        if leaders != {self._node.number}:
+            print(f"{name}, {one.name}: a sample ended with leaders on the nodes {sorted(leaders)},"
+                  " so the leader's CPU time is too low.", flush=True)
 
     def _report(self, name: str, figures: dict[str, Figures], compared: str) -> None:
         theirs = figures[self._theirs.name]

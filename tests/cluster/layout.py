@@ -5,6 +5,7 @@ clients. Only large transactions write row files at once. So a test that means s
 another node's leader or rows in files must arrange that, and assert it with these functions.
 """
 
+import contextlib
 from typing import Callable
 
 from node_process import until
@@ -43,6 +44,19 @@ def keep_apart(ask: Ask, *tables: str) -> None:
 def expect_leaders(ask: Ask, nodes: set[int], *tables: str) -> None:
     """Waits until exactly these nodes lead the shards of the tables."""
     until(f"the leaders {nodes} of {tables}", lambda: leaders_of(ask, *tables) == nodes)
+
+
+def lead_from(ask: Ask, node: int, *tables: str) -> None:
+    """Makes the node lead the shards of the tables. The shard master may move them again later."""
+    elsewhere = f"isochron.shards WHERE shard IN ({_shards_query(tables)}) AND leader <> {node}"
+
+    def leads() -> bool:
+        # A transfer fails if the shard master has just moved the leader, or joined the shard.
+        with contextlib.suppress(RuntimeError):
+            ask(f"SELECT isochron.transfer_leader(shard, {node}) FROM {elsewhere}")
+        return leaders_of(ask, *tables) == {node}
+
+    until(f"node {node} as the leader of {tables}", leads)
 
 
 def expect_row_files(ask: Ask, table: str, never: str) -> None:
