@@ -10,6 +10,7 @@ import unittest
 import urllib.error
 import urllib.request
 
+from layout import expect_shards
 from node_process import LIMIT, Node, start_cluster, until
 
 ISOCHRON = sys.argv.pop(1)
@@ -62,6 +63,7 @@ class LostDisks(unittest.TestCase):
         start_cluster(self.nodes, "--shards", "2")
         self.nodes[0].sql(TABLE)
         self.nodes[0].sql(ROWS)
+        expect_shards(self.nodes[0].sql, 2, "t")
         wait_for_members(self.nodes[0], ["1", "2", "3"])
 
     def test_a_replaced_disk_heals_the_cluster(self):
@@ -106,6 +108,7 @@ class LostDisks(unittest.TestCase):
         self.assertEqual(["7"], b.sql("SELECT id FROM t WHERE v = 'v7'"))
         self.assertEqual(["1"], b.sql("SELECT count(*) FROM pg_authid WHERE rolname = 'ada'"))
         a.sql("CREATE TABLE u (id int PRIMARY KEY) WITH (split_at = '(5)')")
+        expect_shards(a.sql, 2, "u")
         a.sql("INSERT INTO u SELECT id FROM t WHERE id < 9")
         self.assertEqual(["6"], b.sql("SELECT count(*) FROM u"))
 

@@ -18,6 +18,7 @@ from pathlib import Path
 
 import psycopg2
 
+from layout import expect_shards
 from node_process import LIMIT, Node, start_cluster, until
 
 ISOCHRON = os.path.abspath(sys.argv.pop(1))
@@ -201,6 +202,7 @@ class Objects(Case):
         source, creator = self.connect(first), self.connect(first)
         table = "(id serial PRIMARY KEY) WITH (split_at = '(5)')"
         source.execute(f"CREATE TABLE old {table}; INSERT INTO old DEFAULT VALUES")
+        expect_shards(first.sql, 2, "old")
         source.execute("ALTER SEQUENCE old_id_seq OWNED BY NONE; DROP TABLE old")
         self.standby("start", standby, "--from", place(first))
         reader = self.connect(standby)
