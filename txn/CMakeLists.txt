@@ -35,4 +35,4 @@ add_floor(
   PROTOS txn.proto service.proto journal.proto
   FLOORS runtime truetime storage paxos
   PACKAGES absl::cord absl::flat_hash_map absl::inlined_vector absl::status absl::statusor
-           absl::strings)
+           absl::strings absl::str_format)

@@ -118,6 +118,14 @@ void ReadWrite::SpendOnCommit(GroupId group, const proto::CommitTimes& times) {
   add(Kind::kCommitWait, times.commit_wait());
   add(Kind::kApply, times.apply());
   timeline_->Spend(Kind::kWay, now, group);
+  for (const proto::Stamp& stamp : times.stamps()) {
+    const GroupId stamped(stamp.group());
+    std::optional<runtime::Timestamp> prepared;
+    if (times.stamps_size() > 1) prepared = runtime::Timestamp(stamp.timestamp());
+    timeline_->Describe(stamped == group ? Kind::kReplication : Kind::kParticipantPrepare, stamped,
+                        DescribeStamp(runtime::Timestamp(stamp.earliest()),
+                                      runtime::Timestamp(stamp.latest()), prepared));
+  }
 }
 
 // --- Keep-alives ---

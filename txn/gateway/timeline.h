@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -39,7 +40,7 @@ struct TimelineStep {
   runtime::Duration begin{};  // The offset from the start of the timeline.
   runtime::Duration length{};
   storage::GroupId group = {};   // 0 unless the step concerns exactly one group.
-  std::string detail = {};       // The blocker of a lock wait, or the reason for a step.
+  std::string detail = {};       // A lock wait's blocker, a step's reason, or DescribeStamp().
   runtime::NodeId leader = {};   // The node that led `group` at the time.
   runtime::NodeId gateway = {};  // Set if another node took the step, for a forwarded statement.
 
@@ -47,6 +48,10 @@ struct TimelineStep {
 };
 // Returns a step's display name, such as "commit wait".
 const char* StepName(TimelineStep::Kind kind);
+// Returns "TrueTime [18:42:28.244613, 18:42:28.244813], prepare timestamp 18:42:28.244813", in UTC.
+// An interval of zeros is "unknown". A commit in one group has no prepare timestamp.
+std::string DescribeStamp(runtime::Timestamp earliest, runtime::Timestamp latest,
+                          std::optional<runtime::Timestamp> prepared);
 
 class Timeline {
  public:
@@ -71,6 +76,8 @@ class Timeline {
 
   // Gives the steps of this kind from number `first` on a reason.
   void Explain(size_t first, TimelineStep::Kind kind, const std::string& detail);
+  // Gives the last step of this kind in `group` a detail. Adds one without length if there is none.
+  void Describe(TimelineStep::Kind kind, storage::GroupId group, std::string detail);
 
   const std::vector<TimelineStep>& steps() const { return steps_; }
   runtime::Duration total() const { return end_ - begin_; }

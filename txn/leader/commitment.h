@@ -16,6 +16,7 @@
 #include "paxos/group.h"
 #include "paxos/signal.h"
 #include "runtime/event.h"
+#include "truetime/interval.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/prepared_table.h"
 #include "txn/leader/commit_calls.h"
@@ -30,6 +31,8 @@ struct Commitment : CommitCall {
     Timestamp timestamp;
     Timestamp guarded_until;
     bool contended = false;  // Requests wait for its locks.
+    // The interval from which its leader chose `timestamp`, or zeros. It is only displayed.
+    truetime::Interval clock = {Timestamp(0), Timestamp(0)};
   };
 
   bool HaveReported(const std::vector<GroupId>& groups) const {

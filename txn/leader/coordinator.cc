@@ -229,7 +229,8 @@ Task<absl::StatusOr<proto::ReportReply>> Coordinator::Report(GroupPtr group,
     commit->reports[GroupId(request.participant())] = {
         .timestamp = Timestamp(request.timestamp()),
         .guarded_until = Timestamp(request.guarded_until()),
-        .contended = request.contended()};
+        .contended = request.contended(),
+        .clock = {Timestamp(request.earliest()), Timestamp(request.latest())}};
   } else {
     commit->refused = request.refused();
   }

@@ -75,6 +75,7 @@ class Coordinator {
   struct Limits {
     runtime::Timestamp at_least;
     runtime::Timestamp valid_through;
+    truetime::Interval clock;  // The reading from which `at_least` follows.
   };
 
   // Returns the commit in progress, or null. If an earlier leader left the transaction prepared,

@@ -95,9 +95,10 @@ Task<absl::Status> Coordinator::AwaitGuards(CommitmentPtr commit) {
 }
 
 absl::StatusOr<Coordinator::Limits> Coordinator::LimitsOf(const Commitment& commit) const {
+  truetime::Interval clock;
   // TX-COMMIT-TS: the timestamp is taken after the request arrived, and is above all versions read.
-  ASSIGN_OR_RETURN(const Timestamp latest, participant_.NextWrite());
-  Limits limits{.at_least = latest, .valid_through = commit.commit_by};
+  ASSIGN_OR_RETURN(const Timestamp latest, participant_.NextWrite(&clock));
+  Limits limits{.at_least = latest, .valid_through = commit.commit_by, .clock = clock};
   for (const GroupId reader : commit.readers) {
     const Commitment::Report& report = commit.reports.at(reader);
     limits.at_least = std::max(limits.at_least, report.timestamp);
@@ -152,7 +153,11 @@ Task<absl::StatusOr<Timestamp>> Coordinator::CommitHere(GroupPtr group, Commitme
                           .valid_through = limits.valid_through,
                           .generation = generation,
                           .follows = std::move(commit->follows)});
-  if (committed.ok()) NoteTimes(*committed, commit->proposal.chosen, commit.get());
+  if (committed.ok() && commit->timed) {
+    commit->reports[group_] = {
+        .timestamp = *committed, .guarded_until = limits.valid_through, .clock = limits.clock};
+    NoteTimes(*committed, commit->proposal.chosen, commit.get());
+  }
   co_return committed;
 }
 
@@ -259,15 +264,17 @@ Task<absl::Status> Coordinator::PrepareHere(GroupPtr group, CommitmentPtr commit
   CO_ASSIGN_OR_RETURN(const Limits limits, LimitsOf(*commit));
   const Timestamp valid_through = std::min(limits.valid_through, guarded_until);
   prepare.valid_through = valid_through;
+  truetime::Interval clock;
   const absl::StatusOr<Timestamp> timestamp =
       co_await participant_.LogPrepare(group, commit->ballot, std::move(prepare), limits.at_least,
-                                       commit->timed ? &commit->proposal : nullptr);
+                                       &clock, commit->timed ? &commit->proposal : nullptr);
   if (!timestamp.ok()) {
     const Refusal refusal = Translate(timestamp.status());
     if (refusal.kind == Refusal::Kind::kUnknown) co_return timestamp.status();
     co_return Refuse(Refusal::Kind::kAborted, refusal.why);
   }
-  commit->reports[group_] = {*timestamp, valid_through};
+  commit->reports[group_] = {
+      .timestamp = *timestamp, .guarded_until = valid_through, .clock = clock};
   co_return absl::OkStatus();
 }
 
@@ -441,6 +448,14 @@ void Coordinator::NoteTimes(Timestamp committed, MonotonicTime decided, Commitme
   commit->times.set_whole_commit_wait((passed - seen.assigned).count());
   if (seen.saved != MonotonicTime::Min()) {
     commit->times.set_save((seen.saved - seen.assigned).count());
+  }
+  for (const auto& [group, report] : commit->reports) {
+    if (std::ranges::count(commit->readers, group) > 0) continue;
+    proto::Stamp& stamp = *commit->times.add_stamps();
+    stamp.set_group(group.value());
+    stamp.set_timestamp(report.timestamp.nanoseconds());
+    stamp.set_earliest(report.clock.earliest.nanoseconds());
+    stamp.set_latest(report.clock.latest.nanoseconds());
   }
 }
 

@@ -161,10 +161,11 @@ class Participant {
   // transaction only read here (TX-READ-GUARD).
   absl::StatusOr<runtime::Timestamp> BeginPrepare(const GroupPtr& group,
                                                   const txn::Prepare& prepare);
-  // Logs the prepare under `ballot`. Returns its timestamp, which is at least `at_least`.
+  // Logs the prepare under `ballot`. Returns its timestamp, which is at least `at_least`. `clock`
+  // receives the interval from which that was chosen, and must outlive the task.
   runtime::Task<absl::StatusOr<runtime::Timestamp>> LogPrepare(
       GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare, runtime::Timestamp at_least,
-      paxos::ProposalTimes* times = nullptr);
+      truetime::Interval* clock, paxos::ProposalTimes* times = nullptr);
   // Ends a transaction here that has no outcome in the log.
   void GiveUp(const TransactionId& id, const std::string& why);
   bool IsOpen(const TransactionId& id) const { return open_.contains(id); }
@@ -172,8 +173,9 @@ class Participant {
   bool HasEndedRecently(const TransactionId& id) const;
   const std::optional<paxos::Ballot>& ballot() const { return locks_.ballot(); }
   // Returns the lower bound for a new write's timestamp: Now().latest, and above the commits of
-  // earlier readers here, which other clocks timestamped (TX-READ-GUARD).
-  absl::StatusOr<runtime::Timestamp> NextWrite() const;
+  // earlier readers here, which other clocks timestamped (TX-READ-GUARD). `clock`, if given,
+  // receives Now().
+  absl::StatusOr<runtime::Timestamp> NextWrite(truetime::Interval* clock = nullptr) const;
   // Returns kNotLeader, with a leader hint, unless this replica leads. Does not check the lease.
   absl::Status CheckLeads(const GroupPtr& group) const {
     return ballot() ? absl::OkStatus() : NotLeading(group);
@@ -222,11 +224,9 @@ class Participant {
   // Returns ABORTED, with the reason, if the transaction ended here recently.
   absl::Status CheckNotEnded(const TransactionId& id) const;
   // One attempt of LogPrepare(). After RESOURCE_EXHAUSTED, nothing was logged.
-  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(GroupPtr group,
-                                                                   paxos::Ballot ballot,
-                                                                   txn::Prepare prepare,
-                                                                   runtime::Timestamp at_least,
-                                                                   paxos::ProposalTimes* times);
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> ProposePrepare(
+      GroupPtr group, paxos::Ballot ballot, txn::Prepare prepare, runtime::Timestamp at_least,
+      truetime::Interval* clock, paxos::ProposalTimes* times);
 
   // Phase 1 of a transaction whose gateway waits for the report.
   struct Awaited {

@@ -144,8 +144,8 @@ Timestamp Participant::Promise(const GroupPtr& group, const TransactionId& id, D
   return open.promised;
 }
 
-absl::StatusOr<Timestamp> Participant::NextWrite() const {
-  ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest());
+absl::StatusOr<Timestamp> Participant::NextWrite(truetime::Interval* clock) const {
+  ASSIGN_OR_RETURN(const Timestamp latest, context_.NowLatest(clock));
   return std::max(latest, read_through_ + runtime::Duration(1));
 }
 
@@ -227,7 +227,10 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
   absl::StatusOr<Timestamp> timestamp =
       NotAhead(group, context_.truetime.Now().latest, group->last_timestamp());
   if (!only_read) {
-    timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min());
+    truetime::Interval clock;
+    timestamp = co_await LogPrepare(group, ballot, std::move(prepare), Timestamp::Min(), &clock);
+    report.set_earliest(clock.earliest.nanoseconds());
+    report.set_latest(clock.latest.nanoseconds());
   }
   if (timestamp.ok()) {
     report.set_timestamp(timestamp->nanoseconds());
@@ -252,27 +255,30 @@ Task<void> Participant::RunPrepare(GroupPtr group, Ballot ballot, txn::Prepare p
 
 Task<absl::StatusOr<Timestamp>> Participant::LogPrepare(GroupPtr group, Ballot ballot,
                                                         txn::Prepare prepare, Timestamp at_least,
+                                                        truetime::Interval* clock,
                                                         paxos::ProposalTimes* times) {
   // A refusal aborts the transaction. A large one would lose all its parts, so it waits while the
   // log's window is full.
   const runtime::MonotonicTime end = Now() + kSlotWaitMax;
   while (prepare.parts > 0 && Now() < end) {
     const absl::StatusOr<Timestamp> prepared =
-        co_await ProposePrepare(group, ballot, prepare, at_least, times);
+        co_await ProposePrepare(group, ballot, prepare, at_least, clock, times);
     if (!absl::IsResourceExhausted(prepared.status())) co_return prepared;
     CO_RETURN_IF_ERROR(co_await group->WaitForChange(end));
   }
-  co_return co_await ProposePrepare(std::move(group), ballot, std::move(prepare), at_least, times);
+  co_return co_await ProposePrepare(std::move(group), ballot, std::move(prepare), at_least, clock,
+                                    times);
 }
 
 Task<absl::StatusOr<Timestamp>> Participant::ProposePrepare(GroupPtr group, Ballot ballot,
                                                             txn::Prepare prepare,
                                                             Timestamp at_least,
+                                                            truetime::Interval* clock,
                                                             paxos::ProposalTimes* times) {
   CO_RETURN_IF_ERROR(context_.CheckSpaceFor(*group, prepare.writes));
   // The proposal would wait for the hand-over, and the hand-over for this transaction's guard.
   if (prepare.valid_through != Timestamp::Max()) CO_RETURN_IF_ERROR(CheckStays(group));
-  CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite());
+  CO_ASSIGN_OR_RETURN(const Timestamp latest, NextWrite(clock));
   prepare.follows = proposed_.PreparedIn(prepare.writes, prepare.locks);
   // The id of a first attempt implies its age, which would be a fifth of a small entry.
   if (prepare.age == Age::Of(prepare.id) &&

@@ -45,12 +45,14 @@ struct ShardContext {
 
   // Returns Now().latest, which is above every acknowledged commit (TX-COMMIT-TS). Refuses with
   // kNotNow while the node is not time-safe.
-  absl::StatusOr<runtime::Timestamp> NowLatest() const {
-    const runtime::Timestamp latest = truetime.Now().latest;
+  // `reading`, if given, receives the whole interval.
+  absl::StatusOr<runtime::Timestamp> NowLatest(truetime::Interval* reading = nullptr) const {
+    const truetime::Interval now = truetime.Now();
+    if (reading != nullptr) *reading = now;
     if (const absl::Status safe = truetime.CheckSafe(); !safe.ok()) {
       return Refuse(Refusal::Kind::kNotNow, safe.message());
     }
-    return latest;
+    return now.latest;
   }
 
   // Refuses the writes if the group's disks have no room for their kind (PX-DISK-FULL).

@@ -57,7 +57,8 @@ export function timeline(rows, title = 'Where the transaction spent its time') {
     h('.lane', h('span'), axis('0', duration(total / 2), duration(total))),
     h('.legend', legend),
     crossings(steps),
-    steps.filter((step) => step.detail).map((step) => h('p', h('small', step.detail))));
+    steps.filter((step) => step.detail).map(({shard, detail}) =>
+      h('p', h('small', shard ? `shard ${shard}: ${detail}` : detail))));
 }
 
 // Draws the column `timeline` of isochron.statements or isochron.transaction_shapes.
