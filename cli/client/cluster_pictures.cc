@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <limits>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -74,12 +75,11 @@ absl::StatusOr<std::string> NameLeaders(SqlClient* client, std::vector<TimelineB
   return legend;
 }
 
-absl::StatusOr<std::string> AskCommitTimes(SqlClient* client,
-                                           const std::vector<TimelineBar>& bars) {
+absl::StatusOr<std::optional<runtime::Timestamp>> AskCommitTimestamp(SqlClient* client) {
   ASSIGN_OR_RETURN(const ResultTable shown, client->Ask("SHOW isochron.commit_timestamp"));
   const absl::StatusOr<runtime::Timestamp> committed =
       sql::ParseExactTime(shown.rows.at(0).at(0).value_or(""));
-  return committed.ok() ? DescribeCommitTimes(bars, *committed) : "";
+  return committed.ok() ? std::optional(*committed) : std::nullopt;
 }
 
 }  // namespace
@@ -100,7 +100,9 @@ absl::StatusOr<ShardTables> AskShardTables(SqlClient* client) {
 }
 
 absl::StatusOr<std::string> PictureOfShards(SqlClient* client) {
-  ASSIGN_OR_RETURN(const ShardTables tables, AskShardTables(client));
+  ASSIGN_OR_RETURN(ShardTables tables, AskShardTables(client));
+  // The master's past operations would push the picture off the screen.
+  std::erase_if(tables.operations.rows, [](const auto& row) { return row.at(0) == "done"; });
   const int width = HasScreen(stdout) ? TerminalWidth() : std::numeric_limits<int>::max();
   return absl::StrJoin(DrawShards(tables, width, LongLines::kFold), "\n") + "\n";
 }
@@ -115,7 +117,8 @@ absl::StatusOr<std::string> PictureOfTimeline(SqlClient* client, TimelineDetail 
                 : "No timeline is kept: SET isochron.keep_timeline = on, and commit.\n";
   }
   // While no timeline is kept, the last timestamp may belong to a later commit.
-  ASSIGN_OR_RETURN(std::string notes, kept ? AskCommitTimes(client, bars) : std::string());
+  ASSIGN_OR_RETURN(const std::optional<runtime::Timestamp> committed, AskCommitTimestamp(client));
+  std::string notes = TakeCommitTimes(&bars, kept ? committed : std::nullopt);
   if (detail == TimelineDetail::kSummary) {
     bars = SummarizeTimeline(bars);
   } else {

@@ -280,21 +280,19 @@ class Shell(unittest.TestCase):
         for part in (r"replication +shard \d+, node 1", r"shard \d+: a from \(20\)", "░ runs"):
             self.assertRegex(shown, part)
 
-    def test_the_timeline_has_five_steps_and_the_interval(self):
+    def test_a_commit_in_one_shard_has_no_vote_and_one_interval(self):
         shown = self.run_command(*self.shell, "-qAt", input=r"""
             SET isochron.keep_timeline = on; SELECT isochron.set_epsilon(1, '30ms') \gset
             INSERT INTO t VALUES ('a');
             \timeline
             SHOW isochron.commit_timestamp""")
         steps = dict(re.findall(r"(?m)^(\w+(?: wait)?) .* ([\d.]+) ms", shown))
-        self.assertEqual(["execute", "prepare", "replication", "commit wait", "reply", "total"],
-                         list(steps))
-        self.assertIn(re.search(r"commit timestamp +(.*) UTC", shown)[1], shown.splitlines()[-1])
-        earliest, latest = (datetime.datetime.strptime(end, "%H:%M:%S.%f")
-                            for end in re.search(r"\[(\S+), (\S+)\]", shown).groups())
-        width = (latest - earliest).microseconds / 1000
-        self.assertAlmostEqual(float(steps["commit wait"]), width, delta=0.01)
-        self.assertGreater(width, 30)
+        self.assertEqual(["execute", "replication", "commit wait", "reply", "total"], list(steps))
+        self.assertIn(re.search(r"commit timestamp +(.*) UTC\n", shown)[1], shown.splitlines()[-1])
+        (interval,) = re.findall(r"\[(\S+), (\S+)\]", shown)
+        earliest, latest = (datetime.datetime.strptime(end, "%H:%M:%S.%f") for end in interval)
+        self.assertAlmostEqual(60, (latest - earliest).microseconds / 1000, delta=0.01)
+        self.assertGreater(float(steps["commit wait"]), 30)
 
     def test_every_client_takes_the_same_connection_flags(self):
         host, port, closed = self.node.host, str(self.node.sql_port), str(free_port())
