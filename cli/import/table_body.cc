@@ -56,11 +56,11 @@ class FootnoteFinder {
   void AddBreak() { after_break_ = true; }
 
   // Returns true if the row is a footnote, provided that no data follows it.
-  bool Add(const SheetRow& row, absl::string_view text, bool could_be_row) {
+  bool Add(const SheetRow& row, absl::string_view text) {
     const bool after_break = std::exchange(after_break_, false);
     // Breaks say nothing in a file that has one after most rows.
     if (IsFootnote(row, after_break && 2 * breaks_ < rows_)) {
-      lines_.push_back({row.line, text, could_be_row && width_ > 1});
+      lines_.push_back({row.line, text, /*doubtful=*/row.cells[0].text != "```"});
       return true;
     }
     lines_.clear();
@@ -191,9 +191,9 @@ absl::Status TableBody::FindOtherRows(const TableSample& sample, std::vector<std
     } else if (!skipped_lines.contains(row.line)) {
       if (trimmed.count == 0) trimmed.first = std::move(in_row.first);
       trimmed.count += in_row.count;
-      if (!may_skip || footnotes.Add(row, text, CouldBeRow(*this, row))) continue;
+      if (!may_skip || footnotes.Add(row, text)) continue;
       if (!options.no_header && MayBeHeader(sample, row, rows, rows == rows_before_gap)) {
-        other_headers.push_back({row.line, text, /*doubtful=*/true});
+        other_headers.push_back({row.line, text});
       } else if (++rows; totals.Add(row, text)) {
         footnotes.AddBreak();
       }

@@ -1,7 +1,7 @@
 // TableBody: the records below the header of a delimited file, and which of them are data.
 //
-// Guarantees:  every record that is not data is named or counted in a note. One that has all its
-//              fields is skipped only if the user says so, or if it is certainly a total.
+// Guarantees:  every record that is not data is named or counted in a note. A total, a footnote
+//              or a record that has all its fields is skipped only if the user says so.
 #ifndef CLI_IMPORT_TABLE_BODY_H_
 #define CLI_IMPORT_TABLE_BODY_H_
 

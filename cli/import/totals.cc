@@ -47,12 +47,8 @@ TotalFinder::TotalFinder(size_t width) : sums_(width), starts_{sums_}, has_gaps_
 
 void TotalFinder::ReadLabel(absl::string_view cell, Candidate* row) {
   constexpr size_t kLabelLengthMax = 80;
-  const bool is_long = cell.size() > kLabelLengthMax;
-  row->dated |= !is_long && std::ranges::any_of(cell, absl::ascii_isdigit);
-  if (is_long || std::ranges::all_of(cell, [](char c) { return c >= ' ' && c <= ':'; })) {
-    row->other_word = true;
-    return;
-  }
+  if (cell.size() > kLabelLengthMax) return;
+  row->dated |= std::ranges::any_of(cell, absl::ascii_isdigit);
   const std::string label = absl::AsciiStrToLower(cell);
   for (const absl::string_view word :
        absl::StrSplit(label, absl::ByAnyChar(" :-_*()[],./="), absl::SkipEmpty())) {
@@ -60,14 +56,7 @@ void TotalFinder::ReadLabel(absl::string_view cell, Candidate* row) {
     row->mean_word |= IsWordForMean(word);
     row->total_word |= for_total;
     row->only_total_word |= for_total && word.size() + 1 >= label.size();
-    row->other_word |= !for_total && word != "grand" && word != "sub";
   }
-}
-
-TotalFinder::Line TotalFinder::AsTotal(const Candidate& row, const Match& match) {
-  const bool certain = row.total_word && !row.other_word && match.terms > 1 &&
-                       match.different == 0 && !match.rounded;
-  return {row.line.number, row.line.text, !certain};
 }
 
 TotalFinder::Candidate TotalFinder::Examine(const SheetRow& row, absl::string_view text) const {
@@ -127,7 +116,6 @@ TotalFinder::Match TotalFinder::Compare(const Candidate& row, const Sums& start)
       if (!equal) continue;
       match.terms = std::max(match.terms, all.nonzero - before.nonzero);
       match.digits += amount->digits;
-      match.rounded |= error > 0;
     }
     match.equal += equal ? 1 : 0;
     match.different += different ? 1 : 0;
@@ -154,7 +142,7 @@ bool TotalFinder::EndsGroup(const Candidate& row) {
   for (size_t open = starts_.size(); open > 0; --open) {
     const Match match = Compare(row, starts_[open - 1]);
     if (!Confirms(row, match)) continue;
-    findings_.totals.push_back(AsTotal(row, match));
+    findings_.totals.push_back(row.line);
     starts_.resize(open);
     starts_.push_back(sums_);
     return true;
@@ -198,7 +186,7 @@ bool TotalFinder::Add(const SheetRow& row, absl::string_view text) {
 
 TotalFinder::Findings TotalFinder::Finish() {
   if (last_ && last_match_.is_beyond_chance() && !last_->dated && !last_->mean_word) {
-    findings_.totals.push_back(AsTotal(*last_, last_match_));
+    findings_.totals.push_back(last_->line);
   } else if (last_ && last_match_.is_exact() && !last_->mean_word) {
     findings_.only_sum.push_back(last_->line);
   } else if (last_ && last_->total_word && !last_->only_total_word) {
@@ -207,7 +195,7 @@ TotalFinder::Findings TotalFinder::Finish() {
   // Statistics often begin with the total.
   const Match top = first_ ? Compare(*first_, after_first_) : Match{};
   if (first_ && first_->total_word && top.terms > 1 && Confirms(*first_, top)) {
-    findings_.totals.insert(findings_.totals.begin(), AsTotal(*first_, top));
+    findings_.totals.insert(findings_.totals.begin(), first_->line);
     std::erase_if(findings_.only_word,
                   [this](const Line& line) { return line.number == first_->line.number; });
   } else if (top.is_beyond_chance()) {

@@ -2,9 +2,8 @@
 //
 // A total has a number that is the sum of the rows above it, back to the start or to an earlier
 // total. Since 10, 20, 30 can be chance, it needs one more sign: a word such as "Total", a missing
-// label, or the last place in the table and too many digits for chance. It is certain only if
-// its label is nothing but such words and all its numbers are exact sums. Otherwise it is doubtful.
-// Any other row with only the sum or only the word is reported as a suspect, and stays.
+// label, or the last place in the table and too many digits for chance. Even then it may be data,
+// so the user decides. A row with only the sum or only the word is reported, and stays.
 #ifndef CLI_IMPORT_TOTALS_H_
 #define CLI_IMPORT_TOTALS_H_
 
@@ -29,7 +28,7 @@ class TotalFinder {
   struct Line {
     size_t number = 0;
     absl::string_view text = {};
-    bool doubtful = false;  // It may well be data, so the user must decide.
+    bool doubtful = true;  // It may well be data, so the user must decide.
   };
   struct Findings {
     std::vector<Line> totals;
@@ -58,7 +57,6 @@ class TotalFinder {
     size_t first_label = 0;
     bool total_word = false;
     bool only_total_word = false;  // A cell has such a word and nothing else.
-    bool other_word = false;       // Some label has more than words for a total.
     bool mean_word = false;
     bool unlabelled = false;  // It has only numbers, and lacks the label before them.
     bool dated = false;       // A label has digits, as a date or a code has.
@@ -67,7 +65,6 @@ class TotalFinder {
   struct Match {
     size_t equal = 0;
     size_t different = 0;
-    bool rounded = false;  // Some number is only near its sum.
     size_t terms = 0;
     int digits = 0;
 
@@ -76,7 +73,6 @@ class TotalFinder {
   };
 
   static void ReadLabel(absl::string_view cell, Candidate* row);
-  static Line AsTotal(const Candidate& row, const Match& match);
   Candidate Examine(const SheetRow& row, absl::string_view text) const;
   Match Compare(const Candidate& row, const Sums& start) const;
   bool Confirms(const Candidate& row, const Match& match) const;

@@ -364,10 +364,11 @@ TEST(ImportRows, ARowWithAllItsFieldsIsNotDroppedOnAGuess) {
   const auto is_data = [](const std::string&) { return true; };
   ExpectImports({{doubtful[1].text, "A|130 / B|75 / C|60 / D|265", ""}},
                 {.layout = {.is_data = is_data}});
-  ExpectImports({{"who,points\nA,15\nB,27\nTotal,42\nSource: us\n", "A|15 / B|27", "Line 5"}});
+  ExpectImports({{"who,points\nA,15\nB,27\nTotal,42\nSource: us\n", "A|15 / B|27", "Line 5"}},
+                SkippingInDoubt());
 }
 
-TEST(ImportRows, ATotalIsCertainOnlyWithABareWordAndTheExactSum) {
+TEST(ImportRows, NoTotalOrFootnoteIsCertain) {
   const std::string head = "shop,sold\nA,100\nB,200\n";
   const std::string doubt = " may be data or a total";
   ExpectImports({
@@ -379,7 +380,13 @@ TEST(ImportRows, ATotalIsCertainOnlyWithABareWordAndTheExactSum) {
       {"firm,n\nBP,1\nTotal,1\nEsso,1\nShell,1\nEni,4\n", "error", "line 3" + doubt},
       {head + "Total,301\n", "error", "line 4" + doubt},
       {head + "Total 2024,300\n", "error", "line 4" + doubt},
-      {head + "Sub-total,300\nGrand total:,300\n", "A|100 / B|200", "Line 5 is skipped"},
+      {head + "Sub-total,300\nGrand total:,300\n", "error", "line 4" + doubt},
+      {"brand,stations\nShell,4\nEsso,3\nTotal,7\nAral,9\n", "error", "line 4" + doubt},
+      {"brand,stations\nShell,4\nEsso,3\nTotal,7\n", "error", "line 4" + doubt},
+      {"brand,stations\nTotal,7\nShell,4\nEsso,3\n", "error", "line 2" + doubt},
+      {"item,qty,note\nTea,1,\nMilk,2,\nBread and butter for the party", "error",
+       "line 4 may be data or a footnote"},
+      {"item,qty,note\nTea,1,\nMilk,2,\n\nBread: rye", "error", "line 5 may be data or a footnote"},
   });
 }
 
@@ -392,7 +399,7 @@ TEST(ImportRows, ALineThatCouldBeARowIsInDoubt) {
       {"Account;123;\nMonth;May;\n\nname;a;b\nAda;1;2\n", "Ada|1|2",
        "Line 2 is skipped as a title"},
       {"land,2020,2021\nA,5,6\nland,2020,2021\nB,7,19\n", "A|5|6 / B|7|19", "repeats the header"},
-      {"a,b\nx,1\ny,2\n\nNote: a, b, c, d\n", "x|1 / y|2", "Line 5 is skipped as a footnote"},
+      {"a,b\nx,1\ny,2\n\nNote: a, b, c, d\n", "error", "line 5 may be data or a footnote"},
       {"name,,\nAda,,n/a\nBen,absent,absent\nCy,1,2\nDo,3,4\n", "error", "--header-line 1 or"},
       {"Owner;Kim\nBranch;West\nDay;Paid\n2024-05-13;5\n", "error", "use --header-line 3"},
       {"# by us, today\nshop,sold\nA,15\n", "error", "line 1 may be a title, the header or data"},

@@ -47,7 +47,7 @@ def forms():
     yield saved(quoting=csv.QUOTE_ALL).rstrip()
     yield saved(header=[" ID", "Full\nName ", "ZIP", "Born", "Balance"])
     yield saved(before=[["Customers", "", "", "", ""], ["As of", "2024-01-01"], []],
-                after=[[""] * 5, ["Total", "", "", "", "1001234.25"], [], ["Source: accounts"]])
+                after=[[""] * 5, []])
     yield "sep=;\n" + saved(delimiter=";").replace("\n", "\n\n")
     objects = [json.dumps(dict(zip(HEADER, row[:4])), default=str)[:-1]
                + f', "balance": {row[4]:.2f}}}' for row in ROWS]
@@ -111,8 +111,9 @@ class Import(unittest.TestCase):
         self.assertEqual(["WARNING: --keep-spaces has no effect on JSON arrays"], self.warnings)
 
     def test_every_change_is_reported(self):
-        shown = self.load("Report\na,b,c\n x,1,1\ny,n/a,2\nz,2,many\nTotal,3,\n")
-        for note in ("Line 1 is skipped", "Line 6 is skipped", "lose the spaces",
+        shown = self.load("Report\na,b,c\n x,1,1\ny,n/a,2\nz,2,many\nTotal,3,\n",
+                          "--skip-lines", "6")
+        for note in ("Line 1 is skipped", "--skip-lines: 6", "lose the spaces",
                      'line 4, column b: "n/a"', 'line 5, column c: "many"'):
             self.assertIn(note, shown)
 
@@ -146,11 +147,13 @@ class Import(unittest.TestCase):
                   'lee,10.200.130.141,698 765 432,="0345",($0.25)\n'
                   'Total paid,,,,"$1,000.25"\nSource: our books\n')
         self.assertIn("line 4 may be data or a total", self.load(report, status=1))
-        shown = self.load(report.replace("Total paid", "Grand total"))
+        self.assertIn("line 5 may be data or a footnote",
+                      self.load(report, "--skip-lines", "4", status=1))
+        shown = self.load(report, "--skip-lines", "4-5")
         self.assertEqual(["kim|10.200.130.140|612 345 678|0012|1000.50",
                           "lee|10.200.130.141|698 765 432|0345|-0.25"], self.rows())
         for note in ('line 3, column paid: "($0.25)" becomes "-0.25"', "without the sign $",
-                     "Line 4 is skipped", "Line 5 is skipped", 'double quotes: "user".'):
+                     "Skipped by --skip-lines: 4 to 5", 'double quotes: "user".'):
             self.assertIn(note, shown)
 
     def test_flags_overrule_what_is_detected(self):
