@@ -47,5 +47,6 @@ add_floor(
     answers/true_versions.cc
     sql_addresses.cc
     sql_lock_relay.cc
+    own_tables.cc
   FLOORS runtime storage txn sql/types workload/checker
   PACKAGES absl::flat_hash_set absl::status absl::statusor absl::strings absl::str_format)

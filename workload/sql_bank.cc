@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/types/error.h"
+#include "workload/own_tables.h"
 #include "workload/sql_trouble.h"
 
 namespace workload {
@@ -30,6 +31,7 @@ using Results = std::vector<SqlResult>;
 constexpr Duration kBankPause = 20ms;
 constexpr Duration kBetweenAudits = 50ms;
 constexpr Duration kStaleness = 2s;
+constexpr int kBankAmountMax = 10;
 
 using runtime::Now;
 
@@ -45,28 +47,33 @@ checker::EventOperation ReadOfTag(const std::string& account,
   return Number(tag) == 0 ? checker::Read(account) : checker::Read(account, Number(tag));
 }
 
+constexpr OwnTable kBankAccounts{"bank_accounts",
+                                 "id integer, balance bigint NOT NULL, tag bigint NOT NULL, "
+                                 "PRIMARY KEY (id), CHECK ((balance >= 0))"};
+constexpr OwnTable kBankLedger{"bank_transfers",
+                               "number bigint, from_account integer, to_account integer, "
+                               "amount bigint, PRIMARY KEY (number)"};
+
 // Returns the statements that create the accounts' table. An account's region is its last column.
 std::string CreateAccounts(const SqlBankOptions& options, bool may_split) {
-  std::string text =
-      "CREATE TABLE bank_accounts (id integer, balance bigint NOT NULL CHECK (balance >= 0), "
-      "tag bigint NOT NULL, ";
   if (!options.regions.empty()) {
-    text += "region text, PRIMARY KEY (region, id)) PARTITION BY LIST (region);";
+    std::string text =
+        "CREATE TABLE bank_accounts (id integer, balance bigint NOT NULL CHECK (balance >= 0), "
+        "tag bigint NOT NULL, region text, PRIMARY KEY (region, id)) PARTITION BY LIST (region);";
     for (const auto& [region, storage] : options.regions) {
       absl::StrAppend(&text, "CREATE TABLE \"bank_accounts_", region,
                       "\" PARTITION OF bank_accounts FOR VALUES IN ('", region, "') WITH (",
                       storage, ");");
     }
-    return text + "CREATE INDEX ON bank_accounts (id)";
+    return text + "CREATE INDEX ON bank_accounts (id); " + MarkOwnTable(kBankAccounts.name);
   }
-  text += "PRIMARY KEY (id))";
   std::vector<std::string> points;
   const int64_t shards = std::min(options.shards, options.accounts);
   for (int64_t shard = 1; shard < shards && may_split; ++shard) {
     points.push_back(absl::StrCat("(", 1 + options.accounts * shard / shards, ")"));
   }
-  if (points.empty()) return text;
-  return absl::StrCat(text, " WITH (split_at = '", absl::StrJoin(points, ", "), "')");
+  if (points.empty()) return CreateOwnTable(kBankAccounts);
+  return CreateOwnTable(kBankAccounts, "split_at = '" + absl::StrJoin(points, ", ") + "'");
 }
 
 // The accounts are dealt out to the regions in turn.
@@ -132,7 +139,7 @@ SqlBank::Transfer SqlBank::SomeTransfer() {
   Transfer transfer{.number = static_cast<int64_t>(random_.Next() >> 1),
                     .from = static_cast<int>(random_.Uniform(1, options_.accounts)),
                     .to = static_cast<int>(random_.Uniform(1, options_.accounts - 1)),
-                    .amount = random_.Uniform(1, 10)};
+                    .amount = random_.Uniform(1, kBankAmountMax)};
   if (transfer.to >= transfer.from) ++transfer.to;
   return transfer;
 }
@@ -163,6 +170,9 @@ Task<absl::Status> SqlBank::Complete(Connection* connection, Transfer transfer) 
       ++figures_.found_done;
       co_return absl::OkStatus();
     }
+    // The payer's balance was read under a lock, and was enough.
+    if (absl::StrContains(done.message(), "\"bank_accounts_balance_check\""))
+      co_return absl::DataLossError(done.message());
     if (IsPassing(done)) ++figures_.retries;
     CO_RETURN_IF_ERROR(co_await Recover(connection, done, end));
   }
@@ -319,13 +329,14 @@ Task<absl::Status> SqlBank::Open() {
 Task<absl::Status> SqlBank::MakeTables(SqlConnection* connection) {
   CO_ASSIGN_OR_RETURN(const Results version, co_await connection->Run("SELECT version()"));
   is_isochron_ = absl::StrContains(*version.back().rows.at(0).at(0), "Isochron");
+  for (const OwnTable* const table : {&kBankAccounts, &kBankLedger}) {
+    CO_ASSIGN_OR_RETURN(const Results found, co_await connection->Run(AskWhoseTable(*table)));
+    CO_RETURN_IF_ERROR(CheckOwnTable(*table, found.back().rows));
+  }
   CO_RETURN_IF_ERROR(
       (co_await connection->Run("DROP TABLE IF EXISTS bank_accounts, bank_transfers")).status());
   CO_RETURN_IF_ERROR((co_await connection->Run(CreateAccounts(options_, is_isochron_))).status());
-  CO_RETURN_IF_ERROR(
-      (co_await connection->Run("CREATE TABLE bank_transfers (number bigint PRIMARY KEY, "
-                                "from_account integer, to_account integer, amount bigint)"))
-          .status());
+  CO_RETURN_IF_ERROR((co_await connection->Run(CreateOwnTable(kBankLedger))).status());
   constexpr int kRowsEach = 500;
   for (int first = 1; first <= options_.accounts; first += kRowsEach) {
     std::string insert = "INSERT INTO bank_accounts VALUES ";
@@ -362,15 +373,27 @@ Task<absl::Status> SqlBank::CheckLedger(SqlConnection* connection) {
                           "COMMIT"));
   std::vector<int64_t> balances(static_cast<size_t>(options_.accounts) + 1, options_.balance);
   std::vector<int64_t> numbers;
+  const auto is_account = [this](int64_t id) { return id >= 1 && id <= options_.accounts; };
   for (const auto& row : seen.at(2).rows) {
+    const int64_t from = Number(row[1]);
+    const int64_t to = Number(row[2]);
+    const int64_t amount = Number(row[3]);
+    if (!is_account(from) || !is_account(to) || amount < 0 || amount > kBankAmountMax) {
+      co_return absl::DataLossError(
+          absl::StrCat("the ledger has transfer ", Number(row[0]), ", which no client has made"));
+    }
     numbers.push_back(Number(row[0]));
-    balances.at(static_cast<size_t>(Number(row[1]))) -= Number(row[3]);
-    balances.at(static_cast<size_t>(Number(row[2]))) += Number(row[3]);
+    balances[static_cast<size_t>(from)] -= amount;
+    balances[static_cast<size_t>(to)] += amount;
   }
   for (const auto& row : seen.at(1).rows) {
-    const int64_t booked = balances.at(static_cast<size_t>(Number(row[0])));
-    if (booked != Number(row[1])) {
-      co_return absl::DataLossError(absl::StrCat("account ", *row[0], " has ", *row[1],
+    const int64_t id = Number(row[0]);
+    if (!is_account(id)) {
+      co_return absl::DataLossError(
+          absl::StrCat("there is an account ", row[0].value_or("NULL"), ", which nobody opened"));
+    }
+    if (const int64_t booked = balances[static_cast<size_t>(id)]; booked != Number(row[1])) {
+      co_return absl::DataLossError(absl::StrCat("account ", id, " has ", row[1].value_or("NULL"),
                                                  ", and by the ledger it should have ", booked));
     }
   }

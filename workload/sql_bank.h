@@ -70,7 +70,8 @@ class SqlBank {
  public:
   SqlBank(runtime::Random random, SqlConnector* connector, SqlBankOptions options);
 
-  // Creates the tables, replacing existing ones.
+  // Creates the tables, and replaces those of an earlier run. Fails with 42P07 if a user's table
+  // has one of the names.
   runtime::Task<absl::Status> Open();
   // Runs the clients and auditors for `length`. Returns DATA_LOSS, with the evidence, if a total
   // was wrong, or UNAVAILABLE if retries exceeded `patience`.

@@ -31,6 +31,7 @@ struct Teller {
     }
     const SqlResult accounts{.rows = {{"1", "1000"}, {"2", "1000"}}};
     if (absl::StartsWith(text, "BEGIN")) return std::vector<SqlResult>{{}, accounts, {}, {}};
+    if (absl::StrContains(text, "to_regclass")) return std::vector<SqlResult>(1);
     if (absl::StrContains(text, "version")) return std::vector<SqlResult>{{.rows = {{"Another"}}}};
     return std::vector<SqlResult>{{.rows = {{"2", "2000"}}}};
   }

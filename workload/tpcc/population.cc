@@ -1,6 +1,7 @@
 #include "workload/tpcc/population.h"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <numeric>
@@ -11,9 +12,11 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "sql/types/error.h"
+#include "workload/own_tables.h"
 #include "workload/sql_trouble.h"
 
 namespace workload::tpcc {
@@ -22,44 +25,58 @@ using runtime::Task;
 
 namespace {
 
-constexpr char kCreateTables[] = R"(
-CREATE SCHEMA IF NOT EXISTS tpcc;
-DROP TABLE IF EXISTS tpcc.size, tpcc.order_line, tpcc.new_order, tpcc.orders, tpcc.history,
-  tpcc.customer, tpcc.district, tpcc.stock, tpcc.warehouse, tpcc.item;
-CREATE TABLE tpcc.item (
-  i_id integer PRIMARY KEY, i_im_id integer, i_name varchar(24), i_price numeric(5, 2),
-  i_data varchar(50));
-CREATE TABLE tpcc.warehouse (
-  w_id integer PRIMARY KEY, w_name varchar(10), w_street_1 varchar(20), w_street_2 varchar(20),
-  w_city varchar(20), w_state char(2), w_zip char(9), w_tax numeric(4, 4), w_ytd numeric(16, 2));
-CREATE TABLE tpcc.stock (
-  s_w_id integer, s_i_id integer, s_quantity integer, s_dist_01 char(24), s_dist_02 char(24),
-  s_dist_03 char(24), s_dist_04 char(24), s_dist_05 char(24), s_dist_06 char(24),
-  s_dist_07 char(24), s_dist_08 char(24), s_dist_09 char(24), s_dist_10 char(24), s_ytd integer,
-  s_order_cnt integer, s_remote_cnt integer, s_data varchar(50), PRIMARY KEY (s_w_id, s_i_id));
-CREATE TABLE tpcc.district (
-  d_w_id integer, d_id integer, d_name varchar(10), d_street_1 varchar(20), d_street_2 varchar(20),
-  d_city varchar(20), d_state char(2), d_zip char(9), d_tax numeric(4, 4), d_ytd numeric(16, 2),
-  d_next_o_id integer, PRIMARY KEY (d_w_id, d_id));
-CREATE TABLE tpcc.customer (
-  c_w_id integer, c_d_id integer, c_id integer, c_first varchar(16), c_middle char(2),
-  c_last varchar(16), c_street_1 varchar(20), c_street_2 varchar(20), c_city varchar(20),
-  c_state char(2), c_zip char(9), c_phone char(16), c_since timestamp, c_credit char(2),
-  c_credit_lim numeric(12, 2), c_discount numeric(4, 4), c_balance numeric(16, 2),
-  c_ytd_payment numeric(16, 2), c_payment_cnt integer, c_delivery_cnt integer, c_data varchar(500),
-  PRIMARY KEY (c_w_id, c_d_id, c_id));
-CREATE TABLE tpcc.history (
-  h_c_w_id integer, h_c_d_id integer, h_c_id integer, h_w_id integer, h_d_id integer,
-  h_date timestamp, h_amount numeric(6, 2), h_data varchar(24));
-CREATE TABLE tpcc.orders (
-  o_w_id integer, o_d_id integer, o_id integer, o_c_id integer, o_entry_d timestamp,
-  o_carrier_id integer, o_ol_cnt integer, o_all_local integer, PRIMARY KEY (o_w_id, o_d_id, o_id));
-CREATE TABLE tpcc.new_order (
-  no_w_id integer, no_d_id integer, no_o_id integer, PRIMARY KEY (no_w_id, no_d_id, no_o_id));
-CREATE TABLE tpcc.order_line (
-  ol_w_id integer, ol_d_id integer, ol_o_id integer, ol_number integer, ol_i_id integer,
-  ol_supply_w_id integer, ol_delivery_d timestamp, ol_quantity integer, ol_amount numeric(6, 2),
-  ol_dist_info char(24), PRIMARY KEY (ol_w_id, ol_d_id, ol_o_id, ol_number)))";
+// The table tpcc.size is made last, so it also shows that a load is complete.
+constexpr OwnTable kSizeTable{"tpcc.size", "warehouses integer, items integer, customers integer"};
+
+// clang-format off
+constexpr OwnTable kLoadedTables[] = {
+    {"tpcc.item", R"(
+      i_id integer, i_im_id integer, i_name varchar(24), i_price numeric(5, 2),
+      i_data varchar(50), PRIMARY KEY (i_id))"},
+    {"tpcc.warehouse", R"(
+      w_id integer, w_name varchar(10), w_street_1 varchar(20),
+      w_street_2 varchar(20), w_city varchar(20), w_state char(2), w_zip char(9),
+      w_tax numeric(4, 4), w_ytd numeric(16, 2), PRIMARY KEY (w_id))"},
+    {"tpcc.stock", R"(
+      s_w_id integer, s_i_id integer, s_quantity integer, s_dist_01 char(24),
+      s_dist_02 char(24), s_dist_03 char(24), s_dist_04 char(24), s_dist_05 char(24),
+      s_dist_06 char(24), s_dist_07 char(24), s_dist_08 char(24), s_dist_09 char(24),
+      s_dist_10 char(24), s_ytd integer, s_order_cnt integer, s_remote_cnt integer,
+      s_data varchar(50), PRIMARY KEY (s_w_id, s_i_id))",
+     /*linked=*/true},
+    {"tpcc.district", R"(
+      d_w_id integer, d_id integer, d_name varchar(10), d_street_1 varchar(20),
+      d_street_2 varchar(20), d_city varchar(20), d_state char(2), d_zip char(9),
+      d_tax numeric(4, 4), d_ytd numeric(16, 2), d_next_o_id integer, PRIMARY KEY (d_w_id, d_id))",
+     /*linked=*/true},
+    {"tpcc.customer", R"(
+      c_w_id integer, c_d_id integer, c_id integer, c_first varchar(16), c_middle char(2),
+      c_last varchar(16), c_street_1 varchar(20), c_street_2 varchar(20), c_city varchar(20),
+      c_state char(2), c_zip char(9), c_phone char(16), c_since timestamp, c_credit char(2),
+      c_credit_lim numeric(12, 2), c_discount numeric(4, 4), c_balance numeric(16, 2),
+      c_ytd_payment numeric(16, 2), c_payment_cnt integer, c_delivery_cnt integer,
+      c_data varchar(500), PRIMARY KEY (c_w_id, c_d_id, c_id))",
+     /*linked=*/true},
+    {"tpcc.history", R"(
+      h_c_w_id integer, h_c_d_id integer, h_c_id integer, h_w_id integer, h_d_id integer,
+      h_date timestamp, h_amount numeric(6, 2), h_data varchar(24))",
+     /*linked=*/true},
+    {"tpcc.orders", R"(
+      o_w_id integer, o_d_id integer, o_id integer, o_c_id integer, o_entry_d timestamp,
+      o_carrier_id integer, o_ol_cnt integer, o_all_local integer,
+      PRIMARY KEY (o_w_id, o_d_id, o_id))",
+     /*linked=*/true},
+    {"tpcc.new_order", R"(
+      no_w_id integer, no_d_id integer, no_o_id integer, PRIMARY KEY (no_w_id, no_d_id, no_o_id))",
+     /*linked=*/true},
+    {"tpcc.order_line", R"(
+      ol_w_id integer, ol_d_id integer, ol_o_id integer, ol_number integer, ol_i_id integer,
+      ol_supply_w_id integer, ol_delivery_d timestamp, ol_quantity integer,
+      ol_amount numeric(6, 2), ol_dist_info char(24),
+      PRIMARY KEY (ol_w_id, ol_d_id, ol_o_id, ol_number))",
+     /*linked=*/true},
+};
+// clang-format on
 
 constexpr const char* kAfterLoad[] = {
     "CREATE INDEX customer_by_name ON tpcc.customer (c_w_id, c_d_id, c_last, c_first)",
@@ -84,6 +101,22 @@ Task<absl::Status> RunDespiteConflicts(PatientClient* client, std::string text) 
     const absl::Status done = (co_await client->RunOnce(text)).status();
     if (!IsConflict(done) || attempt == kAttempts) co_return done;
   }
+}
+
+Task<absl::Status> ReplaceTables(PatientClient* client) {
+  std::vector<OwnTable> tables(std::begin(kLoadedTables), std::end(kLoadedTables));
+  tables.push_back(kSizeTable);
+  std::vector<std::string> names;
+  for (const OwnTable& table : tables) {
+    CO_ASSIGN_OR_RETURN(const std::vector<SqlResult> found,
+                        co_await client->RunOnce(AskWhoseTable(table)));
+    CO_RETURN_IF_ERROR(CheckOwnTable(table, found.back().rows));
+    names.emplace_back(table.name);
+  }
+  std::string text = absl::StrCat("CREATE SCHEMA IF NOT EXISTS tpcc; DROP TABLE IF EXISTS ",
+                                  absl::StrJoin(names.rbegin(), names.rend(), ", "));
+  for (const OwnTable& table : kLoadedTables) absl::StrAppend(&text, "; ", CreateOwnTable(table));
+  co_return co_await RunDespiteConflicts(client, std::move(text));
 }
 
 // Inserts rows through one connection, many in each statement.
@@ -225,7 +258,7 @@ Task<absl::Status> Loader::LoadOrders(int64_t warehouse, int64_t district) {
 Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed) {
   constexpr int64_t kWarehousesAtOnce = 8;
   PatientClient client(connector, {});
-  CO_RETURN_IF_ERROR(co_await RunDespiteConflicts(&client, kCreateTables));
+  CO_RETURN_IF_ERROR(co_await ReplaceTables(&client));
   std::vector<std::unique_ptr<Loader>> loaders;
   std::vector<Task<absl::Status>> tasks;
   const int64_t shares = std::min(size.warehouses, kWarehousesAtOnce);
@@ -239,12 +272,11 @@ Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed) {
   for (const char* const statement : kAfterLoad) {
     CO_RETURN_IF_ERROR(co_await RunDespiteConflicts(&client, statement));
   }
-  // This table comes last, so it also shows that the load is complete.
   co_return co_await RunDespiteConflicts(
       &client,
       absl::StrFormat(
-          "CREATE TABLE tpcc.size AS SELECT %d AS warehouses, %d AS items, %d AS customers",
-          size.warehouses, size.items, size.customers));
+          "CREATE TABLE tpcc.size AS SELECT %d AS warehouses, %d AS items, %d AS customers; %s",
+          size.warehouses, size.items, size.customers, MarkOwnTable(kSizeTable.name)));
 }
 
 Task<absl::StatusOr<Size>> LoadedSize(SqlConnector* connector) {

@@ -12,7 +12,8 @@
 
 namespace workload::tpcc {
 
-// Replaces the nine tables, fills them, and adds their indexes and foreign keys.
+// Replaces the nine tables, fills them, and adds their indexes and foreign keys. Fails with 42P07
+// if a user's table has one of the names.
 runtime::Task<absl::Status> Load(SqlConnector* connector, Size size, uint64_t seed);
 
 // Returns the size that was loaded, or FAILED_PRECONDITION if no load has finished.
