@@ -33,6 +33,7 @@ add_floor(
     connection_flags.cc
     command.cc
     parse.cc
+    result_file.cc
     client/postgres_connection.cc
     client/sql_client.cc
     client/sql_target.cc
@@ -77,6 +78,7 @@ add_floor(
     terminal/timeline_chart.cc
     terminal/timeline_summary.cc
     client/server_progress.cc
+    client/server_identity.cc
     reference/functions_page.cc
     reference/metrics_page.cc
     reference/settings_page.cc

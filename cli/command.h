@@ -16,8 +16,9 @@ class App;
 namespace cli {
 
 inline constexpr int kExitOk = 0;
-inline constexpr int kExitFailed = 1;  // The command ran and reported a failure.
-inline constexpr int kExitUsage = 2;   // Bad arguments, or the command could not run.
+inline constexpr int kExitFailed = 1;     // The command ran and reported a failure.
+inline constexpr int kExitUsage = 2;      // Bad arguments, or the command could not run.
+inline constexpr int kExitNoVerdict = 3;  // The command began a check, and could not finish it.
 
 class Command {
  public:

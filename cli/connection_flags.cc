@@ -20,6 +20,13 @@ void FillFromVariable(const char* name, std::string* part) {
   if (part->empty() && value != nullptr) *part = value;
 }
 
+bool VariablesNameServer() {
+  std::string value;
+  for (const char* const name : {"PGHOST", "PGHOSTADDR", "PGPORT", "PGSERVICE"})
+    FillFromVariable(name, &value);
+  return !value.empty();
+}
+
 bool HasPortOrKeyword(const std::string& word) {
   return word.find_first_of(":=") != std::string::npos;
 }
@@ -145,6 +152,12 @@ absl::StatusOr<std::vector<SqlTarget>> ConnectionFlags::Targets() const {
     target.address = address;
     ApplyVariables(&target);
   }
+  const bool has_address = !absl::StrCat(addresses.front(), flags_.host, flags_.port).empty();
+  if (!has_address && !rules_.foreign_variables && VariablesNameServer()) {
+    ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, SqlClient::ConnectToAny(targets));
+    RETURN_IF_ERROR(CheckServerIsMeant(client.get()));
+    for (SqlTarget& target : targets) target.password = client->target().password;
+  }
   return targets;
 }
 
@@ -153,10 +166,13 @@ absl::StatusOr<std::unique_ptr<SqlClient>> ConnectionFlags::Connect() const {
   return SqlClient::ConnectToAny(targets);
 }
 
-absl::StatusOr<std::vector<SqlTarget>> ConnectionFlags::Reach() const {
+absl::StatusOr<std::vector<SqlTarget>> ConnectionFlags::Reach(ServerIdentity* reached) const {
   ASSIGN_OR_RETURN(std::vector<SqlTarget> targets, Targets());
   ASSIGN_OR_RETURN(const std::unique_ptr<SqlClient> client, SqlClient::ConnectToAny(targets));
   for (SqlTarget& target : targets) target.password = client->target().password;
+  if (reached != nullptr) {
+    ASSIGN_OR_RETURN(*reached, IdentifyServer(client.get()));
+  }
   return targets;
 }
 

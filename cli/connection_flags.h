@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/client/server_identity.h"
 #include "cli/client/sql_client.h"
 #include "cli/client/sql_target.h"
 #include "cli/command.h"
@@ -46,12 +47,14 @@ class ConnectionFlags {
   // Whether the command line has an address or any of the flags.
   bool given() const;
 
-  // Returns a target for each address, and at least one.
+  // Returns a target for each address, and at least one. If psql's variables choose the server,
+  // it connects for CheckServerIsMeant().
   absl::StatusOr<std::vector<SqlTarget>> Targets() const;
   // Connects to the first target that answers.
   absl::StatusOr<std::unique_ptr<SqlClient>> Connect() const;
   // Returns the targets if one of them answers. They have the password, if the user had to type it.
-  absl::StatusOr<std::vector<SqlTarget>> Reach() const;
+  // `reached`, if given, receives the server that has answered.
+  absl::StatusOr<std::vector<SqlTarget>> Reach(ServerIdentity* reached = nullptr) const;
 
  private:
   absl::StatusOr<std::vector<std::string>> SplitAddresses(

@@ -103,7 +103,9 @@ int Main(int argc, char** argv) {
       parts.push_back(commands.emplace_back(make())->Describe(&app)->group(group.title));
   }
   // The commands would inherit a footer that is set before them.
-  app.footer("isochron help COMMAND lists a command's flags. To begin: isochron demo --shell");
+  app.footer(
+      "isochron help COMMAND lists a command's flags.\n"
+      "To begin: isochron demo --processes --experiments --shell");
   if (argc < 2) {
     std::fputs(app.help().c_str(), stderr);
     return kExitUsage;

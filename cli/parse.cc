@@ -22,8 +22,8 @@ struct Unit {
   double nanoseconds;
 };
 // Two-letter units come first, so that "ms" is not taken for "s" or "m".
-constexpr Unit kDurationUnits[] = {{"ns", 1},  {"us", 1e3}, {"ms", 1e6},
-                                   {"s", 1e9}, {"m", 6e10}, {"h", 3.6e12}};
+constexpr Unit kDurationUnits[] = {{"ns", 1},   {"us", 1e3},   {"ms", 1e6},  {"s", 1e9},
+                                   {"m", 6e10}, {"min", 6e10}, {"h", 3.6e12}};
 constexpr double kYear = 3.6e12 * 24 * 365;
 
 bool IsDecimal(absl::string_view text) {
@@ -51,8 +51,8 @@ absl::StatusOr<Duration> ParseDuration(absl::string_view text) {
     }
     return Duration(std::llround(number * unit.nanoseconds));
   }
-  return absl::InvalidArgumentError(
-      absl::StrCat("'", text, "' is not a duration: write for example 0, 500us, 2.5ms or 10s"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "'", text, "' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"));
 }
 
 absl::StatusOr<std::vector<Duration>> ParseDurations(absl::string_view text) {

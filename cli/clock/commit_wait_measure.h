@@ -2,6 +2,7 @@
 #ifndef CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
 #define CLI_CLOCK_COMMIT_WAIT_MEASURE_H_
 
+#include <array>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,18 @@ struct CommitWaitLine {
   double read = 0;
 };
 
+struct CommitWaitShard {
+  std::string id;
+  std::string leader;
+};
+
+struct CommitWaitResult {
+  std::vector<CommitWaitLine> lines;
+  // The single-row UPDATE goes to the first shard, and the read to the second. Their leaders differ
+  // if two nodes can lead.
+  std::array<CommitWaitShard, 2> shards;
+};
+
 struct CommitWaitPlan {
   std::vector<runtime::Duration> epsilons;
   int commits = 50;
@@ -36,9 +49,9 @@ struct CommitWaitPlan {
 
 // Sets each epsilon on all nodes and measures commits, then restores the original values. The
 // epsilons and the model's calibration take turns, so a busy moment affects them alike. Returns the
-// server's error if the cluster runs without --experiments.
-absl::StatusOr<std::vector<CommitWaitLine>> MeasureCommitWait(SqlClient* client,
-                                                              const CommitWaitPlan& plan);
+// server's error if the cluster runs without --experiments. Fails unless each write of two shards
+// was a two-phase commit.
+absl::StatusOr<CommitWaitResult> MeasureCommitWait(SqlClient* client, const CommitWaitPlan& plan);
 
 // Plots the results as SVG.
 std::string DrawCommitWait(std::vector<CommitWaitLine> lines);

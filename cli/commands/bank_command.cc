@@ -1,8 +1,9 @@
 // isochron bank: moves money between accounts from many clients, and proves that none was lost.
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
+#include <cstdint>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
@@ -11,12 +12,16 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/client/server_identity.h"
 #include "cli/client/sql_target.h"
 #include "cli/command.h"
 #include "cli/connection_flags.h"
 #include "cli/parse.h"
+#include "cli/result_file.h"
+#include "cli/terminal/printable.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/clocks.h"
+#include "runtime/executor.h"
 #include "runtime/json_text.h"
 #include "runtime/real/real_world.h"
 #include "runtime/sleep.h"
@@ -24,6 +29,7 @@
 #include "runtime/task_scope.h"
 #include "workload/checker/history_format.h"
 #include "workload/sql_bank.h"
+#include "workload/sql_trouble.h"
 
 namespace cli {
 namespace {
@@ -34,6 +40,8 @@ using namespace std::chrono_literals;
 
 // How long the bank waits for an answer, and how long it retries one transfer.
 constexpr Duration kPatience = 60s;
+// The same after an interrupt, and for the questions about its table.
+constexpr Duration kBriefPatience = 5s;
 
 struct BankFlags {
   std::string duration = "10s";
@@ -58,13 +66,13 @@ double Quantile(Transfers* transfers, double share) {
   return (*transfers)[static_cast<size_t>(place)].latency_us / 1000.0;
 }
 
-// Writes the latencies as CSV. `began` is the time at which the clients started.
-void WriteLatencies(const Transfers& transfers, runtime::Timestamp began, std::ostream* out) {
+// `began` is the time at which the clients started.
+std::string LatenciesAsCsv(const Transfers& transfers, runtime::Timestamp began) {
   const int64_t began_ms = began.nanoseconds() / 1'000'000;
-  *out << "unix_ms,latency_us\n";
-  for (const auto& done : transfers) {
-    *out << began_ms + done.at_ms << ',' << done.latency_us << '\n';
-  }
+  std::string text = "unix_ms,latency_us\n";
+  for (const auto& done : transfers)
+    absl::StrAppend(&text, began_ms + done.at_ms, ",", done.latency_us, "\n");
+  return text;
 }
 
 Task<runtime::Random> NewRandom(runtime::World* world) { co_return world->random().Fork(); }
@@ -95,37 +103,135 @@ Task<std::vector<std::string>> DiscoverNodes(runtime::World* world, ConnectionOp
   co_return found;
 }
 
-// Prints progress every second, and stops the workload on an interrupt.
-Task<void> Report(workload::SqlBank* bank, bool quiet) {
-  uint64_t before = 0;
-  for (int tenth = 1;; ++tenth) {
-    if (!(co_await runtime::SleepFor(100ms)).ok()) co_return;
-    if (Interrupted()) bank->Stop();
-    if (quiet || tenth % 10 != 0) continue;
-    const workload::SqlBankFigures& figures = bank->figures();
-    Transfers latest(figures.done.begin() + static_cast<ptrdiff_t>(before), figures.done.end());
-    std::printf(
-        "%4d s  %8s transfers  %6s/s  99 %% within %.0f ms  %s retries  %s reconnects  "
-        "%s audits, all exact\n",
-        tenth / 10, FormatCount(figures.transfers).c_str(), FormatCount(latest.size()).c_str(),
-        Quantile(&latest, 0.99), FormatCount(figures.retries).c_str(),
-        FormatCount(figures.reconnects).c_str(),
-        FormatCount(figures.audits + figures.stale_audits).c_str());
-    std::fflush(stdout);
-    before = figures.transfers;
+// One run of the bank, with its progress lines and its reaction to an interrupt.
+class BankRun {
+ public:
+  enum class Phase : uint8_t { kOpening, kWorking, kChecking };
+
+  // The world, the connector and the bank outlive the run.
+  BankRun(runtime::World* world, workload::SqlConnector* connector, workload::SqlBank* bank,
+          bool quiet)
+      : world_(*world), client_(connector, kBriefPatience), bank_(*bank), quiet_(quiet) {}
+
+  // Returns DATA_LOSS if the books are wrong. Any other error means that there is no verdict.
+  Task<absl::Status> Run(Duration length);
+
+  Phase phase() const { return phase_; }
+  runtime::Timestamp began() const { return began_; }
+  // How long the clients have worked.
+  double seconds() const { return std::chrono::duration<double>(worked_).count(); }
+
+ private:
+  Task<void> TakeSteps(Duration length);
+  // Returns the OID of the accounts' table, or "" if there is no such table.
+  Task<absl::StatusOr<std::string>> AskTableId();
+  Task<void> Watch(runtime::TaskScope* steps);
+  // The time since the last transfer was acknowledged.
+  Duration Silence() const;
+  void PrintProgress(int second);
+
+  runtime::World& world_;
+  workload::PatientClient client_;
+  workload::SqlBank& bank_;
+  const bool quiet_;
+  Phase phase_ = Phase::kOpening;
+  runtime::Timestamp began_;
+  runtime::MonotonicTime working_since_;
+  Duration worked_{};
+  uint64_t shown_ = 0;  // The number of transfers at the last progress line.
+  absl::Status done_;
+  absl::Status given_up_;
+};
+
+Task<absl::Status> BankRun::Run(Duration length) {
+  runtime::TaskScope steps(runtime::Executor::Current());
+  runtime::TaskScope watcher(runtime::Executor::Current());
+  steps.Spawn(TakeSteps(length));
+  watcher.Spawn(Watch(&steps));
+  co_await steps.Join();
+  co_await watcher.Close();
+  co_return given_up_.ok() || absl::IsDataLoss(done_) ? done_ : given_up_;
+}
+
+Task<void> BankRun::TakeSteps(Duration length) {
+  done_ = co_await bank_.Open();
+  if (!done_.ok()) co_return;
+  const absl::StatusOr<std::string> opened = co_await AskTableId();
+  began_ = world_.clocks().Realtime();
+  working_since_ = runtime::Now();
+  phase_ = Phase::kWorking;
+  done_ = co_await bank_.Work(length);
+  worked_ = runtime::Now() - working_since_;
+  phase_ = Phase::kChecking;
+  if (done_.ok()) done_ = co_await bank_.Close();
+  if (done_.ok() || absl::IsUnavailable(done_) || !opened.ok()) co_return;
+  const absl::StatusOr<std::string> now = co_await AskTableId();
+  if (now.ok() && *now != *opened) {
+    done_ = absl::AbortedError(
+        "bank_accounts was dropped or replaced during the run, perhaps by another bank");
   }
 }
 
-Task<absl::Status> Run(workload::SqlBank* bank, Duration length, bool quiet,
-                       runtime::Clocks* clocks, runtime::Timestamp* began) {
-  CO_RETURN_IF_ERROR(co_await bank->Open());
-  *began = clocks->Realtime();
-  runtime::TaskScope scope(runtime::Executor::Current());
-  scope.Spawn(Report(bank, quiet));
-  absl::Status done = co_await bank->Work(length);
-  if (done.ok()) done = co_await bank->Close();
-  co_await scope.Close();
-  co_return done;
+Task<absl::StatusOr<std::string>> BankRun::AskTableId() {
+  CO_ASSIGN_OR_RETURN(const std::vector<workload::SqlResult> found,
+                      co_await client_.Run("SELECT to_regclass('bank_accounts')::oid"));
+  co_return found.back().rows.at(0).at(0).value_or("");
+}
+
+Duration BankRun::Silence() const {
+  const Transfers& done = bank_.figures().done;
+  return runtime::Now() - working_since_ - (done.empty() ? 0 : done.back().at_ms) * 1ms;
+}
+
+Task<void> BankRun::Watch(runtime::TaskScope* steps) {
+  for (int second = 1; (co_await runtime::SleepFor(100ms)).ok();) {
+    if (Interrupted()) {
+      bank_.Stop();
+      if (phase_ == Phase::kOpening) {
+        given_up_ = absl::CancelledError("the bank was interrupted before its first transfer");
+      } else if (phase_ == Phase::kWorking && Silence() > kBriefPatience) {
+        given_up_ = absl::UnavailableError("the bank was interrupted while it waited for answers");
+      }
+      if (!given_up_.ok()) co_return steps->Cancel();
+    }
+    if (quiet_ || phase_ == Phase::kOpening || runtime::Now() < working_since_ + second * 1s)
+      continue;
+    if (second == 1)
+      std::puts("  time   transfers  a second  99 % within   retries  reconnects  exact audits");
+    second = static_cast<int>((runtime::Now() - working_since_) / 1s);
+    PrintProgress(second++);
+    std::fflush(stdout);
+  }
+}
+
+void BankRun::PrintProgress(int second) {
+  const workload::SqlBankFigures& figures = bank_.figures();
+  Transfers latest(figures.done.begin() + static_cast<ptrdiff_t>(shown_), figures.done.end());
+  shown_ = figures.transfers;
+  if (latest.empty() && phase_ == Phase::kChecking) {
+    absl::PrintF("%4d s  waiting for the final check\n", second);
+  } else if (latest.empty()) {
+    absl::PrintF("%4d s  no transfer was answered for %d s; the bank waits about a minute\n",
+                 second, (Silence() + 500ms) / 1s);
+  } else {
+    absl::PrintF("%4d s %11s %9s %9.0f ms %9s %11s %13s\n", second, FormatCount(figures.transfers),
+                 FormatCount(latest.size()), Quantile(&latest, 0.99), FormatCount(figures.retries),
+                 FormatCount(figures.reconnects),
+                 FormatCount(figures.audits + figures.stale_audits));
+  }
+}
+
+// Adds to the error of an outage how many of the nodes are down.
+absl::Status ExplainOutage(const absl::Status& error, const std::vector<std::string>& nodes) {
+  const auto up = std::ranges::count_if(nodes, ServerAnswers);
+  const auto all = std::ssize(nodes);
+  if (up == all) return error;
+  const std::string cause =
+      all == 1 ? "the server is down"
+               : absl::StrFormat("%s%d of %d nodes %s down",
+                                 2 * up <= all ? "the cluster has no majority: " : "", all - up,
+                                 all, all - up == 1 ? "is" : "are");
+  return absl::UnavailableError(absl::StrCat(cause, "; ", error.message()));
 }
 
 real::RealWorldOptions WorldOptions() {
@@ -140,6 +246,9 @@ class BankCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* bank =
         app->add_subcommand("bank", "Move money from many clients and prove that none was lost");
+    bank->footer(
+        "It makes the tables bank_accounts and bank_transfers, and replaces only its own.\n"
+        "The exit status is 1 if money was lost, and 3 if an outage prevented a verdict.");
     bank->add_flag("--no-discovery", flags_.no_discovery,
                    "With one address, do not use the cluster's other nodes");
     bank->add_option("--clients", flags_.clients, "Number of clients that make transfers")
@@ -165,11 +274,12 @@ class BankCommand final : public Command {
  private:
   absl::Status Check() const;
   // Fails at once if no node answers. The bank is patient only after that.
-  absl::StatusOr<std::vector<std::string>> FindNodes(real::RealWorld* world) const;
+  absl::StatusOr<std::vector<std::string>> FindNodes(real::RealWorld* world);
   void Print(const absl::Status& done, double seconds, workload::SqlBankFigures figures,
              int64_t total) const;
 
   BankFlags flags_;
+  ServerIdentity server_;
   ConnectionFlags connection_{{.words = ConnectionRules::Words::kSeveral, .workload = true}};
 };
 
@@ -189,8 +299,9 @@ absl::Status BankCommand::Check() const {
   return absl::OkStatus();
 }
 
-absl::StatusOr<std::vector<std::string>> BankCommand::FindNodes(real::RealWorld* world) const {
-  ASSIGN_OR_RETURN(const std::vector<SqlTarget> targets, connection_.Reach());
+absl::StatusOr<std::vector<std::string>> BankCommand::FindNodes(real::RealWorld* world) {
+  ASSIGN_OR_RETURN(const std::vector<SqlTarget> targets, connection_.Reach(&server_));
+  if (!flags_.json) absl::PrintF("%s\n", server_.Line());
   if (targets.size() > 1 || flags_.no_discovery || IsConnectionString(targets.front().address))
     return ConnectionStrings(targets);
   ASSIGN_OR_RETURN(const ConnectionOptions node, OptionsOfTarget(targets.front()));
@@ -203,19 +314,17 @@ int BankCommand::Run() {
   if (const absl::Status checked = Check(); !checked.ok()) return Refuse(checked);
   const absl::StatusOr<Duration> length = ParseDuration(flags_.duration);
   if (!length.ok()) return Refuse(length.status());
-  std::ofstream file;
-  std::ofstream latencies;
-  for (const auto& [name, out] :
-       {std::pair(&flags_.history, &file), {&flags_.latencies, &latencies}}) {
-    if (name->empty()) continue;
-    out->open(*name);
-    if (!*out) return Refuse(absl::InvalidArgumentError(absl::StrCat("cannot write ", *name)));
-  }
+  ResultFile file;
+  ResultFile latencies;
+  absl::Status files = file.Open(flags_.history);
+  files.Update(latencies.Open(flags_.latencies));
+  if (!files.ok()) return Refuse(files);
   const absl::StatusOr<std::unique_ptr<real::RealWorld>> world =
       real::RealWorld::Create(WorldOptions());
   if (!world.ok()) return Refuse(world.status());
   const absl::StatusOr<std::vector<std::string>> addresses = FindNodes(world->get());
   if (!addresses.ok()) return Refuse(addresses.status());
+  std::fflush(stdout);
   WatchForInterrupts();
   PostgresConnector connector(world->get(), *addresses, kPatience);
   checker::HistoryRecorder history;
@@ -226,16 +335,18 @@ int BankCommand::Run() {
                           .shards = flags_.shards,
                           .patience = kPatience,
                           .history = file.is_open() ? &history : nullptr});
-  runtime::Timestamp began;
-  const absl::Status done =
-      (*world)->RunUntilDone(cli::Run(&bank, *length, flags_.json, &(*world)->clocks(), &began));
-  if (file.is_open() && bank.figures().transfers > 0) {
-    file << checker::WriteHistory(history.Take(), checker::HistoryFormat::kEdn);
-  }
-  if (latencies.is_open()) WriteLatencies(bank.figures().done, began, &latencies);
-  if (bank.figures().transfers == 0 && !done.ok() && !absl::IsDataLoss(done)) return Refuse(done);
-  Print(done, static_cast<double>(length->count()) / 1e9, bank.figures(), bank.total());
-  return done.ok() ? kExitOk : kExitFailed;
+  BankRun run(world->get(), &connector, &bank, flags_.json);
+  absl::Status done = (*world)->RunUntilDone(run.Run(*length));
+  if (run.phase() == BankRun::Phase::kOpening) return Refuse(done);
+  if (absl::IsUnavailable(done)) done = ExplainOutage(done, *addresses);
+  if (file.is_open())
+    files = file.Write(checker::WriteHistory(history.Take(), checker::HistoryFormat::kEdn));
+  if (latencies.is_open())
+    files.Update(latencies.Write(LatenciesAsCsv(bank.figures().done, run.began())));
+  Print(done, std::max(run.seconds(), 1e-9), bank.figures(), bank.total());
+  const int written = files.ok() ? kExitOk : Refuse(files);
+  if (done.ok()) return written;
+  return absl::IsDataLoss(done) ? kExitFailed : kExitNoVerdict;
 }
 
 void BankCommand::Print(const absl::Status& done, double seconds, workload::SqlBankFigures figures,
@@ -254,7 +365,10 @@ void BankCommand::Print(const absl::Status& done, double seconds, workload::SqlB
         {"stale_audits", figures.stale_audits},
         {"latency_ms", {{"p50", median}, {"p99", p99}, {"max", most}}},
         {"total", total},
+        {"server", server_.address},
+        {"database", server_.database},
         {"ok", done.ok()},
+        {"wrong", absl::IsDataLoss(done)},
         {"evidence", std::string(done.message())}};
     std::printf("%s\n", runtime::JsonText(result, 2).c_str());
     return;
@@ -266,8 +380,13 @@ void BankCommand::Print(const absl::Status& done, double seconds, workload::SqlB
       FormatCount(figures.retries).c_str(), FormatCount(figures.reconnects).c_str());
   std::printf("latency: median %.1f ms, 99 %% within %.1f ms, the longest %.1f ms\n", median, p99,
               most);
+  if (absl::IsDataLoss(done)) {
+    absl::PrintF("\nWRONG: %s\n", Printable(done.message()));
+    return;
+  }
   if (!done.ok()) {
-    std::printf("\nWRONG: %s\n", std::string(done.message()).c_str());
+    absl::PrintF("\nNo verdict: %s\nNo audit found a wrong total, but the ledger is unchecked.\n",
+                 Printable(done.message()));
     return;
   }
   std::printf(

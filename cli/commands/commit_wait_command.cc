@@ -2,18 +2,18 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <cstdio>
-#include <fstream>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <string>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/client/server_identity.h"
 #include "cli/clock/commit_wait_measure.h"
 #include "cli/command.h"
 #include "cli/connection_flags.h"
 #include "cli/parse.h"
+#include "cli/result_file.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/json_text.h"
 
@@ -25,7 +25,9 @@ class CommitWaitCommand final : public Command {
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* wait = app->add_subcommand(
         "commit-wait", "Measure what commits cost as the clocks' uncertainty grows");
-    wait->footer("The cluster must have been started with --experiments.");
+    wait->footer(
+        "The cluster must have been started with --experiments. The command makes the\n"
+        "table commit_wait_1, and drops it at the end.");
     wait->add_option("--epsilon", epsilons_, "Clock uncertainties to measure, comma-separated")
         ->capture_default_str();
     wait->add_option("--commits", commits_, "Number of commits for each epsilon")
@@ -53,15 +55,18 @@ replication  that UPDATE's round of Paxos
 overlapped   its commit wait during replication, which costs nothing
 exposed      its commit wait after replication, which adds to the total
 model        max(2 epsilon, replication) plus the overhead at epsilon 0
-two shards   a transaction that updates a row in each of two shards
-read         a read right after that; it waits if its shard lacks the outcome
+two shards   an UPDATE in each of the two shards, and their two-phase commit
+read         a read of the second shard after that; it may await the outcome
 quartiles    half of the totals lie in this range
 )";
 
-void PrintCommitWait(const std::vector<CommitWaitLine>& lines) {
+void PrintCommitWait(const CommitWaitResult& result) {
+  const auto& [first, second] = result.shards;
+  absl::PrintF("Node %s leads shard %s, and node %s leads shard %s.\n\n", first.leader, first.id,
+               second.leader, second.id);
   std::puts("epsilon  total replication overlapped exposed  model two shards  read quartiles");
   bool noisy = false;
-  for (const CommitWaitLine& line : lines) {
+  for (const CommitWaitLine& line : result.lines) {
     absl::PrintF("%7.1f %6.2f %11.2f %10.2f %7.2f %6.2f %10.2f %5.2f %.1f-%.1f\n", line.epsilon,
                  line.total, line.replication, line.overlapped, line.exposed, line.model,
                  line.two_shards, line.read, line.total_low, line.total_high);
@@ -72,7 +77,7 @@ void PrintCommitWait(const std::vector<CommitWaitLine>& lines) {
     std::puts("\nThe totals vary widely. The machine is probably busy, so trust them little.");
 }
 
-std::string ToJson(const std::vector<CommitWaitLine>& lines) {
+std::string ToJson(const std::vector<CommitWaitLine>& lines, const ServerIdentity& server) {
   nlohmann::json all = nlohmann::json::array();
   for (const CommitWaitLine& line : lines) {
     all.push_back({{"epsilon_ms", line.epsilon},
@@ -84,7 +89,9 @@ std::string ToJson(const std::vector<CommitWaitLine>& lines) {
                    {"commit_wait_exposed_ms", line.exposed},
                    {"model_ms", line.model},
                    {"two_shards_ms", line.two_shards},
-                   {"read_ms", line.read}});
+                   {"read_ms", line.read},
+                   {"server", server.address},
+                   {"database", server.database}});
   }
   return runtime::JsonText(all, 2);
 }
@@ -95,25 +102,25 @@ int CommitWaitCommand::Run() {
   if (commits_ < 1 || commits_ > 100'000) {
     return Refuse(absl::InvalidArgumentError("--commits is from 1 to 100000"));
   }
-  std::ofstream svg;
-  if (!svg_.empty()) {
-    svg.open(svg_);
-    if (!svg) return Refuse(absl::InvalidArgumentError(absl::StrCat("cannot write ", svg_)));
-  }
+  ResultFile svg;
+  if (const absl::Status opened = svg.Open(svg_); !opened.ok()) return Refuse(opened);
   const absl::StatusOr<std::unique_ptr<SqlClient>> client = connection_.Connect();
   if (!client.ok()) return Refuse(client.status());
+  const absl::StatusOr<ServerIdentity> server = IdentifyServer(client->get());
+  if (!server.ok()) return Refuse(server.status());
   WatchForInterrupts();  // An interrupted measurement still restores the clocks.
   if (!json_) {
-    std::printf("Medians of %d commits, in milliseconds. The epsilons take turns.\n\n", commits_);
+    absl::PrintF("%s\nMedians of %d commits, in milliseconds. The epsilons take turns.\n",
+                 server->Line(), commits_);
     std::fflush(stdout);
   }
-  const absl::StatusOr<std::vector<CommitWaitLine>> lines =
+  const absl::StatusOr<CommitWaitResult> result =
       MeasureCommitWait(client->get(), {.epsilons = *epsilons, .commits = commits_});
-  if (!lines.ok()) return Refuse(lines.status());
-  if (!json_) PrintCommitWait(*lines);
-  if (json_) std::printf("%s\n", ToJson(*lines).c_str());
-  if (svg.is_open()) svg << DrawCommitWait(*lines);
-  return kExitOk;
+  if (!result.ok()) return Refuse(result.status());
+  if (!json_) PrintCommitWait(*result);
+  if (json_) std::printf("%s\n", ToJson(result->lines, *server).c_str());
+  const absl::Status drawn = svg.Write(DrawCommitWait(result->lines));
+  return drawn.ok() ? kExitOk : Refuse(drawn);
 }
 
 }  // namespace

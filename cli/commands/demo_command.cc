@@ -88,6 +88,13 @@ void DemoCommand::PrintBanner(const std::vector<server::RealNodeOptions>& nodes,
   absl::PrintF("  shell    isochron sql %s\n", sql);
   absl::PrintF("  psql     psql -h %s -p %s -U isochron\n", sql.substr(0, colon),
                sql.substr(colon + 1));
+  absl::PrintF("\nTry these in another terminal:\n");
+  absl::PrintF("  %-36s checks that no money is lost\n", "isochron bank " + sql);
+  if (options_.experiments)
+    absl::PrintF("  %-36s measures what uncertain clocks cost\n", "isochron commit-wait " + sql);
+  absl::PrintF("  %-36s lets you break the protocols by hand\n", "isochron playground");
+  if (!options_.experiments || !processes_)
+    absl::PrintF("To kill nodes and degrade clocks, start with --processes --experiments.\n");
   std::fflush(stdout);
 }
 

@@ -14,6 +14,7 @@
 #include "absl/strings/str_replace.h"
 #include "cli/command.h"
 #include "cli/reference/reference_pages.h"
+#include "cli/result_file.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
@@ -153,6 +154,12 @@ class GenerateCommand final : public Command {
     const absl::StatusOr<TextsByPath> files =
         reference_ ? ReferencePages() : ManualPagesAndCompletion(*app_);
     if (!files.ok()) return Refuse(files.status());
+    // The other files have the program's name in theirs.
+    for (const auto& [name, text] : reference_ ? *files : TextsByPath()) {
+      const absl::Status own = CheckOwnFile(std::filesystem::path(directory_) / name,
+                                            "To rewrite: isochron generate --reference");
+      if (!own.ok()) return Refuse(own);
+    }
     for (const auto& [name, text] : *files) {
       const std::filesystem::path path = std::filesystem::path(directory_) / name;
       std::error_code ignored;  // The write below fails too.

@@ -14,6 +14,7 @@
 #include "absl/strings/str_format.h"
 #include "cli/command.h"
 #include "cli/paper/experiments.h"
+#include "cli/result_file.h"
 #include "cli/terminal/stopwatch.h"
 #include "cli/terminal/terminal.h"
 #include "runtime/real/process/server_process.h"
@@ -44,7 +45,7 @@ class PaperCommand final : public Command {
         "paper", "Repeat the Spanner paper's experiments, and write a page with the plots");
     std::vector<std::string> names;
     for (const PaperExperiment& experiment : kPaperExperiments) names.emplace_back(experiment.name);
-    paper->add_option("--html", html_, "The page to write")->capture_default_str();
+    html_flag_ = paper->add_option("--html", html_, "The page to write")->capture_default_str();
     paper->add_option("--only", only_, "Experiments to run, comma-separated")
         ->delimiter(',')
         ->check(CLI::IsMember(names));
@@ -93,6 +94,8 @@ class PaperCommand final : public Command {
 
   // Finds a wrong path before the minutes of measuring, and leaves an earlier page as it is.
   absl::Status CheckPage() const {
+    if (html_flag_->empty())
+      RETURN_IF_ERROR(CheckOwnFile(html_, "<title>The Spanner paper, repeated with Isochron"));
     std::error_code ignored;
     const bool existed = std::filesystem::exists(std::filesystem::symlink_status(html_, ignored));
     if (!std::ofstream(html_, std::ios::app))
@@ -146,6 +149,7 @@ class PaperCommand final : public Command {
   }
 
   PaperOptions options_;
+  const CLI::Option* html_flag_ = nullptr;
   std::string html_ = "paper.html";
   std::string plots_;
   std::vector<std::string> only_;

@@ -29,6 +29,7 @@
 #include "simulation/scenario.h"
 #include "simulation/scenarios/campaign.h"
 #include "simulation/story/narrator.h"
+#include "simulation/story/plays.h"
 
 namespace cli {
 namespace {
@@ -109,6 +110,34 @@ absl::StatusOr<SimPlan> Understand(const SimFlags& flags) {
   return plan;
 }
 
+template <typename Items, typename NameOf>
+void PrintWrappedNames(const char* title, const Items& items, NameOf name_of) {
+  std::printf("%s:\n ", title);
+  size_t column = 1;
+  for (const auto& item : items) {
+    const std::string name = absl::StrCat(" ", name_of(item));
+    if (column + name.size() >= static_cast<size_t>(TerminalWidth())) {
+      std::printf("\n ");
+      column = 1;
+    }
+    std::printf("%s", name.c_str());
+    column += name.size();
+  }
+  std::printf("\n\n");
+}
+
+// The list for a screen. Programs get the whole one.
+int ListBriefly() {
+  const auto name = [](const auto& item) { return item.name; };
+  PrintWrappedNames("scenarios (--scenario)", simulation::Scenarios(), name);
+  PrintWrappedNames("rules with a switch (--without, --show)", simulation::RuleSwitches(), name);
+  PrintWrappedNames("plays, which are scripted scenarios (--scenario NAME --story)",
+                    simulation::Plays(),
+                    [](const simulation::Play& play) { return play.scenario.name; });
+  std::printf("isochron sim --list --verbose describes them, and adds the other rules.\n");
+  return kExitOk;
+}
+
 int List() {
   for (const simulation::Scenario& scenario : simulation::Scenarios()) {
     std::printf("%-16s %s\n", scenario.name, scenario.summary);
@@ -184,7 +213,8 @@ class SimCommand final : public Command {
     sim->add_flag("--probes", flags_.probes,
                   "List the rare paths that were reached, and how often");
     sim->add_flag("--json", flags_.json, "A JSON object for each scenario");
-    sim->add_flag("--list", flags_.list, "Name the scenarios and the rules that have a switch");
+    sim->add_flag("--list", flags_.list,
+                  "Name the scenarios and rules; --verbose or a pipe adds what they do");
     flags_.story.Describe(sim);
     application_.Describe(sim);
     explore_.Describe(sim);
@@ -194,8 +224,8 @@ class SimCommand final : public Command {
   int Run() override {
     if (explore_.given()) return explore_.Run(flags_.without, flags_.json);
     if (flags_.list) {
-      WarnOfOtherFlags(*sim_, {"--list"}, "with --list");
-      return List();
+      WarnOfOtherFlags(*sim_, {"--list", "--verbose"}, "with --list");
+      return flags_.verbose || !HasScreen(stdout) ? List() : ListBriefly();
     }
     if (application_.given()) {
       const absl::StatusOr<int> exit = RunWorkload();

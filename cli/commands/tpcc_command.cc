@@ -11,6 +11,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/client/server_identity.h"
 #include "cli/client/sql_target.h"
 #include "cli/command.h"
 #include "cli/connection_flags.h"
@@ -42,7 +43,7 @@ class TpccCommand final : public Command {
     CLI::App* command = command_ = app->add_subcommand(
         "tpcc", "Run an order-entry workload derived from TPC-C, and check its tables");
     command->add_option("steps", steps_,
-                        "Any of: load (replaces the tables in the schema tpcc), run, check; by "
+                        "Any of: load (replaces its own tables in the schema tpcc), run, check; by "
                         "default all. A word with a port is an address");
     command->add_option("--warehouses", size_.warehouses, "Number of warehouses to load")
         ->capture_default_str();
@@ -127,8 +128,11 @@ int TpccCommand::Run() {
   const absl::StatusOr<Duration> length = ParseDuration(duration_);
   if (!length.ok()) return Refuse(length.status());
   WarnOfSkippedSteps();
-  const absl::StatusOr<std::vector<SqlTarget>> targets = connection_.Reach();
+  ServerIdentity server;
+  const absl::StatusOr<std::vector<SqlTarget>> targets = connection_.Reach(&server);
   if (!targets.ok()) return Refuse(targets.status());
+  Say(server.Line());
+  result_ = {{"server", server.address}, {"database", server.database}};
   const absl::StatusOr<std::vector<std::string>> addresses = ConnectionStrings(*targets);
   if (!addresses.ok()) return Refuse(addresses.status());
   real::RealWorldOptions options;

@@ -14,8 +14,8 @@ TEST(ParseTest, Durations) {
   const struct {
     const char* text;
     Duration expected;
-  } kGood[] = {{"0", 0ns},   {"0ms", 0ns}, {"15ns", 15ns}, {"1us", 1us},  {"2.5ms", 2500us},
-               {"10s", 10s}, {"3m", 3min}, {"1h", 1h},     {".5s", 500ms}};
+  } kGood[] = {{"0", 0ns},   {"0ms", 0ns}, {"15ns", 15ns},   {"1us", 1us}, {"2.5ms", 2500us},
+               {"10s", 10s}, {"3m", 3min}, {"10min", 10min}, {"1h", 1h},   {".5s", 500ms}};
   for (const auto& [text, expected] : kGood) {
     const absl::StatusOr<Duration> parsed = ParseDuration(text);
     ASSERT_TRUE(parsed.ok()) << text << ": " << parsed.status();
@@ -30,12 +30,12 @@ TEST(ParseTest, EachInvalidDurationHasItsOwnMessage) {
   } kBad[] = {
       {"-1ms", "'-1ms' is negative: a duration is not"},
       {"10", "'10' has no unit: write 10ms, 10us or 10s"},
-      {"abc", "'abc' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
-      {"", "'' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
-      {"ms", "'ms' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
-      {"1.2.3ms", "'1.2.3ms' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
-      {"1e3ms", "'1e3ms' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
-      {"1 ms", "'1 ms' is not a duration: write for example 0, 500us, 2.5ms or 10s"},
+      {"abc", "'abc' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
+      {"", "'' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
+      {"ms", "'ms' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
+      {"1.2.3ms", "'1.2.3ms' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
+      {"1e3ms", "'1e3ms' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
+      {"1 ms", "'1 ms' is not a duration: write for example 0, 500us, 2.5ms, 10s or 5min"},
       {"9000h", "'9000h' is more than a year"},
   };
   for (const auto& [text, sentence] : kBad) {

@@ -80,16 +80,7 @@ EXEMPTIONS: List[Exemption] = [
         {"file"},
         "--trace FILE is written for a person, outside any World",
     ),
-    Exemption(
-        "cli/commands/bank_command.cc",
-        {"file"},
-        "--history FILE is written for a person, outside any World",
-    ),
-    Exemption(
-        "cli/commands/commit_wait_command.cc",
-        {"file"},
-        "--svg FILE is drawn for a person, outside any World",
-    ),
+    Exemption("cli/result_file.*", {"file"}, "results are written for a person, outside any World"),
     Exemption("cli/commands/paper_command.cc", {"file"}, "writes the page and its plots"),
     Exemption(
         "cli/paper/testbed.cc",
