@@ -72,7 +72,7 @@ const std::vector<ShellCommands::Command>& ShellCommands::All() {
     {"\\dp \\z", "[PATTERN]", "list the privileges of relations", &C::Describe, 1},
     {"\\dconfig", "[PATTERN]", "list changed settings, or those that match", &C::Describe, 1},
     {"\\sv \\sf", "NAME", "show the definition of a view, a function", &C::ShowDefinition, kAny},
-    {"\\timeline \\timeline+", "", "show the last commit in five steps, or in all", &C::Timeline},
+    {"\\timeline \\timeline+", "", "show the last commit in its main steps, or all", &C::Timeline},
     {"\\shards", "", "show the shards, their keys and their replicas", &C::Shards},
     {"\\truetime", "", "show each node's clock interval", &C::TrueTime},
     {"\\demo", "[COMMAND]", "kill, restart, add or cut off nodes; change clocks", &C::Demo, kAny},
