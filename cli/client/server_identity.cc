@@ -2,6 +2,7 @@
 
 #include <libpq-fe.h>
 
+#include <algorithm>
 #include <memory>
 
 #include "absl/strings/match.h"
@@ -14,6 +15,18 @@ namespace cli {
 namespace {
 
 constexpr char kOurProduct[] = "Isochron";
+
+absl::StatusOr<std::string> AskProduct(SqlClient* client) {
+  // A node shows its settings even without a majority, while version() waits for the catalog.
+  const absl::StatusOr<ResultTable> settings = client->Ask("SHOW ALL");
+  const auto is_ours = [](const auto& row) { return row.at(0) == "isochron.keep_timeline"; };
+  if (settings.ok() && std::ranges::any_of(settings->rows, is_ours))
+    return std::string(kOurProduct);
+  ASSIGN_OR_RETURN(const ResultTable answer, client->Ask("SELECT version()"));
+  const std::string version = answer.rows.empty() ? "" : answer.rows[0].at(0).value_or("");
+  if (absl::StrContains(version, kOurProduct)) return std::string(kOurProduct);
+  return version.substr(0, version.find(' '));
+}
 
 // The options override the variables that describe the other server.
 bool NodeAnswersAtDefaultAddress(const SqlClient& other) {
@@ -39,17 +52,13 @@ std::string ServerIdentity::Line() const {
 }
 
 absl::StatusOr<ServerIdentity> IdentifyServer(SqlClient* client) {
-  ASSIGN_OR_RETURN(const ResultTable answer, client->Ask("SELECT version()"));
-  const std::string version = answer.rows.empty() ? "" : answer.rows[0].at(0).value_or("");
-  return ServerIdentity{.product = absl::StrContains(version, kOurProduct)
-                                       ? kOurProduct
-                                       : version.substr(0, version.find(' ')),
-                        .address = client->address(),
-                        .database = client->database()};
+  ASSIGN_OR_RETURN(const std::string product, AskProduct(client));
+  return ServerIdentity{
+      .product = product, .address = client->address(), .database = client->database()};
 }
 
 absl::Status CheckServerIsMeant(SqlClient* client) {
-  // A node without a majority may refuse even this query. The command then reports its own error.
+  // If the server refuses even these queries, the command reports its own error.
   const absl::StatusOr<ServerIdentity> server = IdentifyServer(client);
   if (!server.ok() || server->product == kOurProduct || !NodeAnswersAtDefaultAddress(*client))
     return absl::OkStatus();

@@ -184,6 +184,8 @@ Duration BankRun::Silence() const {
 }
 
 Task<void> BankRun::Watch(runtime::TaskScope* steps) {
+  const runtime::MonotonicTime late = runtime::Now() + kBriefPatience;
+  bool said_late = false;
   for (int second = 1; (co_await runtime::SleepFor(100ms)).ok();) {
     if (Interrupted()) {
       bank_.Stop();
@@ -193,6 +195,11 @@ Task<void> BankRun::Watch(runtime::TaskScope* steps) {
         given_up_ = absl::UnavailableError("the bank was interrupted while it waited for answers");
       }
       if (!given_up_.ok()) co_return steps->Cancel();
+    }
+    if (!quiet_ && phase_ == Phase::kOpening && !said_late && runtime::Now() > late) {
+      said_late = true;
+      std::puts("The tables are not ready yet. If nodes are down, the bank waits about a minute.");
+      std::fflush(stdout);
     }
     if (quiet_ || phase_ == Phase::kOpening || runtime::Now() < working_since_ + second * 1s)
       continue;
@@ -337,8 +344,8 @@ int BankCommand::Run() {
                           .history = file.is_open() ? &history : nullptr});
   BankRun run(world->get(), &connector, &bank, flags_.json);
   absl::Status done = (*world)->RunUntilDone(run.Run(*length));
-  if (run.phase() == BankRun::Phase::kOpening) return Refuse(done);
   if (absl::IsUnavailable(done)) done = ExplainOutage(done, *addresses);
+  if (run.phase() == BankRun::Phase::kOpening) return Refuse(done);
   if (file.is_open())
     files = file.Write(checker::WriteHistory(history.Take(), checker::HistoryFormat::kEdn));
   if (latencies.is_open())

@@ -108,6 +108,10 @@ int CommitWaitCommand::Run() {
   if (!client.ok()) return Refuse(client.status());
   const absl::StatusOr<ServerIdentity> server = IdentifyServer(client->get());
   if (!server.ok()) return Refuse(server.status());
+  if (server->product != "Isochron") {
+    return Refuse(absl::InvalidArgumentError("commit-wait needs a node of Isochron, and " +
+                                             server->address + " is " + server->product));
+  }
   WatchForInterrupts();  // An interrupted measurement still restores the clocks.
   if (!json_) {
     absl::PrintF("%s\nMedians of %d commits, in milliseconds. The epsilons take turns.\n",

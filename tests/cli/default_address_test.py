@@ -41,6 +41,8 @@ class DefaultAddress(unittest.TestCase):
         self.assertNotIn("Isochron", self.command(version, variables))
         self.assertIn(f"Connected to PostgreSQL at 127.0.0.1:{other.port}, database postgres.",
                       self.command(bank, variables))
+        self.assertIn("needs a node of Isochron",
+                      self.command(["commit-wait"], variables, status=2))
         other.psql("COMMENT ON TABLE bank_accounts IS NULL")
         self.command(bank, variables)
         other.psql("DROP TABLE bank_accounts; CREATE TABLE bank_accounts (iban text)")

@@ -188,6 +188,13 @@ class ThreeNodes(Base):
         self.assertIn("No verdict: the cluster has no majority: 2 of 3 nodes are down", shown)
         self.assertNotIn("WRONG", shown)
 
+        # A command learns what the server is without the catalog, which is out of reach now.
+        with subprocess.Popen([ISOCHRON, *BANK, "--at", self.node.sql_address, "--no-discovery"],
+                              stdout=subprocess.PIPE, text=True) as late:
+            first_line = late.stdout.readline()
+            late.kill()
+        self.assertIn("Connected to Isochron", first_line)
+
 
 if __name__ == "__main__":
     unittest.main()
