@@ -126,7 +126,7 @@ Task<absl::Status> ExplainPlan(Explanation* result, Frame* frame, ResultSink*) {
   const BoundStatement query = result->QueryIn(*frame);
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
   CountedTables& sizes = frame->session().database.sizes();
-  const Isolation isolation = frame->transaction()->isolation();
+  const Isolation isolation = frame->transaction()->isolation_of_plans();
   CO_ASSIGN_OR_RETURN(PlannedPtr plan,
                       query.Plan(frame->visible_catalog(), &sizes, isolation, frame));
   if (!sizes.AreSettled(plan->decisive_tables)) {

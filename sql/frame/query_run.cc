@@ -300,8 +300,8 @@ absl::Status QueryRun::PlanAndCheck(const QueryOptions& options) {
     plan_ = std::make_shared<const PlannedStatement>(std::move(plan));
   } else {
     const auto plan_with = [&](TableSizes* sizes) {
-      return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation(), &frame_,
-                         &literals_);
+      return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation_of_plans(),
+                         &frame_, &literals_);
     };
     ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
     if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
@@ -335,7 +335,7 @@ absl::Status QueryRun::MakePlan(const QueryOptions& options) {
   }
   if (!options.planner) {
     RETURN_IF_ERROR(CheckParameterCount(query, static_cast<size_t>(query->statement->parameters)));
-    plan_ = query->CheckedPlan(stamp_, transaction_.isolation(), &frame_, &literals_);
+    plan_ = query->CheckedPlan(stamp_, transaction_.isolation_of_plans(), &frame_, &literals_);
   }
   is_checked_ = !options.planner && plan_ != nullptr &&
                 !transaction_.reader().HasUnfitIndexes(plan_->relations);
@@ -383,8 +383,8 @@ void QueryRun::AnnounceTables(const QueryOptions& options) {
   if (options.planner) return;
   LoopShared& database = frame_.session().database;
   frame_.UseCatalog(database.catalogs().LastKnown());
-  const absl::StatusOr<PlannedPtr> plan =
-      query->Plan(frame_.visible_catalog(), &database.sizes(), transaction_.isolation(), &frame_);
+  const absl::StatusOr<PlannedPtr> plan = query->Plan(frame_.visible_catalog(), &database.sizes(),
+                                                      transaction_.isolation_of_plans(), &frame_);
   const auto is_routine = [](const Function* called) { return called->routine != nullptr; };
   if (plan.ok() && std::ranges::none_of((*plan)->called, is_routine))
     transaction_.reader().ExpectTables((*plan)->relations);

@@ -26,7 +26,7 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
                  Isolation isolation, const Evaluation& run)
     : catalog_(catalog),
       estimator_(std::make_unique<Estimator>(sizes, run)),
-      isolation_(isolation),
+      isolation_(Served(isolation)),
       parameters_{std::move(parameter_types)},
       user_casts_(&catalog, std::bind_front(BindUserCast, this)),
       resolver_(&parameters_, &catalog) {
@@ -35,6 +35,8 @@ Binding::Binding(const Catalog& catalog, std::vector<Type> parameter_types, Tabl
   if (sizes != nullptr && !sizes->AllowsSecondaryIndexes())
     disabled.Add(PlanRewrite::kSecondaryIndexes);
   estimator_->set_disabled(disabled);
+  estimator_->set_takes_locks(
+      [this, isolation] { return PlainReadsLock(isolation) || locks_rows_ || !targets_.empty(); });
   resolver_.set_check_binder(
       [this](uint32_t domain, const std::string& check, const ExpressionPtr& value) {
         return Use(BindDomainCheck(catalog_, domain, check, value));

@@ -9,6 +9,7 @@
 #define SQL_PLAN_ESTIMATES_H_
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -77,6 +78,14 @@ class Estimator {
   bool has_barriers() const { return has_barriers_; }
   void NoteBarrier() { has_barriers_ = true; }
 
+  // Whether the statement takes locks, as far as it is bound.
+  bool TakesLocks() {
+    asked_about_locks_ = true;
+    return takes_locks_();
+  }
+  void set_takes_locks(std::function<bool()> test) { takes_locks_ = std::move(test); }
+  bool asked_about_locks() const { return asked_about_locks_; }
+
   // Notes that estimates have decided between indexes or join orders.
   void NoteChoice() { chose_ = true; }
   // The tables whose statistics could change such a choice.
@@ -116,6 +125,8 @@ class Estimator {
   std::vector<std::pair<ExpressionPtr, double>> evaluated_;  // The results of ShareByValues().
   RewriteSet disabled_;
   mutable Premises premises_;
+  std::function<bool()> takes_locks_;
+  bool asked_about_locks_ = false;
 };
 
 // Returns the columns that a condition equates with a value that reads none of `varying`.

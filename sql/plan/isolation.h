@@ -6,12 +6,24 @@
 
 namespace sql {
 
-enum class Isolation : uint8_t { kSerializable, kRepeatableRead, kReadCommitted, kReadUncommitted };
+enum class Isolation : uint8_t {
+  kSerializable,
+  kRepeatableRead,
+  kReadCommitted,
+  kReadUncommitted,
+  // SERIALIZABLE in a transaction that is one snapshot, so that no read locks. Only a request for a
+  // plan names it.
+  kSerializableSnapshot,
+};
 
-// READ UNCOMMITTED is served as READ COMMITTED. The planner and the executor never see it.
+// Returns one of the first three levels. The binder and the executor see no other.
 constexpr Isolation Served(Isolation named) {
+  if (named == Isolation::kSerializableSnapshot) return Isolation::kSerializable;
   return named == Isolation::kReadUncommitted ? Isolation::kReadCommitted : named;
 }
+
+// Whether a query without a locking clause locks what it reads.
+constexpr bool PlainReadsLock(Isolation isolation) { return isolation == Isolation::kSerializable; }
 
 }  // namespace sql
 

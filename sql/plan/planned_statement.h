@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -47,7 +48,7 @@ struct PlannedStatement {
   // The statement writes or locks rows (FOR UPDATE), so it needs a read-write transaction.
   bool writes = false;
   bool has_locking_clause = false;
-  Isolation isolation = Isolation::kSerializable;  // Unless it writes, the plan suits all levels.
+  Isolation isolation = Isolation::kSerializable;  // See SuitsLevel().
   // The statement reads a single key, so one request suffices (ReadBound::single).
   bool single_read = false;
   // The statement, or a query of its WITH clause, is an INSERT, UPDATE, DELETE or MERGE.
@@ -74,6 +75,8 @@ struct PlannedStatement {
   std::vector<const Function*> called;  // Without operators and casts.
   // It uses a table with row level security, so it suits only the user of its catalog's scope.
   bool for_one_user = false;
+  // Set if a query's costs depend on whether its reads lock (optimize/column_costs.h).
+  std::optional<bool> priced_with_locks;
   std::vector<TableId> decisive_tables;  // Their statistics have chosen an index or a join order.
   std::vector<Assumption> assumptions;   // For other parameters, another plan may be better.
   // For a template: they test the literals of a text, and turn them into the plan's parameters.
@@ -98,6 +101,12 @@ struct PlannedStatement {
       id = table->partition->parent;
     }
     return true;
+  }
+
+  // Whether a request for a plan at this level may get this one.
+  bool SuitsLevel(Isolation wanted) const {
+    if (writes) return isolation == Served(wanted);
+    return !priced_with_locks || *priced_with_locks == PlainReadsLock(wanted);
   }
 
   // Whether it writes or locks rows, or calls a function that may.

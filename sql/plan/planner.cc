@@ -46,6 +46,8 @@ bool UsesOneKey(const Plan& plan) {
 // Records for which other parameters or literals the estimates of the plan are good enough.
 void KeepEstimates(PlannedStatement* planned, Binding* binding) {
   planned->decisive_tables = binding->estimator().DecisiveTables();
+  if (binding->estimator().asked_about_locks())
+    planned->priced_with_locks = binding->estimator().TakesLocks();
   if (UsesOneKey(*planned->plan) && binding->inline_subqueries().empty() &&
       planned->changes.empty()) {
     return;

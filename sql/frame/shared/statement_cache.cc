@@ -149,7 +149,7 @@ absl::InlinedVector<PlannedPtr, 2> ParsedStatement::ValidPlans(const Catalog& ca
   absl::InlinedVector<PlannedPtr, 2> valid;
   for (auto made = plans_.begin(); made != plans_.end();) {
     const PlannedStatement& plan = *made->plan;
-    if (made->parameters != parameters || (plan.writes && plan.isolation != isolation) ||
+    if (made->parameters != parameters || !plan.SuitsLevel(isolation) ||
         !ReadNamesAlike(*plan.catalog, catalog) ||
         (plan.for_one_user && plan.catalog->scope().user != catalog.scope().user)) {
       ++made;
@@ -217,10 +217,9 @@ PlannedPtr ParsedStatement::CheckedPlan(uint64_t stamp, const std::vector<Type>&
   // Other sessions may change the list while a long step of PlanSuits() yields.
   for (size_t i = 0; stamp != 0 && i < plans_.size(); ++i) {
     const Made& made = plans_[i];
-    if (made.stamp != stamp || made.parameters != parameters ||
-        (made.plan->writes && made.plan->isolation != isolation)) {
-      continue;
-    }
+    if (made.stamp != stamp || made.parameters != parameters) continue;
+    // Costs do not change the description of a query.
+    if ((run != nullptr || made.plan->writes) && !made.plan->SuitsLevel(isolation)) continue;
     if (PlannedPtr plan = made.plan; PlanSuits(*plan, run, literals)) return plan;
   }
   return nullptr;

@@ -59,6 +59,11 @@ class SqlTransaction final : public RowAccess {
   bool is_snapshot() const { return core_.options.is_snapshot(); }
   // Whether it reads snapshots and can take locks too, as at the weaker levels.
   bool takes_snapshots() const { return isolation() != Isolation::kSerializable && !is_snapshot(); }
+  // The level at which its statements are planned.
+  Isolation isolation_of_plans() const {
+    return is_snapshot() && PlainReadsLock(isolation()) ? Isolation::kSerializableSnapshot
+                                                        : isolation();
+  }
   bool read_only() const { return core_.options.read_only || writes_refused_; }
   // Makes a transaction that takes locks read-only, or read-write again.
   void RefuseWrites(bool refuse) { writes_refused_ = refuse; }

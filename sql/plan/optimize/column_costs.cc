@@ -25,16 +25,16 @@ bool RunsAtShards(const ExpressionPtr& term) { return !Waits(*term) && !IsVolati
 }  // namespace
 
 double ShareByColumn(const logical::Scan& scan, const AccessPath& path) {
-  const Estimator& estimator = *scan.table.estimator;
+  Estimator& estimator = *scan.table.estimator;
   const StatisticsPtr& statistics = estimator.ProfileOf(scan.table).statistics;
-  // A scan that locks for writing must not take more rows than it needs.
-  if (statistics == nullptr || scan.lock != RowLock::kPlain || !path.covering ||
-      path.spans.size() > 1 || (!path.spans.empty() && !path.spans.front().arrays.empty()) ||
+  if (statistics == nullptr || statistics->share_in_files == 0 || scan.lock != RowLock::kPlain ||
+      !path.covering || path.spans.size() > 1 ||
+      (!path.spans.empty() && !path.spans.front().arrays.empty()) ||
       !estimator.Allows(PlanRewrite::kAtShards) || !std::ranges::all_of(path.filter, RunsAtShards))
     return 0;
   // Each partition has a scan of its own.
   const double of_one_scan = std::min(path.entries, statistics->rows);
-  if (of_one_scan <= kEntriesBeforeColumns) return 0;
+  if (of_one_scan <= kEntriesBeforeColumns || estimator.TakesLocks()) return 0;
   return statistics->share_in_files * (1 - (kEntriesBeforeColumns / of_one_scan));
 }
 
@@ -52,7 +52,7 @@ double CostByColumn(const HashJoinSize& rows) {
 
 size_t RunsWorthOneScan(const logical::Scan& scan, const AccessPath& all, const HashedScan& hashed,
                         double each) {
-  constexpr double kRunsMin = 256;  // A few lookups must not lock a whole table.
+  constexpr double kRunsMin = 256;  // A few lookups must not read a whole table.
   constexpr double kSharedTripCost = kRoundTripCost / 4;
   // Each key has a filter of its own, so only the best one is certain to help.
   double values = 0;

@@ -2,6 +2,9 @@
 //
 // The shards read such rows by column, many times faster than those in LevelDB, whereas a lookup
 // costs the same in both. The unit is that of estimates.h.
+//
+// In a statement that takes locks, each row of a scan also costs its lock, which is as dear as a
+// read from LevelDB. So the plan, and what it locks, do not depend on where the rows lie.
 #ifndef SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 #define SQL_PLAN_OPTIMIZE_COLUMN_COSTS_H_
 
@@ -13,7 +16,8 @@
 
 namespace sql {
 
-// The share of the path's entries that the shards would read by column.
+// The share of the path's entries that the shards would read by column. It is 0 in a statement that
+// takes locks.
 double ShareByColumn(const logical::Scan& scan, const AccessPath& path);
 
 // The cost of reading all rows of the path for a join.

@@ -2,7 +2,8 @@
 
 usage: file_joins_test.py ISOCHRON
 
-All results must be PostgreSQL's. Exits with 77 if PostgreSQL is not installed.
+Only a statement that takes no locks may scan it for its speed. All results must be PostgreSQL's.
+Exits with 77 if PostgreSQL is not installed.
 """
 
 import re
@@ -10,6 +11,7 @@ import sys
 
 from differential_test import SKIPPED
 from rows_read_test import OUR_COUNT, THEIR_COUNT, both_servers, measure, plan_of
+from whole_node_test import connect
 
 ITEMS = 120_000
 SCHEMA = [
@@ -43,7 +45,6 @@ READS = {
     SUBQUERY.format("i.code = p.code AND repeat(note, (id = 900)::int * 2000000000) = ''", 600):
         FEW,
     SUBQUERY.format("i.code = p.code AND n + 1 > 50", 600): ONE_SCAN,
-    "UPDATE items SET n = 0 FROM parts p WHERE id = alike * 5 AND p.part < 3000": FEW,
     SUBQUERY.format("i.code = p.code", 100): FEW,
     SUBQUERY.format("i.code = p.code", 600): ONE_SCAN,
     SUBQUERY.format("i.code = p.code", 9000) + " ORDER BY part LIMIT 5": FEW,
@@ -56,6 +57,62 @@ DEAD_COLUMN = ("SELECT count(n) FROM parts p LEFT JOIN items i"
                " ON i.part = p.part AND note NOT LIKE '%abc%'")
 COMPOSITE_KEY = ("SELECT n FROM parts p JOIN items i ON i.part = p.part"
                  " JOIN offers o ON o.part = i.part AND o.seller = i.seller WHERE alike < 1000")
+# Each of these needs a few per cent of the items at most, and none needs item 1001.
+SOME_PARTS = "FROM parts p WHERE p.part < 3000"
+REPORTS = [
+    JOIN.format("", 3000),
+    JOIN.format("LEFT", 3000),
+    f"SELECT sum(n) FROM items WHERE id IN (SELECT alike * 5 {SOME_PARTS})",
+    f"SELECT count(*) {SOME_PARTS} AND EXISTS (SELECT FROM items WHERE id = alike * 5 AND n > 9)",
+    f"SELECT count(*) {SOME_PARTS} AND NOT EXISTS (SELECT FROM items WHERE id = alike * 5)",
+    SUBQUERY.format("i.code = p.code", 600),
+]
+LOOKUPS_MAX = ITEMS // 5  # A scan reads more rows, even if it skips blocks.
+LOCKING = [
+    "UPDATE items SET n = 0 FROM parts p WHERE id = alike * 5 AND p.part < 3000",
+    "UPDATE parts p SET code = n FROM items WHERE id = alike * 5 AND p.part < 3000",
+    "DELETE FROM parts p USING items WHERE id = alike * 5 AND p.part < 3000",
+    f"INSERT INTO offers SELECT -1, sum FROM ({REPORTS[0]}) s",
+    f"WITH gone AS (DELETE FROM offers WHERE part = 1) {REPORTS[0]}",
+    "SELECT n FROM parts p JOIN items ON id = alike * 5 WHERE p.part < 3000 FOR UPDATE OF p",
+]
+
+
+def check_locks(ours):
+    rival = connect(dsn=ours.connection.dsn)
+    rival.execute("SET lock_timeout = '2s'")
+
+    def rows_read(statement, begin=None):
+        """Runs the statement alone, or in a block while the rival changes another item."""
+        rival.execute(OUR_COUNT)
+        before = rival.fetchone()[0]
+        if begin:
+            ours.execute(begin)
+        ours.execute(statement)
+        rival.execute(OUR_COUNT)
+        rows = rival.fetchone()[0] - before
+        if begin:
+            rival.execute("UPDATE items SET n = n WHERE id = 1001")
+            ours.execute("ROLLBACK")
+        return rows
+
+    ours.execute(f"PREPARE report AS {JOIN.format('', '$1')}")
+    ours.execute("CREATE FUNCTION report() RETURNS bigint STABLE LANGUAGE plpgsql AS"
+                 f" 'BEGIN RETURN (SELECT sum FROM ({REPORTS[0]}) s); END'")
+    weaker = "BEGIN ISOLATION LEVEL REPEATABLE READ"
+    ours.execute("SET isochron.isolation_levels = on")
+    for report in [*REPORTS, "EXECUTE report(3000)", "SELECT report()"]:
+        # The runs take turns, so that each finds the cached plan of the other kind.
+        for free in (None, "BEGIN READ ONLY", weaker, None):
+            assert (rows := rows_read(report, free)) > LOOKUPS_MAX, f"{free}; {report}: {rows}"
+            assert (rows := rows_read(report, "BEGIN")) <= LOOKUPS_MAX, f"{report}: {rows}"
+    for statement in LOCKING:
+        for begin in ("BEGIN", weaker):
+            rows = rows_read(statement, begin)
+            assert rows <= LOOKUPS_MAX, f"{begin}; {statement}: {rows}"
+    ours.execute(f"EXPLAIN {REPORTS[0]}")
+    assert "Seq Scan on items" in (plan := str(ours.fetchall())), plan
+    rival.connection.close()
 
 
 def check(ours, theirs):
@@ -64,6 +121,7 @@ def check(ours, theirs):
         assert result == measure(theirs, query, THEIR_COUNT)[0], query
         return rows
 
+    ours.execute("SET default_transaction_read_only = on")
     for query, (least, most) in READS.items():
         assert least <= (rows := run(query)) <= most, f"{query}: {rows}\n{plan_of(query, ours)}"
     plan = plan_of(SUBQUERY.format("i.code = p.code", 600), ours)
@@ -74,8 +132,15 @@ def check(ours, theirs):
     plan = plan_of(COMPOSITE_KEY, ours)
     estimated, actual = map(int, re.findall(r"rows=(\d+)", plan)[:2])
     assert actual / 3 < estimated < actual * 3, plan
-    # The shards cannot filter a range that the transaction has written.
+    ours.execute("SET default_transaction_read_only = off")
+    for statement in REPORTS + LOCKING:
+        run(statement)
+    check_locks(ours)
+    # The shards cannot filter a range that the transaction has written. Only at a weaker level does
+    # such a transaction read without locks.
+    ours.execute("SET default_transaction_isolation = 'repeatable read'")
     run("UPDATE items SET n = -n WHERE id % 50 = 0; " + SUBQUERY.format("i.part = alike", 4000))
+    ours.execute("RESET default_transaction_isolation")
     # The sample is complete although the table has far fewer rows than the node expects.
     ours.execute("BEGIN; DELETE FROM items WHERE id >= 97; ANALYZE items")
     ours.execute("SELECT array_length(histogram_bounds::text::int[], 1) FROM pg_stats"
