@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <iterator>
-#include <limits>
 #include <memory>
 #include <utility>
 
@@ -129,7 +128,7 @@ void LockTable::LetPass(RequestId request, MonotonicTime now) {
   const auto found = waiters_.find(request);
   if (found == waiters_.end()) return;
   LockWaiter& waiter = found->second;
-  const std::vector<Blocker> blockers = BlockersOf(waiter, std::numeric_limits<size_t>::max());
+  const std::vector<Blocker> blockers = BlockersOf(waiter, WaitLimits());
   waiter.passes = true;
   ++counts_.passed;
   std::vector<KeyRange> wanted;

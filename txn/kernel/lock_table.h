@@ -43,6 +43,7 @@
 #include <optional>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/kernel/lock_records.h"
@@ -93,7 +94,14 @@ struct WaitView {
   Age age;
   std::vector<Lock> wants;
   MonotonicTime since;
-  std::vector<TransactionId> waits_for;  // The blockers, oldest first.
+  std::vector<TransactionId> waits_for;  // The blockers.
+};
+
+// How much of a waiting request a view shows.
+struct WaitLimits {
+  size_t wants = SIZE_MAX;
+  size_t holders = SIZE_MAX;  // The blockers that hold a lock.
+  size_t waiters = SIZE_MAX;  // The blockers before it in a queue, from the head on.
 };
 
 // An edge of the wait-for graph: a request that waits for a given transaction.
@@ -184,8 +192,18 @@ class LockTable {
 
   // Lists up to `locks_max` held locks, ordered by transaction.
   std::vector<LockView> ListLocks(size_t locks_max) const;
-  // Lists up to `requests_max` waiting requests by id, each with up to `waits_for_max` blockers.
+  // Lists up to `requests_max` waiting requests by id. Each has up to `waits_for_max` holders and
+  // as many waiters as its blockers, oldest first.
   std::vector<WaitView> ListWaits(size_t requests_max, size_t waits_for_max) const;
+
+  // With these three, a caller reads a large table in steps, between which the table may change.
+  // Returns the next transaction in the order of ids, or the first if `after` is nullopt.
+  std::optional<TransactionId> TransactionAfter(const std::optional<TransactionId>& after) const;
+  // Appends up to `locks_max` of the locks that the transaction holds.
+  void AppendLocks(const TransactionId& transaction, size_t locks_max,
+                   std::vector<LockView>* views) const;
+  // Returns the transaction's first waiting request, if any. Its blockers begin with the holders.
+  std::optional<WaitView> WaitOf(const TransactionId& transaction, const WaitLimits& limits) const;
 
   // The number of transactions that hold locks, wait, or were wounded.
   size_t transactions() const { return owners_.size(); }
@@ -238,8 +256,15 @@ class LockTable {
   std::vector<LockWaiter*> FirstInLine(const std::vector<KeyRange>& freed);
   void ForgetIfIdle(LockOwner* owner);
 
-  // Returns the distinct blockers, oldest first. Stops searching after seeing `seen_max`.
-  std::vector<Blocker> BlockersOf(const LockWaiter& waiter, size_t seen_max) const;
+  enum class Blocking : uint8_t { kHolders, kWaiters };
+  enum class GoOn : uint8_t { kInSegment, kInNextSegment, kNo };
+  // Visits one kind of the request's blockers, segment by segment, and in each the oldest first.
+  void VisitBlockers(const LockWaiter& waiter, Blocking kind,
+                     absl::FunctionRef<GoOn(const Blocker&)> visit) const;
+  // Returns the distinct blockers, oldest first.
+  std::vector<Blocker> BlockersOf(const LockWaiter& waiter, const WaitLimits& limits) const;
+  // The older owner comes first. An owner's held lock precedes its waiting requests.
+  static bool Precedes(const Blocker& a, const Blocker& b);
   LockConflict WhyWounded(const LockOwner& victim, const LockOwner& winner,
                           const std::vector<Lock>& wants, MonotonicTime now) const;
   LockConflict WhyWaited(const LockWaiter& waiter, MonotonicTime now) const;

@@ -1,6 +1,6 @@
 // The queries of LockTable: holders, waiters, the wait-for graph and explanations of conflicts.
 #include <algorithm>
-#include <limits>
+#include <cstddef>
 
 #include "runtime/check.h"
 #include "txn/kernel/lock_table.h"
@@ -142,24 +142,28 @@ std::optional<LockConflict> LockTable::WhyWaitsFor(const WaitEdge& edge,
                                                    MonotonicTime now) const {
   const auto found = waiters_.find(edge.request);
   if (found == waiters_.end()) return std::nullopt;
-  for (const Blocker& one : BlockersOf(found->second, std::numeric_limits<size_t>::max())) {
-    if (one.owner->id != blocker) continue;
-    const bool passable = one.waiter != nullptr && IsPassable(*one.owner);
-    return passable == edge.passable ? ConflictWith(found->second, one, now) : std::nullopt;
+  const LockOwner* const owner = Find(blocker);
+  if (owner == nullptr || owner == found->second.owner) return std::nullopt;
+  std::optional<Blocker> first;
+  if (HoldsUp(*owner, found->second)) {
+    first = {owner, nullptr};
+  } else {
+    VisitBlockers(found->second, Blocking::kWaiters, [&](const Blocker& one) {
+      if (one.owner != owner) return GoOn::kInSegment;
+      if (!first || Precedes(one, *first)) first = one;
+      return GoOn::kInNextSegment;
+    });
   }
-  return std::nullopt;
+  if (!first) return std::nullopt;
+  const bool passable = first->waiter != nullptr && IsPassable(*owner);
+  return passable == edge.passable ? ConflictWith(found->second, *first, now) : std::nullopt;
 }
 
 // --- Views ---
 
 std::vector<LockView> LockTable::ListLocks(size_t locks_max) const {
   std::vector<LockView> views;
-  for (const auto& [id, owner] : owners_) {
-    for (const HeldLock& held : owner.held) {
-      if (views.size() == locks_max) return views;
-      views.push_back({id, owner.age, held.lock, held.since, owner.prepared});
-    }
-  }
+  for (const auto& [id, owner] : owners_) AppendLocks(id, locks_max - views.size(), &views);
   return views;
 }
 
@@ -168,7 +172,8 @@ std::vector<WaitView> LockTable::ListWaits(size_t requests_max, size_t waits_for
   for (const auto& [id, waiter] : waiters_) {
     if (views.size() == requests_max) break;
     WaitView view{id, waiter.owner->id, waiter.owner->age, waiter.wants, waiter.since, {}};
-    for (const Blocker& blocker : BlockersOf(waiter, waits_for_max)) {
+    for (const Blocker& blocker :
+         BlockersOf(waiter, {.holders = waits_for_max, .waiters = waits_for_max})) {
       view.waits_for.push_back(blocker.owner->id);
     }
     views.push_back(std::move(view));
@@ -176,39 +181,82 @@ std::vector<WaitView> LockTable::ListWaits(size_t requests_max, size_t waits_for
   return views;
 }
 
-std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
-                                                      size_t seen_max) const {
-  std::vector<Blocker> blockers;
-  const auto collect = [&](const LockSegments::Segment& segment, LockStrength strength) {
+std::optional<TransactionId> LockTable::TransactionAfter(
+    const std::optional<TransactionId>& after) const {
+  const auto next = after ? owners_.upper_bound(*after) : owners_.begin();
+  return next == owners_.end() ? std::nullopt : std::optional(next->first);
+}
+
+void LockTable::AppendLocks(const TransactionId& transaction, size_t locks_max,
+                            std::vector<LockView>* views) const {
+  const LockOwner* const owner = Find(transaction);
+  for (size_t i = 0; owner != nullptr && i < std::min(locks_max, owner->held.size()); ++i) {
+    const HeldLock& held = owner->held[i];
+    views->push_back({transaction, owner->age, held.lock, held.since, owner->prepared});
+  }
+}
+
+std::optional<WaitView> LockTable::WaitOf(const TransactionId& transaction,
+                                          const WaitLimits& limits) const {
+  const std::vector<RequestId>& requests = RequestsOf(transaction);
+  if (requests.empty()) return std::nullopt;
+  const LockWaiter& waiter = waiters_.at(requests.front());
+  WaitView view{waiter.id, transaction, waiter.owner->age, {}, waiter.since, {}};
+  const auto wants = static_cast<ptrdiff_t>(std::min(limits.wants, waiter.wants.size()));
+  view.wants.assign(waiter.wants.begin(), waiter.wants.begin() + wants);
+  const std::vector<Blocker> blockers = BlockersOf(waiter, limits);
+  for (const bool holds : {true, false}) {
+    for (const Blocker& blocker : blockers) {
+      if ((blocker.waiter == nullptr) == holds) view.waits_for.push_back(blocker.owner->id);
+    }
+  }
+  return view;
+}
+
+void LockTable::VisitBlockers(const LockWaiter& waiter, Blocking kind,
+                              absl::FunctionRef<GoOn(const Blocker&)> visit) const {
+  const auto visit_holders = [&](const LockSegments::Segment& segment, LockStrength strength) {
     for (const LockSegments::Holder& holder : segment.holders) {
-      if (blockers.size() >= seen_max) return true;
-      if (holder.owner != waiter.owner && Conflicts(holder.strength, strength)) {
-        blockers.push_back({holder.owner, nullptr});
-      }
+      if (holder.owner == waiter.owner || !Conflicts(holder.strength, strength)) continue;
+      if (const GoOn next = visit({holder.owner, nullptr}); next != GoOn::kInSegment) return next;
     }
-    for (const LockSegments::Waiter& other : segment.waiters) {
-      if (blockers.size() >= seen_max) return true;
-      if (!IsOlder(*other.waiter->owner, *waiter.owner)) break;
-      if (Conflicts(other.strength, strength) &&
-          !Passes(*waiter.owner, waiter.passes, *other.waiter)) {
-        blockers.push_back({other.waiter->owner, other.waiter});
-      }
+    return GoOn::kInNextSegment;
+  };
+  const auto visit_waiters = [&](const LockSegments::Segment& segment, LockStrength strength) {
+    for (const auto& [other, wanted] : segment.waiters) {
+      if (!IsOlder(*other->owner, *waiter.owner)) break;
+      if (!Conflicts(wanted, strength) || Passes(*waiter.owner, waiter.passes, *other)) continue;
+      if (const GoOn next = visit({other->owner, other}); next != GoOn::kInSegment) return next;
     }
-    return false;
+    return GoOn::kInNextSegment;
   };
   for (const Lock& want : waiter.wants) {
-    const bool enough = segments_.AnyOf(want.range, [&](const LockSegments::Segment& segment) {
-      return collect(segment, want.strength());
-    });
-    if (enough) break;
+    const auto ends = [&](const LockSegments::Segment& segment) {
+      return (kind == Blocking::kHolders ? visit_holders(segment, want.strength())
+                                         : visit_waiters(segment, want.strength())) == GoOn::kNo;
+    };
+    if (segments_.AnyOf(want.range, ends)) return;
   }
-  // Sort oldest first. Within one owner, a held lock precedes waiting requests.
-  std::sort(blockers.begin(), blockers.end(), [](const Blocker& a, const Blocker& b) {
-    if (a.owner != b.owner) return IsOlder(*a.owner, *b.owner);
-    if (a.waiter == nullptr || b.waiter == nullptr)
-      return a.waiter == nullptr && b.waiter != nullptr;
-    return a.waiter->id < b.waiter->id;
-  });
+}
+
+bool LockTable::Precedes(const Blocker& a, const Blocker& b) {
+  if (a.owner != b.owner) return IsOlder(*a.owner, *b.owner);
+  if (a.waiter == nullptr || b.waiter == nullptr) return a.waiter == nullptr && b.waiter != nullptr;
+  return a.waiter->id < b.waiter->id;
+}
+
+std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
+                                                      const WaitLimits& limits) const {
+  std::vector<Blocker> blockers;
+  for (const Blocking kind : {Blocking::kHolders, Blocking::kWaiters}) {
+    size_t room = kind == Blocking::kHolders ? limits.holders : limits.waiters;
+    if (room == 0) continue;
+    VisitBlockers(waiter, kind, [&](const Blocker& one) {
+      blockers.push_back(one);
+      return --room == 0 ? GoOn::kNo : GoOn::kInSegment;
+    });
+  }
+  std::ranges::sort(blockers, Precedes);
   blockers.erase(std::unique(blockers.begin(), blockers.end(),
                              [](const Blocker& a, const Blocker& b) { return a.owner == b.owner; }),
                  blockers.end());
@@ -230,16 +278,19 @@ LockConflict LockTable::WhyWounded(const LockOwner& victim, const LockOwner& win
 }
 
 LockConflict LockTable::WhyWaited(const LockWaiter& waiter, MonotonicTime now) const {
-  const std::vector<Blocker> blockers = BlockersOf(waiter, std::numeric_limits<size_t>::max());
-  CHECK(!blockers.empty()) << "LockTable inv 2: request " << waiter.id << " waits for nobody";
+  // Each try of a request asks this, so it must not walk the queue.
+  std::optional<Blocker> oldest;
+  const auto take_first = [&oldest](const Blocker& one) {
+    if (!oldest || Precedes(one, *oldest)) oldest = one;
+    return GoOn::kInNextSegment;
+  };
   // Prefer to report a holder as the cause, rather than another waiter.
-  const auto holder = std::find_if(blockers.begin(), blockers.end(), [](const Blocker& blocker) {
-    return blocker.waiter == nullptr;
-  });
-  const Blocker& blocker = holder == blockers.end() ? blockers.front() : *holder;
-  std::optional<LockConflict> conflict = ConflictWith(waiter, blocker, now);
+  VisitBlockers(waiter, Blocking::kHolders, take_first);
+  if (!oldest) VisitBlockers(waiter, Blocking::kWaiters, take_first);
+  CHECK(oldest) << "LockTable inv 2: request " << waiter.id << " waits for nobody";
+  std::optional<LockConflict> conflict = ConflictWith(waiter, *oldest, now);
   CHECK(conflict) << "LockTable: request " << waiter.id << " waits for no lock of "
-                  << blocker.owner->id;
+                  << oldest->owner->id;
   return *std::move(conflict);
 }
 
