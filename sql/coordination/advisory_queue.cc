@@ -1,6 +1,8 @@
 #include "sql/coordination/advisory_queue.h"
 
 #include <algorithm>
+#include <deque>
+#include <set>
 #include <utility>
 
 #include "runtime/status_macros.h"
@@ -83,6 +85,42 @@ AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& qu
   return blockers;
 }
 
+namespace {
+
+NodeAndProcess SessionOfRequest(const AdvisoryRequest& request) {
+  return {request.node, request.process_id};
+}
+
+// The live requests for one lock, for a search that passes them only a few times, however many of
+// their waiters it visits.
+struct SearchedQueue {
+  // How many requests of each list the search has reached.
+  struct Progress {
+    size_t holders = 0;
+    size_t waiters = 0;
+  };
+
+  // Appends the sessions of BlockersOf() for `waiters[place]`, but not those that `done` covers.
+  void AddBlockers(size_t place, Progress* done, std::vector<NodeAndProcess>* reached) const {
+    const AdvisoryRequest& waiter = waiters[place];
+    const auto add = [&](const AdvisoryRequest& other) {
+      if (!other.SameSession(waiter) && !(other.shared && waiter.shared))
+        reached->push_back(SessionOfRequest(other));
+    };
+    while (done->holders < holders.size()) add(holders[done->holders++]);
+    if (holding.contains(SessionOfRequest(waiter))) return;
+    while (done->waiters < place) add(waiters[done->waiters++]);
+  }
+
+  AdvisoryQueue holders;
+  AdvisoryQueue waiters;
+  std::set<NodeAndProcess> holding;
+  Progress for_shared;
+  Progress for_exclusive;
+};
+
+}  // namespace
+
 bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues,
                     RowLockWaits row_waits) {
   // A restarted node reuses process ids, so only the requests under its newest lease count.
@@ -90,28 +128,38 @@ bool ClosesDeadlock(const AdvisoryRequest& request, const AdvisoryQueues& queues
   for (const auto& [key, queue] : queues) {
     for (const AdvisoryRequest& each : queue) newest[each.node] = std::max(newest[each.node], each);
   }
-  const auto is_live = [&](const AdvisoryRequest& each) {
-    return each.lease == newest[each.node].lease;
-  };
-  const auto session_of = [](const AdvisoryRequest& each) {
-    return NodeAndProcess(each.node, each.process_id);
-  };
-  RowLockWaits waits_for = std::move(row_waits);
+  std::deque<SearchedQueue> searched;
+  std::multimap<NodeAndProcess, std::pair<SearchedQueue*, size_t>> places;
   for (const auto& [key, queue] : queues) {
-    for (const AdvisoryRequest& waiter : queue) {
-      if (waiter.granted || waiter > request || !is_live(waiter)) continue;
-      for (const AdvisoryRequest& blocker : BlockersOf(waiter, queue)) {
-        if (is_live(blocker)) waits_for.emplace(session_of(waiter), session_of(blocker));
+    SearchedQueue& live = searched.emplace_back();
+    for (const AdvisoryRequest& each : queue) {
+      if (each.lease != newest[each.node].lease) continue;
+      if (each.granted) {
+        live.holding.insert(SessionOfRequest(each));
+      } else if (each <= request) {
+        places.emplace(SessionOfRequest(each), std::pair(&live, live.waiters.size()));
       }
+      (each.granted ? live.holders : live.waiters).push_back(each);
     }
   }
-  for (std::vector<NodeAndProcess> reached = {session_of(request)}; !reached.empty();) {
-    const NodeAndProcess waiter = reached.back();
-    reached.pop_back();
-    while (const auto edge = waits_for.extract(waiter)) {
-      if (edge.mapped() == session_of(request)) return true;
-      reached.push_back(edge.mapped());
+  const NodeAndProcess origin = SessionOfRequest(request);
+  std::vector<NodeAndProcess> reached;
+  const auto follow = [&](const NodeAndProcess& waiter) {
+    while (const auto edge = row_waits.extract(waiter)) reached.push_back(edge.mapped());
+    while (const auto wait = places.extract(waiter)) {
+      const auto [queue, place] = wait.mapped();
+      // The origin skips its own requests, which the others must still reach.
+      SearchedQueue::Progress own;
+      SearchedQueue::Progress& common =
+          queue->waiters[place].shared ? queue->for_shared : queue->for_exclusive;
+      queue->AddBlockers(place, waiter == origin ? &own : &common, &reached);
     }
+  };
+  for (follow(origin); !reached.empty();) {
+    const NodeAndProcess next = reached.back();
+    reached.pop_back();
+    if (next == origin) return true;
+    follow(next);
   }
   return false;
 }

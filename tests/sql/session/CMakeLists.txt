@@ -8,6 +8,7 @@ add_isochron_test(
     ../../txn/transaction_cluster.cc
     ../exec/work_meter.cc
     admission_test.cc
+    advisory_queue_test.cc
     builtins_test.cc
     catalog_session.cc
     change_cost_test.cc
