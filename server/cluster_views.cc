@@ -1,18 +1,24 @@
 #include "server/cluster_views.h"
 
 #include <algorithm>
+#include <functional>
+#include <iterator>
+#include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
 #include "runtime/executor.h"
+#include "runtime/metrics.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "server/backup_builtins.h"
 #include "server/node_services.h"
+#include "server/off_loop.h"
 #include "server/transaction_rows.h"
 #include "sql/catalog/catalog.h"
 #include "sql/frame/frame.h"
@@ -38,21 +44,32 @@ constexpr Duration kNodeCallTimeout = 1s;
 using OfCluster = Task<absl::StatusOr<std::vector<Row>>> (ShardViews::*)(const sql::Catalog*);
 using OfEachNode = std::vector<Row> (NodeViews::*)() const;
 using OfEachNodeLater = Task<std::vector<Row>> (NodeViews::*)() const;
+using SomeOfEachNode = Task<std::vector<Row>> (NodeViews::*)(NeededRows) const;
 
 // What the reading node does with the rows of all nodes.
 enum class Finish : uint8_t { kNothing, kNameKeys, kMergeTransactions };
 
 struct ClusterView {
   sql::SystemView record;
-  std::variant<OfCluster, OfEachNode, OfEachNodeLater> rows;
+  std::variant<OfCluster, OfEachNode, OfEachNodeLater, SomeOfEachNode> rows;
   Finish finish = Finish::kNothing;
 };
+
+NeededRows RowsNeededBy(const sql::ViewRequest& request) {
+  if (request.lookup == nullptr) return {};
+  NeededRows needed{.column = std::string(request.lookup->column)};
+  const sql::Type& type = request.view->columns[*request.view->FindColumn(needed.column)].type;
+  for (const Datum& key : request.keys) needed.values.push_back(sql::ToText(type, key, {}));
+  if (request.shards != nullptr) needed.shards = {request.shards->begin(), request.shards->end()};
+  return needed;
+}
 
 Task<absl::Status> FillFromCluster(sql::Frame* frame, sql::ViewRows* rows) {
   NodeServices& node = NodeServices::Of(*frame);
   CO_ASSIGN_OR_RETURN(
       std::vector<Row> all,
-      co_await runtime::RunOn(node.home, node.views.Read(&rows->view(), &frame->catalog())));
+      co_await runtime::RunOn(node.home, node.views.ReadSome(&rows->view(), &frame->catalog(),
+                                                             RowsNeededBy(rows->request()))));
   rows->AddAll(std::move(all));
   co_return absl::OkStatus();
 }
@@ -150,6 +167,57 @@ const ClusterView* FindClusterView(const sql::Table* table) {
   return nullptr;
 }
 
+runtime::Counter& ShownRowsCounter(runtime::World* world) {
+  return world->metrics().GetCounter("isochron_view_rows_total",
+                                     "Rows that this node built for the per-node views", {});
+}
+
+std::string EncodeShownRows(const sql::Table& view, const std::vector<Row>& rows) {
+  wire::ShowReply reply;
+  for (const Row& row : rows) {
+    wire::ShowReply::Row* const out = reply.add_rows();
+    for (size_t i = 0; i < row.size(); ++i) {
+      wire::ShowReply::Value* const value = out->add_values();
+      if (!row[i].is_null()) value->set_text(sql::ToText(view.columns[i].type, row[i], {}));
+    }
+  }
+  return reply.SerializeAsString();
+}
+
+absl::StatusOr<std::vector<Row>> DecodeShownRows(const sql::Table* view,
+                                                 const wire::ShowReply& reply) {
+  std::vector<Row> rows;
+  for (const wire::ShowReply::Row& in : reply.rows()) {
+    Row& row = rows.emplace_back();
+    for (int i = 0; i < in.values_size(); ++i) {
+      const size_t column = static_cast<size_t>(i);
+      if (column >= view->columns.size()) break;
+      if (!in.values(i).has_text()) {
+        row.emplace_back();
+        continue;
+      }
+      ASSIGN_OR_RETURN(Datum value,
+                       sql::FromText(view->columns[column].type, in.values(i).text(), {}));
+      row.push_back(std::move(value));
+    }
+    row.resize(view->columns.size());  // An older release may send fewer columns.
+  }
+  return rows;
+}
+
+// Returns the nodes with a replica of one of the shards, or all nodes if that is not known.
+std::set<NodeId> NodesWithShards(const cluster::ShardDirectory& directory,
+                                 const std::set<storage::GroupId>& shards) {
+  std::set<NodeId> nodes;
+  for (const storage::GroupId group : shards) {
+    if (const std::optional<txn::ShardLocation> shard = directory.FindGroup(group))
+      nodes.insert(shard->nodes.begin(), shard->nodes.end());
+  }
+  if (!nodes.empty()) return nodes;
+  for (const auto& [node, record] : directory.known().nodes()) nodes.insert(node);
+  return nodes;
+}
+
 }  // namespace
 
 std::vector<sql::SystemViews> ClusterViews::Records() {
@@ -162,89 +230,91 @@ std::vector<sql::SystemViews> ClusterViews::Records() {
 ClusterViews::ClusterViews(runtime::World* world, cluster::ShardDirectory* directory,
                            shardmaster::ShardMaster* master, NodeViews* own)
     : world_(*world), directory_(*directory), own_(*own), shard_views_(world, directory, master) {
-  runtime::Executor* const loop = &runtime::Executor::Current();
-  answering_.push_back(runtime::Serve<wire::ShowRequest, wire::ShowReply>(
-      &world_.network(), cluster::kShow, loop,
-      [this](NodeId, wire::ShowRequest request) { return AnswerShow(std::move(request)); }));
+  ShownRowsCounter(world);
+  answering_.push_back(
+      ServeRows(world, cluster::kShow, std::bind_front(&ClusterViews::AnswerShow, this)));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ClusterViews::Read(const sql::Table* view,
                                                           const sql::Catalog* catalog) {
+  return ReadSome(view, catalog, {});
+}
+
+Task<absl::StatusOr<std::vector<Row>>> ClusterViews::ReadSome(const sql::Table* view,
+                                                              const sql::Catalog* catalog,
+                                                              NeededRows needed) {
   const ClusterView* const known = FindClusterView(view);
   if (known == nullptr) co_return absl::NotFoundError(view->name + " is a view of one session");
   if (const auto* const whole = std::get_if<OfCluster>(&known->rows))
     co_return co_await (shard_views_.**whole)(catalog);
-  Rows rows = co_await OfAllNodes(view);
+  Rows rows = co_await OfAllNodes(view, std::move(needed));
+  const size_t count = rows.size();
   if (known->finish == Finish::kMergeTransactions) {
-    const Rows sessions = co_await OfAllNodes(NodeBuiltins().FindView("isochron", "sessions"));
-    co_return MergeTransactions(rows, sessions);
+    Rows sessions = co_await OfAllNodes(NodeBuiltins().FindView("isochron", "sessions"), {});
+    const size_t both = count + sessions.size();
+    auto merge = [rows = std::move(rows), sessions = std::move(sessions)] {
+      return MergeTransactions(rows, sessions);
+    };
+    co_return co_await OffLoop(&world_, both, std::move(merge));
   }
-  if (known->finish == Finish::kNameKeys) {
-    const size_t key = *view->FindColumn("key");
+  if (known->finish != Finish::kNameKeys) co_return rows;
+  auto name = [rows = std::move(rows), key = *view->FindColumn("key"), catalog]() mutable {
     for (Row& row : rows) row[key] = Datum(sql::NameKeysIn(*catalog, row[key].text()));
-  }
-  co_return rows;
+    return std::move(rows);
+  };
+  co_return co_await OffLoop(&world_, count, std::move(name));
 }
 
 // --- Per-node views ---
 
-Task<absl::StatusOr<std::vector<Row>>> ClusterViews::OfNode(NodeId node, const sql::Table* view) {
+Task<std::vector<Row>> ClusterViews::OfAllNodes(const sql::Table* view, NeededRows needed) {
   wire::ShowRequest request;
   request.set_view(view->name);
-  CO_ASSIGN_OR_RETURN(const wire::ShowReply reply,
-                      co_await runtime::Call(&world_.network(), cluster::kShow, node,
-                                             std::move(request), kNodeCallTimeout));
-  Rows rows;
-  for (const wire::ShowReply::Row& in : reply.rows()) {
-    Row& row = rows.emplace_back();
-    for (int i = 0; i < in.values_size(); ++i) {
-      const size_t column = static_cast<size_t>(i);
-      if (column >= view->columns.size()) break;
-      if (!in.values(i).has_text()) {
-        row.emplace_back();
-        continue;
-      }
-      CO_ASSIGN_OR_RETURN(Datum value,
-                          sql::FromText(view->columns[column].type, in.values(i).text(), {}));
-      row.push_back(std::move(value));
-    }
-    row.resize(view->columns.size());  // An older release may send fewer columns.
-  }
-  co_return rows;
-}
-
-Task<std::vector<Row>> ClusterViews::OfAllNodes(const sql::Table* view) {
+  request.set_column(needed.column);
+  for (std::string& value : needed.values) request.add_values(std::move(value));
+  for (const storage::GroupId shard : needed.shards) request.add_shards(shard.value());
   std::vector<Task<absl::StatusOr<Rows>>> asking;
-  for (const auto& [node, record] : directory_.known().nodes()) {
-    asking.push_back(OfNode(node, view));
+  for (const NodeId node : NodesWithShards(directory_, needed.shards)) {
+    asking.push_back(CallForRows<Rows>(&world_, cluster::kShow, node, request, kNodeCallTimeout,
+                                       std::bind_front(&DecodeShownRows, view)));
   }
-  Rows all;
-  for (absl::StatusOr<Rows>& rows : co_await runtime::WhenAll(std::move(asking))) {
-    if (!rows.ok()) continue;
-    std::ranges::move(*rows, std::back_inserter(all));
-  }
-  co_return all;
+  std::vector<absl::StatusOr<Rows>> replies = co_await runtime::WhenAll(std::move(asking));
+  size_t count = 0;
+  for (const absl::StatusOr<Rows>& rows : replies) count += rows.ok() ? rows->size() : 0;
+  auto join = [replies = std::move(replies)]() mutable {
+    Rows all;
+    for (absl::StatusOr<Rows>& rows : replies) {
+      if (rows.ok()) std::ranges::move(*rows, std::back_inserter(all));
+    }
+    return all;
+  };
+  co_return co_await OffLoop(&world_, count, std::move(join));
 }
 
-Task<absl::StatusOr<wire::ShowReply>> ClusterViews::AnswerShow(wire::ShowRequest request) {
+EncodedReply ClusterViews::AnswerShow(wire::ShowRequest request) {
   const sql::Table* const view = NodeBuiltins().FindView("isochron", request.view());
   const ClusterView* const known = FindClusterView(view);
   if (known == nullptr) {
     co_return absl::NotFoundError(absl::StrCat("there is no view isochron.", request.view()));
   }
+  runtime::World* const world = &world_;  // This object may be closed during the waits.
   Rows rows;
   if (const auto* const now = std::get_if<OfEachNode>(&known->rows)) rows = (own_.**now)();
   if (const auto* const later = std::get_if<OfEachNodeLater>(&known->rows))
     rows = co_await (own_.**later)();
-  wire::ShowReply reply;
-  for (const Row& row : rows) {
-    wire::ShowReply::Row* const out = reply.add_rows();
-    for (size_t i = 0; i < row.size(); ++i) {
-      wire::ShowReply::Value* const value = out->add_values();
-      if (!row[i].is_null()) value->set_text(sql::ToText(view->columns[i].type, row[i], {}));
-    }
+  if (const auto* const some = std::get_if<SomeOfEachNode>(&known->rows)) {
+    NeededRows needed{.column = request.column()};
+    needed.values.assign(request.values().begin(), request.values().end());
+    for (const uint64_t shard : request.shards()) needed.shards.emplace(shard);
+    rows = co_await (own_.**some)(std::move(needed));
   }
-  co_return reply;
+  // A cancelled walk has found only a part.
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
+  const size_t count = rows.size();
+  ShownRowsCounter(world).Add(static_cast<double>(count));
+  auto encode = [view, rows = std::move(rows)] { return EncodeShownRows(*view, rows); };
+  co_return co_await OffLoop(world, count, std::move(encode));
 }
 
 }  // namespace server

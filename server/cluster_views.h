@@ -9,6 +9,7 @@
 #ifndef SERVER_CLUSTER_VIEWS_H_
 #define SERVER_CLUSTER_VIEWS_H_
 
+#include <string>
 #include <vector>
 
 #include "cluster/shard_directory.h"
@@ -18,7 +19,6 @@
 #include "sql/plan/system_view.h"
 
 namespace isochron::server {
-class ShowReply;
 class ShowRequest;
 }  // namespace isochron::server
 
@@ -39,14 +39,16 @@ class ClusterViews {
   // Needs no session. `catalog` only gives keys their names, so it may be outdated. Fails with
   // NOT_FOUND if the view is not one of these.
   runtime::Task<absl::StatusOr<Rows>> Read(const sql::Table* view, const sql::Catalog* catalog);
-  // Returns one node's rows of a per-node view, with raw keys.
-  runtime::Task<absl::StatusOr<Rows>> OfNode(runtime::NodeId node, const sql::Table* view);
+  // Like Read(), but it may leave out the rows that are not needed, and the nodes that have none.
+  runtime::Task<absl::StatusOr<Rows>> ReadSome(const sql::Table* view, const sql::Catalog* catalog,
+                                               NeededRows needed);
+  const NodeViews& own() const { return own_; }
 
  private:
-  runtime::Task<Rows> OfAllNodes(const sql::Table* view);
-
-  runtime::Task<absl::StatusOr<isochron::server::ShowReply>> AnswerShow(
-      isochron::server::ShowRequest request);
+  // Returns the rows of a per-node view, with raw keys.
+  runtime::Task<Rows> OfAllNodes(const sql::Table* view, NeededRows needed);
+  // Returns an encoded ShowReply.
+  runtime::Task<absl::StatusOr<std::string>> AnswerShow(isochron::server::ShowRequest request);
 
   runtime::World& world_;
   cluster::ShardDirectory& directory_;

@@ -1,11 +1,15 @@
 // NodeViews: this node's rows in the per-node views of schema isochron, such as groups, truetime
 // and locks. Their records are in cluster_views.cc.
 //
+// No view holds a shard loop for long (off_loop.h). So a large view does not show one instant.
+//
 // Place:       one per node, on its loop. The objects that it reads outlive it, except the host,
 //              which SetHost(nullptr) detaches.
 #ifndef SERVER_NODE_VIEWS_H_
 #define SERVER_NODE_VIEWS_H_
 
+#include <cstddef>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -21,45 +25,52 @@
 
 namespace server {
 
+// The rows that the reader of a view needs. It may get more.
+struct NeededRows {
+  std::string column = {};  // If it is empty, the reader needs all rows.
+  std::vector<std::string> values = {};
+  std::set<storage::GroupId> shards = {};  // If it is empty, the rows may be in any shard.
+};
+
+struct LockWaiters {
+  size_t transactions = 0;
+  runtime::Duration longest_wait{};
+};
+
 class NodeViews {
  public:
   NodeViews(runtime::World* world, truetime::TrueTime* truetime, cluster::ShardLoops* loops)
       : world_(*world), truetime_(*truetime), loops_(*loops), slow_statements_(world) {}
 
   // Sets the database whose sessions are listed.
-  void SetDatabase(const sql::Database* database) { database_ = database; }
+  void SetDatabase(sql::Database* database) { database_ = database; }
   void SetRegions(const Regions* regions) { regions_ = regions; }
   SlowStatements& slow_statements() { return slow_statements_; }
 
   using Rows = std::vector<sql::Row>;
 
-  runtime::Task<Rows> Groups() const { return OfAllLoops(&NodeViews::GroupsOf); }
+  runtime::Task<Rows> Groups() const;
   Rows TrueTime() const;
   Rows TaintedCommits() const;
-  runtime::Task<Rows> Locks() const { return OfAllLoops(&NodeViews::LocksOf); }
-  runtime::Task<Rows> LockWaits() const { return OfAllLoops(&NodeViews::LockWaitsOf); }
-  runtime::Task<Rows> Transactions() const { return OfAllLoops(&NodeViews::TransactionsOf); }
-  runtime::Task<Rows> Loops() const { return OfAllLoops(&NodeViews::LoopRow); }
+  runtime::Task<Rows> Locks(NeededRows needed) const;
+  runtime::Task<Rows> LockWaits(NeededRows needed) const;
+  runtime::Task<Rows> Transactions() const;
+  runtime::Task<Rows> Loops() const;
   Rows RoundTrips() const { return regions_->Rows(); }
   Rows Slow() const { return slow_statements_.Rows(); }
-  runtime::Task<Rows> Sessions() const;
+  runtime::Task<Rows> Sessions(NeededRows needed) const;
+
+  // For the gauges. It builds no row, and looks for no blocker.
+  runtime::Task<LockWaiters> CountLockWaiters() const;
 
  private:
-  runtime::Task<Rows> OfAllLoops(Rows (NodeViews::*rows_of)(cluster::ShardLoop*) const) const;
-  // These run on `loop`, which is open.
-  Rows GroupsOf(cluster::ShardLoop* loop) const;
-  Rows LocksOf(cluster::ShardLoop* loop) const;
-  Rows LockWaitsOf(cluster::ShardLoop* loop) const;
-  Rows TransactionsOf(cluster::ShardLoop* loop) const;
-  Rows LoopRow(cluster::ShardLoop* loop) const;
-
   sql::Datum node() const { return sql::Datum(int64_t{world_.node().value()}); }
 
   runtime::World& world_;
   truetime::TrueTime& truetime_;
   cluster::ShardLoops& loops_;
   SlowStatements slow_statements_;
-  const sql::Database* database_ = nullptr;
+  sql::Database* database_ = nullptr;
   const Regions* regions_ = nullptr;
 };
 

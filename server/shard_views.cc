@@ -1,6 +1,8 @@
 #include "server/shard_views.h"
 
 #include <algorithm>
+#include <cstdint>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -12,6 +14,7 @@
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "server/off_loop.h"
 #include "server/sql_values.h"
 #include "shardmaster/kernel/placements.h"
 #include "sql/catalog/catalog.h"
@@ -74,6 +77,120 @@ Row ToRow(const sql::Catalog& catalog, const wire::Operation& operation) {
           Datum(operation.reason())};
 }
 
+std::vector<Row> RowsOfShards(const sql::Catalog* catalog, const Picture& picture,
+                              const cluster::ShardTable& known) {
+  std::map<storage::GroupId, const Picture::Shard*> led;
+  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
+  std::map<storage::GroupId, std::string> whole;
+  for (shardmaster::Placement& placement : shardmaster::ListPlacements(picture)) {
+    whole[placement.group] = std::move(placement.whole);
+  }
+  std::multimap<storage::Key, storage::GroupId> by_start;
+  for (const auto& [group, shard] : known.by_group())
+    by_start.emplace(shard.descriptor.keys.span().start, group);
+  std::vector<Row> rows;
+  for (const auto& [start, group] : by_start) {
+    const cluster::ShardRecord& shard = known.by_group().at(group);
+    const storage::KeyRange& range = shard.descriptor.keys.span();
+    if (range.empty()) continue;  // The shard was merged away.
+    sql::Array nodes;
+    std::map<paxos::MemberRole, sql::Array> by_role;
+    for (const paxos::Member& member : shard.configuration.members()) {
+      nodes.elements.push_back(ToNumber(member.node.value()));
+      by_role[member.role].elements.push_back(nodes.elements.back());
+    }
+    const Picture::Shard* const now = led[group];
+    rows.push_back({ToNumber(group.value()),
+                    Datum(Boundary(*catalog, range.start, "the first key")),
+                    Datum(Boundary(*catalog, range.end, "the last key")),
+                    Datum(TablesIn(*catalog, shard.descriptor.keys)), Datum(std::move(nodes)),
+                    now == nullptr ? Datum() : ToNumber(now->leader.value()),
+                    now == nullptr ? Datum() : ToNumber(now->load.bytes),
+                    now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
+                    Datum(std::move(by_role[paxos::MemberRole::kWitness])),
+                    Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
+  }
+  return rows;
+}
+
+std::vector<Row> RowsOfRanges(const sql::Catalog* catalog, const Picture& picture,
+                              const cluster::ShardTable& known) {
+  std::map<storage::GroupId, const Picture::Shard*> led;
+  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
+  std::multimap<storage::Key, Row> by_start;
+  for (const auto& [group, shard] : known.by_group()) {
+    const storage::KeySet& keys = shard.descriptor.keys;
+    const Picture::Shard* const now = led[group];
+    const bool sized = now != nullptr && now->load.sized && now->keys == keys;
+    for (size_t i = 0; i < keys.size(); ++i) {
+      Datum bytes;
+      if (sized) bytes = ToNumber(keys.size() == 1 ? now->load.bytes : now->load.range_bytes[i]);
+      by_start.emplace(keys[i].start, Row{ToNumber(group.value()),
+                                          Datum(Boundary(*catalog, keys[i].start, "the first key")),
+                                          Datum(Boundary(*catalog, keys[i].end, "the last key")),
+                                          Datum(TablesIn(*catalog, keys[i])), std::move(bytes)});
+    }
+  }
+  std::vector<Row> rows;
+  for (auto& [start, row] : by_start) rows.push_back(std::move(row));
+  return rows;
+}
+
+std::vector<Row> RowsOfPlacements(const sql::Catalog* catalog, const Picture& picture,
+                                  const cluster::ShardTable&) {
+  const std::vector<shardmaster::Placement> placements = shardmaster::ListPlacements(picture);
+  std::vector<Row> rows;
+  for (size_t i = 0; i < placements.size(); ++i) {
+    const shardmaster::Rules& rules = placements[i].rules;
+    sql::Array zones;
+    for (const std::string& zone : rules.zones) zones.elements.emplace_back(zone);
+    rows.push_back(
+        {ToNumber(placements[i].group.value()), Datum(TablesIn(*catalog, picture.shards[i].keys)),
+         ToNumber(rules.replicas), rules.zones.empty() ? Datum() : Datum(std::move(zones)),
+         TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max), TextOrNull(placements[i].unmet),
+         rules.placement ? Datum(rules.placement->name) : Datum()});
+  }
+  return rows;
+}
+
+std::vector<Row> RowsOfNamedPlacements(const sql::Catalog* catalog, const Picture& picture,
+                                       const cluster::ShardTable&) {
+  std::map<std::string, shardmaster::Progress> progress = shardmaster::ListProgress(picture);
+  std::map<std::string, std::vector<std::string>> users = sql::UsersOfPlacements(*catalog);
+  const auto used_by = [&users](const std::string& name) {
+    sql::Array names;
+    for (const std::string& user : users[name]) names.elements.emplace_back(user);
+    return Datum(std::move(names));
+  };
+  std::vector<Row> rows;
+  for (const sql::NamedPlacement& one : sql::AllPlacements(*catalog)) {
+    const shardmaster::Progress& reached = progress[one.name];
+    rows.push_back({Datum(one.name), Datum(std::string(SurviveName(one.survive))),
+                    Datum(CountsText(one.voters)), TextOrNull(CountsText(one.witnesses)),
+                    TextOrNull(CountsText(one.read_only)),
+                    TextOrNull(absl::StrJoin(one.leaders, ", ")), used_by(one.name),
+                    ToNumber(reached.shards), Datum(reached.unmet.empty()),
+                    TextOrNull(reached.unmet)});
+  }
+  for (const auto& [name, unused] : users) {
+    if (sql::FindPlacement(*catalog, name) != nullptr) continue;
+    rows.push_back(
+        {Datum(name), Datum(), Datum(), Datum(), Datum(), Datum(), used_by(name), ToNumber(0),
+         Datum(false),
+         Datum("restored or replicated objects name it, but it does not exist: create it")});
+  }
+  return rows;
+}
+
+// Even one row may take long, because it is compared with all tables.
+Task<std::vector<Row>> BuildFromPicture(
+    runtime::World* world, const cluster::ShardDirectory* directory,
+    std::vector<Row> (*build)(const sql::Catalog*, const Picture&, const cluster::ShardTable&),
+    const sql::Catalog* catalog, Picture picture) {
+  return OffLoop(world, SIZE_MAX,
+                 std::bind_front(build, catalog, std::move(picture), directory->known().table()));
+}
+
 }  // namespace
 
 Task<wire::HealthReply> ShardViews::AskMaster(const Picture* picture) {
@@ -134,108 +251,27 @@ Task<absl::StatusOr<std::vector<Row>>> ShardViews::ClusterLevel(const sql::Catal
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Shards(const sql::Catalog* catalog) {
-  const Picture picture = co_await master_.TakePicture();
-  std::map<storage::GroupId, const Picture::Shard*> led;
-  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
-  std::map<storage::GroupId, std::string> whole;
-  for (shardmaster::Placement& placement : shardmaster::ListPlacements(picture)) {
-    whole[placement.group] = std::move(placement.whole);
-  }
-  std::multimap<storage::Key, storage::GroupId> by_start;
-  for (const auto& [group, shard] : directory_.known().shards())
-    by_start.emplace(shard.descriptor.keys.span().start, group);
-  Rows rows;
-  for (const auto& [start, group] : by_start) {
-    const cluster::ShardRecord& shard = directory_.known().shards().at(group);
-    const storage::KeyRange& range = shard.descriptor.keys.span();
-    if (range.empty()) continue;  // The shard was merged away.
-    sql::Array nodes;
-    std::map<paxos::MemberRole, sql::Array> by_role;
-    for (const paxos::Member& member : shard.configuration.members()) {
-      nodes.elements.push_back(ToNumber(member.node.value()));
-      by_role[member.role].elements.push_back(nodes.elements.back());
-    }
-    const Picture::Shard* const now = led[group];
-    rows.push_back({ToNumber(group.value()),
-                    Datum(Boundary(*catalog, range.start, "the first key")),
-                    Datum(Boundary(*catalog, range.end, "the last key")),
-                    Datum(TablesIn(*catalog, shard.descriptor.keys)), Datum(std::move(nodes)),
-                    now == nullptr ? Datum() : ToNumber(now->leader.value()),
-                    now == nullptr ? Datum() : ToNumber(now->load.bytes),
-                    now == nullptr ? Datum() : Datum(now->load.requests), TextOrNull(whole[group]),
-                    Datum(std::move(by_role[paxos::MemberRole::kWitness])),
-                    Datum(std::move(by_role[paxos::MemberRole::kReadOnly]))});
-  }
-  co_return rows;
+  Picture picture = co_await master_.TakePicture();
+  co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfShards, catalog,
+                                      std::move(picture));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Ranges(const sql::Catalog* catalog) {
-  const Picture picture = co_await master_.TakePicture();
-  std::map<storage::GroupId, const Picture::Shard*> led;
-  for (const Picture::Shard& shard : picture.shards) led[shard.group] = &shard;
-  std::multimap<storage::Key, Row> by_start;
-  for (const auto& [group, shard] : directory_.known().shards()) {
-    const storage::KeySet& keys = shard.descriptor.keys;
-    const Picture::Shard* const now = led[group];
-    const bool sized = now != nullptr && now->load.sized && now->keys == keys;
-    for (size_t i = 0; i < keys.size(); ++i) {
-      Datum bytes;
-      if (sized) bytes = ToNumber(keys.size() == 1 ? now->load.bytes : now->load.range_bytes[i]);
-      by_start.emplace(keys[i].start, Row{ToNumber(group.value()),
-                                          Datum(Boundary(*catalog, keys[i].start, "the first key")),
-                                          Datum(Boundary(*catalog, keys[i].end, "the last key")),
-                                          Datum(TablesIn(*catalog, keys[i])), std::move(bytes)});
-    }
-  }
-  Rows rows;
-  for (auto& [start, row] : by_start) rows.push_back(std::move(row));
-  co_return rows;
+  Picture picture = co_await master_.TakePicture();
+  co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfRanges, catalog,
+                                      std::move(picture));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Placements(const sql::Catalog* catalog) {
-  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
-  const std::vector<shardmaster::Placement> placements = shardmaster::ListPlacements(picture);
-  Rows rows;
-  for (size_t i = 0; i < placements.size(); ++i) {
-    const shardmaster::Rules& rules = placements[i].rules;
-    sql::Array zones;
-    for (const std::string& zone : rules.zones) zones.elements.emplace_back(zone);
-    rows.push_back(
-        {ToNumber(placements[i].group.value()), Datum(TablesIn(*catalog, picture.shards[i].keys)),
-         ToNumber(rules.replicas), rules.zones.empty() ? Datum() : Datum(std::move(zones)),
-         TextOrNull(rules.leader_zone), ToNumber(rules.bytes_max), TextOrNull(placements[i].unmet),
-         rules.placement ? Datum(rules.placement->name) : Datum()});
-  }
-  co_return rows;
+  CO_ASSIGN_OR_RETURN(Picture picture, co_await master_.TakeWholePicture());
+  co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfPlacements, catalog,
+                                      std::move(picture));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::NamedPlacements(const sql::Catalog* catalog) {
-  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
-  std::map<std::string, shardmaster::Progress> progress = shardmaster::ListProgress(picture);
-  std::map<std::string, std::vector<std::string>> users = sql::UsersOfPlacements(*catalog);
-  const auto used_by = [&users](const std::string& name) {
-    sql::Array names;
-    for (const std::string& user : users[name]) names.elements.emplace_back(user);
-    return Datum(std::move(names));
-  };
-  Rows rows;
-  for (const sql::NamedPlacement& one : sql::AllPlacements(*catalog)) {
-    const shardmaster::Progress& reached = progress[one.name];
-    rows.push_back({Datum(one.name), Datum(std::string(SurviveName(one.survive))),
-                    Datum(CountsText(one.voters)), TextOrNull(CountsText(one.witnesses)),
-                    TextOrNull(CountsText(one.read_only)),
-                    TextOrNull(absl::StrJoin(one.leaders, ", ")), used_by(one.name),
-                    ToNumber(reached.shards), Datum(reached.unmet.empty()),
-                    TextOrNull(reached.unmet)});
-  }
-  for (const auto& [name, unused] : users) {
-    if (sql::FindPlacement(*catalog, name) != nullptr) continue;
-    rows.push_back(
-        {Datum(name), Datum(), Datum(), Datum(), Datum(), Datum(), used_by(name), ToNumber(0),
-         Datum(false),
-         Datum("restored or replicated objects name it, but it does not exist: create it")});
-  }
-  co_return rows;
+  CO_ASSIGN_OR_RETURN(Picture picture, co_await master_.TakeWholePicture());
+  co_return co_await BuildFromPicture(&world_, &directory_, &RowsOfNamedPlacements, catalog,
+                                      std::move(picture));
 }
 
 Task<absl::StatusOr<std::vector<Row>>> ShardViews::Operations(const sql::Catalog* catalog) {

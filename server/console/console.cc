@@ -1,5 +1,6 @@
 #include "server/console/console.h"
 
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "server/console/page_files.h"
 #include "server/experiments/supervisor.h"
 #include "server/node_builtins.h"
+#include "server/off_loop.h"
 #include "sql/audit/audit_trail.h"
 #include "sql/catalog/rights.h"
 #include "sql/session/database.h"
@@ -106,6 +108,16 @@ json ValueToJson(const sql::Type& type, const sql::Datum& value) {
     default:
       return sql::ToText(type, value, {});
   }
+}
+
+json RowsToJson(const sql::Table* view, const std::vector<sql::Row>& rows) {
+  json objects = json::array();
+  for (const sql::Row& row : rows) {
+    json& object = objects.emplace_back();
+    for (size_t i = 0; i < row.size(); ++i)
+      object[view->columns[i].name] = ValueToJson(view->columns[i].type, row[i]);
+  }
+  return objects;
 }
 
 bool IsKnownSuperuser(const sql::Catalog& catalog, const Login& login) {
@@ -315,16 +327,11 @@ Console::Reply Console::ReadViews(Call call) {
 Task<json> Console::ReadView(const sql::Table* view, std::string user) {
   const std::shared_ptr<const sql::Catalog> catalog = catalog_;
   if (!sql::Rights(*catalog, user).Require(*view, sql::privilege::kSelect).ok()) co_return json();
-  const auto rows =
-      co_await runtime::WithTimeout(kViewTimeout, base_.read_view(view, catalog.get()));
+  auto rows = co_await runtime::WithTimeout(kViewTimeout, base_.read_view(view, catalog.get()));
   if (!rows.ok()) co_return json();
-  json objects = json::array();
-  for (const sql::Row& row : *rows) {
-    json& object = objects.emplace_back();
-    for (size_t i = 0; i < row.size(); ++i)
-      object[view->columns[i].name] = ValueToJson(view->columns[i].type, row[i]);
-  }
-  co_return objects;
+  const size_t count = rows->size();
+  co_return co_await OffLoop(base_.world, count,
+                             std::bind_front(&RowsToJson, view, *std::move(rows)));
 }
 
 Console::Reply Console::ReadHistory(Call call) {

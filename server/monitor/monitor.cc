@@ -17,7 +17,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "server/monitor/history.h"
-#include "server/node_builtins.h"
+#include "server/off_loop.h"
 #include "sql/exec/spill/workspace.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "storage/store/whole_file.h"
@@ -231,26 +231,23 @@ Task<void> Monitor::MeasureMachine() {
 }
 
 Task<void> Monitor::MeasureTransactions() {
-  runtime::Duration oldest{};
-  for (const sql::SessionRecord& session : co_await database_->core().shared().Sessions()) {
-    if (session.state != "idle" && session.began != runtime::Timestamp::Min())
-      oldest = std::max(oldest, database_->core().Now() - session.began);
-  }
+  std::vector<sql::SessionRecord> sessions =
+      co_await database_->core().shared().SessionsWhere([](const sql::SessionRecord& session) {
+        return session.state != "idle" && session.began != runtime::Timestamp::Min();
+      });
+  const size_t count = sessions.size();
+  auto find_oldest = [sessions = std::move(sessions), now = database_->core().Now()] {
+    runtime::Duration oldest{};
+    for (const sql::SessionRecord& session : sessions)
+      oldest = std::max(oldest, now - session.began);
+    return oldest;
+  };
+  const runtime::Duration oldest = co_await OffLoop(&world_, count, std::move(find_oldest));
   gauges_->oldest_transaction.Set(std::chrono::duration<double>(oldest).count());
 
-  const sql::Table* const view = NodeBuiltins().FindView("isochron", "lock_waits");
-  const auto waits = co_await views_.OfNode(world_.node(), view);
-  if (!waits.ok()) co_return;
-  const size_t waiter = *view->FindColumn("waiter");
-  const size_t since = *view->FindColumn("since");
-  std::set<std::string> waiters;
-  int64_t longest = 0;
-  for (const sql::Row& wait : *waits) {
-    waiters.insert(wait[waiter].text());
-    longest = std::max(longest, wait[since].interval().microseconds);
-  }
-  gauges_->waiting.Set(static_cast<double>(waiters.size()));
-  gauges_->longest_wait.Set(static_cast<double>(longest) / 1e6);
+  const LockWaiters waiters = co_await views_.own().CountLockWaiters();
+  gauges_->waiting.Set(static_cast<double>(waiters.transactions));
+  gauges_->longest_wait.Set(std::chrono::duration<double>(waiters.longest_wait).count());
 }
 
 // --- Surveys ---

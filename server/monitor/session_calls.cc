@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <nlohmann/json.hpp>
 #include <tuple>
 #include <utility>
@@ -19,6 +20,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "server/monitor/statements_reply.h"
+#include "server/off_loop.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/explain.h"
 #include "sql/syntax/secret_text.h"
@@ -141,15 +143,7 @@ void AddStatement(wire::StatementFigures other, wire::StatementFigures* sum) {
     sum->set_buckets(i, sum->buckets(i) + other.buckets(i));
 }
 
-Task<absl::StatusOr<wire::UsageReply>> AnswerUsage(sql::NodeShared* node,
-                                                   wire::UsageRequest asked) {
-  if (asked.kind() > static_cast<uint32_t>(sql::UsageRequest::Kind::kReset))
-    co_return absl::InvalidArgumentError("unknown kind of request");
-  const sql::UsageReport report =
-      co_await node->AskForUsage({.kind = static_cast<sql::UsageRequest::Kind>(asked.kind()),
-                                  .database = asked.database(),
-                                  .relation = asked.relation(),
-                                  .now = runtime::Timestamp(asked.now())});
+std::string EncodeUsage(const sql::UsageReport& report) {
   wire::UsageReply reply;
   for (const auto& [key, usage] : report.counts) {
     wire::UsageReply::Entry& entry = *reply.add_entries();
@@ -163,7 +157,19 @@ Task<absl::StatusOr<wire::UsageReply>> AnswerUsage(sql::NodeShared* node,
     reset.set_database(database);
     reset.set_at(at.nanoseconds());
   }
-  co_return reply;
+  return reply.SerializeAsString();
+}
+
+EncodedReply AnswerUsage(runtime::World* world, sql::NodeShared* node, wire::UsageRequest asked) {
+  if (asked.kind() > static_cast<uint32_t>(sql::UsageRequest::Kind::kReset))
+    co_return absl::InvalidArgumentError("unknown kind of request");
+  sql::UsageReport report =
+      co_await node->AskForUsage({.kind = static_cast<sql::UsageRequest::Kind>(asked.kind()),
+                                  .database = asked.database(),
+                                  .relation = asked.relation(),
+                                  .now = runtime::Timestamp(asked.now())});
+  const size_t count = report.counts.size();
+  co_return co_await OffLoop(world, count, std::bind_front(&EncodeUsage, std::move(report)));
 }
 
 sql::UsageReport DecodeUsage(const wire::UsageReply& reply) {
@@ -204,16 +210,14 @@ void SessionCalls::Start(std::vector<sql::Database*> databases) {
   databases_ = std::move(databases);
   counted_since_ = databases_.front()->core().shared().started();
   runtime::Executor* const loop = &runtime::Executor::Current();
-  answering_.push_back(runtime::Serve<StatementsRequest, StatementsReply>(
-      &world_.network(), kReadStatements, loop,
-      [this](NodeId, StatementsRequest request) { return AnswerStatements(std::move(request)); }));
+  answering_.push_back(
+      ServeRows(&world_, kReadStatements, std::bind_front(&SessionCalls::AnswerStatements, this)));
   answering_.push_back(runtime::Serve<SignalRequest, SignalReply>(
       &world_.network(), kSignalSession, loop,
       [this](NodeId, SignalRequest request) { return AnswerSignal(std::move(request)); }));
-  answering_.push_back(runtime::Serve<wire::UsageRequest, wire::UsageReply>(
-      &world_.network(), kReadUsage, loop, [this](NodeId, wire::UsageRequest request) {
-        return AnswerUsage(&databases_.front()->core().shared(), std::move(request));
-      }));
+  answering_.push_back(ServeRows(&world_, kReadUsage, [this](wire::UsageRequest request) {
+    return AnswerUsage(&world_, &databases_.front()->core().shared(), std::move(request));
+  }));
 }
 
 // --- At the caller's node ---
@@ -228,8 +232,9 @@ Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AskNode(NodeId node,
                                                                   StatementsRequest request) {
   CO_RETURN_IF_ERROR(CheckReach(node));
   const bool of_transactions = request.transactions();
-  auto reply = co_await runtime::Call(&world_.network(), kReadStatements, node, std::move(request),
-                                      kSessionCallTimeout);
+  auto reply = co_await CallForRows<StatementsReply>(&world_, kReadStatements, node,
+                                                     std::move(request), kSessionCallTimeout,
+                                                     [](StatementsReply whole) { return whole; });
   if (reply.ok() && reply->transactions() != of_transactions)
     co_return absl::UnimplementedError("its release does not count transactions");
   co_return reply;
@@ -265,17 +270,17 @@ Task<std::vector<std::string>> SessionCalls::AskOthersForUsage(const sql::UsageR
   asked.set_relation(request->relation);
   asked.set_now(request->now.nanoseconds());
   std::vector<NodeId> others;
-  std::vector<Task<absl::StatusOr<wire::UsageReply>>> asking;
+  std::vector<Task<absl::StatusOr<sql::UsageReport>>> asking;
   for (const auto& [node, record] : directory_.known().nodes()) {
     if (node == world_.node()) continue;
     others.push_back(node);
-    asking.push_back(
-        runtime::Call(&world_.network(), kReadUsage, node, asked, kSessionCallTimeout));
+    asking.push_back(CallForRows<sql::UsageReport>(&world_, kReadUsage, node, asked,
+                                                   kSessionCallTimeout, DecodeUsage));
   }
   const auto replies = co_await runtime::WhenAll(std::move(asking));
   for (size_t i = 0; i < replies.size(); ++i) {
     if (replies[i].ok()) {
-      sum->Add(DecodeUsage(*replies[i]));
+      sum->Add(*replies[i]);
     } else {
       warnings.push_back(absl::StrCat("the usage counts of node ", others[i].value(),
                                       " are left out: ", replies[i].status().message()));
@@ -286,8 +291,7 @@ Task<std::vector<std::string>> SessionCalls::AskOthersForUsage(const sql::UsageR
 
 // --- At the called node ---
 
-Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AnswerStatements(
-    StatementsRequest request) {
+EncodedReply SessionCalls::AnswerStatements(StatementsRequest request) {
   if (ResetsAll(request)) counted_since_ = world_.clocks().Realtime();
   // This object may be closed during the waits.
   const runtime::Timestamp since = counted_since_;
@@ -301,7 +305,7 @@ Task<absl::StatusOr<wire::StatementsReply>> SessionCalls::AnswerStatements(
   co_return co_await runtime::RunBlocking(blocking, [parts = std::move(parts)]() mutable {
     StatementsReply sum = SumOfStatements(std::move(parts));
     KeepCostliestKinds(&sum);
-    return sum;
+    return sum.SerializeAsString();
   });
 }
 
@@ -313,9 +317,8 @@ Task<absl::StatusOr<wire::SignalReply>> SessionCalls::AnswerSignal(SignalRequest
                                                                 : sql::SessionSignal::kCancel);
     co_return reply;
   }
-  for (const sql::SessionRecord& session : co_await node.Sessions()) {
-    if (session.process_id == request.session()) reply.set_user(session.user);
-  }
+  if (const auto session = co_await node.FindSession(request.session()))
+    reply.set_user(session->user);
   co_return reply;
 }
 

@@ -46,7 +46,8 @@ class SessionCalls {
   absl::Status CheckReach(runtime::NodeId node) const;
   runtime::Task<absl::StatusOr<StatementsReply>> AskNode(runtime::NodeId node,
                                                          StatementsRequest request);
-  runtime::Task<absl::StatusOr<StatementsReply>> AnswerStatements(StatementsRequest request);
+  // Returns an encoded StatementsReply.
+  runtime::Task<absl::StatusOr<std::string>> AnswerStatements(StatementsRequest request);
   runtime::Task<absl::StatusOr<SignalReply>> AnswerSignal(SignalRequest request);
 
   runtime::World& world_;

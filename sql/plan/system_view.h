@@ -21,6 +21,7 @@
 #include "sql/catalog/builtins.h"
 #include "sql/catalog/catalog.h"
 #include "sql/expression/function.h"
+#include "storage/ids.h"
 
 namespace sql {
 
@@ -86,6 +87,8 @@ struct ViewRequest {
   // If set, only the rows that have one of `keys` in the lookup's column are needed.
   const ViewLookup* lookup = nullptr;
   Row keys = {};
+  // If set, the rows with these keys are needed only from these shards.
+  const std::vector<storage::GroupId>* shards = nullptr;
 };
 
 }  // namespace sql

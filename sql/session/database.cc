@@ -217,8 +217,6 @@ Task<bool> Database::CancelStatement(int32_t process_id) {
   return core_->shared().Signal(process_id, SessionSignal::kCancel);
 }
 
-Task<std::vector<Row>> Database::ReadSessions() const { return core_->ReadSessions(); }
-
 Task<absl::StatusOr<std::shared_ptr<const Catalog>>> Database::NewestCatalog() {
   CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await core_->catalogs().Newest());
   co_return std::move(lease.catalog);

@@ -65,8 +65,6 @@ class Database {
   // uses `session->defaults`, and passes if that catalog was out of reach.
   runtime::Task<absl::Status> Admit(SessionOptions* session);
 
-  // Returns this node's sessions as rows of isochron.sessions.
-  runtime::Task<std::vector<Row>> ReadSessions() const;
   // Cancels the running statement of a session on any loop. False if there is no such session.
   runtime::Task<bool> CancelStatement(int32_t process_id);
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -72,10 +73,8 @@ Task<absl::StatusOr<Datum>> SendSignal(Frame* frame, SessionSignal signal, Row a
   const auto process_id = static_cast<int32_t>(arguments[0].integer());
   const int64_t timeout = arguments.size() > 1 ? arguments[1].integer() : 0;
   if (timeout < 0) co_return SqlError("22003", "\"timeout\" must not be negative");
-  for (const SessionRecord& other : co_await node->Sessions()) {
-    if (other.process_id == process_id)
-      CO_RETURN_IF_ERROR(CheckRightToSignal(frame->catalog(), other.user, signal));
-  }
+  if (const std::optional<SessionRecord> other = co_await node->FindSession(process_id))
+    CO_RETURN_IF_ERROR(CheckRightToSignal(frame->catalog(), other->user, signal));
   if (!co_await node->Signal(process_id, signal)) {
     co_return warn(absl::StrCat("PID ", process_id, " is not a session of this node"));
   }

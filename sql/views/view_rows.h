@@ -34,6 +34,7 @@ class ViewRows {
   ViewRows(const Catalog* catalog, const ViewRequest* request);
 
   const Table& view() const { return view_; }
+  const ViewRequest& request() const { return request_; }
   // The relations and types to list, by id. A lookup leaves only those that it found.
   std::vector<const Table*> ListedSystemViews() const;
   std::vector<const Table*> ListedObjects() const;

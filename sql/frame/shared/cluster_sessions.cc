@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
@@ -11,6 +12,8 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/system_view.h"
+#include "sql/types/format.h"
+#include "sql/views/view_rows.h"
 
 namespace sql {
 
@@ -18,13 +21,26 @@ using runtime::Task;
 
 Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
                                                          std::vector<std::string> columns,
-                                                         const SessionFacts* session) {
+                                                         const SessionFacts* session,
+                                                         ChosenRows chosen) {
   const Table* const view = session->catalog().FindTable("isochron", name);
-  if (view == nullptr) co_return std::vector<Row>();
-  const ViewRequest request{.view = view};
+  const bool takes_all = chosen.column.empty();
+  if (view == nullptr || (!takes_all && chosen.keys.empty())) co_return std::vector<Row>();
+  const size_t tested = takes_all ? 0 : *view->FindColumn(chosen.column);
+  const Type& type = view->columns[tested].type;
+  std::set<std::string> keys;
+  for (const Datum& key : chosen.keys) keys.insert(ToText(type, key, {}));
+  const ViewLookup lookup{.column = chosen.column, .find = NoTables};
+  const ViewRequest request{.view = view,
+                            .lookup = takes_all ? nullptr : &lookup,
+                            .keys = std::move(chosen.keys),
+                            .shards = chosen.shards.empty() ? nullptr : &chosen.shards};
   CO_ASSIGN_OR_RETURN(const std::vector<Row> rows, co_await session->ReadView(&request));
   std::vector<Row> selected;
   for (const Row& row : rows) {
+    // A node of an earlier release sends all its rows.
+    if (!takes_all && (row[tested].is_null() || !keys.contains(ToText(type, row[tested], {}))))
+      continue;
     Row values;
     for (const std::string& column : columns) values.push_back(row[*view->FindColumn(column)]);
     if (std::ranges::none_of(values, &Datum::is_null)) selected.push_back(std::move(values));
@@ -34,14 +50,49 @@ Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
 
 namespace {
 
-Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(const SessionFacts* session) {
-  const std::vector<std::string> of_waits = {"waiter", "holder"};
-  const std::vector<std::string> of_sessions = {"transaction", "node", "session"};
-  CO_ASSIGN_OR_RETURN(const auto waits,
-                      co_await SelectFromCluster("lock_waits", of_waits, session));
+// Returns the waiter and the blocker of each row lock for which the transactions wait.
+Task<absl::StatusOr<std::vector<Row>>> SelectWaitsOf(Row transactions,
+                                                     const SessionFacts* session) {
+  return SelectFromCluster("lock_waits", {"waiter", "holder"}, session,
+                           {.column = "waiter", .keys = std::move(transactions)});
+}
+
+// Returns the transaction, the node and the process id of the sessions that have a transaction.
+Task<absl::StatusOr<std::vector<Row>>> SelectSessionsBy(std::string column, Row keys,
+                                                        const SessionFacts* session) {
+  return SelectFromCluster("sessions", {"transaction", "node", "session"}, session,
+                           {.column = std::move(column), .keys = std::move(keys)});
+}
+
+// Follows the waits for row locks from the holders of advisory locks. A cycle through both kinds of
+// lock has no others.
+Task<absl::StatusOr<RowLockWaits>> RowLockWaitsOfHolders(const AdvisoryQueues* queues,
+                                                         const SessionFacts* session) {
+  Row holders;
+  for (const auto& [key, queue] : *queues) {
+    for (const AdvisoryRequest& request : queue) {
+      if (request.granted) holders.emplace_back(int64_t{request.process_id});
+    }
+  }
+  CO_ASSIGN_OR_RETURN(const auto first,
+                      co_await SelectSessionsBy("session", std::move(holders), session));
+  std::set<std::string> reached;
+  Row next;
+  for (const Row& row : first) {
+    if (reached.insert(row[0].text()).second) next.push_back(row[0]);
+  }
+  std::vector<Row> waits;
+  while (!next.empty()) {
+    CO_ASSIGN_OR_RETURN(auto found, co_await SelectWaitsOf(std::exchange(next, {}), session));
+    for (Row& wait : found) {
+      if (reached.insert(wait[1].text()).second) next.push_back(wait[1]);
+      waits.push_back(std::move(wait));
+    }
+  }
   if (waits.empty()) co_return RowLockWaits();
+  for (const std::string& transaction : reached) next.emplace_back(transaction);
   CO_ASSIGN_OR_RETURN(const auto sessions,
-                      co_await SelectFromCluster("sessions", of_sessions, session));
+                      co_await SelectSessionsBy("transaction", std::move(next), session));
   std::map<std::string, NodeAndProcess> owners;
   for (const Row& row : sessions) owners[row[0].text()] = {row[1].integer(), row[2].integer()};
   RowLockWaits edges;
@@ -53,11 +104,28 @@ Task<absl::StatusOr<RowLockWaits>> ReadRowLockWaits(const SessionFacts* session)
   co_return edges;
 }
 
+// Returns the process ids of the sessions for whose row locks a session of this node waits.
+Task<absl::StatusOr<std::set<int64_t>>> RowLockBlockersOf(int64_t process_id, LoopShared* database,
+                                                          const SessionFacts* session) {
+  std::set<int64_t> blockers;
+  const std::optional<SessionRecord> waiter = co_await database->shared().FindSession(process_id);
+  if (!waiter || !waiter->transaction) co_return blockers;
+  Row own(1, Datum(txn::ToText(*waiter->transaction)));
+  CO_ASSIGN_OR_RETURN(const auto waits, co_await SelectWaitsOf(std::move(own), session));
+  Row holders;
+  for (const Row& wait : waits) holders.push_back(wait[1]);
+  CO_ASSIGN_OR_RETURN(const auto sessions,
+                      co_await SelectSessionsBy("transaction", std::move(holders), session));
+  for (const Row& row : sessions) blockers.insert(row[2].integer());
+  co_return blockers;
+}
+
 Task<absl::StatusOr<bool>> IsInRowLockDeadlock(LoopShared* database, const SessionFacts* session) {
-  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(session));
-  if (row_waits.empty()) co_return false;
   CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
                       co_await database->coordination().advisory_locks().List());
+  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits,
+                      co_await RowLockWaitsOfHolders(&queues, session));
+  if (row_waits.empty()) co_return false;
   const auto closes = [&](const AdvisoryRequest& request) {
     return !request.granted && request.node == database->world().node().value() &&
            request.process_id == session->process_id() &&
@@ -87,11 +155,8 @@ Task<void> WatchForRowLockDeadlock(LoopShared* database, const SessionFacts* ses
 Task<absl::StatusOr<Datum>> FindBlockers(Row arguments, LoopShared* database,
                                          const SessionFacts* session) {
   const NodeAndProcess waiter(database->world().node().value(), arguments[0].integer());
-  std::set<int64_t> blockers;
-  CO_ASSIGN_OR_RETURN(const RowLockWaits row_waits, co_await ReadRowLockWaits(session));
-  for (const auto& [waiting, holder] : row_waits) {
-    if (waiting == waiter) blockers.insert(holder.second);
-  }
+  CO_ASSIGN_OR_RETURN(std::set<int64_t> blockers,
+                      co_await RowLockBlockersOf(waiter.second, database, session));
   CO_ASSIGN_OR_RETURN(const AdvisoryQueues queues,
                       co_await database->coordination().advisory_locks().List());
   for (const auto& [key, queue] : queues) {

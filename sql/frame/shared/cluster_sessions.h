@@ -12,14 +12,24 @@
 #include "runtime/task.h"
 #include "sql/expression/evaluate.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "storage/ids.h"
 
 namespace sql {
+
+// Chooses the rows of a view that have one of `keys` in a column. The nodes build no others if that
+// is `waiter` of lock_waits, `transaction` of locks, or `transaction` or `session` of sessions.
+struct ChosenRows {
+  std::string column = {};  // If it is empty, all rows are chosen.
+  Row keys = {};
+  std::vector<storage::GroupId> shards = {};  // Unless it is empty, other shards need not be asked.
+};
 
 // Returns some columns of a view of schema isochron, for the rows in which none of them is null.
 // Without a cluster, only isochron.sessions has rows.
 runtime::Task<absl::StatusOr<std::vector<Row>>> SelectFromCluster(std::string name,
                                                                   std::vector<std::string> columns,
-                                                                  const SessionFacts* session);
+                                                                  const SessionFacts* session,
+                                                                  ChosenRows chosen = {});
 
 // Runs until it is cancelled, while `session` waits for an advisory lock under `wait`. Cancels
 // `wait` with 40P01 if the session is in a cycle that includes a wait for a row lock.

@@ -20,6 +20,8 @@
 #include "sql/rows/key_names.h"
 #include "sql/types/error.h"
 #include "txn/calls/shard_map.h"
+#include "txn/gateway/gateway_core.h"
+#include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/kernel/lock_mode.h"
@@ -104,12 +106,14 @@ std::optional<txn::TransactionId> BlockerIn(absl::string_view sentence) {
 
 // Reads a view of schema isochron. Returns no rows if that fails.
 Task<std::vector<Row>> SelectSoon(std::string view, std::vector<std::string> columns,
-                                  FailingSession session, runtime::Duration limit) {
+                                  ChosenRows chosen, FailingSession session,
+                                  runtime::Duration limit) {
   // The view uses the catalog, which a running statement may replace meanwhile.
   const std::shared_ptr<const Catalog> kept = *session.catalog;
   if (kept == nullptr) co_return std::vector<Row>();
   absl::StatusOr<std::vector<Row>> rows = co_await runtime::WithTimeout(
-      limit, SelectFromCluster(std::move(view), std::move(columns), session.facts));
+      limit,
+      SelectFromCluster(std::move(view), std::move(columns), session.facts, std::move(chosen)));
   co_return std::move(rows).value_or(std::vector<Row>());
 }
 
@@ -122,31 +126,47 @@ std::string OwnerSentence(const txn::TransactionId& id, const SessionRecord& ses
 Task<std::optional<SessionRecord>> FindOwner(txn::TransactionId id, FailingSession session,
                                              runtime::Duration limit) {
   if (id.gateway == session.database->world().node()) {
-    for (SessionRecord& other : co_await session.database->shared().Sessions()) {
-      if (other.transaction == id) co_return std::move(other);
-    }
-    co_return std::nullopt;
+    std::vector<SessionRecord> owners = co_await session.database->shared().SessionsWhere(
+        [id](const SessionRecord& other) { return other.transaction == id; });
+    if (owners.empty()) co_return std::nullopt;
+    co_return std::move(owners.front());
   }
-  std::vector<std::string> columns = {"transaction", "user_name", "session", "state", "query"};
-  for (const Row& row : co_await SelectSoon("sessions", std::move(columns), session, limit)) {
-    if (row[0].text() != txn::ToText(id)) continue;
-    co_return SessionRecord{.process_id = static_cast<int32_t>(row[2].integer()),
-                            .user = row[1].text(),
-                            .state = row[3].text(),
-                            .query = row[4].text()};
+  std::vector<std::string> columns = {"user_name", "session", "state", "query"};
+  ChosenRows chosen{.column = "transaction", .keys = {Datum(txn::ToText(id))}};
+  const std::vector<Row> rows =
+      co_await SelectSoon("sessions", std::move(columns), std::move(chosen), session, limit);
+  if (rows.empty()) co_return std::nullopt;
+  const Row& row = rows.front();
+  co_return SessionRecord{.process_id = static_cast<int32_t>(row[1].integer()),
+                          .user = row[0].text(),
+                          .state = row[2].text(),
+                          .query = row[3].text()};
+}
+
+// Returns the shards that the transaction has asked for locks, or none if it runs elsewhere.
+std::vector<storage::GroupId> ShardsAskedBy(const txn::TransactionId& id,
+                                            const txn::Gateway& gateway) {
+  std::vector<storage::GroupId> shards;
+  const auto& open = gateway.core().transactions();
+  if (const auto found = open.find(id); found != open.end()) {
+    for (const auto& [group, known] : found->second->ledger().groups()) shards.push_back(group);
   }
-  co_return std::nullopt;
+  return shards;
 }
 
 // Whether the transaction holds read locks in the shard, and no exclusive lock on these keys.
 Task<bool> HasOnlyRead(std::string holder, int64_t shard, std::string keys,
                        FailingSession session) {
   bool reads = false;
-  std::vector<std::string> columns = {"transaction", "shard", "granted", "mode", "key"};
-  for (const Row& row : co_await SelectSoon("locks", std::move(columns), session, kWaitLookupMax)) {
-    if (row[0].text() != holder || row[1].integer() != shard || !row[2].boolean()) continue;
-    const auto is = [&row](txn::LockMode mode) { return row[3].text() == txn::LockModeName(mode); };
-    if (is(txn::LockMode::kExclusive) && row[4].text() == keys) co_return false;
+  std::vector<std::string> columns = {"shard", "granted", "mode", "key"};
+  ChosenRows chosen{.column = "transaction",
+                    .keys = {Datum(std::move(holder))},
+                    .shards = {storage::GroupId(static_cast<uint64_t>(shard))}};
+  for (const Row& row : co_await SelectSoon("locks", std::move(columns), std::move(chosen), session,
+                                            kWaitLookupMax)) {
+    if (row[0].integer() != shard || !row[1].boolean()) continue;
+    const auto is = [&row](txn::LockMode mode) { return row[2].text() == txn::LockModeName(mode); };
+    if (is(txn::LockMode::kExclusive) && row[3].text() == keys) co_return false;
     reads = reads || is(txn::LockMode::kShared) || is(txn::LockMode::kUpdate);
   }
   co_return reads;
@@ -196,22 +216,26 @@ Task<absl::Status> WithBlocker(absl::Status error, FailingSession session) {
 Task<DescribedWait> DescribeLockWait(FailingSession session) {
   DescribedWait wait;
   if (!session.record->transaction || !session.database->MayLookUpBlocker()) co_return wait;
-  const std::string waiter = txn::ToText(*session.record->transaction);
-  std::vector<std::string> columns = {"waiter", "holder", "key", "shard"};
-  for (const Row& row :
-       co_await SelectSoon("lock_waits", std::move(columns), session, kWaitLookupMax)) {
-    const absl::StatusOr<txn::TransactionId> holder = txn::ParseTransactionId(row[1].text());
-    if (row[0].text() != waiter || !holder.ok()) continue;
-    const std::optional<SessionRecord> owner = co_await FindOwner(*holder, session, kWaitLookupMax);
-    if (MaySeeOthers(session)) {
-      wait.detail =
-          absl::StrCat("The statement waited for transaction ", row[1].text(), ", for a lock on ",
-                       row[2].text(), ".", owner ? OwnerSentence(*holder, *owner) : "");
-    }
-    if (owner && owner->state != "active")
-      wait.for_idle_reader =
-          co_await HasOnlyRead(row[1].text(), row[3].integer(), row[2].text(), session);
-    break;
+  const txn::TransactionId waiter = *session.record->transaction;
+  std::vector<std::string> columns = {"holder", "key", "shard"};
+  ChosenRows chosen{.column = "waiter",
+                    .keys = {Datum(txn::ToText(waiter))},
+                    .shards = ShardsAskedBy(waiter, session.database->gateway())};
+  const std::vector<Row> rows = co_await SelectSoon("lock_waits", std::move(columns),
+                                                    std::move(chosen), session, kWaitLookupMax);
+  if (rows.empty()) co_return wait;
+  const Row& row = rows.front();
+  const absl::StatusOr<txn::TransactionId> holder = txn::ParseTransactionId(row[0].text());
+  if (!holder.ok()) co_return wait;
+  const std::optional<SessionRecord> owner = co_await FindOwner(*holder, session, kWaitLookupMax);
+  if (MaySeeOthers(session)) {
+    wait.detail =
+        absl::StrCat("The statement waited for transaction ", row[0].text(), ", for a lock on ",
+                     row[1].text(), ".", owner ? OwnerSentence(*holder, *owner) : "");
+  }
+  if (owner && owner->state != "active") {
+    wait.for_idle_reader =
+        co_await HasOnlyRead(row[0].text(), row[2].integer(), row[1].text(), session);
   }
   co_return wait;
 }

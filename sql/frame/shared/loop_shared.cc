@@ -31,19 +31,24 @@ void LoopShared::RecordInternalError(const ErrorReport& report) {
 }
 
 Task<std::vector<Row>> LoopShared::ReadSessions() {
+  const std::vector<SessionRecord> sessions = co_await shared_->Sessions();
+  co_return RowsOfSessions(world_.node(), sessions);
+}
+
+std::vector<Row> RowsOfSessions(runtime::NodeId node, const std::vector<SessionRecord>& sessions) {
   std::vector<Row> rows;
-  for (const SessionRecord& session : co_await shared_->Sessions()) {
+  for (const SessionRecord& session : sessions) {
     const auto text = [](const std::string& value) {
       return value.empty() ? Datum() : Datum(value);
     };
-    rows.push_back({Datum(int64_t{world_.node().value()}), Datum(int64_t{session.process_id}),
+    rows.push_back({Datum(int64_t{node.value()}), Datum(int64_t{session.process_id}),
                     Datum(session.user), Datum(session.application_name),
                     text(session.client_address), Datum(session.state),
                     Datum(ToTimestamptz(session.since)), Datum(session.query),
                     session.transaction ? Datum(txn::ToText(*session.transaction)) : Datum(),
                     Datum(session.database), Datum(session.replays)});
   }
-  co_return rows;
+  return rows;
 }
 
 }  // namespace sql

@@ -186,6 +186,9 @@ class LoopShared {
   int64_t lookups_ = 0;
 };
 
+// Returns the rows of isochron.sessions for some sessions of a node.
+std::vector<Row> RowsOfSessions(runtime::NodeId node, const std::vector<SessionRecord>& sessions);
+
 }  // namespace sql
 
 #endif  // SQL_FRAME_SHARED_LOOP_SHARED_H_

@@ -18,10 +18,10 @@ namespace {
 
 using PartPtr = std::shared_ptr<NodeShared::LoopPart>;
 
-Task<std::vector<SessionRecord>> CopySessions(PartPtr part) {
+Task<std::vector<SessionRecord>> CopySessions(PartPtr part, NodeShared::SessionTest test) {
   std::vector<SessionRecord> records;
-  records.reserve(part->sessions.size());
   for (const auto& [process_id, session] : part->sessions) {
+    if (!test(*session)) continue;
     records.push_back(*session);
     const auto account = part->accounts.find(process_id);
     if (account != part->accounts.end() && account->second->resting() > 0)
@@ -98,8 +98,19 @@ Task<std::vector<T>> NodeShared::OnEachLoop(Task<T> (*work)(PartPtr, Arguments..
 }
 
 Task<std::vector<SessionRecord>> NodeShared::Sessions() {
+  return SessionsWhere([](const SessionRecord&) { return true; });
+}
+
+Task<std::optional<SessionRecord>> NodeShared::FindSession(int64_t process_id) {
+  std::vector<SessionRecord> found = co_await SessionsWhere(
+      [process_id](const SessionRecord& session) { return session.process_id == process_id; });
+  if (found.empty()) co_return std::nullopt;
+  co_return std::move(found.front());
+}
+
+Task<std::vector<SessionRecord>> NodeShared::SessionsWhere(SessionTest test) {
   std::vector<SessionRecord> all;
-  for (std::vector<SessionRecord>& of_loop : co_await OnEachLoop(&CopySessions)) {
+  for (std::vector<SessionRecord>& of_loop : co_await OnEachLoop(&CopySessions, std::move(test))) {
     std::ranges::move(of_loop, std::back_inserter(all));
   }
   std::ranges::sort(all, {}, &SessionRecord::process_id);

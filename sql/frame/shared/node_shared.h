@@ -114,6 +114,10 @@ class NodeShared {
 
   // Returns copies of the records of all loops, in the order of their process ids.
   runtime::Task<std::vector<SessionRecord>> Sessions();
+  // Copies only the records that pass the test. Each loop runs a copy of it.
+  using SessionTest = std::function<bool(const SessionRecord&)>;
+  runtime::Task<std::vector<SessionRecord>> SessionsWhere(SessionTest test);
+  runtime::Task<std::optional<SessionRecord>> FindSession(int64_t process_id);
   // Returns false if the node has no such session. Does not wait for the signal to take effect.
   runtime::Task<bool> Signal(int32_t process_id, SessionSignal signal);
   // Returns the oldest open snapshot of any loop that is not below `limit`, or Max().
