@@ -25,6 +25,8 @@ using runtime::Now;
 // Most waits end sooner than this, and cost no search for a deadlock.
 constexpr Duration kFirstLookAfter = std::chrono::milliseconds(1);
 constexpr Duration kLookPauseMax = std::chrono::seconds(1);
+// A search may visit every waiter, so a request repeats it less often among many.
+constexpr Duration kLookPauseForEachWaiter = std::chrono::microseconds(500);
 // A prepared transaction waits for no lock. For this long, a request behind one does not search.
 constexpr Duration kCommitWaitTrusted = std::chrono::milliseconds(50);
 // How long a request keeps its place between two tries.
@@ -48,8 +50,9 @@ struct LeaderLocks::Waiting final : runtime::Timer, std::enable_shared_from_this
   }
   void Fire() override {
     const std::shared_ptr<Waiting> kept = shared_from_this();  // The call may end the wait.
-    LookAfter(4 * pause);
-    if (!WaitsForRecentCommit()) locks.still_waits_(transaction, request);
+    if (WaitsForRecentCommit()) return LookAfter(4 * pause);
+    LookAfter(std::max(4 * pause, kLookPauseForEachWaiter * std::ssize(locks.waiting_)));
+    locks.still_waits_(transaction, request);
   }
   bool WaitsForRecentCommit() const {
     if (Now() - since > kCommitWaitTrusted) return false;
