@@ -38,6 +38,11 @@ constexpr size_t kWaitsForMax = 100;
 // grow with the square of its length.
 constexpr size_t kHolderRowsMax = 20'000;
 constexpr size_t kQueueRowsMax = 1'000;
+// They also share the steps of the search for their blockers, because a range may span many locks.
+constexpr size_t kSearchStepsOfShard = 500'000;
+constexpr size_t kSearchStepsMin = 200;
+constexpr size_t kSearchStepsMax = 50'000;
+constexpr size_t kSearchStepsPerCopy = 20;  // These cost about the same.
 // A loop copies about this many locks and blockers between two pauses.
 constexpr size_t kCopiesPerStep = 500;
 
@@ -156,24 +161,29 @@ std::optional<txn::TransactionId> NextAsked(const txn::LockTable& table,
   return next == ids.end() ? std::nullopt : std::optional(*next);
 }
 
-void CopyLocksOf(const txn::TransactionId& id, const txn::LockTable& table,
-                 const LockQuestion& question, CopiedLocks* copy) {
+// Returns the steps of its search for blockers.
+size_t CopyLocksOf(const txn::TransactionId& id, const txn::LockTable& table,
+                   const LockQuestion& question, CopiedLocks* copy) {
   const size_t before = copy->held.size();
   table.AppendLocks(id, std::min(question.held_of_transaction, question.held_of_shard - before),
                     &copy->held);
   copy->size += copy->held.size() - before;
-  if (table.RequestsOf(id).empty()) return;
+  if (table.RequestsOf(id).empty()) return 0;
   const auto share = [&question](size_t rows, size_t waiters) {
     return question.blockers ? std::clamp<size_t>(rows / waiters, 1, kWaitsForMax) : 0;
   };
   const size_t listed = question.transactions ? question.transactions->size() : table.waiting();
-  std::optional<txn::WaitView> wait =
-      table.WaitOf(id, {.wants = question.wants,
-                        .holders = share(kHolderRowsMax, listed),
-                        .waiters = share(kQueueRowsMax, table.waiting())});
-  if (!wait) return;
+  const txn::WaitLimits limits{
+      .wants = question.wants,
+      .holders = share(kHolderRowsMax, listed),
+      .waiters = share(kQueueRowsMax, table.waiting()),
+      .steps = std::clamp(kSearchStepsOfShard / listed, kSearchStepsMin, kSearchStepsMax)};
+  size_t steps = 0;
+  std::optional<txn::WaitView> wait = table.WaitOf(id, limits, &steps);
+  if (!wait) return steps;
   copy->size += 1 + wait->wants.size() + wait->waits_for.size();
   copy->waits.push_back(*std::move(wait));
+  return steps;
 }
 
 void CopyCoordinators(cluster::ShardLoop* loop, CopiedLocks* copy) {
@@ -202,7 +212,7 @@ Task<std::vector<CopiedLocks>> CopyLocksOfLoop(cluster::ShardLoop* loop, LockQue
       const size_t before = copy.size;
       id = NextAsked(*table, question, id);
       if (id) {
-        CopyLocksOf(*id, *table, question, &copy);
+        work += CopyLocksOf(*id, *table, question, &copy) / kSearchStepsPerCopy;
       } else if (question.prepared) {
         CopyCoordinators(loop, &copy);
       }

@@ -93,6 +93,24 @@ class LongQueue(unittest.TestCase):
         self.assertEqual(list(range(1, 33)), self.count_blockers())
         self.drain(waiters)
 
+    def test_a_holder_of_many_rows_hides_no_other_holder(self):
+        self.holder.execute("COMMIT")
+        self.admin.execute("INSERT INTO t SELECT g, 0 FROM generate_series(2, 1000) g")
+        other = self.connect().cursor()
+        lock = "BEGIN; SELECT FROM t WHERE id = ANY(%s) FOR UPDATE"
+        self.holder.execute(lock, (list(range(2, 600, 2)),))
+        other.execute(lock, ([900],))
+        waiter = self.connect(waits=True)
+        settle([waiter])
+        cursor = waiter.cursor()
+        cursor.execute("SELECT FROM t FOR SHARE")
+        blockers = f"SELECT unnest(pg_blocking_pids({waiter.get_backend_pid()})) ORDER BY 1"
+        until("the wait", lambda: self.ask(blockers))
+        self.assertEqual(
+            [(self.holder_pid,), (other.connection.get_backend_pid(),)], self.ask(blockers)
+        )
+        self.assertEqual([(2,)], self.ask("SELECT count(*) FROM isochron.lock_waits"))
+
     def test_a_long_queue_costs_a_few_rows_for_each_waiter_and_no_leadership(self):
         leaderships = "SELECT shard, role, ballot FROM isochron.groups ORDER BY 1"
         before = self.ask(leaderships)

@@ -128,7 +128,7 @@ void LockTable::LetPass(RequestId request, MonotonicTime now) {
   const auto found = waiters_.find(request);
   if (found == waiters_.end()) return;
   LockWaiter& waiter = found->second;
-  const std::vector<Blocker> blockers = BlockersOf(waiter, WaitLimits());
+  const std::vector<Blocker> blockers = BlockersOf(waiter, WaitLimits(), /*steps=*/nullptr);
   waiter.passes = true;
   ++counts_.passed;
   std::vector<KeyRange> wanted;

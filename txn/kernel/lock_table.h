@@ -102,6 +102,9 @@ struct WaitLimits {
   size_t wants = SIZE_MAX;
   size_t holders = SIZE_MAX;  // The blockers that hold a lock.
   size_t waiters = SIZE_MAX;  // The blockers before it in a queue, from the head on.
+  // The search for each kind of blocker ends after this many segments and entries, unless no
+  // blocker has been found yet.
+  size_t steps = SIZE_MAX;
 };
 
 // An edge of the wait-for graph: a request that waits for a given transaction.
@@ -203,7 +206,9 @@ class LockTable {
   void AppendLocks(const TransactionId& transaction, size_t locks_max,
                    std::vector<LockView>* views) const;
   // Returns the transaction's first waiting request, if any. Its blockers begin with the holders.
-  std::optional<WaitView> WaitOf(const TransactionId& transaction, const WaitLimits& limits) const;
+  // Adds the number of segments and entries that it has passed to `*steps`.
+  std::optional<WaitView> WaitOf(const TransactionId& transaction, const WaitLimits& limits,
+                                 size_t* steps) const;
 
   // The number of transactions that hold locks, wait, or were wounded.
   size_t transactions() const { return owners_.size(); }
@@ -259,10 +264,12 @@ class LockTable {
   enum class Blocking : uint8_t { kHolders, kWaiters };
   enum class GoOn : uint8_t { kInSegment, kInNextSegment, kNo };
   // Visits one kind of the request's blockers, segment by segment, and in each the oldest first.
-  void VisitBlockers(const LockWaiter& waiter, Blocking kind,
+  // Asks `may_step` before each segment and each entry, and ends if that returns false.
+  void VisitBlockers(const LockWaiter& waiter, Blocking kind, absl::FunctionRef<bool()> may_step,
                      absl::FunctionRef<GoOn(const Blocker&)> visit) const;
   // Returns the distinct blockers, oldest first.
-  std::vector<Blocker> BlockersOf(const LockWaiter& waiter, const WaitLimits& limits) const;
+  std::vector<Blocker> BlockersOf(const LockWaiter& waiter, const WaitLimits& limits,
+                                  size_t* steps) const;
   // The older owner comes first. An owner's held lock precedes its waiting requests.
   static bool Precedes(const Blocker& a, const Blocker& b);
   LockConflict WhyWounded(const LockOwner& victim, const LockOwner& winner,

@@ -1,6 +1,7 @@
 // The queries of LockTable: holders, waiters, the wait-for graph and explanations of conflicts.
 #include <algorithm>
 #include <cstddef>
+#include <map>
 
 #include "runtime/check.h"
 #include "txn/kernel/lock_table.h"
@@ -37,6 +38,8 @@ std::vector<WaitEdge> EdgesOf(std::vector<const LockWaiter*> waiters, bool passa
   }
   return edges;
 }
+
+bool WithoutStepLimit() { return true; }
 
 }  // namespace
 
@@ -148,7 +151,7 @@ std::optional<LockConflict> LockTable::WhyWaitsFor(const WaitEdge& edge,
   if (HoldsUp(*owner, found->second)) {
     first = {owner, nullptr};
   } else {
-    VisitBlockers(found->second, Blocking::kWaiters, [&](const Blocker& one) {
+    VisitBlockers(found->second, Blocking::kWaiters, WithoutStepLimit, [&](const Blocker& one) {
       if (one.owner != owner) return GoOn::kInSegment;
       if (!first || Precedes(one, *first)) first = one;
       return GoOn::kInNextSegment;
@@ -172,8 +175,8 @@ std::vector<WaitView> LockTable::ListWaits(size_t requests_max, size_t waits_for
   for (const auto& [id, waiter] : waiters_) {
     if (views.size() == requests_max) break;
     WaitView view{id, waiter.owner->id, waiter.owner->age, waiter.wants, waiter.since, {}};
-    for (const Blocker& blocker :
-         BlockersOf(waiter, {.holders = waits_for_max, .waiters = waits_for_max})) {
+    const WaitLimits limits{.holders = waits_for_max, .waiters = waits_for_max};
+    for (const Blocker& blocker : BlockersOf(waiter, limits, /*steps=*/nullptr)) {
       view.waits_for.push_back(blocker.owner->id);
     }
     views.push_back(std::move(view));
@@ -197,14 +200,14 @@ void LockTable::AppendLocks(const TransactionId& transaction, size_t locks_max,
 }
 
 std::optional<WaitView> LockTable::WaitOf(const TransactionId& transaction,
-                                          const WaitLimits& limits) const {
+                                          const WaitLimits& limits, size_t* steps) const {
   const std::vector<RequestId>& requests = RequestsOf(transaction);
   if (requests.empty()) return std::nullopt;
   const LockWaiter& waiter = waiters_.at(requests.front());
   WaitView view{waiter.id, transaction, waiter.owner->age, {}, waiter.since, {}};
   const auto wants = static_cast<ptrdiff_t>(std::min(limits.wants, waiter.wants.size()));
   view.wants.assign(waiter.wants.begin(), waiter.wants.begin() + wants);
-  const std::vector<Blocker> blockers = BlockersOf(waiter, limits);
+  const std::vector<Blocker> blockers = BlockersOf(waiter, limits, steps);
   for (const bool holds : {true, false}) {
     for (const Blocker& blocker : blockers) {
       if ((blocker.waiter == nullptr) == holds) view.waits_for.push_back(blocker.owner->id);
@@ -214,9 +217,11 @@ std::optional<WaitView> LockTable::WaitOf(const TransactionId& transaction,
 }
 
 void LockTable::VisitBlockers(const LockWaiter& waiter, Blocking kind,
+                              absl::FunctionRef<bool()> may_step,
                               absl::FunctionRef<GoOn(const Blocker&)> visit) const {
   const auto visit_holders = [&](const LockSegments::Segment& segment, LockStrength strength) {
     for (const LockSegments::Holder& holder : segment.holders) {
+      if (!may_step()) return GoOn::kNo;
       if (holder.owner == waiter.owner || !Conflicts(holder.strength, strength)) continue;
       if (const GoOn next = visit({holder.owner, nullptr}); next != GoOn::kInSegment) return next;
     }
@@ -225,6 +230,7 @@ void LockTable::VisitBlockers(const LockWaiter& waiter, Blocking kind,
   const auto visit_waiters = [&](const LockSegments::Segment& segment, LockStrength strength) {
     for (const auto& [other, wanted] : segment.waiters) {
       if (!IsOlder(*other->owner, *waiter.owner)) break;
+      if (!may_step()) return GoOn::kNo;
       if (!Conflicts(wanted, strength) || Passes(*waiter.owner, waiter.passes, *other)) continue;
       if (const GoOn next = visit({other->owner, other}); next != GoOn::kInSegment) return next;
     }
@@ -232,6 +238,7 @@ void LockTable::VisitBlockers(const LockWaiter& waiter, Blocking kind,
   };
   for (const Lock& want : waiter.wants) {
     const auto ends = [&](const LockSegments::Segment& segment) {
+      if (!may_step()) return true;
       return (kind == Blocking::kHolders ? visit_holders(segment, want.strength())
                                          : visit_waiters(segment, want.strength())) == GoOn::kNo;
     };
@@ -246,20 +253,25 @@ bool LockTable::Precedes(const Blocker& a, const Blocker& b) {
 }
 
 std::vector<LockTable::Blocker> LockTable::BlockersOf(const LockWaiter& waiter,
-                                                      const WaitLimits& limits) const {
-  std::vector<Blocker> blockers;
+                                                      const WaitLimits& limits,
+                                                      size_t* steps) const {
+  std::map<TransactionId, Blocker> found;  // One transaction may block in many segments.
   for (const Blocking kind : {Blocking::kHolders, Blocking::kWaiters}) {
     size_t room = kind == Blocking::kHolders ? limits.holders : limits.waiters;
     if (room == 0) continue;
-    VisitBlockers(waiter, kind, [&](const Blocker& one) {
-      blockers.push_back(one);
-      return --room == 0 ? GoOn::kNo : GoOn::kInSegment;
+    size_t taken = 0;
+    const auto may_step = [&] { return ++taken <= limits.steps || found.empty(); };
+    VisitBlockers(waiter, kind, may_step, [&](const Blocker& one) {
+      const auto [known, is_new] = found.try_emplace(one.owner->id, one);
+      if (Precedes(one, known->second)) known->second = one;
+      return is_new && --room == 0 ? GoOn::kNo : GoOn::kInSegment;
     });
+    if (steps != nullptr) *steps += taken;
   }
+  std::vector<Blocker> blockers;
+  blockers.reserve(found.size());
+  for (const auto& [id, blocker] : found) blockers.push_back(blocker);
   std::ranges::sort(blockers, Precedes);
-  blockers.erase(std::unique(blockers.begin(), blockers.end(),
-                             [](const Blocker& a, const Blocker& b) { return a.owner == b.owner; }),
-                 blockers.end());
   return blockers;
 }
 
@@ -285,8 +297,8 @@ LockConflict LockTable::WhyWaited(const LockWaiter& waiter, MonotonicTime now) c
     return GoOn::kInNextSegment;
   };
   // Prefer to report a holder as the cause, rather than another waiter.
-  VisitBlockers(waiter, Blocking::kHolders, take_first);
-  if (!oldest) VisitBlockers(waiter, Blocking::kWaiters, take_first);
+  VisitBlockers(waiter, Blocking::kHolders, WithoutStepLimit, take_first);
+  if (!oldest) VisitBlockers(waiter, Blocking::kWaiters, WithoutStepLimit, take_first);
   CHECK(oldest) << "LockTable inv 2: request " << waiter.id << " waits for nobody";
   std::optional<LockConflict> conflict = ConflictWith(waiter, *oldest, now);
   CHECK(conflict) << "LockTable: request " << waiter.id << " waits for no lock of "
