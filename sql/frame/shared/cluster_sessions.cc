@@ -113,6 +113,7 @@ Task<absl::StatusOr<std::set<int64_t>>> RowLockBlockersOf(int64_t process_id, Lo
   Row own(1, Datum(txn::ToText(*waiter->transaction)));
   CO_ASSIGN_OR_RETURN(const auto waits, co_await SelectWaitsOf(std::move(own), session));
   Row holders;
+  holders.reserve(waits.size());
   for (const Row& wait : waits) holders.push_back(wait[1]);
   CO_ASSIGN_OR_RETURN(const auto sessions,
                       co_await SelectSessionsBy("transaction", std::move(holders), session));
