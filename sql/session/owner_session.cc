@@ -16,9 +16,14 @@ Task<absl::Status> OwnerSession::Run(Options options, const Table* table, Work w
   std::string user = OwnerNameOf(*options.catalog, *table);
   if (user.empty()) user = SessionOptions().user;
   SchemaJob login{.database = table->database, .statements = {}, .settings = {{"role", "none"}}};
+  // The draft of a restore may be the only catalog that has the database and the owner.
+  std::shared_ptr<const Catalog> catalog = options.catalog;
+  if (!catalog->is_draft()) {
+    CO_ASSIGN_OR_RETURN(catalog, co_await options.database->NewestCatalog());
+  }
   CO_ASSIGN_OR_RETURN(
       const std::unique_ptr<Session> session,
-      co_await OpenJobSession(options.database, options.job, std::move(user), std::move(login)));
+      OpenJobSessionIn(catalog, options.database, options.job, std::move(user), std::move(login)));
   co_return co_await session->RunWork("", std::bind_front(RunIn, &options, &work));
 }
 

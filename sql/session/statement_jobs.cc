@@ -28,9 +28,15 @@ Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, J
                                                               std::string user, SchemaJob job) {
   CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
                       co_await owner->NewestCatalog());
+  co_return OpenJobSessionIn(catalog, owner, id, std::move(user), std::move(job));
+}
+
+absl::StatusOr<std::unique_ptr<Session>> OpenJobSessionIn(
+    const std::shared_ptr<const Catalog>& catalog, Database* owner, JobId id, std::string user,
+    SchemaJob job) {
   const Object* const database = catalog->FindDatabase(job.database);
   if (database == nullptr)
-    co_return SqlError(sqlstate::kInvalidDatabase, "the job's database was dropped");
+    return SqlError(sqlstate::kInvalidDatabase, "the job's database was dropped");
   job.settings.emplace_back("statement_timeout", "0");
   auto session =
       std::make_unique<Session>(owner, SessionOptions{.user = std::move(user),
@@ -40,8 +46,8 @@ Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, J
                                                       .database_id = job.database,
                                                       .defaults = catalog,
                                                       .job_login = std::move(job.login)});
-  CO_RETURN_IF_ERROR(session->opened());
-  co_return session;
+  RETURN_IF_ERROR(session->opened());
+  return session;
 }
 
 namespace {

@@ -18,6 +18,10 @@ namespace sql {
 runtime::Task<absl::StatusOr<std::unique_ptr<Session>>> OpenJobSession(Database* owner, JobId id,
                                                                        std::string user,
                                                                        SchemaJob job);
+// The same, but the database and the user are those of `catalog`, and need not be committed.
+absl::StatusOr<std::unique_ptr<Session>> OpenJobSessionIn(
+    const std::shared_ptr<const Catalog>& catalog, Database* owner, JobId id, std::string user,
+    SchemaJob job);
 
 // `database` must live until the runner is closed.
 void RegisterStatementJobs(Database* database, JobRunner* runner);
