@@ -1,7 +1,9 @@
 // sql-backup: one client changes rows and definitions, one takes increments, and one restores the
 // tables to the times of known commits. Every copy must equal the model at that time. An
 // index must fit its function, also if that was replaced since. A fourth client runs checks, which
-// must find nothing. Two more insert pairs of rows in two shards, so that commits overlap.
+// must find nothing. Two more insert pairs of rows in two shards, so that commits overlap. One
+// table holds OIDs, in a shape that the seed draws, and each copy must pass isochron.check().
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -90,6 +92,33 @@ std::string DefinitionOfTag(absl::string_view result) {
                       ";");
 }
 
+// The rows of the table `marks` name the other tables, which get new OIDs in each restore.
+std::string DrawMarks(runtime::Random* random) {
+  constexpr std::array kParts = {
+      "CREATE INDEX IF NOT EXISTS by_names ON marks USING gin (names)",
+      "CREATE INDEX IF NOT EXISTS by_tags ON marks USING gin (tags)",
+      "CREATE INDEX IF NOT EXISTS by_number ON marks ((name::oid::int8 % 7))",
+      "CREATE INDEX IF NOT EXISTS of_items ON marks (n) WHERE name = 'items'::regclass",
+      "ALTER TABLE marks ADD IF NOT EXISTS number oid GENERATED ALWAYS AS (name::oid) STORED"};
+  std::string text =
+      "CREATE TABLE IF NOT EXISTS marks (name regclass, n int, names regclass[], tags int[]) "
+      "PARTITION BY ";
+  const bool hashes = random->Chance(0.6);
+  absl::StrAppend(&text, hashes ? "HASH ((name::oid::int8));" : "LIST (name);");
+  for (int part = 0; part < 2; ++part) {
+    const std::string listed = part == 0 ? "IN ('steps')" : "IN ('items', 'pairs')";
+    absl::StrAppend(&text, "CREATE TABLE IF NOT EXISTS marks", part,
+                    " PARTITION OF marks (PRIMARY KEY (name, n)) FOR VALUES ",
+                    hashes ? absl::StrCat("WITH (MODULUS 2, REMAINDER ", part, ")") : listed, ";");
+  }
+  for (const char* const part : kParts) {
+    if (random->Chance(0.5)) absl::StrAppend(&text, part, ";");
+  }
+  return text +
+         "INSERT INTO marks SELECT name, n, ARRAY[name], ARRAY[n] FROM generate_series(1, 2) n, "
+         "unnest('{steps, pairs, items}'::regclass[]) name ON CONFLICT DO NOTHING";
+}
+
 class BackupClients {
  public:
   explicit BackupClients(simulated::Universe* universe)
@@ -109,7 +138,7 @@ class BackupClients {
   Task<absl::Status> RestoreSome();
   // Restores a copy that was itself restored while increments were taken.
   Task<absl::Status> RestoreCopy();
-  Task<absl::Status> Check();
+  Task<absl::Status> Check() { return CheckTables("steps, items"); }
 
  private:
   // The model after a change.
@@ -132,6 +161,8 @@ class BackupClients {
                                                  std::string* schema);
   Task<absl::Status> Compare(Copy copy);
   Task<absl::Status> ComparePairs(Copy copy);
+  Task<absl::Status> CompareMarks(std::string schema);
+  Task<absl::Status> CheckTables(std::string tables);
 
   simulated::Universe& universe_;
   runtime::Random random_;
@@ -161,6 +192,7 @@ Task<absl::Status> BackupClients::Open() {
            "CREATE TABLE IF NOT EXISTS pairs (n int PRIMARY KEY) WITH (split_at = '(0)');"
            "CREATE TABLE IF NOT EXISTS items (id int PRIMARY KEY, n int) WITH (split_at = '(20)')"))
           .status());
+  CO_RETURN_IF_ERROR((co_await Ask(DrawMarks(&random_))).status());
   CO_RETURN_IF_ERROR(co_await BackUp());
   for (int i = 0; i < 5; ++i) CO_RETURN_IF_ERROR(co_await Change());
   // A restore to an earlier time must build the index again.
@@ -248,9 +280,10 @@ Task<absl::StatusOr<std::string>> BackupClients::StartRestore(std::string from,
   for (;;) {
     *schema = absl::StrCat("copy", ++schemas_);
     workload::PatientClient client(&connector_, {});
-    const auto job = co_await client.RunOnce(absl::StrCat(
-        "SELECT isochron.restore('/b', tables => '{", from, ".steps,", from, ".pairs,", from,
-        ".items}', into_schema => '", *schema, "', detached => true", arguments, ")"));
+    const auto job = co_await client.RunOnce(
+        absl::StrCat("SELECT isochron.restore('/b', tables => '{", from, ".steps,", from, ".pairs,",
+                     from, ".items,", from, ".marks}', into_schema => '", *schema,
+                     "', detached => true", arguments, ")"));
     if (job.ok()) co_return *job->front().rows[0][0];
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(1s));
   }
@@ -287,9 +320,9 @@ Task<absl::Status> BackupClients::RestoreCopy() {
 }
 
 // A replica that cannot be read is no damage.
-Task<absl::Status> BackupClients::Check() {
+Task<absl::Status> BackupClients::CheckTables(std::string tables) {
   CO_ASSIGN_OR_RETURN(const std::string job,
-                      co_await Ask("SELECT isochron.start_check('{steps, items}')"));
+                      co_await Ask("SELECT isochron.start_check('{" + tables + "}')"));
   CO_ASSIGN_OR_RETURN(
       const std::string problem,
       co_await Ask(
@@ -316,10 +349,25 @@ Task<absl::Status> BackupClients::ComparePairs(Copy copy) {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> BackupClients::CompareMarks(std::string schema) {
+  CO_ASSIGN_OR_RETURN(
+      const std::string found,
+      co_await Ask(absl::StrCat("SELECT count(*) FROM ", schema, ".marks WHERE name = '", schema,
+                                ".items'::regclass AND names @> '{", schema,
+                                ".items}' AND tags && '{1, 2}'")));
+  if (found != "2") {
+    co_return absl::DataLossError(
+        absl::StrCat(schema, " has ", found, " marks of its items, but the model 2"));
+  }
+  co_return co_await CheckTables(
+      absl::StrCat(schema, ".steps,", schema, ".items,", schema, ".marks"));
+}
+
 // It reads the items by their key, and again by the index if there is one. It counts the steps by
 // their index too.
 Task<absl::Status> BackupClients::Compare(Copy copy) {
   CO_RETURN_IF_ERROR(co_await ComparePairs(copy));
+  CO_RETURN_IF_ERROR(co_await CompareMarks(copy.schema));
   const std::string& schema = copy.schema;
   const size_t step = copy.step;
   const std::string items =

@@ -1,8 +1,10 @@
 #include "sql/backup/rebuild.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,9 +15,12 @@
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/backup/rerouting.h"
+#include "sql/catalog/object_kinds.h"
 #include "sql/check/constraint_check.h"
 #include "sql/check/index_check.h"
 #include "sql/migration/peer_job.h"
+#include "sql/print/names.h"
 #include "sql/session/owner_session.h"
 #include "sql/types/error.h"
 #include "txn/gateway/range_reader.h"
@@ -30,7 +35,7 @@ namespace {
 class TableRebuild {
  public:
   TableRebuild(LoopShared* node, JobRun* run, const BeforeRebuild* before, const Table* table,
-               const StaleTable* stale)
+               StaleTable* stale)
       : world_(node->catalogs().world()),
         gateway_(node->gateway()),
         run_(*run),
@@ -38,12 +43,14 @@ class TableRebuild {
         table_(*table),
         stale_(*stale) {}
 
+  Task<absl::Status> Reroute(OwnerSession* session);
   Task<absl::Status> Rebuild(OwnerSession* session);
   Task<absl::Status> Validate(OwnerSession* session);
 
  private:
   using Page = std::vector<txn::ScannedRow>;
 
+  Task<absl::Status> BeginWrites();
   // Reads the entries of one index, each page at a new snapshot.
   txn::RangeReader Entries(const IndexCodec* codec);
   // These two return whether a rebuild would change nothing.
@@ -53,7 +60,10 @@ class TableRebuild {
   Task<absl::StatusOr<bool>> Regenerate(OwnerSession* session, bool writes);
   Task<absl::Status> Clear(const IndexCodec* index);
   Task<absl::Status> Fill(OwnerSession* session);
-  // These three are the bodies of transactions.
+  // Lists the problems that new OIDs may have caused, and fails at any other.
+  absl::Status Judge(const check::pb::Report& report);
+  // These four are the bodies of transactions.
+  Task<absl::Status> Move(const ReroutedRows* moved, txn::Transaction* transaction);
   Task<absl::Status> Put(const std::vector<StoredRow>* rows, txn::Transaction* transaction);
   Task<absl::Status> Delete(const Page* entries, txn::Transaction* transaction);
   Task<absl::Status> Store(const RowJob* job, const RowJob::Entries* entries,
@@ -64,19 +74,56 @@ class TableRebuild {
   JobRun& run_;
   const BeforeRebuild& before_;
   const Table& table_;
-  const StaleTable& stale_;
+  StaleTable& stale_;
 };
+
+Task<absl::Status> TableRebuild::BeginWrites() {
+  // A node of an earlier release could not take over a job that has changed its rows.
+  CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kKeyLibraries,
+                                                     "a rebuild during a restore"));
+  co_return co_await before_();
+}
+
+Task<absl::Status> TableRebuild::Reroute(OwnerSession* session) {
+  if (!stale_.rerouted) co_return absl::OkStatus();
+  const RowJobContext context = session->context();
+  const IndexCodec codec(*context.after, table_, table_.primary());
+  for (txn::RangeReader reader = Entries(&codec); !reader.done();) {
+    CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
+    CO_ASSIGN_OR_RETURN(const ReroutedRows moved, co_await RerouteRows(&context, &table_, &page));
+    if (moved.rows.empty()) continue;
+    CO_RETURN_IF_ERROR(co_await BeginWrites());
+    world_.experiments().Probe("backup.rows_rerouted");
+    CO_RETURN_IF_ERROR(
+        (co_await gateway_.Run(std::bind_front(&TableRebuild::Move, this, &moved))).status());
+  }
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableRebuild::Move(const ReroutedRows* moved, txn::Transaction* transaction) {
+  CO_RETURN_IF_ERROR(co_await run_.Fence(transaction));
+  TransactionRows rows(transaction);
+  CO_ASSIGN_OR_RETURN(const txn::Values old, co_await rows.Get(moved->old_keys, RowLock::kShared));
+  if (!old.front()) co_return absl::OkStatus();  // An earlier attempt has committed.
+  std::set<txn::Key> keys;
+  for (const StoredRow& row : moved->rows) keys.insert(row.key);
+  std::vector<txn::Key> wanted(keys.begin(), keys.end());
+  CO_ASSIGN_OR_RETURN(const txn::Values taken,
+                      co_await rows.Get(std::move(wanted), RowLock::kShared));
+  if (keys.size() < moved->rows.size() ||
+      std::ranges::any_of(taken, [](const auto& value) { return value.has_value(); }))
+    co_return absl::FailedPreconditionError("two rows of a partition would have the same key");
+  for (const txn::Key& key : moved->old_keys) CO_RETURN_IF_ERROR(transaction->Delete(key));
+  co_return co_await Put(&moved->rows, transaction);
+}
 
 Task<absl::Status> TableRebuild::Rebuild(OwnerSession* session) {
   if (!stale_.rows && stale_.indexes.empty()) co_return absl::OkStatus();
-  // A node of an earlier release could not take over a job that has changed its rows.
-  if (!world_.level().Allows(runtime::feature::kKeyLibraries)) {
+  if (stale_.cause.empty() || !world_.level().Allows(runtime::feature::kKeyLibraries)) {
     CO_ASSIGN_OR_RETURN(const bool fits, co_await Fits(session));
     if (fits) co_return absl::OkStatus();
-    CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kKeyLibraries,
-                                                       "a rebuild during a restore"));
   }
-  CO_RETURN_IF_ERROR(co_await before_());
+  CO_RETURN_IF_ERROR(co_await BeginWrites());
   if (stale_.rows) CO_RETURN_IF_ERROR((co_await Regenerate(session, /*writes=*/true)).status());
   for (const IndexId index : stale_.indexes) {
     const IndexCodec codec(*session->context().after, table_, *table_.FindIndex(index));
@@ -137,6 +184,8 @@ Task<absl::StatusOr<bool>> TableRebuild::Regenerate(OwnerSession* session, bool 
     for (const txn::ScannedRow& old : page) {
       CO_ASSIGN_OR_RETURN(RowJob::Entries entries, co_await job->Add(nullptr, {old}));
       StoredRow& row = entries.front().stored;  // The primary index comes first.
+      // Such a row stays as it is, and Validate() lists its column.
+      if (row.key != old.key && stale_.cause.empty()) continue;
       if (row.key != old.key)
         co_return absl::FailedPreconditionError("the primary key of a row would change");
       if (row.value != old.value) changed.push_back(std::move(row));
@@ -210,21 +259,62 @@ Task<absl::Status> TableRebuild::Validate(OwnerSession* session) {
   CO_RETURN_IF_ERROR(constraints.Bind(stale_.sound_constraints, &unchecked));
   for (const check::Problem& problem : unchecked) problems.Add(&table_, problem);
   const IndexCodec codec(*context.after, table_, table_.primary());
-  for (txn::RangeReader reader = Entries(&codec); !reader.done() && problems.count() == 0;) {
+  for (txn::RangeReader reader = Entries(&codec); !reader.done();) {
+    CO_RETURN_IF_ERROR(Judge(report));
     CO_ASSIGN_OR_RETURN(const Page page, co_await reader.Next());
     CO_ASSIGN_OR_RETURN(const std::vector<Row> rows,
                         TableRows(*context.after, table_).DecodeAll(page));
     CO_RETURN_IF_ERROR(co_await constraints.Test(&rows));
     session->DropNotices();
   }
-  if (problems.count() == 0) co_return absl::OkStatus();
-  const check::pb::Problem& first = report.problems(0);
-  co_return absl::FailedPreconditionError(absl::StrCat(first.problem(), " (", first.object(), ")"));
+  co_return Judge(report);
+}
+
+absl::Status TableRebuild::Judge(const check::pb::Report& report) {
+  for (const check::pb::Problem& problem : report.problems()) {
+    const auto constraint =
+        std::ranges::find(stale_.renumbered_constraints, problem.object(),
+                          [](const auto& name) { return "constraint " + QuoteIdentifier(name); });
+    if (constraint != stale_.renumbered_constraints.end()) {
+      stale_.broken_constraints.insert(*constraint);
+    } else if (stale_.cause.empty()) {
+      stale_.broken_parts.insert(problem.object());
+    } else {
+      return absl::FailedPreconditionError(
+          absl::StrCat(problem.problem(), " (", problem.object(), ")"));
+    }
+  }
+  return absl::OkStatus();
+}
+
+void InvalidateConstraint(TableId id, const std::string& name, CatalogChanges* changes) {
+  const std::shared_ptr<Object> copy = CopyObject(*changes->at(id));
+  Table& table = *copy->As<Table>();
+  std::string above;  // The name of the constraint in the table's parents.
+  for (Check& check : table.checks) {
+    if (check.name != name) continue;
+    check.validated = false;
+    above = name;
+  }
+  for (ForeignKey& key : table.foreign_keys) {
+    if (key.name != name) continue;
+    key.validated = false;
+    above = key.parent;
+  }
+  (*changes)[id] = copy;
+  if (above.empty()) return;
+  if (table.partition) InvalidateConstraint(table.partition->parent, above, changes);
+  for (const TableId parent : table.parents) InvalidateConstraint(parent, above, changes);
 }
 
 absl::Status RefuseStaleTable(const Table& table, const StaleTable& stale,
                               const absl::Status& error) {
   if (!check::IsCausedByData(error)) return error;
+  if (stale.cause.empty()) {
+    return SqlError(sqlstate::kNotInPrerequisiteState,
+                    absl::StrCat("cannot restore table \"", table.name,
+                                 "\" with new OIDs: ", ReportOf(error).message));
+  }
   return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
                    .message = absl::StrCat("cannot restore table \"", table.name,
                                            "\" with the present definition of \"", stale.cause,
@@ -235,13 +325,14 @@ absl::Status RefuseStaleTable(const Table& table, const StaleTable& stale,
 }  // namespace
 
 Task<absl::Status> RebuildTables(Database* database, JobRun* run,
-                                 std::shared_ptr<const Catalog> catalog, const StaleTables* stale,
+                                 std::shared_ptr<const Catalog> catalog, StaleTables* stale,
                                  BeforeRebuild before) {
   LoopShared& node = database->core();
-  run->progress() = {"rebuilding", 0, 2 * std::ssize(stale->tables)};
+  run->progress() = {"rebuilding", 0, 3 * std::ssize(stale->tables)};
   // A foreign key is tested against the new index of its parent.
-  for (const auto pass : {&TableRebuild::Rebuild, &TableRebuild::Validate}) {
-    for (const auto& [id, work] : stale->tables) {
+  for (const auto pass :
+       {&TableRebuild::Reroute, &TableRebuild::Rebuild, &TableRebuild::Validate}) {
+    for (auto& [id, work] : stale->tables) {
       const Table* const table = catalog->FindTable(id);
       TableRebuild rebuild(&node, run, &before, table, &work);
       const runtime::Timestamp now = node.catalogs().truetime().Now().latest;
@@ -252,6 +343,13 @@ Task<absl::Status> RebuildTables(Database* database, JobRun* run,
     }
   }
   co_return absl::OkStatus();
+}
+
+void InvalidateBrokenConstraints(const StaleTables& rebuilt, CatalogChanges* changes) {
+  for (const auto& [id, stale] : rebuilt.tables) {
+    for (const std::string& name : stale.broken_constraints)
+      InvalidateConstraint(id, name, changes);
+  }
 }
 
 }  // namespace sql::backup

@@ -105,6 +105,12 @@ pb::Ids Renumbering::Encode() const {
   return ids;
 }
 
+void Renumbering::Add(ObjectId from, ObjectId to) {
+  if (Has(from)) origins_.erase(Map(from));
+  ids_[from] = to;
+  origins_[to] = from;
+}
+
 void Renumbering::UseExisting(const Type& type) { existing_[type.definition->oid] = type; }
 
 ObjectId Renumbering::Map(ObjectId id) const {
@@ -148,8 +154,16 @@ Datum Renumbering::Map(const Type& type, const Datum& value) const {
     return Datum(std::move(record));
   }
   const auto oid = static_cast<uint32_t>(value.integer());
-  const ObjectId id = Map(type.id == TypeId::kRegrole ? IdOfRole(oid) : ObjectId(oid));
+  const ObjectId id = MapValue(type.id == TypeId::kRegrole ? IdOfRole(oid) : ObjectId(oid));
   return Datum(int64_t{static_cast<uint32_t>(id.value())});
+}
+
+ObjectId Renumbering::MapValue(ObjectId id) const {
+  if (Has(id)) return Map(id);
+  // This chain has no cycle, because its start has no new id and each other link has only one.
+  for (auto origin = origins_.find(id); origin != origins_.end(); origin = origins_.find(id))
+    id = origin->second;
+  return id;
 }
 
 void Renumbering::Apply(Object* object) const {
@@ -206,6 +220,16 @@ void Renumbering::ApplyToTable(Table* table) const {
     // A counter whose home is not restored moves to the sequence's own keys.
     if (sequence->home && !Has(*sequence->home)) sequence->home.reset();
     if (sequence->home) sequence->home = Map(*sequence->home);
+  }
+}
+
+void Renumbering::ApplyToBound(Object* object) const {
+  Table* const table = object->As<Table>();
+  if (table == nullptr || !table->partition) return;
+  PartitionBound& bound = *table->partition;
+  for (Datum& value : bound.values) value = Map(bound.types.front(), value);
+  for (Row* end : {&bound.lower.values, &bound.upper.values}) {
+    for (size_t i = 0; i < end->size(); ++i) (*end)[i] = Map(bound.types[i], (*end)[i]);
   }
 }
 

@@ -27,7 +27,7 @@ class Renumbering {
   pb::Ids Encode() const;
 
   // Ids and OIDs share one space of numbers.
-  void Add(ObjectId from, ObjectId to) { ids_[from] = to; }
+  void Add(ObjectId from, ObjectId to);
   bool Has(ObjectId from) const { return ids_.contains(from); }
   // The type replaces the one in the backup whose OID is mapped to its own.
   void UseExisting(const Type& type);
@@ -36,18 +36,24 @@ class Renumbering {
   ObjectId Map(ObjectId id) const;
   uint32_t Map(uint32_t oid) const;
   Type Map(Type type) const;
+  // The OID of an object that is not restored may be a new one too. Its value then gets an OID that
+  // has become free, so that different values stay different.
   Datum Map(const Type& type, const Datum& value) const;
 
-  // Renumbers all of an object but its stored trees.
+  // Renumbers all of an object but its stored trees, and the values in its bound.
   void Apply(Object* object) const;
-  // Renumbers those trees. `to` has the results of Apply() for all objects.
+  // Renumbers the values in the bound of a partition whose rows are renumbered too.
+  void ApplyToBound(Object* object) const;
+  // Renumbers the stored trees. `to` has the results of Apply() for all objects.
   absl::Status ApplyToTrees(const Catalog& from, const Catalog& to, Object* object) const;
 
  private:
+  ObjectId MapValue(ObjectId id) const;
   void ApplyToHead(Object* object) const;
   void ApplyToTable(Table* table) const;
 
   std::map<ObjectId, ObjectId> ids_;
+  std::map<ObjectId, ObjectId> origins_;  // The inverse of `ids_`.
   std::map<uint32_t, Type> existing_;
 };
 

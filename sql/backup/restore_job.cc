@@ -27,6 +27,7 @@
 #include "sql/backup/rebuild.h"
 #include "sql/backup/restore_plan.h"
 #include "sql/backup/selection.h"
+#include "sql/backup/shared_sequences.h"
 #include "sql/backup/span_reads.h"
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/key_space.h"
@@ -97,11 +98,13 @@ class RestoreJob {
   // `created` has the new ids, and `restored` is the cluster's catalog with them.
   StaleTables FindStale(const Catalog& restored, const CatalogChanges& created) const;
   Task<absl::Status> Rebuild();
+  Task<absl::Status> CatchUpSequences(const RestorePlan* plan, const Catalog* cluster);
   Task<absl::Status> BeginRebuild();
   Task<absl::Status> SaveRebuild(txn::Transaction* transaction);
   Task<absl::Status> Publish(TransactionCatalog* catalog, txn::Transaction* transaction);
   Task<absl::Status> LoadLargeObjects(const Object* database, txn::Transaction* transaction);
   void DescribeResult(const RestorePlan& plan, const CatalogChanges& changes, Notes notes);
+  void DescribeRebuild(const CatalogChanges& changes);
   Timestamp at() const { return Timestamp(state_.as_of()); }
 
   const JobBase& base_;
@@ -120,6 +123,7 @@ class RestoreJob {
   Renumbering ids_;
   bool resumes_rebuild_ = false;
   StaleTables rebuilt_;
+  Notes of_sequences_;
   std::string result_;
 };
 
@@ -360,9 +364,29 @@ Task<absl::Status> RestoreJob::Rebuild() {
   const std::shared_ptr<const Catalog> restored =
       cluster->With(base_.schema->catalogs().NewDraftVersion(), changes);
   rebuilt_ = FindStale(*restored, changes);
-  if (rebuilt_.tables.empty()) co_return absl::OkStatus();
-  co_return co_await RebuildTables(base_.database, &run_, restored, &rebuilt_,
-                                   std::bind_front(&RestoreJob::BeginRebuild, this));
+  if (!rebuilt_.tables.empty()) {
+    CO_RETURN_IF_ERROR(co_await RebuildTables(base_.database, &run_, restored, &rebuilt_,
+                                              std::bind_front(&RestoreJob::BeginRebuild, this)));
+  }
+  co_return co_await CatchUpSequences(&plan, cluster.get());
+}
+
+Task<absl::Status> RestoreJob::CatchUpSequences(const RestorePlan* plan, const Catalog* cluster) {
+  const pb::Ids shared = plan->reused().Encode();
+  for (int i = 0; i < shared.from_size(); ++i) {
+    const Table* const saved = backup_->FindTable(TableId(shared.from(i)));
+    if (saved == nullptr || !saved->sequence) continue;
+    // A copy is made to rescue rows, and must not disturb the original.
+    const SharedSequence sequence{
+        .saved = saved,
+        .present = cluster->FindTable(TableId(shared.to(i))),
+        .span = FindSpan(chain_, SpansOf(*backup_, *saved).begin()->value()),
+        .at = at(),
+        .may_move = request_.into_schema().empty()};
+    CO_RETURN_IF_ERROR(
+        co_await CatchUpSequence(base_.database, &archive_, sequence, &of_sequences_));
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> RestoreJob::BeginRebuild() {
@@ -383,7 +407,7 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
   const std::shared_ptr<const Catalog> cluster = catalog->current();
   CO_ASSIGN_OR_RETURN(const RestorePlan plan, MakePlan(cluster.get()));
   Notes notes;
-  CO_ASSIGN_OR_RETURN(const CatalogChanges changes, plan.Changes(ids_, &notes));
+  CO_ASSIGN_OR_RETURN(CatalogChanges changes, plan.Changes(ids_, &notes));
   const std::set<uint64_t> loaded(state_.loaded().begin(), state_.loaded().end());
   for (const auto& [id, object] : plan.created()) {
     if (object->kind != Object::Kind::kStored || loaded.contains(id.value())) continue;
@@ -399,6 +423,7 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
     if (!plan.reused().Has(database->id) || !request_.scope().tables().empty()) continue;
     CO_RETURN_IF_ERROR(co_await LoadLargeObjects(database, transaction));
   }
+  InvalidateBrokenConstraints(rebuilt_, &changes);
   DescribeResult(plan, changes, std::move(notes));
   CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
   CO_RETURN_IF_ERROR(AuditJob(base_, run_, result_, transaction));
@@ -426,15 +451,35 @@ void RestoreJob::DescribeResult(const RestorePlan& plan, const CatalogChanges& c
                                  "\" have the privileges of that time, except for missing roles"));
   }
   NameLeftOut(*backup_, plan, request_.scope(), &notes);
+  if (!request_.scope().tables().empty() &&
+      (chain_.cluster() != base_.cluster || !request_.into_database().empty()))
+    NameLooseOids(*backup_, plan, &notes);
+  notes.insert(notes.end(), of_sequences_.begin(), of_sequences_.end());
   notes.insert(notes.begin(), left_out_.begin(), left_out_.end());
   for (const std::string& note : notes) absl::StrAppend(&result_, "; ", note);
-  if (!rebuilt_.tables.empty()) {
-    const auto name = [&changes](std::string* text, const auto& table) {
-      text->append(changes.at(table.first)->name);
-    };
-    absl::StrAppend(&result_, "; rebuilt or validated with the present functions and types: ",
-                    absl::StrJoin(rebuilt_.tables, ", ", name));
+  DescribeRebuild(changes);
+}
+
+void RestoreJob::DescribeRebuild(const CatalogChanges& changes) {
+  std::vector<std::string> renumbered;
+  std::vector<std::string> not_valid;
+  std::vector<std::string> broken;
+  std::vector<std::string> redefined;
+  for (const auto& [id, stale] : rebuilt_.tables) {
+    const std::string& name = changes.at(id)->name;
+    (stale.cause.empty() ? renumbered : redefined).push_back(name);
+    for (const std::string& constraint : stale.broken_constraints)
+      not_valid.push_back(absl::StrCat(constraint, " of ", name));
+    for (const std::string& part : stale.broken_parts)
+      broken.push_back(absl::StrCat(part, " of ", name));
   }
+  const auto list = [this](const char* start, const std::vector<std::string>& names) {
+    if (!names.empty()) absl::StrAppend(&result_, "; ", start, ": ", absl::StrJoin(names, ", "));
+  };
+  list("rebuilt or validated with the new OIDs", renumbered);
+  list("some rows now break these constraints, which are NOT VALID", not_valid);
+  list("isochron.check() lists the rows that now break these", broken);
+  list("rebuilt or validated with the present functions and types", redefined);
 }
 
 // The large objects of an existing database would be visible at once, so they come last.

@@ -350,6 +350,7 @@ absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids, Notes* note
   for (const CatalogChanges* objects : {&objects_.created, &objects_.merged}) {
     for (const auto& [id, original] : *objects) {
       const std::shared_ptr<Object> object = CopyObject(*original);
+      ids.ApplyToBound(object.get());
       ids.Apply(object.get());
       if (!ids.Has(id) || (objects == &objects_.created && cluster_->Find(object->id) != nullptr))
         return changed(object->name);

@@ -5,6 +5,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "sql/backup/oid_dependents.h"
 #include "sql/backup/renumbering.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/routine.h"
@@ -28,6 +29,12 @@ class StaleFinder {
  private:
   StaleTable Judge(const Table& table);
   void AddReferences(const Table& table);
+  void AddRenumbering(const Table& table);
+  bool IsRenumbered(const Table& table, const ForeignKey& key);
+  const OidDependents& DependentsIn(const Table& table);
+  bool ReachesOids(ObjectId start);
+  // Returns the objects that shape values among `pending` and all that these use.
+  std::vector<const Object*> Reached(std::vector<ObjectId> pending);
   // These return whether a change is reached, and then set the table's cause.
   bool Reaches(const Table& table, const Definition& definition, StaleTable* stale);
   bool Reaches(std::vector<ObjectId> pending, StaleTable* stale);
@@ -37,6 +44,8 @@ class StaleFinder {
   const RestoredCatalog& restored_;
   const Catalog& catalog_ = *restored_.catalog;
   std::map<ObjectId, std::vector<ObjectId>> uses_;
+  std::map<TableId, OidDependents> dependents_;
+  std::map<ObjectId, bool> reaches_oids_;
   StaleTables result_;
 };
 
@@ -49,7 +58,9 @@ StaleTables StaleFinder::Find() {
     result_.tables[id] = Judge(*table);
   }
   for (const Table* table : tables) AddReferences(*table);
-  std::erase_if(result_.tables, [](const auto& one) { return one.second.cause.empty(); });
+  for (const Table* table : tables) AddRenumbering(*table);
+  std::erase_if(result_.tables,
+                [](const auto& one) { return one.second.cause.empty() && !one.second.renumbered; });
   return std::move(result_);
 }
 
@@ -93,6 +104,69 @@ void StaleFinder::AddReferences(const Table& table) {
   }
 }
 
+void StaleFinder::AddRenumbering(const Table& table) {
+  StaleTable& stale = result_.tables[table.id];
+  const OidDependents& oids = DependentsIn(table);
+  for (const Table* parent = catalog_.ParentOf(table); parent != nullptr;
+       parent = catalog_.ParentOf(*parent))
+    stale.rerouted |= DependentsIn(*parent).MovesRows();
+  stale.renumbered = stale.rerouted;
+  for (const Column& column : table.columns) {
+    if (column.hidden) continue;
+    stale.rows |= oids.MustCompute(column);
+    stale.renumbered |= oids.MustCompute(column) || oids.AffectsDomainOf(column);
+  }
+  for (const Index& index : table.indexes) {
+    if (index.id == table.primary().id || (!stale.rerouted && !oids.Affects(index))) continue;
+    stale.renumbered = true;
+    if (std::ranges::count(stale.indexes, index.id) == 0) stale.indexes.push_back(index.id);
+  }
+  // A row that moves meets the constraints of its new partition.
+  for (const Check& check : table.checks) {
+    if (stale.rerouted || oids.Affects(check.condition))
+      stale.renumbered_constraints.insert(check.name);
+  }
+  for (const ForeignKey& key : table.foreign_keys) {
+    if (stale.rerouted || IsRenumbered(table, key)) stale.renumbered_constraints.insert(key.name);
+  }
+  for (const std::string& name : stale.renumbered_constraints) stale.sound_constraints.erase(name);
+  stale.renumbered |= !stale.renumbered_constraints.empty();
+}
+
+// A key still holds if the load has rewritten both of its sides, or neither.
+bool StaleFinder::IsRenumbered(const Table& table, const ForeignKey& key) {
+  const Table& parent = *catalog_.FindTable(key.referenced_table);
+  for (const Table* above = catalog_.ParentOf(parent); above != nullptr;
+       above = catalog_.ParentOf(*above)) {
+    if (DependentsIn(*above).MovesRows()) return true;
+  }
+  const OidDependents& ours = DependentsIn(table);
+  const OidDependents& theirs = DependentsIn(parent);
+  for (size_t i = 0; i < key.columns.size(); ++i) {
+    const Column& own = table.columns[*table.FindColumn(key.columns[i])];
+    const Column& other = parent.columns[*parent.FindColumn(key.referenced_columns[i])];
+    if (ours.MustCompute(own) || theirs.MustCompute(other) ||
+        ours.Changes(own.id) != theirs.Changes(other.id))
+      return true;
+  }
+  return false;
+}
+
+const OidDependents& StaleFinder::DependentsIn(const Table& table) {
+  return dependents_
+      .try_emplace(table.id, &catalog_, &table, [this](ObjectId id) { return ReachesOids(id); })
+      .first->second;
+}
+
+bool StaleFinder::ReachesOids(ObjectId start) {
+  const auto [entry, is_new] = reaches_oids_.try_emplace(start);
+  if (is_new) {
+    entry->second = std::ranges::any_of(
+        Reached({start}), [this](const Object* used) { return MentionsOids(catalog_, *used); });
+  }
+  return entry->second;
+}
+
 bool StaleFinder::Reaches(const Table& table, const Definition& definition, StaleTable* stale) {
   std::vector<ObjectId> used;
   used.reserve(definition.uses.size());
@@ -112,12 +186,20 @@ bool StaleFinder::Reaches(const Table& table, const Definition& definition, Stal
 
 bool StaleFinder::Reaches(std::vector<ObjectId> pending, StaleTable* stale) {
   bool reached = false;
+  for (const Object* object : Reached(std::move(pending))) {
+    if (HasChanged(*object) && !std::exchange(reached, true)) stale->cause = object->name;
+  }
+  return reached;
+}
+
+std::vector<const Object*> StaleFinder::Reached(std::vector<ObjectId> pending) {
+  std::vector<const Object*> reached;
   std::set<ObjectId> seen;
   while (!pending.empty()) {
     const Object* const object = catalog_.Find(pending.back());
     pending.pop_back();
     if (object == nullptr || !ShapesValues(*object) || !seen.insert(object->id).second) continue;
-    if (HasChanged(*object) && !std::exchange(reached, true)) stale->cause = object->name;
+    reached.push_back(object);
     const std::vector<ObjectId>& used = UsedBy(*object);
     pending.insert(pending.end(), used.begin(), used.end());
   }

@@ -1,5 +1,6 @@
 // Finds the restored tables whose stored values may be wrong, because they were computed with a
 // function, a type or a search configuration that the restore shares and that has changed since.
+// So may those that were computed from OIDs (oid_dependents.h).
 //
 // It may name a table too many, and never one too few. A shared object counts as changed unless the
 // backup is of this cluster and has the object's present revision. A body that is a string counts
@@ -20,10 +21,17 @@
 namespace sql::backup {
 
 struct StaleTable {
-  std::string cause = {};                        // The name of a changed object.
+  std::string cause = {};                        // The name of a changed object, if any.
   bool rows = false;                             // Its generated columns must be computed again.
   std::vector<IndexId> indexes = {};             // They must be built again.
   std::set<std::string> sound_constraints = {};  // The CHECKs and foreign keys that need no test.
+
+  bool renumbered = false;                            // Some part of it depends on OIDs.
+  bool rerouted = false;                              // Its rows may belong to other partitions.
+  std::set<std::string> renumbered_constraints = {};  // These depend on OIDs.
+  // The rebuild lists what the rows break with their new OIDs: such constraints, and other parts.
+  std::set<std::string> broken_constraints = {};
+  std::set<std::string> broken_parts = {};
 };
 
 struct StaleTables {

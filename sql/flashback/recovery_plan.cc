@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/left_out.h"
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
@@ -15,6 +16,7 @@
 #include "sql/catalog/publication.h"
 #include "sql/catalog/range_parts.h"
 #include "sql/catalog/rights.h"
+#include "sql/catalog/user_operator.h"
 #include "sql/define/dependencies.h"
 #include "sql/expression/library_versions.h"
 #include "sql/types/error.h"
@@ -75,6 +77,8 @@ absl::Status RecoveryPlan::Make(const std::vector<const Table*>& named) {
   if (time_.enforces()) backup::PlanRoles(time_, &objects_, &omissions_);
   if (!into_schema_.empty()) return absl::OkStatus();
   for (const TableId id : tables_) NoteLostDependents(*then_.FindTable(id));
+  for (const std::string& left : backup::CastsAndOperatorsLeft(then_, objects_.created))
+    omissions_.push_back(left + " is not recovered");
   return absl::OkStatus();
 }
 
@@ -208,6 +212,16 @@ absl::Status RecoveryPlan::CheckNamesAreFree(const Object& object) const {
 }
 
 void RecoveryPlan::NoteLostDependents(const Table& old) {
+  for (const ObjectId id : old.UsedObjects()) {
+    const Table* const before = then_.FindTable(id);
+    const Table* const shared = now_.FindTable(id);
+    if (shared == nullptr || !shared->sequence || sequences_.contains(id) ||
+        shared->sequence->generation == before->sequence->generation)
+      continue;
+    omissions_.push_back(absl::StrCat("sequence \"", shared->name,
+                                      "\" has restarted, and may repeat the values of \"", old.name,
+                                      "\""));
+  }
   const Table* const present = now_.FindTable(old.id);
   for (const Index& index : old.indexes) {
     if (present == nullptr || present->FindIndex(index.name) != nullptr ||
@@ -217,7 +231,7 @@ void RecoveryPlan::NoteLostDependents(const Table& old) {
   }
   if (present != nullptr) return;
   for (const Object* const user : then_.objects().Listed(ObjectSet::List::UsersOf(old.id))) {
-    if (objects_.created.contains(user->id)) continue;
+    if (objects_.created.contains(user->id) || CallingObject::HasKind(user->kind)) continue;
     omissions_.push_back(absl::StrCat("\"", user->name, "\" depended on \"", old.name,
                                       "\", and that part of the schema is not recovered"));
   }

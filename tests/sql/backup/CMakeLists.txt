@@ -1,6 +1,6 @@
 add_isochron_test(sql_backup_test SOURCES files_test.cc LINK sql_backup)
 
-foreach(suite Manual Objects Shared Places Bucket Large)
+foreach(suite Manual Objects Oids Shared Places Bucket Large)
   string(TOLOWER ${suite} name)
   add_node_test(backup.${name} backup_test.py ${suite})
 endforeach()

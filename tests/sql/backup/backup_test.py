@@ -184,6 +184,106 @@ class Objects(Case):
         self.assertIn("span", self.restore("--table", "t", status=1))
 
 
+class Oids(Case):
+    """Restores what was computed from values that name objects."""
+
+    SCHEMA = """
+        CREATE EXTENSION btree_gin; CREATE EXTENSION btree_gist; CREATE EXTENSION vector;
+        CREATE TABLE gone (); DROP TABLE gone; CREATE TABLE o (); CREATE TABLE p ();
+        CREATE TYPE pair AS (r regclass, n int); CREATE DOMAIN names AS regclass[];
+        CREATE DOMAIN known AS regclass CHECK (VALUE IN ('o', 'p'));
+        CREATE FUNCTION of_o() RETURNS oid IMMUTABLE RETURN 'o'::regclass::oid;
+        CREATE TABLE t (id int PRIMARY KEY, r known, a regclass[], pairs pair[], d names,
+                        number oid GENERATED ALWAYS AS (r::oid) STORED UNIQUE,
+                        own oid GENERATED ALWAYS AS (of_o()) STORED, CHECK (number = r::oid));
+        CREATE INDEX ON t USING gin (a); CREATE INDEX ON t USING gin (pairs);
+        CREATE INDEX ON t USING gin (d); CREATE INDEX ON t USING gin (r);
+        CREATE INDEX ON t USING hash (a); CREATE INDEX ON t USING gist (r);
+        CREATE INDEX ON t USING brin (r); CREATE INDEX ON t (pairs) INCLUDE (own);
+        CREATE INDEX ON t ((r::oid::int8)); CREATE INDEX ON t ((id::oid::regclass));
+        CREATE INDEX ON t (id) WHERE r::oid::int8 % 2 = 0;
+        CREATE FUNCTION number_of(r regclass) RETURNS oid IMMUTABLE LANGUAGE plpgsql
+          AS 'BEGIN RETURN (SELECT r::oid WHERE of_o() > 0); END';
+        CREATE INDEX ON t (number_of(r));
+        CREATE ROLE ada; ALTER TABLE t OWNER TO ada; GRANT SELECT ON o TO ada;
+        INSERT INTO t VALUES (1, 'o', '{o}', '{"(o,1)"}', '{o}'), (2, 'p', '{p}', '{}', NULL);
+        CREATE TABLE audit (r regclass, id int, j jsonb, e vector(2), PRIMARY KEY (r, id));
+        INSERT INTO audit SELECT r, n, jsonb_build_object('n', n), ARRAY[n, 1]
+          FROM unnest('{o,p,t}'::regclass[]) r, generate_series(1, 400) n;
+        CREATE INDEX ON audit USING gin (j); CREATE INDEX ON audit USING hnsw (e vector_l2_ops);
+        CREATE TABLE notes (r regclass, id int, n int, tags int[], PRIMARY KEY (r, id, n))
+          WITH (interleave_in = 'audit');
+        CREATE INDEX ON notes USING gin (tags); INSERT INTO notes VALUES ('o', 1, 1, '{7}');
+        CREATE TABLE listed (r regclass) PARTITION BY LIST (r);
+        CREATE TABLE listed_o PARTITION OF listed FOR VALUES IN ('o', NULL);
+        CREATE TABLE listed_rest PARTITION OF listed DEFAULT;
+        CREATE TABLE ranged (r regclass) PARTITION BY RANGE (r);
+        CREATE TABLE ranged_o PARTITION OF ranged FOR VALUES FROM (MINVALUE) TO ('p');
+        CREATE TABLE ranged_rest PARTITION OF ranged FOR VALUES FROM ('p') TO (MAXVALUE);
+        CREATE TABLE hashed (r regclass, n int) PARTITION BY HASH ((r::oid::int8));
+        CREATE INDEX ON hashed (n);
+        CREATE TABLE even PARTITION OF hashed FOR VALUES WITH (MODULUS 2, REMAINDER 0);
+        CREATE TABLE odd (n int, r regclass PRIMARY KEY);
+        ALTER TABLE hashed ATTACH PARTITION odd FOR VALUES WITH (MODULUS 2, REMAINDER 1);
+        INSERT INTO listed VALUES ('o'), ('p'); INSERT INTO ranged VALUES ('o'), ('p');
+        INSERT INTO hashed SELECT oid, 1 FROM pg_class WHERE oid >= 16384 AND relkind = 'r'"""
+    PROBES = ["SELECT id FROM t WHERE a @> '{o}' AND number = 'o'::regclass AND own = number",
+              "SELECT count(*) FROM audit WHERE j @> '{\"n\": 5}'",
+              "SELECT id FROM audit ORDER BY e <-> '[9,1]' LIMIT 1",
+              "SELECT r FROM notes WHERE tags @> '{7}'",
+              "SELECT tableoid::regclass FROM listed WHERE r = 'o'::regclass",
+              "SELECT tableoid::regclass FROM ranged WHERE r = 'p'::regclass",
+              "SELECT count(*) FROM hashed",
+              "SELECT count(*) FROM hashed WHERE r::oid::int8 = 'o'::regclass::oid::int8",
+              "SELECT * FROM isochron.check()"]
+
+    def test_indexes_columns_and_partitions_follow_the_new_oids(self):
+        self.new_cluster()
+        self.sql(self.SCHEMA)
+        expected = ["1", "3", "9", "o", "listed_o", "ranged_rest", "11", "1"]
+        self.assertEqual(expected, self.sql(*self.PROBES).splitlines())
+        self.backup()
+        said = self.restore("--database", "isochron", "--into-database", "r")
+        self.assertNotIn("break", said)
+        self.assertEqual(expected, self.sql(*self.PROBES, on="r").splitlines())
+        self.assertIn("keep its old OID in listed.r", self.restore(
+            "--table", "listed", "--database", "isochron", "--into-database", "alone"))
+        self.new_cluster()
+        self.restore()
+        self.assertEqual(expected, self.sql(*self.PROBES).splitlines())
+
+    def test_the_oid_of_a_dropped_table_names_no_restored_one(self):
+        self.new_cluster()
+        self.sql("CREATE TABLE gone ()", "CREATE TABLE o ()",
+                 "CREATE TABLE audit (r regclass, id int, what text, PRIMARY KEY (r, id))",
+                 "INSERT INTO audit VALUES ('gone', 1, 'of gone'), ('o', 1, 'of o')")
+        gone = self.sql("SELECT 'gone'::regclass::oid", "DROP TABLE gone")
+        self.backup()
+        self.new_cluster()
+        self.restore()
+        self.assertEqual(["o", "of gone|f", "of o|t"], self.sql(
+            f"SELECT {gone}::regclass", "SELECT what, r IN (SELECT oid FROM pg_class) FROM audit "
+            "ORDER BY 1").splitlines())
+
+    def test_what_the_new_oids_break_is_named_and_no_row_is_lost(self):
+        self.new_cluster()
+        self.sql("""
+            CREATE TABLE keys (r regclass PRIMARY KEY); INSERT INTO keys VALUES ('keys');
+            CREATE TABLE t (r regclass, o oid REFERENCES keys, CONSTRAINT same CHECK (r = o));
+            CREATE TABLE child () INHERITS (t); INSERT INTO child VALUES ('keys', 'keys'::regclass);
+            CREATE TABLE sound (r regclass REFERENCES keys CHECK (r = 'keys'::regclass));
+            CREATE TABLE g (r regclass, k oid GENERATED ALWAYS AS (r::oid) STORED PRIMARY KEY);
+            INSERT INTO t VALUES (NULL, 'keys'::regclass); INSERT INTO sound VALUES ('keys');
+            INSERT INTO g VALUES ('keys')""")
+        self.backup()
+        said = self.restore("--database", "isochron", "--into-database", "r")
+        self.assertIn("NOT VALID: t_o_fkey of t, same of child;", said)
+        self.assertIn("now break these: column k of g", said)
+        self.assertEqual(["child|same", "t|same", "t|t_o_fkey", "2", "keys"], self.sql(
+            "SELECT conrelid::regclass::text, conname FROM pg_constraint WHERE NOT convalidated "
+            "ORDER BY 1, 2", "SELECT count(*) FROM t", "SELECT r FROM g", on="r").splitlines())
+
+
 class Shared(Case):
     """Restores tables beside objects that they use, and that have changed since the backup."""
 
@@ -277,6 +377,40 @@ class Shared(Case):
         self.assertIn("validated", self.restore_tables("fits"))
         self.restore("--table", "checked", "--into-database", "old")
         self.assertEqual("1\n2", self.sql("SELECT f(n) FROM checked ORDER BY 1", on="old"))
+
+    def test_a_shared_sequence_repeats_no_value(self):
+        self.sql("CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1; CREATE SEQUENCE ahead",
+                 "CREATE SEQUENCE narrow",
+                 "CREATE TABLE t (id int PRIMARY KEY DEFAULT nextval('up'), "
+                 "d int UNIQUE DEFAULT nextval('down'), a int DEFAULT nextval('ahead'), "
+                 "n int DEFAULT nextval('narrow'))",
+                 "INSERT INTO t SELECT FROM generate_series(1, 5)")
+        self.backup()
+        before = self.commit("DELETE FROM t WHERE id = 5")
+        self.sql("ALTER SEQUENCE up RESTART")
+        recovery = self.call("sh", "-c", f"""psql -XAtq isochron 2>&1 \
+            -c "SELECT isochron.recover_table('t', before => '{before}')" """)
+        self.assertIn('sequence "up" has restarted', recovery)
+        self.sql("DROP TABLE t; DROP SEQUENCE up, down, narrow; SELECT setval('ahead', 1000)",
+                 "CREATE SEQUENCE up; CREATE SEQUENCE down INCREMENT -1",
+                 "CREATE SEQUENCE narrow MAXVALUE 2")
+        self.assertIn('"public.up" may repeat', self.restore("--table=t", "--into-schema=copy"))
+        self.assertEqual("f", self.sql("SELECT is_called FROM up"))
+        said = self.restore_tables("t")
+        self.assertEqual([("up", "has"), ("down", "has"), ("narrow", "may")],
+                         re.findall(r'sequence "public.(\w+)" (\w+)', said))
+        self.assertEqual("t|t|1001", self.sql(
+            "INSERT INTO t DEFAULT VALUES RETURNING id > 5, d < -5, a"))
+
+    def test_the_casts_and_operators_of_a_type_are_named(self):
+        self.sql("CREATE TYPE mood AS ENUM ('low'); CREATE TABLE t (m mood)",
+                 "CREATE CAST (varchar AS mood) WITH INOUT AS IMPLICIT",
+                 "CREATE FUNCTION is_low(mood) RETURNS bool RETURN true",
+                 "CREATE OPERATOR @! (FUNCTION = is_low, RIGHTARG = mood)")
+        self.backup()
+        self.sql("DROP TABLE t; DROP TYPE mood CASCADE")
+        self.assertIn("types: cast (character varying AS mood), operator @! (mood)",
+                      self.restore_tables("t"))
 
     def test_a_policy_reads_the_existing_table(self):
         self.sql("""
