@@ -17,6 +17,8 @@
 namespace sql::changes {
 namespace {
 
+bool LacksBinaryFormInPostgresql(const Type& type) { return type.id == TypeId::kQueryInt; }
+
 class Pgoutput final : public OutputPlugin {
  public:
   explicit Pgoutput(const SessionFacts* session) : session_(*session) {}
@@ -119,9 +121,10 @@ class Pgoutput final : public OutputPlugin {
         continue;
       }
       const Type& type = field.column->type;
+      const bool binary = binary_values_ && !AnyNestedType(type, LacksBinaryFormInPostgresql);
       const std::string bytes =
-          binary_values_ ? ToBinary(type, value) : ToText(type, value, session_.format());
-      absl::StrAppend(out, binary_values_ ? "b" : "t", BigEndian<4>(bytes.size()), bytes);
+          binary ? ToBinary(type, value) : ToText(type, value, session_.format());
+      absl::StrAppend(out, binary ? "b" : "t", BigEndian<4>(bytes.size()), bytes);
     }
   }
 

@@ -23,7 +23,7 @@ std::string TablesQuery(const std::vector<std::string>& publications, int versio
   const auto quote = [](std::string* out, const std::string& name) { *out += QuoteConstant(name); };
   return absl::StrCat(
       "SELECT t.schemaname, t.tablename, t.pubname, c.oid, c.relkind, t.rowfilter, a.attname, "
-      "a.attgenerated <> '' "
+      "a.attgenerated <> '', a.atttypid IN (790, 791) "  // These types are money and money[].
       "FROM pg_catalog.pg_publication_tables t "
       "JOIN pg_catalog.pg_namespace n ON n.nspname = t.schemaname "
       "JOIN pg_catalog.pg_class c ON c.relnamespace = n.oid AND c.relname = t.tablename "
@@ -67,11 +67,35 @@ Task<absl::Status> LeaveOutPartitions(Publisher* publisher, std::map<std::string
 
 }  // namespace
 
+Task<absl::StatusOr<bool>> AskForOwnMoneyFormat(Publisher* publisher) {
+  // An Isochron always has the locale C, but may be too old to know the type.
+  CO_ASSIGN_OR_RETURN(const std::vector<Publisher::TextRow> in_c,
+                      co_await publisher->Query(
+                          "SELECT 1 WHERE pg_catalog.current_setting('lc_monetary') = 'C'", 1));
+  if (!in_c.empty()) co_return true;
+  CO_ASSIGN_OR_RETURN(
+      const std::vector<Publisher::TextRow> changed,
+      co_await publisher->Query("SELECT pg_catalog.set_config('lc_monetary', 'C', false) "
+                                "WHERE pg_catalog.scale(1::money::numeric) = 2",
+                                1));
+  co_return !changed.empty();
+}
+
 Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,
                                                  std::vector<std::string> publications) {
   CO_ASSIGN_OR_RETURN(
       const std::vector<Publisher::TextRow> rows,
-      co_await publisher->Query(TablesQuery(publications, publisher->version()), 8));
+      co_await publisher->Query(TablesQuery(publications, publisher->version()), 9));
+  const auto money = std::ranges::find_if(rows, [](const auto& row) { return row[8] == "t"; });
+  if (money != rows.end()) {
+    CO_ASSIGN_OR_RETURN(const bool has_cents, co_await AskForOwnMoneyFormat(publisher));
+    if (!has_cents) {
+      co_return SqlError(
+          sqlstate::kFeatureNotSupported,
+          absl::StrCat("cannot subscribe to table \"", (*money)[1].value_or(""),
+                       "\", because the publisher's money does not have two decimals"));
+    }
+  }
   std::map<TableName, std::map<std::string, OfferedTable>> listed;
   std::map<std::string, TableName> names;
   bool has_partitioned = false;

@@ -25,6 +25,10 @@ struct OfferedTable {
 };
 using OfferedTables = std::map<TableName, OfferedTable>;
 
+// Makes the connection write money as Isochron reads it. Returns false, and changes nothing, if the
+// publisher's money does not have two decimals, because its amounts would then change.
+runtime::Task<absl::StatusOr<bool>> AskForOwnMoneyFormat(Publisher* publisher);
+
 // Returns the tables of the publications. A partition is left out if its rows come under the name
 // of an ancestor.
 runtime::Task<absl::StatusOr<OfferedTables>> AskForTables(Publisher* publisher,

@@ -34,6 +34,9 @@ using syntax::ChangeSubscription;
 
 constexpr runtime::Duration kSlotCleanupMax = std::chrono::seconds(10);
 
+// From this version on, the standbys of PostgreSQL can keep a copy of a slot.
+constexpr int kHasFailoverSlots = 17;
+
 // This state is shared by all attempts of one statement.
 struct StatementState {
   BlockStep::Work change_catalog;
@@ -57,6 +60,31 @@ Task<absl::StatusOr<Publisher::Pointer>> ConnectFor(const Subscription* subscrip
 Task<absl::Status> DropPublishersSlot(Publisher* publisher, std::string slot) {
   co_return (co_await publisher->Query("DROP_REPLICATION_SLOT " + QuoteName(slot) + " WAIT"))
       .status();
+}
+
+absl::Status CheckPublisherHasFailover(const Publisher& publisher) {
+  if (publisher.version() >= kHasFailoverSlots) return absl::OkStatus();
+  return NotSupported("failover with a publisher other than PostgreSQL 17 or later");
+}
+
+// Only the slot stores the option.
+Task<absl::Status> SetFailoverOfSlot(Publisher* publisher, std::string slot, bool failover) {
+  if (absl::Status has = CheckPublisherHasFailover(*publisher); !has.ok())
+    co_return failover ? has : absl::OkStatus();
+  const std::string alter = absl::StrCat("ALTER_REPLICATION_SLOT ", QuoteName(slot), " (FAILOVER ",
+                                         failover ? "true" : "false", ")");
+  co_return (co_await publisher->Query(alter)).status();
+}
+
+Task<absl::Status> AlterFailover(const Subscription* subscription, bool failover, Frame* frame) {
+  // The job of an enabled one holds the slot.
+  if (subscription->enabled || subscription->slot.empty()) {
+    co_return SqlError(
+        sqlstate::kNotInPrerequisiteState,
+        "failover can be set only for a subscription that is disabled and has a slot");
+  }
+  CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher, co_await ConnectFor(subscription, frame));
+  co_return co_await SetFailoverOfSlot(publisher.get(), subscription->slot, failover);
 }
 
 // Makes the subscription's tables those that the publisher offers.
@@ -88,6 +116,8 @@ Task<absl::Status> WorkAtPublisher(StatementState* state, const Subscription* su
                                    Frame* frame) {
   const ChangeSubscription& written = WrittenIn(*frame);
   if (written.connection) CO_RETURN_IF_ERROR(ConnectionString::Parse(*written.connection).status());
+  if (written.failover && written.kind == ChangeSubscription::Kind::kAlter)
+    co_return co_await AlterFailover(subscription, *written.failover, frame);
   if (!written.refreshes) {
     if (written.kind != ChangeSubscription::Kind::kCreate) co_return absl::OkStatus();
     frame->Warn(sqlstate::kWarning,
@@ -97,9 +127,14 @@ Task<absl::Status> WorkAtPublisher(StatementState* state, const Subscription* su
   }
   CO_ASSIGN_OR_RETURN(Publisher::Pointer publisher, co_await ConnectFor(subscription, frame));
   CO_RETURN_IF_ERROR(co_await RefreshTables(subscription, publisher.get(), frame));
+  const bool failover = written.failover.value_or(false);
+  if (failover && !written.creates_slot)
+    co_return co_await SetFailoverOfSlot(publisher.get(), subscription->slot, failover);
+  if (failover) CO_RETURN_IF_ERROR(CheckPublisherHasFailover(*publisher));
   if (!written.creates_slot || state->slot_maker != nullptr) co_return absl::OkStatus();
-  const std::string create = absl::StrCat("CREATE_REPLICATION_SLOT ", QuoteName(subscription->slot),
-                                          " LOGICAL pgoutput (SNAPSHOT 'nothing')");
+  const std::string create =
+      absl::StrCat("CREATE_REPLICATION_SLOT ", QuoteName(subscription->slot),
+                   " LOGICAL pgoutput (SNAPSHOT 'nothing'", failover ? ", FAILOVER)" : ")");
   CO_RETURN_IF_ERROR((co_await publisher->Query(create, 4)).status());
   state->slot_maker = std::move(publisher);
   co_return absl::OkStatus();
@@ -186,6 +221,9 @@ Task<absl::Status> BeginStatement(Frame* frame) {
   const ChangeSubscription& written = WrittenIn(*frame);
   if (written.creates_slot)
     co_return RequireOwnTransaction(*frame, "CREATE SUBSCRIPTION ... WITH (create_slot = true)");
+  if (written.kind == ChangeSubscription::Kind::kAlter ? written.failover.has_value()
+                                                       : written.failover == true)
+    co_return RequireOwnTransaction(*frame, "a change of failover");
   if (written.kind != ChangeSubscription::Kind::kDrop) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
   const Subscription* const subscription = FindSubscription(frame->catalog(), written.name);

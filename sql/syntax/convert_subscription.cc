@@ -81,6 +81,7 @@ absl::StatusOr<SubscriptionFlags> ReadSubscriptionOptions(PgNodes options,
   change->enabled = WrittenFlag(flags, "enabled");
   change->binary = WrittenFlag(flags, "binary");
   change->disable_on_error = WrittenFlag(flags, "disable_on_error");
+  change->failover = WrittenFlag(flags, "failover");
   change->copies = WrittenFlag(flags, "copy_data").value_or(true);
   return flags;
 }
@@ -96,12 +97,13 @@ absl::StatusOr<ChangeSubscription> ToCreateSubscription(
       .name = written.subname,
       .publications = ToStrings(List(written.n_publication, written.publication)),
       .connection = written.conninfo};
-  ASSIGN_OR_RETURN(const SubscriptionFlags flags,
-                   ReadSubscriptionOptions(List(written.n_options, written.options),
-                                           {"connect", "enabled", "create_slot", "slot_name",
-                                            "copy_data", "synchronous_commit", "binary",
-                                            "streaming", "two_phase", "disable_on_error"},
-                                           &change, conversion));
+  ASSIGN_OR_RETURN(
+      const SubscriptionFlags flags,
+      ReadSubscriptionOptions(
+          List(written.n_options, written.options),
+          {"connect", "enabled", "create_slot", "slot_name", "copy_data", "synchronous_commit",
+           "binary", "streaming", "two_phase", "disable_on_error", "failover"},
+          &change, conversion));
   change.refreshes = WrittenFlag(flags, "connect").value_or(true);
   for (const char* const name : {"enabled", "create_slot", "copy_data"}) {
     if (!change.refreshes && WrittenFlag(flags, name) == true)
@@ -115,6 +117,8 @@ absl::StatusOr<ChangeSubscription> ToCreateSubscription(
         sqlstate::kSyntaxError,
         absl::StrCat("subscription with slot_name = NONE must also set ", name, " = false"));
   }
+  if (change.failover == true && (!change.refreshes || change.slot == ""))
+    return NotSupported("failover with connect = false or slot_name = NONE");
   change.enabled = change.enabled.value_or(change.refreshes);
   change.creates_slot = WrittenFlag(flags, "create_slot").value_or(change.refreshes);
   change.slot = change.slot.value_or(change.name);
@@ -153,8 +157,8 @@ absl::StatusOr<ChangeSubscription> ToAlterSubscription(
       allowed = {"lsn"};
       break;
     default:
-      allowed = {"slot_name", "synchronous_commit", "binary",
-                 "streaming", "disable_on_error",   "until_lsn"};
+      allowed = {"slot_name",        "synchronous_commit", "binary",  "streaming",
+                 "disable_on_error", "until_lsn",          "failover"};
   }
   ASSIGN_OR_RETURN(const SubscriptionFlags flags,
                    ReadSubscriptionOptions(List(written.n_options, written.options), allowed,

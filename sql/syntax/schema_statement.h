@@ -330,8 +330,9 @@ struct ChangeSubscription {
 
   // What it does at the publisher.
   bool creates_slot = false;
-  bool refreshes = false;  // It asks for the published tables.
-  bool copies = true;      // The new ones among them get a first copy.
+  bool refreshes = false;             // It asks for the published tables.
+  bool copies = true;                 // The new ones among them get a first copy.
+  std::optional<bool> failover = {};  // The publisher's standbys keep a copy of the slot.
 };
 
 // ALTER of a table or any other kind of object. The kinds share most of their actions.

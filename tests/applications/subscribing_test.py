@@ -147,6 +147,38 @@ class Subscribing(unittest.TestCase):
     def test_binary_rows_from_isochron(self):
         self.copy_and_follow(self.isochron, "WITH (binary)")
 
+    def test_postgresql_gets_text_for_a_type_without_a_binary_form(self):
+        ours, theirs = self.isochron.create("queries"), self.postgresql.create("queries")
+        for side in ours, theirs:
+            side.psql("CREATE EXTENSION intarray;"
+                      "CREATE TABLE t (n int, q query_int, a query_int[])")
+        ask(ours, "CREATE PUBLICATION p FOR TABLE t")
+        ask(theirs, f"""
+            CREATE SUBSCRIPTION queries CONNECTION 'host=127.0.0.1 port={ours.port} dbname=queries'
+            PUBLICATION p WITH (binary, copy_data = false)""")
+        ask(ours, "INSERT INTO t VALUES (1, '1&2', '{3|4}')")
+        until("the row", lambda: ask(theirs, "SELECT n FROM t"))
+        self.assertEqual(theirs.psql("TABLE t"), ours.psql("TABLE t"))
+        ask(theirs, "DROP SUBSCRIPTION queries")
+
+    def test_failover_is_set_on_the_slot(self):
+        self.simple_pair()
+        if int(ask(self.source, "SHOW server_version_num")[0][0]) < 170000:
+            with self.assertRaisesRegex(psycopg2.errors.FeatureNotSupported, "PostgreSQL 17"):
+                self.subscribe("WITH (failover)")
+            self.subscribe("WITH (failover = false)")
+        else:
+            shown = f"SELECT failover FROM pg_replication_slots WHERE slot_name = '{self.name}'"
+            self.subscribe("WITH (failover)")
+            self.assertEqual(ask(self.source, shown), [(True,)])
+            self.alter("DISABLE")
+            self.alter("SET (failover = false)")
+            self.assertEqual(ask(self.source, shown), [(False,)])
+            self.alter("ENABLE")
+        with self.assertRaisesRegex(psycopg2.Error, "that is disabled"):
+            self.alter("SET (failover)")
+        self.drop()
+
     def test_triggers_refresh_and_until(self):
         self.simple_pair()
         self.target.psql("""

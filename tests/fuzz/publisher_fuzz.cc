@@ -48,8 +48,8 @@ struct UsualAnswer {
 constexpr UsualAnswer kUsualAnswers[] = {
     {'l', "client_encoding", "R\0\0\0\0|Sserver_version\00015.1\0|ZI"sv},
     {'t', "pg_publication_tables",
-     "D\0\10\0\0\0\6public\0\0\0\1t\0\0\0\1p\0\0\0\0011\0\0\0\1r"
-     "\377\377\377\377\0\0\0\2id\0\0\0\1f|ZI"sv},
+     "D\0\11\0\0\0\6public\0\0\0\1t\0\0\0\1p\0\0\0\0011\0\0\0\1r"
+     "\377\377\377\377\0\0\0\2id\0\0\0\1f\0\0\0\1f|ZI"sv},
     {'i', "IDENTIFY_SYSTEM", "D\0\4\0\0\0\0011\0\0\0\0011\0\0\0\0030/1\0\0\0\1d|ZI"sv},
     {'s', "pg_replication_slots", "ZI"},
     {'w', "START_REPLICATION", "W"},

@@ -278,6 +278,7 @@ Task<absl::Status> AllowLongTransactions(Publisher* publisher) {
 Task<absl::StatusOr<Publisher::Pointer>> ReadAtSnapshot(const CopySnapshot* snapshot) {
   CO_ASSIGN_OR_RETURN(Publisher::Pointer reader, co_await Publisher::Connect(snapshot->address));
   CO_RETURN_IF_ERROR(co_await AllowLongTransactions(reader.get()));
+  CO_RETURN_IF_ERROR((co_await AskForOwnMoneyFormat(reader.get())).status());
   const std::string begin =
       "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET TRANSACTION SNAPSHOT " +
       QuoteConstant(snapshot->name);

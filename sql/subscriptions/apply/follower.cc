@@ -18,6 +18,7 @@
 #include "sql/catalog/standby_id.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/subscriptions/message_fields.h"
+#include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/stream_reader.h"
 #include "sql/types/numbers/unsigned_value.h"
 
@@ -82,6 +83,7 @@ class Follower {
                         co_await publisher_.Query("SELECT pg_catalog.version()", 1));
     from_isochron_ = !version.empty() && absl::StrContains(version[0][0].value_or(""), "Isochron");
     if (!from_isochron_) CO_RETURN_IF_ERROR(co_await CheckLogReachesPosition());
+    if (!from_isochron_) CO_RETURN_IF_ERROR((co_await AskForOwnMoneyFormat(&publisher_)).status());
     // The publisher of a standby checks this itself.
     if (following_.subscription.id != kStandbyId) CO_RETURN_IF_ERROR(co_await CheckSlotHasNoGap());
     const std::string options = applier_.StreamOptions();
