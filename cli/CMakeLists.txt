@@ -126,6 +126,7 @@ add_floor(
     migrate/write_guard.cc
     migrate/late_writes.cc
     migrate/differences.cc
+    migrate/inventory.cc
   FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
          workload/checker workload simulation simulation/explorer simulation/playground
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "cli/terminal/progress_line.h"
 #include "runtime/status_macros.h"
 
@@ -14,22 +16,57 @@ namespace cli {
 
 namespace {
 
+// From this release on, a publication must send the generated columns of a replica identity.
+constexpr int kReleaseThatPublishesGenerated = 18;
+
 // Returns a query for `columns` of the user's relations of one kind, in the order of creation.
 std::string QueryOfRelations(const std::string& columns, char kind) {
   return absl::StrCat(
       "SELECT format('%I.%I', n.nspname, c.relname), ", columns,
       " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.relkind = '",
-      std::string(1, kind),
-      "' AND c.oid >= 16384 AND c.relpersistence <> 't' AND c.oid NOT IN (SELECT objid FROM "
-      "pg_depend WHERE classid = 'pg_class'::regclass AND deptype = 'e') ORDER BY c.oid");
+      std::string(1, kind), "' AND c.oid >= 16384 AND c.relpersistence <> 't' ORDER BY c.oid");
 }
 
 // Returns the number of rows, and a sum that does not depend on their order.
-absl::StatusOr<std::vector<std::string>> ChecksumOfTable(const MovedTable& table, Side* side) {
-  ASSIGN_OR_RETURN(TextRows rows, side->Rows(absl::StrCat(
-                                      "SELECT count(*), sum(('x' || left(md5(ROW(", table.columns,
-                                      ")::text), 15))::bit(60)::bigint) FROM ONLY ", table.name)));
+absl::StatusOr<std::vector<std::string>> ChecksumOfRows(const std::string& columns,
+                                                        const std::string& from, Side* side) {
+  ASSIGN_OR_RETURN(TextRows rows,
+                   side->Rows(absl::StrCat("SELECT count(*), sum(('x' || left(md5(ROW(", columns,
+                                           ")::text), 15))::bit(60)::bigint) FROM ", from)));
   return std::move(rows.at(0));
+}
+
+absl::StatusOr<std::vector<std::string>> ChecksumOfTable(const MovedTable& table, Side* side) {
+  return ChecksumOfRows(table.columns, "ONLY " + table.name, side);
+}
+
+absl::StatusOr<std::vector<std::string>> ChecksumOfLargeObjects(Side* side) {
+  return ChecksumOfRows("id, start, hash", R"((
+      WITH RECURSIVE pieces (id, start, hash) AS (
+        SELECT oid, 0::int8, md5(lo_get(oid, 0, 1048576)) FROM pg_largeobject_metadata
+        UNION ALL SELECT id, start + 1048576, md5(lo_get(id, start + 1048576, 1048576))
+        FROM pieces WHERE hash <> md5(''))
+      SELECT * FROM pieces) all_pieces)",
+                        side);
+}
+
+// Runs statements that each return one value, and joins these values.
+absl::StatusOr<std::string> JoinedAnswers(const std::string& statements, Side* side) {
+  std::string joined;
+  SqlHearer collector;
+  collector.answer = [&joined](const SqlAnswer& answer) {
+    if (answer.table && !answer.table->rows.empty())
+      joined += answer.table->rows.front().at(0).value_or("");
+  };
+  RETURN_IF_ERROR(side->client().Run(statements, collector));
+  return joined;
+}
+
+// Returns a query for a statement that the other side can run. In `pattern`, %1$L is the sequence,
+// and %2$s and %3$L are its position on the side that runs the query.
+std::string StatementOnSequence(const std::string& pattern, const std::string& sequence) {
+  return absl::StrCat("SELECT format(", QuotedText(pattern), ", ", QuotedText(sequence),
+                      ", last_value, is_called, ", QuotedText(sequence), ") FROM ", sequence, ";");
 }
 
 absl::Status CopyLargeObject(const std::string& oid, Side* from, Side* to) {
@@ -60,7 +97,9 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
                         AND attnum = ANY (indkey) AND attgenerated <> '')),
       EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attgenerated = 'v'),
       EXISTS (SELECT FROM pg_index JOIN pg_attribute ON attrelid = indrelid WHERE indrelid = c.oid
-              AND indisprimary AND attnum = ANY (indkey) AND attgenerated <> ''))",
+              AND indisprimary AND attnum = ANY (indkey) AND attgenerated <> ''),
+      c.oid IN (SELECT objid FROM pg_depend
+                WHERE classid = 'pg_class'::regclass AND deptype = 'e'))",
                                                                     'r')));
   std::vector<MovedTable> tables;
   for (const std::vector<std::string>& row : rows) {
@@ -71,7 +110,8 @@ absl::StatusOr<std::vector<MovedTable>> ListMovedTables(Side* side) {
                       .unlogged = row[2] == "t",
                       .lacks_identity = !is_full && !has_key,
                       .has_virtual_identity = !has_key && row[5] == "t",
-                      .has_generated_key = row[6] == "t"});
+                      .has_generated_key = row[6] == "t",
+                      .of_extension = row[7] == "t"});
   }
   return tables;
 }
@@ -82,6 +122,45 @@ absl::StatusOr<std::vector<std::string>> ListRelations(Side* side, char kind) {
   names.reserve(rows.size());
   for (const std::vector<std::string>& row : rows) names.push_back(row[0]);
   return names;
+}
+
+absl::Status PublishMovedTables(const std::vector<MovedTable>& tables,
+                                const std::string& publication, Side* source) {
+  std::vector<std::string> published;
+  for (const MovedTable& table : tables) {
+    if (!table.IsPublished()) continue;
+    published.push_back("ONLY " + table.name);
+    if (!table.lacks_identity) continue;
+    // The table's users queue behind this statement, so it must not wait long.
+    RETURN_IF_ERROR(source->Run(absl::StrCat("SET LOCAL lock_timeout = '2s'; ALTER TABLE ONLY ",
+                                             table.name, " REPLICA IDENTITY FULL")));
+  }
+  ASSIGN_OR_RETURN(
+      const std::string exists,
+      source->Value("SELECT true FROM pg_publication WHERE pubname = " + QuotedText(publication)));
+  if (exists.empty()) RETURN_IF_ERROR(source->Run("CREATE PUBLICATION " + publication));
+  const std::string alter = "ALTER PUBLICATION " + publication;
+  if (source->release() >= kReleaseThatPublishesGenerated)
+    RETURN_IF_ERROR(source->Run(alter + " SET (publish_generated_columns = stored)"));
+  if (published.empty()) return absl::OkStatus();
+  return source->Run(absl::StrCat(alter, " SET TABLE ", absl::StrJoin(published, ", ")));
+}
+
+absl::Status RemoveRowsOfScripts(const std::vector<MovedTable>& tables,
+                                 const std::string& subscription, Side* target) {
+  for (const MovedTable& table : tables) {
+    if (!table.of_extension || !table.IsPublished()) continue;
+    ASSIGN_OR_RETURN(
+        const std::string is_subscribed,
+        target->Value(absl::StrCat("SELECT true FROM pg_subscription_rel JOIN pg_subscription s "
+                                   "ON s.oid = srsubid WHERE subname = ",
+                                   QuotedText(subscription),
+                                   " AND srrelid = ", QuotedText(table.name), "::regclass")));
+    if (!is_subscribed.empty()) continue;
+    RETURN_IF_ERROR(target->Run("SET LOCAL session_replication_role = replica; DELETE FROM ONLY " +
+                                table.name));
+  }
+  return absl::OkStatus();
 }
 
 absl::StatusOr<std::string> LineOfChecksum(const MovedTable& table, Side* side) {
@@ -107,6 +186,20 @@ absl::StatusOr<std::string> CompareTables(const std::vector<MovedTable>& tables,
   if (!differences.empty())
     return absl::FailedPreconditionError("the checksums differ in " + differences);
   return absl::StrCat("The checksums are equal. Tables: ", tables.size(), ". Rows: ", total, ".");
+}
+
+absl::StatusOr<std::string> CompareContents(Side* from, Side* to) {
+  ASSIGN_OR_RETURN(const std::vector<std::string> ours, ListRelations(to, 'r'));
+  const std::set<std::string> present(ours.begin(), ours.end());
+  ASSIGN_OR_RETURN(std::vector<MovedTable> tables, ListMovedTables(from));
+  std::erase_if(tables, [&](const MovedTable& table) { return !present.contains(table.name); });
+  ASSIGN_OR_RETURN(std::string verdict, CompareTables(tables, from, to));
+  ASSIGN_OR_RETURN(const std::vector<std::string> expected, ChecksumOfLargeObjects(from));
+  ASSIGN_OR_RETURN(const std::vector<std::string> found, ChecksumOfLargeObjects(to));
+  if (found != expected)
+    return absl::FailedPreconditionError("the checksums of the large objects differ");
+  if (expected[0] != "0") verdict += " The large objects are equal too.";
+  return verdict;
 }
 
 absl::Status RefreshMovedViews(Side* from, Side* to, const Side* isochron) {
@@ -159,24 +252,25 @@ absl::Status CopySequences(Side* from, Side* to, const std::set<std::string>& us
   ASSIGN_OR_RETURN(const std::vector<std::string> ours, ListRelations(to, 'S'));
   const std::set<std::string> present(ours.begin(), ours.end());
   ASSIGN_OR_RETURN(const std::vector<std::string> theirs, ListRelations(from, 'S'));
-  std::string reads;
+  const std::string if_behind = R"(FROM %4$s, pg_sequence WHERE seqrelid = %1$L::regclass
+      AND (sign(seqincrement::numeric) * last_value, is_called)
+        < (sign(seqincrement::numeric) * (%2$s), %3$L::bool))";
+  std::string for_writes;
+  std::string for_comparisons;
   for (const std::string& sequence : theirs) {
     if (!present.contains(sequence)) continue;  // The user has chosen to leave it behind.
-    constexpr char kIfBehind[] = R"(FROM %4$s, pg_sequence WHERE seqrelid = %1$L::regclass
-        AND (sign(seqincrement::numeric) * last_value, is_called)
-          < (sign(seqincrement::numeric) * (%2$s), %3$L::bool))";
-    const std::string write = absl::StrCat("SELECT setval(%1$L, %2$s, %3$L) ",
-                                           used.contains(sequence) ? kIfBehind : "", ";");
-    absl::StrAppend(&reads, "SELECT format(", QuotedText(write), ", ", QuotedText(sequence),
-                    ", last_value, is_called, ", QuotedText(sequence), ") FROM ", sequence, ";");
+    for_writes += StatementOnSequence(absl::StrCat("SELECT setval(%1$L, %2$s, %3$L) ",
+                                                   used.contains(sequence) ? if_behind : "", ";"),
+                                      sequence);
+    for_comparisons += StatementOnSequence("SELECT ' ' || %1$L " + if_behind + ";", sequence);
   }
-  std::string writes;
-  SqlHearer collector;
-  collector.answer = [&writes](const SqlAnswer& answer) {
-    if (answer.table) writes += answer.table->rows.at(0).at(0).value_or("");
-  };
-  RETURN_IF_ERROR(from->client().Run(reads, collector));
-  return to->Run(writes);
+  ASSIGN_OR_RETURN(const std::string writes, JoinedAnswers(for_writes, from));
+  RETURN_IF_ERROR(to->Run(writes));
+  // A sequence has no snapshot, so only now can the two sides be compared.
+  ASSIGN_OR_RETURN(const std::string comparisons, JoinedAnswers(for_comparisons, from));
+  ASSIGN_OR_RETURN(const std::string behind, JoinedAnswers(comparisons, to));
+  if (behind.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError("these sequences have moved since their copy:" + behind);
 }
 
 absl::Status CopyLargeObjects(Side* from, Side* to) {

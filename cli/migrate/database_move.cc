@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/differences.h"
+#include "cli/migrate/inventory.h"
 #include "cli/migrate/late_writes.h"
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
@@ -36,8 +37,8 @@ constexpr char kStageGoingBack[] = "PostgreSQL has all data";
 
 // From this release on, a subscription changes a table as its owner, whom policies may hold back.
 constexpr int kReleaseThatAppliesAsOwner = 16;
-// From this release on, a publication must send the generated columns of a replica identity.
-constexpr int kReleaseThatPublishesGenerated = 18;
+// From this release on, a standby can keep a copy of a slot.
+constexpr int kReleaseWithFailoverSlots = 17;
 
 constexpr int kPollMilliseconds = 100;
 // The number of polls for which the writes stay stopped while the other side catches up.
@@ -54,10 +55,10 @@ void Tell(const std::string& text) {
 absl::StatusOr<Side> SnapshotOfSide(const Side& side, const std::vector<MovedTable>& tables) {
   ASSIGN_OR_RETURN(Side session, side.NewSession());
   RETURN_IF_ERROR(session.Run(kBeginSnapshot));
-  if (tables.empty()) return session;
+  const std::string any = tables.empty() ? "pg_largeobject_metadata" : tables[0].name;
   // The rollback frees the table's lock, for which ResumeWrites() would wait.
-  RETURN_IF_ERROR(session.Run(
-      absl::StrCat("SAVEPOINT s; SELECT FROM ", tables[0].name, " LIMIT 1; ROLLBACK TO s")));
+  RETURN_IF_ERROR(
+      session.Run(absl::StrCat("SAVEPOINT s; SELECT FROM ", any, " LIMIT 1; ROLLBACK TO s")));
   return session;
 }
 
@@ -238,16 +239,23 @@ absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
   ASSIGN_OR_RETURN(Side session, cluster_.NewSession(source_.database()));
   ASSIGN_OR_RETURN(std::vector<std::string> statements, DumpRoles(&source_, &session, &remarks));
   statements.insert(statements.end(), schema.statements.begin(), schema.statements.end());
+  RETURN_IF_ERROR(AskForSameVersions(&source_, &session, &statements));
   ASSIGN_OR_RETURN(const std::vector<std::string> refused, TryStatements(&session, statements));
+  ASSIGN_OR_RETURN(const std::string left, ListLeftBehind(&source_, &session));
   for (const std::string& remark : remarks) Tell(remark);
   for (const std::string& refusal : refused) Tell("Refused: " + refusal);
-  if (refused.empty()) Tell("Isochron accepts all of the roles and the schema.");
-  const bool stops = !refused.empty() && !options_.skip_refused;
+  if (!left.empty()) Tell("These cannot move: " + left + ".");
+  const bool is_whole = refused.empty() && left.empty();
+  if (is_whole) Tell("Isochron accepts all of the roles and the schema.");
+  const bool stops = !is_whole && !options_.skip_refused;
   if (stops || options_.goal == Goal::kCheck) RETURN_IF_ERROR(session.Run("ROLLBACK"));
   if (stops) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("nothing has changed, because Isochron refuses ", refused.size(), " of ",
-                     statements.size(), " statements; --skip-refused moves all the rest"));
+    const std::string cause = refused.empty()
+                                  ? "neither the dump nor a script creates these objects"
+                                  : absl::StrCat("Isochron refuses ", refused.size(), " of ",
+                                                 statements.size(), " statements");
+    return absl::FailedPreconditionError(absl::StrCat("nothing has changed, because ", cause,
+                                                      "; --skip-refused moves all the rest"));
   }
   if (options_.goal == Goal::kCheck) return absl::OkStatus();
   ASSIGN_OR_RETURN(const std::string waiting, TakeUncheckedConstraints(&session));
@@ -288,27 +296,8 @@ absl::Status DatabaseMove::ChooseTables(Side* from, Side* to) {
 }
 
 absl::Status DatabaseMove::Subscribe() {
-  std::vector<std::string> published;
-  for (const MovedTable& table : tables_) {
-    if (!table.IsPublished()) continue;
-    published.push_back("ONLY " + table.name);
-    if (!table.lacks_identity) continue;
-    // The table's users queue behind this statement, so it must not wait long.
-    RETURN_IF_ERROR(source_.Run(absl::StrCat("SET LOCAL lock_timeout = '2s'; ALTER TABLE ONLY ",
-                                             table.name, " REPLICA IDENTITY FULL")));
-  }
-  ASSIGN_OR_RETURN(
-      const std::string exists,
-      source_.Value("SELECT true FROM pg_publication WHERE pubname = " + QuotedText(name_)));
-  if (exists.empty()) RETURN_IF_ERROR(source_.Run("CREATE PUBLICATION " + name_));
-  if (source_.release() >= kReleaseThatPublishesGenerated) {
-    RETURN_IF_ERROR(
-        source_.Run("ALTER PUBLICATION " + name_ + " SET (publish_generated_columns = stored)"));
-  }
-  if (!published.empty()) {
-    RETURN_IF_ERROR(source_.Run(
-        absl::StrCat("ALTER PUBLICATION ", name_, " SET TABLE ", absl::StrJoin(published, ", "))));
-  }
+  RETURN_IF_ERROR(PublishMovedTables(tables_, name_, &source_));
+  RETURN_IF_ERROR(RemoveRowsOfScripts(tables_, name_, &*target_));
   ASSIGN_OR_RETURN(const bool subscribed, IsSubscribed(&*target_));
   if (subscribed) {
     RETURN_IF_ERROR(target_->Run("ALTER SUBSCRIPTION " + name_ + " SET (until_lsn = NONE)"));
@@ -319,8 +308,10 @@ absl::Status DatabaseMove::Subscribe() {
       source_.Run("SELECT pg_drop_replication_slot(slot_name) FROM "
                   "pg_replication_slots WHERE slot_name = " +
                   QuotedText(name_)));
-  return target_->Run(absl::StrCat("CREATE SUBSCRIPTION ", name_, " CONNECTION ",
-                                   QuotedText(source_.ConnectionString()), " PUBLICATION ", name_));
+  return target_->Run(
+      absl::StrCat("CREATE SUBSCRIPTION ", name_, " CONNECTION ",
+                   QuotedText(source_.ConnectionString()), " PUBLICATION ", name_,
+                   source_.release() >= kReleaseWithFailoverSlots ? " WITH (failover)" : ""));
 }
 
 absl::Status DatabaseMove::AwaitFirstCopy() {
@@ -425,6 +416,8 @@ absl::Status DatabaseMove::CompareWhileWritesGoOn() {
   std::erase_if(published, [](const MovedTable& table) { return !table.IsPublished(); });
   ASSIGN_OR_RETURN(const std::string verdict, CompareTables(published, &theirs, &*ours));
   Tell(verdict);
+  if (published.size() < tables_.size())
+    Tell("The tables that are copied whole are compared only at the cut-over.");
   return absl::OkStatus();
 }
 
@@ -559,14 +552,14 @@ absl::Status DatabaseMove::End() {
 
 absl::Status DatabaseMove::CompareLastSnapshots() {
   if (!last_from_ || !last_to_) return absl::OkStatus();
-  const absl::StatusOr<std::string> verdict = CompareTables(tables_, &*last_from_, &*last_to_);
+  const absl::StatusOr<std::string> verdict = CompareContents(&*last_from_, &*last_to_);
   if (!verdict.ok()) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the writes have moved, but the last comparison failed: ", verdict.status().message()));
   }
   Tell(*verdict);
   // The writes have moved, and these differences may be intended. So they are only remarks.
-  for (const auto report : {ReportOtherDefinitions, ReportOtherViewRows}) {
+  for (const auto report : {ReportLeftBehind, ReportOtherDefinitions, ReportOtherViewRows}) {
     const absl::StatusOr<std::string> remark = report(&*last_from_, &*last_to_);
     if (!remark.ok()) {
       Tell(

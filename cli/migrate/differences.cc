@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
+#include "cli/migrate/inventory.h"
 #include "runtime/status_macros.h"
 
 namespace cli {
@@ -68,6 +69,11 @@ absl::StatusOr<std::vector<std::string>> OutlineOfSide(Side* side) {
   for (const MovedTable& table : tables) outline.push_back(table.name + " " + table.columns);
   for (const auto& [name, text] : definitions) outline.push_back(absl::StrCat(name, " ", text));
   return outline;
+}
+
+absl::StatusOr<std::string> ReportLeftBehind(Side* from, Side* to) {
+  ASSIGN_OR_RETURN(const std::string left, ListLeftBehind(from, to));
+  return left.empty() ? "" : "These have stayed behind, and were not compared: " + left + ".";
 }
 
 absl::StatusOr<std::string> ReportOtherDefinitions(Side* from, Side* to) {

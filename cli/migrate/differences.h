@@ -14,6 +14,9 @@ namespace cli {
 // Returns a line for each table with its columns, and for each sequence, index and routine.
 absl::StatusOr<std::vector<std::string>> OutlineOfSide(Side* side);
 
+// Returns a sentence that names all that ListLeftBehind() finds, or "" if there is nothing.
+absl::StatusOr<std::string> ReportLeftBehind(Side* from, Side* to);
+
 // Returns a sentence that names each index and routine of `from` which `to` lacks or defines in
 // another way, or "" if there is none.
 absl::StatusOr<std::string> ReportOtherDefinitions(Side* from, Side* to);

@@ -20,7 +20,7 @@ constexpr char kMoveSettings[] =
     " -c idle_in_transaction_session_timeout=0 -c idle_session_timeout=0 -c TimeZone=UTC"
     " -c DateStyle=ISO -c IntervalStyle=postgres -c extra_float_digits=3 -c bytea_output=hex"
     " -c search_path=pg_catalog -c row_security=off -c standard_conforming_strings=on"
-    " -c client_encoding=UTF8 -c isochron_migrate.refuse_writes=off";
+    " -c client_encoding=UTF8 -c lc_monetary=C -c isochron_migrate.refuse_writes=off";
 // An older server refuses a connection that sets transaction_timeout.
 constexpr int kReleaseWithTransactionTimeout = 17;
 
@@ -95,10 +95,24 @@ absl::StatusOr<std::string> Side::Value(const std::string& text) {
   return rows.empty() ? "" : rows.front().at(0);
 }
 
+absl::StatusOr<Side::MoneyFormat> Side::OtherMoneyFormat() const {
+  Options usual = options_;
+  usual["application_name"] = kMoveApplication;
+  ASSIGN_OR_RETURN(std::unique_ptr<SqlClient> client,
+                   SqlClient::Connect(SqlTarget{.address = TextOfOptions(usual)}));
+  Side session(std::move(usual), std::move(client));
+  ASSIGN_OR_RETURN(const TextRows rows, session.Rows(R"(
+      SELECT amount, pg_catalog.scale(amount::numeric)
+      FROM CAST(-1234.5 AS pg_catalog.money) amount)"));
+  const std::string& example = rows.at(0).at(0);
+  return MoneyFormat{example == "-$1,234.50" ? "" : example, rows[0].at(1) == "2"};
+}
+
 absl::StatusOr<std::string> Side::Dump(const std::string& command) {
   constexpr char kSuccess[] = "-- The dump is complete.\n";
   // Other users of the machine can read a command line, so the password is in the environment.
   Options shown = options_;
+  shown["options"] += " -c lc_monetary=C";
   const std::optional<std::string> before = GetEnvironment("PGPASSWORD");
   RETURN_IF_ERROR(SetEnvironment("PGPASSWORD", std::exchange(shown["password"], "")));
   absl::StatusOr<std::string> output = OutputOfProgram(absl::StrCat(

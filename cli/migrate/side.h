@@ -41,6 +41,13 @@ class Side {
   // Returns the first value, or "" if there is no row.
   absl::StatusOr<std::string> Value(const std::string& text);
 
+  // How the user's other sessions write money, by their lc_monetary.
+  struct MoneyFormat {
+    std::string example = {};  // Empty if they write it as this session and Isochron do.
+    bool has_cents = true;     // Otherwise a stored value means another amount than it does here.
+  };
+  absl::StatusOr<MoneyFormat> OtherMoneyFormat() const;
+
   // Runs pg_dump or pg_dumpall here, and returns what it has printed.
   absl::StatusOr<std::string> Dump(const std::string& command);
 

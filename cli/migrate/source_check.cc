@@ -36,6 +36,31 @@ void RemarkOnTable(const MovedTable& table, std::vector<std::string>* remarks) {
     remarks->push_back("The way back would stop at an update or delete of " + table.name + ".");
 }
 
+// A value of money is a count of the locale's smallest unit, and in Isochron one of cents.
+absl::Status CheckMoneyOfSource(Side* source, std::vector<std::string>* remarks) {
+  ASSIGN_OR_RETURN(const std::string users, source->Value(R"(
+      SELECT string_agg(name, ', ' ORDER BY name) FROM (
+        SELECT format('%s.%I', c.oid::regclass, attname), atttypid
+        FROM pg_attribute JOIN pg_class c ON c.oid = attrelid
+        WHERE c.oid >= 16384 AND relkind IN ('r', 'p', 'm', 'c') AND relpersistence <> 't'
+        UNION ALL SELECT oid::regtype::text, typbasetype FROM pg_type
+        UNION ALL SELECT rngtypid::regtype::text, rngsubtype FROM pg_range) uses (name, used)
+      WHERE used IN ('money'::regtype, 'money[]'::regtype))"));
+  if (users.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const Side::MoneyFormat format, source->OtherMoneyFormat());
+  if (!format.has_cents) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "money has two decimals in Isochron, but not under the source's lc_monetary, so the "
+        "amounts would change; use numeric in ",
+        users));
+  }
+  if (!format.example.empty()) {
+    remarks->push_back(absl::StrCat("Isochron reads and writes money as -$1,234.50, and not as ",
+                                    format.example, ". The amounts stay the same."));
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::Status CheckSource(Side* source, bool only_checks, std::vector<std::string>* remarks) {
@@ -53,6 +78,7 @@ absl::Status CheckSource(Side* source, bool only_checks, std::vector<std::string
     if (!only_checks) return absl::FailedPreconditionError(absl::StrCat("the source ", kRemedy));
     remarks->push_back(absl::StrCat("The source ", kRemedy, "."));
   }
+  RETURN_IF_ERROR(CheckMoneyOfSource(source, remarks));
   ASSIGN_OR_RETURN(const TextRows sentences, source->Rows(kRemarksOnObjects));
   for (const std::vector<std::string>& sentence : sentences) remarks->push_back(sentence[0]);
   ASSIGN_OR_RETURN(const std::vector<MovedTable> tables, ListMovedTables(source));

@@ -33,7 +33,7 @@ std::string GuardTriggerFunction(const std::string& statements) {
 }
 
 // Returns the statements for an event trigger that gives each new table its trigger, and refuses a
-// table that is created with rows.
+// table that is created with rows. Those of an extension get theirs when its script has ended.
 std::string GuardOfNewTables() {
   constexpr char kBody[] = R"(
     DECLARE created regclass; has_rows bool;
@@ -47,6 +47,13 @@ std::string GuardOfNewTables() {
         IF has_rows THEN $0 END IF;
         EXECUTE format($1, created);
       END LOOP;
+      FOR created IN SELECT objid FROM pg_depend JOIN pg_class c ON c.oid = objid
+        WHERE tg_tag ~ 'EXTENSION' AND classid = 'pg_class'::regclass AND deptype = 'e'
+        AND relkind IN ('p', 'r') AND NOT EXISTS (
+          SELECT FROM pg_trigger WHERE tgrelid = objid AND tgname = 'isochron_migrate')
+      LOOP
+        EXECUTE format($1, created);
+      END LOOP;
     END;)";
   return absl::StrCat(
       GuardFunction("guard_new_tables() RETURNS event_trigger SECURITY DEFINER "
@@ -54,7 +61,8 @@ std::string GuardOfNewTables() {
                     absl::Substitute(kBody, kGuardRefuses,
                                      QuotedText(absl::Substitute(kGuardTable, "%1$s")))),
       "CREATE EVENT TRIGGER isochron_migrate ON ddl_command_end "
-      "WHEN TAG IN ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA') "
+      "WHEN TAG IN ('CREATE TABLE', 'CREATE TABLE AS', 'SELECT INTO', 'CREATE SCHEMA', "
+      "'CREATE EXTENSION', 'ALTER EXTENSION') "
       "EXECUTE FUNCTION isochron_migrate.guard_new_tables(); "
       "ALTER EVENT TRIGGER isochron_migrate ENABLE ALWAYS;");
 }
@@ -97,6 +105,28 @@ absl::StatusOr<std::string> RestoreOfReadOnlyDefault(Side* side) {
                                   : "SET default_transaction_read_only = " + QuotedText(value));
 }
 
+// The way back reads money with the lc_monetary of its owner, and Isochron writes it as the locale
+// C does. Adds the statement that sets this, and to `restore` the one of PL/pgSQL that takes it
+// back.
+absl::Status ReadMoneyAsIsochron(Side* side, std::string* statements, std::string* restore) {
+  ASSIGN_OR_RETURN(const Side::MoneyFormat format, side->OtherMoneyFormat());
+  if (format.example.empty()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const std::string user, side->Value("SELECT quote_ident(current_user)"));
+  ASSIGN_OR_RETURN(const std::string before, side->Value(R"(
+      SELECT split_part(setting, '=', 2)
+      FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
+      WHERE datname = current_database() AND pg_get_userbyid(setrole) = current_user
+      AND setting ~* '^lc_monetary=')"));
+  absl::StrAppend(statements, "ALTER ROLE ", user, " IN DATABASE ", QuotedName(side->database()),
+                  " SET lc_monetary = 'C';");
+  absl::StrAppend(
+      restore, "EXECUTE format('ALTER ROLE %s IN DATABASE %I %s', ", QuotedText(user),
+      ", current_database(), ",
+      QuotedText(before.empty() ? "RESET lc_monetary" : "SET lc_monetary = " + QuotedText(before)),
+      ");");
+  return absl::OkStatus();
+}
+
 // Returns the statements that create the schema, and stop the writes that fire no trigger. Isochron
 // has a setting for that. In PostgreSQL, PUBLIC loses the functions that change large objects and
 // sequences. `application` is the quoted application_name of this command.
@@ -116,6 +146,8 @@ absl::StatusOr<std::string> GuardSchema(Side* side, const std::string& applicati
     absl::StrAppend(&statements, "ALTER DATABASE ", QuotedName(side->database()),
                     " SET isochron_migrate.refuse_writes = 'on';");
     restore += AlterGuardedDatabase("RESET isochron_migrate.refuse_writes");
+  } else {
+    RETURN_IF_ERROR(ReadMoneyAsIsochron(side, &statements, &restore));
   }
   if (!functions.empty()) {
     absl::StrAppend(&statements, "REVOKE EXECUTE ON FUNCTION ", functions, " FROM PUBLIC;");

@@ -6,6 +6,7 @@ Usage: moving_test.py ISOCHRON [TEST...]
 import itertools
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -13,6 +14,7 @@ import textwrap
 import threading
 import unittest
 from pathlib import Path
+from unittest import mock
 
 import psycopg2
 
@@ -25,16 +27,16 @@ PAGE = (Path(__file__).resolve().parents[2] / "docs/develop/moving.md").read_tex
 
 @unittest.skipUnless(databases.HAS_POSTGRESQL, "it needs PostgreSQL")
 class Case(unittest.TestCase):
-    def start(self, count):
+    def start(self, count, of_node=(), of_source=()):
         self.folder = folder = self.enterContext(tempfile.TemporaryDirectory())
         self.nodes = [Node(ISOCHRON, folder, n + 1, clock="fixed:100us") for n in range(count)]
         for node in self.nodes:
             self.addCleanup(node.end)
         if count == 1:
-            self.nodes[0].start()
+            self.nodes[0].start(*of_node)
         else:
             start_cluster(self.nodes)
-        server = self.enterContext(databases.postgresql("-c", "wal_level=logical"))
+        server = self.enterContext(databases.postgresql("-c", "wal_level=logical", *of_source))
         self.source = server.create("shop")
         self.target = databases.Database(self.nodes[-1].sql_port, "shop")
         self.variables = {
@@ -322,6 +324,111 @@ class Schema(Case):
                    has_table_privilege('ada', 't', 'INSERT'),
                    pg_has_role('lazy', 'staff', 'MEMBER'), pg_has_role('lazy', 'staff', 'USAGE'),
                    pg_has_role('guest', 'staff', 'MEMBER')"""))
+
+
+class Extensions(Case):
+    FILES = {
+        "queue.control": "default_version = 2",
+        "queue--1.sql": """
+            CREATE TABLE conf (id serial PRIMARY KEY, name text, own bool DEFAULT true);
+            INSERT INTO conf (name, own) VALUES ('changed', false), ('deleted', false);
+            SELECT pg_extension_config_dump('conf', 'WHERE own');
+            CREATE TABLE unmarked (id int REFERENCES conf); INSERT INTO unmarked VALUES (1);
+            CREATE UNLOGGED TABLE cache AS SELECT 1 AS n; CREATE SEQUENCE tickets;
+            CREATE MATERIALIZED VIEW total AS SELECT count(*) FROM conf;
+            CREATE FUNCTION edition(text) RETURNS int RETURN 1;""",
+        "queue--1--2.sql": "ALTER TABLE conf ADD late int NOT NULL DEFAULT 2;",
+        "late.control": "default_version = 1",
+        "late--1.sql": "CREATE TABLE late AS SELECT 1 AS n;"}
+    STATE = ("TABLE conf ORDER BY 1; TABLE unmarked ORDER BY 1; TABLE cache; TABLE total; "
+             "TABLE uses; SELECT extversion FROM pg_extension WHERE extname = 'queue'")
+
+    def setUp(self):
+        if "Debian" not in databases.Database(0).run(f"{databases.POSTGRESQL}/postgres", "-V"):
+            self.skipTest("only Debian's PostgreSQL has the setting extension_destdir")
+        root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        root.chmod(0o755)
+        release = Path(databases.POSTGRESQL).parent.name
+        folder = root / "usr/share/postgresql" / release / "extension"
+        folder.mkdir(parents=True)
+        for name, text in self.FILES.items():
+            (folder / name).write_text(text)
+        self.start(1, ["--extensions", str(folder)], [f"--extension_destdir={root}"])
+        self.source.psql("""
+            CREATE EXTENSION queue VERSION '1'; CREATE EXTENSION citext;
+            CREATE EXTENSION pg_stat_statements""")
+
+    def test_the_rows_of_an_extension_move_there_and_back(self):
+        self.source.psql("""
+            INSERT INTO conf (name) VALUES ('mine'); UPDATE conf SET name = 'new' WHERE id = 1;
+            DELETE FROM conf WHERE id = 2; INSERT INTO unmarked VALUES (3); UPDATE cache SET n = 2;
+            CREATE TABLE uses (id int PRIMARY KEY REFERENCES conf); INSERT INTO uses VALUES (3);
+            SELECT setval('tickets', 40), lo_from_bytea(7, repeat('x', 1100000)::bytea)""")
+        self.assertIn("Tables: 3. Rows: 5.", self.migrate())
+        self.source.psql("INSERT INTO conf (name) VALUES ('more'); REFRESH MATERIALIZED VIEW total")
+        said = self.migrate("--cut-over --way-back")
+        self.assertIn("Tables: 4. Rows: 7. The large objects are equal too.", said)
+        self.assertNotRegex(said, "behind|lacks|Not all")
+        self.assertEqual(self.value(self.source, self.STATE), self.value(self.target, self.STATE))
+        self.assertEqual("", self.value(self.target, "SELECT isochron.check()"))
+        self.source.psql("BEGIN READ WRITE; CREATE EXTENSION late; COMMIT")
+        for table in "unmarked", "late":
+            with self.assertRaisesRegex(AssertionError, "has stopped the writes"):
+                self.source.psql(f"BEGIN READ WRITE; DELETE FROM {table}")
+        self.assertEqual("5|41", self.value(self.target, """
+            DELETE FROM unmarked WHERE id = 1;
+            INSERT INTO conf (name) VALUES ('there') RETURNING id, nextval('tickets')"""))
+        self.target.psql("REFRESH MATERIALIZED VIEW total")
+        self.assertNotRegex(self.migrate("--go-back"), "behind|lacks|Not all")
+        self.assertEqual(self.value(self.target, self.STATE), self.value(self.source, self.STATE))
+        self.assertEqual("t", self.value(self.source, "SELECT nextval('tickets') > 41"))
+
+    def test_what_no_dump_has_stops_the_check_and_is_named_at_the_end(self):
+        self.source.psql("""
+            CREATE TABLE added (n int PRIMARY KEY); ALTER EXTENSION queue ADD TABLE added;
+            CREATE FUNCTION own() RETURNS int RETURN 1; ALTER EXTENSION queue ADD FUNCTION own();
+            ALTER TABLE conf ADD CONSTRAINT named CHECK (name <> '')""")
+        left = ("routine public.own() in extension queue, table public.added in extension queue, "
+                "constraint named of table public.conf in extension queue.")
+        self.assertIn("These cannot move: " + left, self.migrate("--check", 1))
+        self.source.psql("""
+            CREATE FOREIGN DATA WRAPPER w; CREATE SERVER s FOREIGN DATA WRAPPER w;
+            CREATE FOREIGN TABLE far () SERVER s""")
+        self.assertIn("were not compared: foreign table public.far, " + left,
+                      self.migrate("--skip-refused --cut-over"))
+
+
+@unittest.skipUnless(shutil.which("localedef") and os.path.exists("/usr/share/i18n/locales/de_DE"),
+                     "it needs the sources of locales")
+class Money(Case):
+    def test_amounts_keep_their_value_under_another_locale(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        folder.chmod(0o755)
+        source = Path("/usr/share/i18n/locales/de_DE").read_text(encoding="utf-8")
+        # Only this category is compiled, because the others take seconds.
+        euros = re.search(r"(?ms)^LC_MONETARY$.*^END LC_MONETARY\n", source)[0]
+        whole = re.sub(r"(frac_digits\s+)2", r"\g<1>0", euros)
+        for name, text in ("euros", euros), ("whole", whole):
+            subprocess.run(["localedef", "-c", "-f", "UTF-8", folder / name], input=text, text=True,
+                           capture_output=True, check=False)
+        self.enterContext(mock.patch.dict(os.environ, LOCPATH=f"{folder}:/usr/lib/locale"))
+        self.start(1, of_source=["--lc_monetary=euros"])
+        self.source.psql("""
+            CREATE TABLE t (id int PRIMARY KEY, m money DEFAULT '1,50', a money[]);
+            INSERT INTO t VALUES (1, 1234.5, ARRAY[2::money]); CREATE PUBLICATION p FOR TABLE t;
+            ALTER DATABASE shop SET lc_monetary = whole""")
+        self.assertIn("use numeric in public.t.a, public.t.m", self.migrate("--check", 1))
+        with self.assertRaisesRegex(AssertionError, "money does not have two decimals"):
+            databases.Database(self.target.port).psql(
+                f"CREATE SUBSCRIPTION s CONNECTION '{self.variables['SOURCE']}' PUBLICATION p")
+        self.source.psql("ALTER DATABASE shop RESET lc_monetary")
+        self.assertIn("and not as -1.234,50 €", self.migrate())
+        self.source.psql("INSERT INTO t VALUES (2, 1000)")
+        self.migrate("--cut-over --way-back")
+        self.target.psql("INSERT INTO t VALUES (3); INSERT INTO t VALUES (4, 2000.25)")
+        self.migrate("--go-back")
+        self.assertEqual("1.234,50 €\n1.000,00 €\n1,50 €\n2.000,25 €",
+                         self.value(self.source, "SELECT m FROM t ORDER BY id"))
 
 
 class Guard(Case):
