@@ -21,6 +21,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/operator_lookup.h"
@@ -294,6 +295,7 @@ absl::StatusOr<int64_t> FindTypeOid(const Catalog& catalog, absl::string_view te
   if (type.ok()) return *type;
   const auto name = SplitIdentifiers(text).value_or(std::vector<std::string>());
   if (name.size() == 1 || (name.size() == 2 && name.front() == "pg_catalog")) {
+    const NameQuoting as_in_signatures(/*all=*/false);
     for (const SignatureType& known : kSignatureTypes) {
       if (known.name == QuoteIdentifier(name.back())) return known.oid;
     }
@@ -370,6 +372,7 @@ std::string WriteRegistered(TypeId type, int64_t oid, const Catalog& catalog) {
 }
 
 std::string WriteRegistered(TypeId type, int64_t oid, const Evaluation& in) {
+  const NameQuoting quoting(QuotesAllNames(in.session));
   const std::string* const role =
       type == TypeId::kRegrole && in.session != nullptr
           ? NameOfRole(in.session->catalog(), static_cast<uint32_t>(oid), in.session->user())

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string_view>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,8 @@
 namespace sql {
 namespace {
 
+constinit thread_local bool quotes_all_names = false;
+
 // Whether the name is a keyword that is reserved in at least some contexts.
 bool IsKeyword(absl::string_view name) {
   const auto found = syntax::Keywords().find(std::string_view(name.data(), name.size()));
@@ -31,10 +34,14 @@ bool IsPlain(char c) {
 
 }  // namespace
 
+NameQuoting::NameQuoting(bool all) : before_(std::exchange(quotes_all_names, all)) {}
+
+NameQuoting::~NameQuoting() { quotes_all_names = before_; }
+
 std::string QuoteIdentifier(absl::string_view name) {
   const bool plain = !name.empty() && std::all_of(name.begin(), name.end(), IsPlain) &&
                      !absl::ascii_isdigit(static_cast<unsigned char>(name[0]));
-  if (plain && !IsKeyword(name)) return std::string(name);
+  if (plain && !quotes_all_names && !IsKeyword(name)) return std::string(name);
   return absl::StrCat("\"", absl::StrReplaceAll(name, {{"\"", "\"\""}}), "\"");
 }
 

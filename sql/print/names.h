@@ -13,7 +13,20 @@ namespace sql {
 class Catalog;
 struct Routine;
 
-// Adds double quotes only if the name needs them.
+// While it lives, QuoteIdentifier() on this thread quotes all names, or only those that need it.
+// Never keep one across a co_await.
+class NameQuoting {
+ public:
+  explicit NameQuoting(bool all);
+  NameQuoting(const NameQuoting&) = delete;
+  NameQuoting& operator=(const NameQuoting&) = delete;
+  ~NameQuoting();
+
+ private:
+  const bool before_;
+};
+
+// Adds double quotes only if the name needs them, unless a NameQuoting says otherwise.
 std::string QuoteIdentifier(absl::string_view name);
 std::string QuoteQualified(absl::string_view schema, absl::string_view name);
 

@@ -17,6 +17,7 @@
 #include "sql/catalog/text_search.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/expression/functions/trigger_text.h"
@@ -378,7 +379,7 @@ absl::StatusOr<std::optional<int64_t>> ToRegistered(const Function& self, const 
 }
 
 constexpr FunctionEntry kCatalogFunctions[] = {
-    {"format_type(oid, int4) text", Wrap<FormatType>, kStable | kTakesNulls},
+    {"format_type(oid, int4) text", WrapPrinter<FormatType>, kStable | kTakesNulls},
     {"to_regclass(text) regclass", Wrap<ToRegistered>, kStable},
     {"to_regtype(text) regtype", Wrap<ToRegistered>, kStable},
     {"to_regproc(text) regproc", Wrap<ToRegistered>, kStable},
@@ -403,7 +404,8 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_opclass_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_opfamily_is_visible(oid) bool", Wrap<IsVisible>, kStable},
     {"pg_collation_is_visible(oid) bool", Wrap<CollationIsVisible>, kStable},
-    {"pg_collation_for(text) text", Wrap<CollationFor>, kStable | kTakesNulls, runtime::Level::k2},
+    {"pg_collation_for(text) text", WrapPrinter<CollationFor>, kStable | kTakesNulls,
+     runtime::Level::k2},
     {"pg_collation_actual_version(oid) text", Wrap<ActualCollationVersion>, kStable,
      runtime::Level::k2},
     {"pg_conversion_is_visible(oid) bool", Wrap<IsVisible>, kStable},
@@ -414,23 +416,23 @@ constexpr FunctionEntry kCatalogFunctions[] = {
     {"pg_ts_template_is_visible(oid) bool", Wrap<IsVisible>, kStable},
 
     {"pg_get_expr(text, oid) text", Wrap<ExpressionText>, kStable},
-    {"pg_get_expr(text, oid, bool) text", Wrap<ExpressionTextPretty>, kStable},
-    {"pg_get_indexdef(oid) text", Wrap<IndexDefinition>, kStable},
-    {"pg_get_indexdef(oid, int4, bool) text", Wrap<IndexColumnDefinition>, kStable},
+    {"pg_get_expr(text, oid, bool) text", WrapPrinter<ExpressionTextPretty>, kStable},
+    {"pg_get_indexdef(oid) text", WrapPrinter<IndexDefinition>, kStable},
+    {"pg_get_indexdef(oid, int4, bool) text", WrapPrinter<IndexColumnDefinition>, kStable},
     {"pg_index_column_has_property(regclass, int4, text) bool", Wrap<IndexColumnProperty>, kStable,
      runtime::Level::k2},
-    {"pg_get_constraintdef(oid) text", Wrap<ConstraintDefinition>, kStable},
-    {"pg_get_constraintdef(oid, bool) text", Wrap<ConstraintDefinitionPretty>, kStable},
-    {"pg_get_serial_sequence(text, text) text", Wrap<SerialSequence>, kStable},
-    {"pg_get_viewdef(oid) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_viewdef(oid, bool) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_viewdef(oid, int4) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_viewdef(text) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_viewdef(text, bool) text", Wrap<QueryOfView>, kStable},
-    {"pg_get_ruledef(oid) text", Wrap<RuleDefinition>, kStable},
-    {"pg_get_ruledef(oid, bool) text", Wrap<RuleDefinition>, kStable},
-    {"pg_get_triggerdef(oid) text", Wrap<TriggerDefinition>, kStable},
-    {"pg_get_triggerdef(oid, bool) text", Wrap<TriggerDefinition>, kStable},
+    {"pg_get_constraintdef(oid) text", WrapPrinter<ConstraintDefinition>, kStable},
+    {"pg_get_constraintdef(oid, bool) text", WrapPrinter<ConstraintDefinitionPretty>, kStable},
+    {"pg_get_serial_sequence(text, text) text", WrapPrinter<SerialSequence>, kStable},
+    {"pg_get_viewdef(oid) text", WrapPrinter<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, bool) text", WrapPrinter<QueryOfView>, kStable},
+    {"pg_get_viewdef(oid, int4) text", WrapPrinter<QueryOfView>, kStable},
+    {"pg_get_viewdef(text) text", WrapPrinter<QueryOfView>, kStable},
+    {"pg_get_viewdef(text, bool) text", WrapPrinter<QueryOfView>, kStable},
+    {"pg_get_ruledef(oid) text", WrapPrinter<RuleDefinition>, kStable},
+    {"pg_get_ruledef(oid, bool) text", WrapPrinter<RuleDefinition>, kStable},
+    {"pg_get_triggerdef(oid) text", WrapPrinter<TriggerDefinition>, kStable},
+    {"pg_get_triggerdef(oid, bool) text", WrapPrinter<TriggerDefinition>, kStable},
     {"pg_get_statisticsobjdef_columns(oid) text", Wrap<Unknown>, kStable},
     {"obj_description(oid) text", Wrap<AnyObjectComment>, kStable | kReadsRoles},
     {"obj_description(oid, name) text", Wrap<ObjectComment<false>>, kStable | kReadsRoles},

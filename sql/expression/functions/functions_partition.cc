@@ -7,6 +7,7 @@
 
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/oids.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/functions/partition_text.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -79,9 +80,9 @@ Array PartitionTreeRows(const Function& self, const Evaluation& in, int64_t oid)
 }
 
 constexpr FunctionEntry kPartitionFunctions[] = {
-    {"pg_get_partkeydef(oid) text", Wrap<PartitionKeyDefinition>, kStable},
-    {"pg_get_partition_constraintdef(oid) text", Wrap<PartitionConstraintDefinition>, kStable,
-     runtime::Level::k2},
+    {"pg_get_partkeydef(oid) text", WrapPrinter<PartitionKeyDefinition>, kStable},
+    {"pg_get_partition_constraintdef(oid) text", WrapPrinter<PartitionConstraintDefinition>,
+     kStable, runtime::Level::k2},
     {"pg_partition_ancestors(regclass) setof relid regclass", Wrap<PartitionAncestors>, kStable},
     {"pg_partition_root(regclass) regclass", Wrap<PartitionRoot>, kStable, runtime::Level::k2},
     {"pg_partition_tree(regclass) setof relid regclass, parentrelid regclass, isleaf bool, "

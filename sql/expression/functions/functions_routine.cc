@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/function_text.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/routine_text.h"
 #include "sql/expression/wrap.h"
@@ -81,13 +82,14 @@ absl::StatusOr<Datum> FunctionSqlBody(const Evaluation& in, int64_t oid) {
 
 constexpr FunctionEntry kRoutineFunctions[] = {
     {"pg_function_is_visible(oid) bool", Wrap<FunctionIsVisible>, kStable},
-    {"pg_get_function_arguments(oid) text", Wrap<FunctionArguments<true>>, kStable},
-    {"pg_get_function_identity_arguments(oid) text", Wrap<FunctionArguments<false>>, kStable},
-    {"pg_get_function_arg_default(oid, int4) text", Wrap<FunctionArgumentDefault>, kStable,
+    {"pg_get_function_arguments(oid) text", WrapPrinter<FunctionArguments<true>>, kStable},
+    {"pg_get_function_identity_arguments(oid) text", WrapPrinter<FunctionArguments<false>>,
+     kStable},
+    {"pg_get_function_arg_default(oid, int4) text", WrapPrinter<FunctionArgumentDefault>, kStable,
      runtime::Level::k2},
-    {"pg_get_function_result(oid) text", Wrap<FunctionResult>, kStable},
-    {"pg_get_functiondef(oid) text", Wrap<FunctionDefinition>, kStable},
-    {"pg_get_function_sqlbody(oid) text", Wrap<FunctionSqlBody>, kStable},
+    {"pg_get_function_result(oid) text", WrapPrinter<FunctionResult>, kStable},
+    {"pg_get_functiondef(oid) text", WrapPrinter<FunctionDefinition>, kStable},
+    {"pg_get_function_sqlbody(oid) text", WrapPrinter<FunctionSqlBody>, kStable},
 };
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
@@ -187,8 +188,9 @@ class Formatter {
   std::string result_;
 };
 
-absl::StatusOr<Datum> Format(Arguments values) {
+absl::StatusOr<Datum> Format(const Evaluation& in, Arguments values) {
   if (values[0].is_null()) return Datum();
+  const NameQuoting quoting(absl::StrContains(values[0].text(), 'I') && QuotesAllNames(in.session));
   ASSIGN_OR_RETURN(std::string text, Formatter(values[0].text(), values).Run());
   return Datum(std::move(text));
 }

@@ -41,6 +41,7 @@ struct Display {
   bool pretty = false;  // Also omits the schema of an index's table if it is visible.
   int wrap_column = 0;
   bool old_and_new = false;
+  bool quotes_all = false;  // The session has quote_all_identifiers.
 };
 Display DisplayFor(const SessionFacts& session, bool pretty = false);
 
