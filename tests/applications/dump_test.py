@@ -47,6 +47,14 @@ class Dump(unittest.TestCase):
         order = 'INSERT INTO "Sales".orders (customer) VALUES (1) RETURNING id, ticket'
         self.assertIn("102|40", back.psql(order))
 
+    def test_a_dump_quotes_all_names(self):
+        quoted = self.ours.run("pg_dump", "--quote-all-identifiers")
+        self.assertRegex(quoted, r'CREATE INDEX "\w+" ON "public"."\w+"')
+        there = self.theirs.create("quoted")
+        there.psql(quoted)
+        self.assertEqual(dump(self.theirs), dump(there))
+        self.assertIn('ROLE "', self.ours.run("pg_dumpall", "-r", "--quote-all-identifiers"))
+
     def test_ranges_have_the_same_binary_form(self):
         with tempfile.NamedTemporaryFile() as ours, tempfile.NamedTemporaryFile() as theirs:
             columns = "SELECT staffed, serves, closed FROM counters"

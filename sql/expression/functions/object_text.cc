@@ -11,6 +11,7 @@
 #include "sql/expression/evaluate.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/name_quoting.h"
 #include "sql/expression/functions/stored_tree.h"
 #include "sql/expression/operator_lookup.h"
 #include "sql/expression/registered.h"
@@ -121,6 +122,7 @@ std::string ForeignKeyText(const Catalog& catalog, const Table& table, const For
 
 std::string ShownTree(const Display& display, const Table* owner, const syntax::Tree& tree,
                       const Type* assigned_to) {
+  const NameQuoting quoting(display.quotes_all);
   const NamesInCatalog names(display.catalog);
   FormatOptions format = display.format;
   format.names = &names;
@@ -185,7 +187,10 @@ std::string IndexColumnLabel(const Catalog& catalog, const Table& table, size_t 
 }
 
 Display DisplayFor(const SessionFacts& session, bool pretty) {
-  return {.catalog = &session.catalog(), .format = session.format(), .pretty = pretty};
+  return {.catalog = &session.catalog(),
+          .format = session.format(),
+          .pretty = pretty,
+          .quotes_all = QuotesAllNames(&session)};
 }
 
 std::string ShownText(const Display& display, const Table* owner, const Definition& definition,
@@ -238,6 +243,7 @@ std::string ShownIndexExpressions(const Display& display, const Table& table, co
 }
 
 std::string ShownIndex(const Display& display, const Table& table, const Index& index) {
+  const NameQuoting quoting(display.quotes_all);
   return absl::StrCat(
       "CREATE ", index.is_key() ? "UNIQUE " : "", "INDEX ", QuoteIdentifier(index.name),
       table.partitioning && !display.pretty ? " ON ONLY " : " ON ",

@@ -232,7 +232,7 @@ constexpr SettingDefinition kSettings[] = {
     {"plan_cache_mode", "auto", kForPlanner, Choice, false,
      "auto, force_generic_plan, force_custom_plan"},
     {"port", "0", "The port to which the client has connected", nullptr},
-    {"quote_all_identifiers", "off", "Names are quoted only where they must be", FixedBoolean},
+    {"quote_all_identifiers", "off", "Definitions and regclass quote every name", Boolean},
     PlannerNumber("random_page_cost", "4"),
     PlannerNumber("recursive_worktable_factor", "10", 0.001, 1e6),
     {"role", "none", "The current user, or none for the session user", Text},
