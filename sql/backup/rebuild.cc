@@ -50,6 +50,8 @@ class TableRebuild {
  private:
   using Page = std::vector<txn::ScannedRow>;
 
+  // Whether a node of an earlier release might take over the job, and not finish these writes.
+  bool LacksLevel() const;
   Task<absl::Status> BeginWrites();
   // Reads the entries of one index, each page at a new snapshot.
   txn::RangeReader Entries(const IndexCodec* codec);
@@ -77,8 +79,14 @@ class TableRebuild {
   StaleTable& stale_;
 };
 
+bool TableRebuild::LacksLevel() const {
+  return !world_.level().Allows(stale_.writes_for_oids ? runtime::feature::kOidRebuilds
+                                                       : runtime::feature::kKeyLibraries);
+}
+
 Task<absl::Status> TableRebuild::BeginWrites() {
-  // A node of an earlier release could not take over a job that has changed its rows.
+  if (stale_.writes_for_oids)
+    CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kOidRebuilds));
   CO_RETURN_IF_ERROR(co_await world_.level().Require(runtime::feature::kKeyLibraries,
                                                      "a rebuild during a restore"));
   co_return co_await before_();
@@ -119,7 +127,7 @@ Task<absl::Status> TableRebuild::Move(const ReroutedRows* moved, txn::Transactio
 
 Task<absl::Status> TableRebuild::Rebuild(OwnerSession* session) {
   if (!stale_.rows && stale_.indexes.empty()) co_return absl::OkStatus();
-  if (stale_.cause.empty() || !world_.level().Allows(runtime::feature::kKeyLibraries)) {
+  if (stale_.cause.empty() || LacksLevel()) {
     CO_ASSIGN_OR_RETURN(const bool fits, co_await Fits(session));
     if (fits) co_return absl::OkStatus();
   }

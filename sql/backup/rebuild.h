@@ -3,7 +3,8 @@
 // columns and indexes again, and then tests the constraints.
 //
 // Levels:      below that of feature::kKeyLibraries, it first compares, and writes only to a table
-//              whose stored values differ. It always does so if only new OIDs are the cause.
+//              whose stored values differ. It always does so if only new OIDs are the cause. The
+//              writes that only they cause need feature::kOidRebuilds.
 // Resuming:    a run that is stopped leaves a part of the work, and the next one does all of it.
 // Errors:      55000 if the rows cannot be made to fit. No other restore could avoid new OIDs, so
 //              what a test finds because of them is only listed in the StaleTable.

@@ -111,15 +111,19 @@ void StaleFinder::AddRenumbering(const Table& table) {
        parent = catalog_.ParentOf(*parent))
     stale.rerouted |= DependentsIn(*parent).MovesRows();
   stale.renumbered = stale.rerouted;
+  stale.writes_for_oids = stale.rerouted;
   for (const Column& column : table.columns) {
     if (column.hidden) continue;
+    stale.writes_for_oids |= !stale.rows && oids.MustCompute(column);
     stale.rows |= oids.MustCompute(column);
     stale.renumbered |= oids.MustCompute(column) || oids.AffectsDomainOf(column);
   }
   for (const Index& index : table.indexes) {
     if (index.id == table.primary().id || (!stale.rerouted && !oids.Affects(index))) continue;
     stale.renumbered = true;
-    if (std::ranges::count(stale.indexes, index.id) == 0) stale.indexes.push_back(index.id);
+    if (std::ranges::count(stale.indexes, index.id) > 0) continue;
+    stale.indexes.push_back(index.id);
+    stale.writes_for_oids = true;
   }
   // A row that moves meets the constraints of its new partition.
   for (const Check& check : table.checks) {

@@ -28,6 +28,7 @@ struct StaleTable {
 
   bool renumbered = false;                            // Some part of it depends on OIDs.
   bool rerouted = false;                              // Its rows may belong to other partitions.
+  bool writes_for_oids = false;                       // Some writes have no other cause.
   std::set<std::string> renumbered_constraints = {};  // These depend on OIDs.
   // The rebuild lists what the rows break with their new OIDs: such constraints, and other parts.
   std::set<std::string> broken_constraints = {};
