@@ -226,6 +226,28 @@ class Levels(unittest.TestCase):
         self.assertEqual(0, finalize(node)[0])
         node.sql(";".join(changes))
 
+    def test_a_restore_needs_level_4_only_to_rebuild_for_new_oids(self):
+        nodes = self.old_nodes(3, "0.2.0")
+        node = nodes[0]
+        for each in nodes:
+            each.launch("--region", f"region{each.number}", "--shard-loops", "2",
+                        *([] if each is node else ["--join", node.address]))
+        until("all nodes confirm", lambda: self.ask(node, LEVEL) == [f"2|0.2.0|{NEWEST}|{{}}"])
+        node.sql("CREATE TABLE t (r regclass[]); CREATE INDEX ON t USING gin (r);"
+                 "CREATE TABLE fits (r regclass PRIMARY KEY, n int); CREATE INDEX ON fits (n) "
+                 "WHERE r = 'fits'::regclass; INSERT INTO t VALUES ('{t}');"
+                 "INSERT INTO fits VALUES ('fits', 1)")
+        node.sql(f"SELECT isochron.backup('{self.folder}/oids', tables => '{{t, fits}}')")
+        restore = ("SELECT isochron.restore('{}/oids', tables => '{{{}}}', into_schema => 'copy')"
+                   .format)
+        node.sql(restore(self.folder, "fits"))
+        with self.assertRaisesRegex(RuntimeError, "new OIDs of a restore needs level 4"):
+            node.sql(restore(self.folder, "t"))
+        self.assertEqual(0, finalize(node)[0])
+        node.sql(restore(self.folder, "t"))
+        self.assertEqual(["1"], node.sql("SELECT count(*) FROM copy.t WHERE r @> '{copy.t}'"))
+        self.assertEqual([], node.sql("SELECT * FROM isochron.check('{copy.t, copy.fits}')"))
+
     def test_a_promise_without_a_finalize_is_withdrawn(self):
         [node] = self.old_nodes(1)
         before = identity(node)
