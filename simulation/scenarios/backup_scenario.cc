@@ -357,10 +357,12 @@ Task<absl::Status> BackupClients::CompareMarks(std::string schema) {
                                 ".items}' AND tags && '{1, 2}'")));
   if (found != "2") {
     co_return absl::DataLossError(
-        absl::StrCat(schema, " has ", found, " marks of its items, but the model 2"));
+        absl::StrCat("BK-CHAIN: ", schema, " has ", found, " marks of its items, but the model 2"));
   }
-  co_return co_await CheckTables(
-      absl::StrCat(schema, ".steps,", schema, ".items,", schema, ".marks"));
+  const absl::Status checked =
+      co_await CheckTables(absl::StrCat(schema, ".steps,", schema, ".items,", schema, ".marks"));
+  if (!absl::IsDataLoss(checked)) co_return checked;
+  co_return absl::DataLossError(absl::StrCat("BK-CHAIN: in ", schema, ", ", checked.message()));
 }
 
 // It reads the items by their key, and again by the index if there is one. It counts the steps by
