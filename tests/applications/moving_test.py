@@ -326,7 +326,7 @@ class Schema(Case):
                    pg_has_role('guest', 'staff', 'MEMBER')"""))
 
 
-class Extensions(Case):
+class ExtensionCase(Case):
     FILES = {
         "queue.control": "default_version = 2",
         "queue--1.sql": """
@@ -358,6 +358,8 @@ class Extensions(Case):
             CREATE EXTENSION queue VERSION '1'; CREATE EXTENSION citext;
             CREATE EXTENSION pg_stat_statements""")
 
+
+class Extensions(ExtensionCase):
     def test_the_rows_of_an_extension_move_there_and_back(self):
         self.source.psql("""
             INSERT INTO conf (name) VALUES ('mine'); UPDATE conf SET name = 'new' WHERE id = 1;
@@ -383,6 +385,8 @@ class Extensions(Case):
         self.assertEqual(self.value(self.target, self.STATE), self.value(self.source, self.STATE))
         self.assertEqual("t", self.value(self.source, "SELECT nextval('tickets') > 41"))
 
+
+class Leftovers(ExtensionCase):
     def test_what_no_dump_has_stops_the_check_and_is_named_at_the_end(self):
         self.source.psql("""
             CREATE TABLE added (n int PRIMARY KEY); ALTER EXTENSION queue ADD TABLE added;

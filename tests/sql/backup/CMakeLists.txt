@@ -1,10 +1,10 @@
 add_isochron_test(sql_backup_test SOURCES files_test.cc LINK sql_backup)
 
-foreach(suite Manual Objects Oids Shared Places Bucket Large)
+foreach(suite Manual Inheritance Objects Oids LooseOids Shared Places Bucket Large)
   string(TOLOWER ${suite} name)
   add_node_test(backup.${name} backup_test.py ${suite})
 endforeach()
-set_tests_properties(backup.large PROPERTIES LABELS "sql/backup;long")
+set_tests_properties(backup.looseoids backup.large PROPERTIES LABELS "sql/backup;long")
 add_node_test(backup.rights rights_test.py)
 add_node_test(backup.stores stores_test.py Stores)
 foreach(suite Scopes Chains Mounts Buckets)

@@ -252,6 +252,10 @@ class Oids(Case):
         self.restore()
         self.assertEqual(expected, self.sql(*self.PROBES).splitlines())
 
+
+class LooseOids(Case):
+    """Restores OIDs that cannot follow their objects."""
+
     def test_the_oid_of_a_dropped_table_names_no_restored_one(self):
         self.new_cluster()
         self.sql("CREATE TABLE gone ()", "CREATE TABLE o ()",
