@@ -53,6 +53,7 @@ class TableRebuild {
   // Whether a node of an earlier release might take over the job, and not finish these writes.
   bool LacksLevel() const;
   Task<absl::Status> BeginWrites();
+  Task<absl::Status> Recompute(OwnerSession* session);
   // Reads the entries of one index, each page at a new snapshot.
   txn::RangeReader Entries(const IndexCodec* codec);
   // These two return whether a rebuild would change nothing.
@@ -126,6 +127,14 @@ Task<absl::Status> TableRebuild::Move(const ReroutedRows* moved, txn::Transactio
 }
 
 Task<absl::Status> TableRebuild::Rebuild(OwnerSession* session) {
+  const absl::Status done = co_await Recompute(session);
+  // No restore can avoid new OIDs, so a failure here would make the backup useless.
+  stale_.unbuilt = stale_.cause.empty() && !LacksLevel() && check::IsCausedByData(done) &&
+                   !absl::IsDataLoss(done);
+  co_return stale_.unbuilt ? absl::OkStatus() : done;
+}
+
+Task<absl::Status> TableRebuild::Recompute(OwnerSession* session) {
   if (!stale_.rows && stale_.indexes.empty()) co_return absl::OkStatus();
   if (stale_.cause.empty() || LacksLevel()) {
     CO_ASSIGN_OR_RETURN(const bool fits, co_await Fits(session));
@@ -260,7 +269,7 @@ Task<absl::Status> TableRebuild::Validate(OwnerSession* session) {
   check::pb::Report report;
   check::Problems problems(context.after.get(), &report);
   const check::Subject subject{&table_, context, &parents, &problems};
-  if (!stale_.indexes.empty())
+  if (!stale_.indexes.empty() && !stale_.unbuilt)
     CO_RETURN_IF_ERROR(co_await CompareWithPeers(&table_, context, &parents));
   check::ConstraintCheck constraints(&subject);
   std::vector<check::Problem> unchecked;
@@ -315,6 +324,16 @@ void InvalidateConstraint(TableId id, const std::string& name, CatalogChanges* c
   for (const TableId parent : table.parents) InvalidateConstraint(parent, above, changes);
 }
 
+// Queries avoid an outdated index, and writes fail until REINDEX (sql/plan/key_libraries.h).
+void OutdateIndexes(TableId id, const std::vector<IndexId>& indexes, CatalogChanges* changes) {
+  const std::shared_ptr<Object> copy = CopyObject(*changes->at(id));
+  for (Index& index : copy->As<Table>()->indexes) {
+    if (std::ranges::count(indexes, index.id) > 0)
+      index.libraries = {KeyLibrary{.kind = KeyLibrary::Kind::kUnicode}};
+  }
+  (*changes)[id] = copy;
+}
+
 absl::Status RefuseStaleTable(const Table& table, const StaleTable& stale,
                               const absl::Status& error) {
   if (!check::IsCausedByData(error)) return error;
@@ -353,8 +372,9 @@ Task<absl::Status> RebuildTables(Database* database, JobRun* run,
   co_return absl::OkStatus();
 }
 
-void InvalidateBrokenConstraints(const StaleTables& rebuilt, CatalogChanges* changes) {
+void MarkBrokenParts(const StaleTables& rebuilt, CatalogChanges* changes) {
   for (const auto& [id, stale] : rebuilt.tables) {
+    if (stale.unbuilt) OutdateIndexes(id, stale.indexes, changes);
     for (const std::string& name : stale.broken_constraints)
       InvalidateConstraint(id, name, changes);
   }

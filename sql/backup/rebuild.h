@@ -31,8 +31,9 @@ runtime::Task<absl::Status> RebuildTables(Database* database, JobRun* run,
                                           std::shared_ptr<const Catalog> catalog,
                                           StaleTables* stale, BeforeRebuild before);
 
-// Makes the broken constraints NOT VALID, also in the tables from which they are inherited.
-void InvalidateBrokenConstraints(const StaleTables& rebuilt, CatalogChanges* changes);
+// Makes the broken constraints NOT VALID, also in the tables from which they are inherited. Makes
+// the indexes that could not be built outdated.
+void MarkBrokenParts(const StaleTables& rebuilt, CatalogChanges* changes);
 
 }  // namespace sql::backup
 

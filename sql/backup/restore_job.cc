@@ -423,7 +423,7 @@ Task<absl::Status> RestoreJob::Publish(TransactionCatalog* catalog, txn::Transac
     if (!plan.reused().Has(database->id) || !request_.scope().tables().empty()) continue;
     CO_RETURN_IF_ERROR(co_await LoadLargeObjects(database, transaction));
   }
-  InvalidateBrokenConstraints(rebuilt_, &changes);
+  MarkBrokenParts(rebuilt_, &changes);
   DescribeResult(plan, changes, std::move(notes));
   CO_RETURN_IF_ERROR(co_await CloseFence(transaction, run_.id(), /*discard=*/false));
   CO_RETURN_IF_ERROR(AuditJob(base_, run_, result_, transaction));
@@ -464,10 +464,12 @@ void RestoreJob::DescribeRebuild(const CatalogChanges& changes) {
   std::vector<std::string> renumbered;
   std::vector<std::string> not_valid;
   std::vector<std::string> broken;
+  std::vector<std::string> unbuilt;
   std::vector<std::string> redefined;
   for (const auto& [id, stale] : rebuilt_.tables) {
     const std::string& name = changes.at(id)->name;
     (stale.cause.empty() ? renumbered : redefined).push_back(name);
+    if (stale.unbuilt && !stale.indexes.empty()) unbuilt.push_back(name);
     for (const std::string& constraint : stale.broken_constraints)
       not_valid.push_back(absl::StrCat(constraint, " of ", name));
     for (const std::string& part : stale.broken_parts)
@@ -479,6 +481,7 @@ void RestoreJob::DescribeRebuild(const CatalogChanges& changes) {
   list("rebuilt or validated with the new OIDs", renumbered);
   list("some rows now break these constraints, which are NOT VALID", not_valid);
   list("isochron.check() lists the rows that now break these", broken);
+  list("these tables take no writes until REINDEX, because a rebuild has failed", unbuilt);
   list("rebuilt or validated with the present functions and types", redefined);
 }
 

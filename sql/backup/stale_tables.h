@@ -33,6 +33,7 @@ struct StaleTable {
   // The rebuild lists what the rows break with their new OIDs: such constraints, and other parts.
   std::set<std::string> broken_constraints = {};
   std::set<std::string> broken_parts = {};
+  bool unbuilt = false;  // The rebuild has failed for a row, so `indexes` become outdated.
 };
 
 struct StaleTables {

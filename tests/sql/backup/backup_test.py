@@ -252,6 +252,22 @@ class Oids(Case):
         self.restore()
         self.assertEqual(expected, self.sql(*self.PROBES).splitlines())
 
+    def test_an_index_that_cannot_be_rebuilt_waits_for_reindex(self):
+        self.new_cluster()
+        self.sql("""
+            CREATE FUNCTION f(r regclass) RETURNS oid IMMUTABLE LANGUAGE plpgsql
+              AS 'BEGIN RETURN r; END';
+            CREATE TABLE t (r regclass); CREATE INDEX ON t (f(r)); INSERT INTO t VALUES ('t');
+            CREATE ROLE ada; ALTER TABLE t OWNER TO ada; REVOKE ALL ON FUNCTION f FROM PUBLIC""")
+        self.backup()
+        said = self.restore("--database", "isochron", "--into-database", "r")
+        self.assertIn("until REINDEX, because a rebuild has failed: t", said)
+        search, insert = "SELECT r FROM t WHERE f(r) = 't'::regclass", "INSERT INTO t VALUES ('t')"
+        self.assertEqual("t", self.sql(search, on="r"))
+        self.assertIn("REINDEX", self.sql(insert, on="r", status=1))
+        self.assertEqual("t\nt", self.sql("GRANT ALL ON FUNCTION f TO ada", "REINDEX TABLE t",
+                                          insert, search, "SELECT isochron.check()", on="r"))
+
 
 class LooseOids(Case):
     """Restores OIDs that cannot follow their objects."""
