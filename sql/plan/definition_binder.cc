@@ -97,6 +97,38 @@ struct WholeRowFinder final : syntax::TreeVisitor {
   bool found = false;
 };
 
+// Collects the IN lists of an expression, and the types of the columns that it reads.
+struct ListCollector final : syntax::TreeVisitor {
+  explicit ListCollector(const Table* of_names) : table(of_names) {}
+  void Visit(syntax::ExpressionPtr* expression) override {
+    syntax::Expression::Node& node = (*expression)->node;
+    if (auto* const list = std::get_if<syntax::InList>(&node)) lists.push_back(&list->operators);
+    if (std::holds_alternative<syntax::ColumnKey>(node)) columns.push_back((*expression)->type);
+    const auto* const name = std::get_if<syntax::ColumnName>(&node);
+    if (name == nullptr || table == nullptr) return;
+    if (const std::optional<size_t> place = table->FindColumn(name->name.back()))
+      columns.push_back(table->columns[*place].type);
+  }
+  const Table* table;
+  std::vector<syntax::OperatorIds*> lists;
+  std::vector<Type> columns;
+};
+
+// Earlier releases have stored IN lists whose common type a new list would not get. A copy on
+// columns of the same types keeps that meaning, so that a partition's index fits its parent's.
+void KeepTypesOfLists(syntax::Tree* copy, syntax::Tree* original, const Table* table) {
+  ListCollector now(table);
+  ListCollector before(nullptr);
+  syntax::Walk(copy, &now);
+  syntax::Walk(original, &before);
+  const auto same_kind = [](const Type& a, const Type& b) { return SameKind(a, b); };
+  if (now.lists.size() != before.lists.size() ||
+      !std::ranges::equal(now.columns, before.columns, same_kind)) {
+    return;
+  }
+  for (size_t i = 0; i < now.lists.size(); ++i) now.lists[i]->fixed = before.lists[i]->ids.empty();
+}
+
 absl::StatusOr<CatalogObject> FindRecordedRelation(const Catalog& catalog,
                                                    const syntax::Name& name) {
   const std::string schema = name.size() > 1 ? name[name.size() - 2] : "";
@@ -162,6 +194,7 @@ absl::StatusOr<Definition> ResolveExpression(const DefinitionSource& source,
   if (source.original != nullptr) {
     ASSIGN_OR_RETURN(syntax::Tree original, OpenTree(*source.catalog, *source.original));
     syntax::MarkAsCopy(&tree, &original);
+    KeepTypesOfLists(&tree, &original, table);
   }
   Resolution resolution(&tree, source);
   Binding binding(*source.catalog, {});

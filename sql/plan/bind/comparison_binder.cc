@@ -10,9 +10,26 @@
 #include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/row_identity.h"
 #include "sql/plan/bind/row_version.h"
+#include "sql/plan/placement.h"
 #include "sql/types/error.h"
 
 namespace sql {
+namespace {
+
+// Whether the value depends on a column of `scope`, also through a subquery or an aggregate.
+bool ReadsOwnColumn(const Scope& scope, const Found& found, const ExpressionPtr& value) {
+  if (IsConstant(value)) return false;
+  AttributeSet used = DependenciesOf(found, AttributesOf(*value));
+  for (const auto& [result, call] : found.windows) {
+    if (used.Has(result)) used.AddAll(AttributesOf(call.arguments));
+  }
+  for (const auto& [result, call] : found.aggregates) {
+    if (used.Has(result)) used.AddAll(AttributesOf(call.arguments));
+  }
+  return !used.empty() && scope.HasAnyOf(used);
+}
+
+}  // namespace
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
                                                         const syntax::OperatorIds& ids,
@@ -131,9 +148,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Between& 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::InList& node, int position) {
   ASSIGN_OR_RETURN(std::vector<ExpressionPtr> operand, BindRow(*node.operand));
   if (operand.size() == 1) {
-    ASSIGN_OR_RETURN(std::vector<ExpressionPtr> values, BindAll(node.values));
+    ASSIGN_OR_RETURN(const std::vector<ExpressionPtr> values, BindAll(node.values));
+    std::vector<OperatorBinder::ListItem> items;
+    items.reserve(values.size());
+    for (size_t i = 0; i < values.size(); ++i)
+      items.push_back({node.values[i].get(), values[i], ReadsOwnColumn(scope_, found_, values[i])});
     return OperatorBinder(&binding_, node.negated ? "<>" : "=", &node.operators, position)
-        .In(std::move(operand[0]), std::move(values));
+        .In(std::move(operand[0]), items);
   }
   SharedOperands shared;
   for (ExpressionPtr& field : operand) field = shared.ShareUnlessSmall(field);

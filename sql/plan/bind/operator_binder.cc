@@ -66,6 +66,64 @@ absl::StatusOr<ExpressionPtr> CastThroughText(Resolver* resolver, const UserCast
   return resolver->Cast(value, PlainTypeOf(to), CastContext::kExplicit, -1);
 }
 
+// Returns the expression without the mark by which a Resolution sees its conversions.
+ExpressionPtr WithoutOrigin(const ExpressionPtr& expression) {
+  auto plain = std::make_shared<Expression>(*expression);
+  plain->origin = 0;
+  return plain;
+}
+
+// As in PostgreSQL, a volatile operand runs for each comparison of an IN list. One that is large or
+// has a subquery runs once, so that nested lists stay linear in size.
+bool IsRepeatedInList(const ExpressionPtr& operand) {
+  constexpr int kNodesMax = 32;
+  int nodes = 0;
+  return !AnyPart(*operand, [&nodes](const Expression&) { return ++nodes > kNodesMax; }) &&
+         IsVolatile(operand) && !HasSubquery(operand);
+}
+
+// Whether one common type serves an IN list, however its items are grouped.
+bool ComparesInOneType(const ExpressionPtr& operand, const std::vector<ExpressionPtr>& values) {
+  const auto is_untyped = [](const ExpressionPtr& one) { return IsUnknown(one->type); };
+  const bool has_untyped = std::ranges::any_of(values, is_untyped);
+  if (is_untyped(operand) && has_untyped) return std::ranges::all_of(values, is_untyped);
+  const Type& first = (is_untyped(operand) ? values.front() : operand)->type;
+  // Programs of release 0.2.0 mix these types with texts and numbers.
+  if (FormerTypeOf(first)) return true;
+  // A parameter has only one type. PostgreSQL fails if the comparisons want several.
+  if (is_untyped(operand) && !IsConstant(operand) && CategoryOf(first) != TypeCategory::kString)
+    return true;
+  const auto compared_as = [&](Type type) {
+    if (type.array) return type;
+    if (type.id == TypeId::kVarchar) return kTextType;
+    // The width of an integer matters only to a literal that is read as one.
+    return IsInteger(type.id) && !has_untyped && !is_untyped(operand) ? kBigintType : type;
+  };
+  return std::ranges::all_of(values, [&](const ExpressionPtr& value) {
+    if (value->written_collation) return false;
+    if (is_untyped(value)) return true;
+    const bool takes_collation = !value->type.collation && !is_untyped(operand);
+    return SameKind(compared_as(value->type), compared_as(first)) &&
+           (takes_collation || value->type.collation == first.collation);
+  });
+}
+
+// Resolver::MakeIn() prefers the type of the values to that of the operand if each converts to the
+// other, as text and char(n) do. An explicit cast gives them `common`, also in a stored text.
+absl::Status ForceTypeOfList(Resolver* resolver, const ExpressionPtr& operand, const Type& common,
+                             std::vector<ExpressionPtr>* values) {
+  std::vector<ExpressionPtr> all = *values;
+  all.push_back(operand);
+  const absl::StatusOr<Type> chosen = resolver->CommonType(all, "IN", -1);
+  if (chosen.ok() && SameKind(*chosen, common)) return absl::OkStatus();
+  for (ExpressionPtr& value : *values) {
+    ASSIGN_OR_RETURN(value, resolver->Cast(value, WithCollation(PlainTypeOf(common), {}),
+                                           CastContext::kExplicit, value->position));
+    value = WithoutOrigin(value);
+  }
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 OperatorBinder::OperatorBinder(Binding* binding, std::string name, const syntax::OperatorIds* ids,
@@ -169,34 +227,80 @@ OperatorBinder::Bound OperatorBinder::Quantify(ExpressionPtr operand, bool all,
                                       shared.Around(array), position_);
 }
 
-// As in PostgreSQL, several values that read no column get a common type with the operand.
-std::vector<Type> OperatorBinder::TypesInList(const ExpressionPtr& operand,
-                                              const std::vector<ExpressionPtr>& values) const {
+std::optional<Type> OperatorBinder::TypeOfList(const ExpressionPtr& operand,
+                                               const std::vector<ListItem>& items) const {
   const Resolver& resolver = binding_.resolver();
-  std::vector<Type> types;
-  std::vector<size_t> places;
   std::vector<ExpressionPtr> united = {operand};
-  for (const ExpressionPtr& value : values) {
-    types.push_back(resolver.Decided(value)->type);
-    if (!AttributesOf(*value).empty()) continue;
-    places.push_back(types.size() - 1);
-    united.push_back(value);
+  for (const ListItem& item : items) {
+    if (!item.reads_column) united.push_back(item.value);
   }
-  if (ids_.fixed || places.size() < 2) return types;
+  if (ids_.fixed || united.size() < 3) return std::nullopt;
   const absl::StatusOr<Type> common = resolver.CommonType(united, "IN", position_);
   const auto converts = [&](const ExpressionPtr& one) {
     return resolver.Converts(one->type, *common, CastContext::kImplicit);
   };
-  if (!common.ok() || common->array || !std::ranges::all_of(united, converts)) return types;
-  for (const size_t place : places) types[place] = *common;
-  return types;
+  if (!common.ok() || common->array || !std::ranges::all_of(united, converts)) return std::nullopt;
+  return *common;
 }
 
-OperatorBinder::Bound OperatorBinder::In(ExpressionPtr operand, std::vector<ExpressionPtr> values) {
+OperatorBinder::Bound OperatorBinder::InOneType(ExpressionPtr operand,
+                                                std::vector<ExpressionPtr> values) {
+  ASSIGN_OR_RETURN(ExpressionPtr in,
+                   binding_.resolver().MakeIn(std::move(operand), std::move(values), position_));
+  return name_ != "=" ? MakeExpression(kBooleanType, NotExpression{std::move(in)}) : in;
+}
+
+ExpressionPtr OperatorBinder::AnyOfList(std::vector<ExpressionPtr> comparisons) const {
+  if (name_ != "=" || comparisons.size() == 1) return MakeAnd(std::move(comparisons));
+  return MakeExpression(kBooleanType, OrExpression{std::move(comparisons)});
+}
+
+OperatorBinder::Bound OperatorBinder::InBuiltIn(ExpressionPtr operand,
+                                                const std::vector<ListItem>& items) {
   Resolver& resolver = binding_.resolver();
-  const bool negated = name_ != "=";
+  std::vector<ExpressionPtr> values;
+  values.reserve(items.size());
+  for (const ListItem& item : items) values.push_back(resolver.Decided(item.value));
+  operand = resolver.Decided(std::move(operand));
+  const bool repeats = IsRepeatedInList(operand);
+  if (ids_.fixed || (!repeats && ComparesInOneType(operand, values)))
+    return InOneType(std::move(operand), std::move(values));
+
+  const std::optional<Type> common = TypeOfList(operand, items);
+  std::vector<ExpressionPtr> united;
+  std::vector<ExpressionPtr> others;
+  for (size_t i = 0; i < items.size(); ++i) {
+    const bool is_united = common && !items[i].reads_column;
+    (is_united ? united : others).push_back(std::move(values[i]));
+    if (!is_united && binding_.resolution() != nullptr)
+      binding_.resolution()->NoteOwnComparison(*items[i].written);
+  }
+  if (common) RETURN_IF_ERROR(ForceTypeOfList(&resolver, operand, *common, &united));
+  if (others.empty()) return InOneType(std::move(operand), std::move(united));
+  // The list may convert the operand unseen, so a stored tree must not keep another conversion.
+  if (common) operand = WithoutOrigin(operand);
+  SharedOperands shared;
+  if (!repeats && items.size() > 1) operand = shared.ShareUnlessSmall(operand);
+  std::vector<ExpressionPtr> comparisons;
+  if (common) {
+    ASSIGN_OR_RETURN(comparisons.emplace_back(), InOneType(operand, std::move(united)));
+  }
+  for (ExpressionPtr& value : others) {
+    ASSIGN_OR_RETURN(comparisons.emplace_back(),
+                     resolver.MakeOperator(name_, {operand, std::move(value)}, position_));
+  }
+  return shared.Around(AnyOfList(std::move(comparisons)));
+}
+
+OperatorBinder::Bound OperatorBinder::In(ExpressionPtr operand,
+                                         const std::vector<ListItem>& items) {
+  if (users_.empty() && ids_.ids.empty()) return InBuiltIn(std::move(operand), items);
+  Resolver& resolver = binding_.resolver();
+  const std::optional<Type> common = TypeOfList(operand, items);
   std::vector<Type> types;
-  if (!users_.empty() || !ids_.ids.empty()) types = TypesInList(operand, values);
+  types.reserve(items.size());
+  for (const ListItem& item : items)
+    types.push_back(common && !item.reads_column ? *common : resolver.Decided(item.value)->type);
   bool built_in = true;
   for (size_t i = 0; i < types.size() && built_in; ++i) {
     if (!ids_.fixed && i > 0 && types[i] == types[i - 1]) continue;
@@ -204,22 +308,19 @@ OperatorBinder::Bound OperatorBinder::In(ExpressionPtr operand, std::vector<Expr
                      Choose({operand, MakeConstant(types[i], Datum())}, i));
     built_in = own == nullptr;
   }
-  if (built_in) {
-    ASSIGN_OR_RETURN(ExpressionPtr in,
-                     resolver.MakeIn(std::move(operand), std::move(values), position_));
-    return negated ? MakeExpression(kBooleanType, NotExpression{std::move(in)}) : in;
-  }
+  if (built_in) return InBuiltIn(std::move(operand), items);
   SharedOperands shared;
   operand = shared.ShareUnlessSmall(operand);
-  for (size_t i = 0; i < values.size(); ++i) {
-    if (values[i]->type != types[i]) {
-      ASSIGN_OR_RETURN(values[i],
-                       resolver.Cast(values[i], types[i], CastContext::kImplicit, position_));
+  std::vector<ExpressionPtr> comparisons;
+  for (size_t i = 0; i < items.size(); ++i) {
+    ExpressionPtr value = items[i].value;
+    if (value->type != types[i]) {
+      ASSIGN_OR_RETURN(value, resolver.Cast(value, types[i], CastContext::kImplicit, position_));
     }
-    ASSIGN_OR_RETURN(values[i], AsBoolean(Apply({operand, values[i]}, i, /*inlines=*/true), "IN"));
+    ASSIGN_OR_RETURN(comparisons.emplace_back(),
+                     AsBoolean(Apply({operand, value}, i, /*inlines=*/true), "IN"));
   }
-  if (negated || values.size() == 1) return shared.Around(MakeAnd(std::move(values)));
-  return shared.Around(MakeExpression(kBooleanType, OrExpression{std::move(values)}));
+  return shared.Around(AnyOfList(std::move(comparisons)));
 }
 
 absl::Status CheckOrderOperator(Binding* binding, const syntax::OrderBy& order,
@@ -242,8 +343,7 @@ absl::StatusOr<ExpressionPtr> BindUserCast(Binding* binding, const UserCast& cas
   Resolver& resolver = binding->resolver();
   const UserCasts::Only built_in(&binding->user_casts(), UserCasts::None());
   // The steps below are no conversions of the written operand, so a Resolution must not see them.
-  auto plain = std::make_shared<Expression>(*operand);
-  plain->origin = 0;
+  const ExpressionPtr plain = WithoutOrigin(operand);
   // Where the automatic cast does the same, a definition need not depend on the user's.
   if (cast.method == UserCast::Method::kInOut && (IsText(plain->type.id) || IsText(to.id)) &&
       Resolver::CanCast(plain->type, to, context))

@@ -6,6 +6,7 @@
 #define SQL_PLAN_BIND_OPERATOR_BINDER_H_
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,15 +34,29 @@ class OperatorBinder {
   Bound Test(std::vector<ExpressionPtr> operands, size_t place, const char* construct);
   // Builds `operand op ANY (array)`, or ALL.
   Bound Quantify(ExpressionPtr operand, bool all, ExpressionPtr array);
-  // Builds IN if the name is "=", and NOT IN if it is "<>".
-  Bound In(ExpressionPtr operand, std::vector<ExpressionPtr> values);
+
+  struct ListItem {
+    const syntax::Expression* written;
+    ExpressionPtr value;
+    bool reads_column;  // It depends on a column of its own query level.
+  };
+  // Builds IN if the name is "=", and NOT IN if it is "<>". As in PostgreSQL, several items that
+  // read no column get a common type with the operand, and each other item has its own comparison.
+  //
+  // In a stored tree, all items of a list have a common type. So the tree gets the comparisons in
+  // place of a list for which that would make a difference (Resolution::NoteOwnComparison()).
+  Bound In(ExpressionPtr operand, const std::vector<ListItem>& items);
 
  private:
   Bound CallOf(const UserOperator& own, std::vector<ExpressionPtr> operands, bool inlines);
   Bound AsBoolean(Bound call, const char* construct) const;
-  // Returns the type as which each value of an IN list is compared.
-  std::vector<Type> TypesInList(const ExpressionPtr& operand,
-                                const std::vector<ExpressionPtr>& values) const;
+  // Returns the common type of the operand and the items that read no column, if they get one.
+  std::optional<Type> TypeOfList(const ExpressionPtr& operand,
+                                 const std::vector<ListItem>& items) const;
+  Bound InBuiltIn(ExpressionPtr operand, const std::vector<ListItem>& items);
+  // Compares all values in one type.
+  Bound InOneType(ExpressionPtr operand, std::vector<ExpressionPtr> values);
+  ExpressionPtr AnyOfList(std::vector<ExpressionPtr> comparisons) const;
 
   Binding& binding_;
   const std::string name_;

@@ -128,6 +128,8 @@ class Resolution::Rewriter final : public syntax::TreeVisitor {
   absl::Status ResolveCall(syntax::FunctionCall* call);
   void ResolveVariable(syntax::Expression* expression) const;
   void ResolveParts(syntax::Expression* expression);
+  // Replaces an IN list by its comparisons, if an item has one of its own.
+  absl::Status SplitList(syntax::Expression::Node* node);
   // Replaces a node that stands for a call, and returns whether it has.
   bool ResolveAsCall(syntax::Expression::Node* node);
   // Appends the values that a star stands for, or else the item itself.
@@ -237,6 +239,44 @@ bool Resolution::Rewriter::ResolveAsCall(syntax::Expression::Node* node) {
   return true;
 }
 
+absl::Status Resolution::Rewriter::SplitList(syntax::Expression::Node* node) {
+  // Each comparison gets a copy of the operand, so nested lists could grow exponentially.
+  constexpr size_t kCopiedBytesMax = size_t{4} << 20;
+  auto& list = std::get<syntax::InList>(*node);
+  const auto is_united = [this](const syntax::ExpressionPtr& value) {
+    return !notes_.values_[value->serial].own_comparison;
+  };
+  if (std::ranges::all_of(list.values, is_united)) return absl::OkStatus();
+  syntax::Tree written{.expression = std::move(list.operand)};
+  const Definition operand = StoreTree(binding_.catalog(), &written, nullptr);
+  if (operand.tree.size() * list.values.size() > kCopiedBytesMax)
+    return SqlError(sqlstate::kStatementTooComplex, "an IN list of mixed types is too complex");
+  syntax::InList united{.negated = list.negated, .operand = {}, .values = {}};
+  syntax::Expressions terms;
+  for (syntax::ExpressionPtr& value : list.values) {
+    if (is_united(value)) {
+      united.values.push_back(std::move(value));
+      continue;
+    }
+    ASSIGN_OR_RETURN(syntax::Tree copy, OpenTree(binding_.catalog(), operand));
+    terms.push_back(TypedNode(
+        syntax::Operator{list.negated ? "<>" : "=", std::move(copy.expression), std::move(value)},
+        kBooleanType));
+  }
+  if (!united.values.empty()) {
+    united.operand = std::move(written.expression);
+    terms.insert(terms.begin(), TypedNode(std::move(united), kBooleanType));
+  }
+  if (terms.size() == 1) {
+    *node = std::move(terms.front()->node);
+  } else if (list.negated) {
+    *node = syntax::And{std::move(terms)};
+  } else {
+    *node = syntax::Or{std::move(terms)};
+  }
+  return absl::OkStatus();
+}
+
 void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
   syntax::Expression::Node& node = expression->node;
   if (ResolveAsCall(&node)) return;
@@ -264,6 +304,8 @@ void Resolution::Rewriter::ResolveParts(syntax::Expression* expression) {
     const absl::StatusOr<CollationPtr> found =
         RequireCollation(collate->collation, binding_.catalog());
     if (found.ok()) collate->id = (*found)->spec().oid;
+  } else if (std::holds_alternative<syntax::InList>(node)) {
+    if (status_.ok()) status_.Update(SplitList(&node));
   } else if (auto* const choice = std::get_if<syntax::Case>(&node)) {
     RemoveImplicitCast(&choice->operand);
   } else if (auto* const special = std::get_if<syntax::Special>(&node)) {

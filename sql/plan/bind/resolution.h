@@ -51,6 +51,10 @@ class Resolution {
   }
   // Records which operator a node means at one place of its `operators`.
   void NoteOperator(const syntax::OperatorIds& operators, size_t place, const UserOperator& own);
+  // Records that an item of an IN list has a comparison of its own, which the tree then spells out.
+  void NoteOwnComparison(const syntax::Expression& item) {
+    values_[item.serial].own_comparison = true;
+  }
   // Records the use of an operator or a cast, and of its routine.
   void NoteCalling(const CallingObject& object);
   // Records that `written`, a ColumnName or a Field, means a call. The call for a Field lacks its
@@ -87,6 +91,7 @@ class Resolution {
     std::optional<Type> cast = {};
     CastContext context = CastContext::kImplicit;
     bool casts_differ = false;
+    bool own_comparison = false;
   };
   struct RangeNote {
     const Table* relation = nullptr;
