@@ -1,11 +1,13 @@
 #include "sql/plan/bind/grouping.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/expression/functions/aggregates.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/types/error.h"
 
@@ -26,6 +28,31 @@ int PositionOf(const ExpressionPtr& expression, Attribute attribute) {
 std::string NameOf(const AttributeInfo& info) {
   return info.table == nullptr ? std::string(info.name)
                                : absl::StrCat(info.table->name, ".", std::string(info.name));
+}
+
+class FirstValueOfGroup final : public Accumulator {
+ public:
+  explicit FirstValueOfGroup(const Function& /*aggregate*/) {}
+
+  absl::Status Add(absl::Span<const Datum> arguments) override {
+    if (!value_) value_ = arguments[0];
+    return absl::OkStatus();
+  }
+  absl::StatusOr<Datum> Finish() override { return value_.value_or(Datum()); }
+  size_t bytes() const override { return sizeof(*this) + (value_ ? value_->bytes() : 0); }
+
+ private:
+  std::optional<Datum> value_;
+};
+
+// An aggregate that keeps nulls, so that all its calls take their values from one row.
+const Function& FirstValueAggregate() {
+  static const auto* const function = new Function{.name = "first_value",
+                                                   .arguments = {kUnknownType},
+                                                   .result = kUnknownType,
+                                                   .body = Make<FirstValueOfGroup>,
+                                                   .strict = false};
+  return *function;
 }
 
 }  // namespace
@@ -81,11 +108,12 @@ absl::Status Grouping::TakeCalls(std::vector<logical::Aggregation::Call> calls) 
       mask.keys.push_back(grouped_.keys[place].attribute);
     }
   }
-  for (logical::Aggregation::Call& call : grouped_.calls) {
-    for (size_t i = 0; i < call.plan.direct; ++i) {
-      ExpressionPtr on_keys = call.plan.arguments[i];
+  // Regroup() may add calls too.
+  for (size_t call = 0, count = grouped_.calls.size(); call < count; ++call) {
+    for (size_t i = 0; i < grouped_.calls[call].plan.direct; ++i) {
+      ExpressionPtr on_keys = grouped_.calls[call].plan.arguments[i];
       RETURN_IF_ERROR(Regroup(&on_keys));
-      if (grouped_.omitted.size() > 1) call.plan.arguments[i] = std::move(on_keys);
+      if (grouped_.omitted.size() > 1) grouped_.calls[call].plan.arguments[i] = std::move(on_keys);
     }
   }
   return absl::OkStatus();
@@ -95,14 +123,26 @@ logical::RelationPtr Grouping::Apply(logical::RelationPtr rows) && {
   return AggregateSets(&binding_, std::move(grouped_), std::move(rows));
 }
 
+bool Grouping::IsOfFirstRow(Attribute attribute) const {
+  return std::ranges::count(grouped_.calls, attribute, &logical::Aggregation::Call::result) > 0;
+}
+
+void Grouping::TakeFromFirstRow(Attribute attribute) {
+  grouped_.calls.push_back(
+      {attribute, {.aggregate = &FirstValueAggregate(), .arguments = {binding_.Ref(attribute)}}});
+}
+
 bool Grouping::IsGrouped(Attribute attribute) {
-  if (columns_.Has(attribute)) return true;
+  if (columns_.Has(attribute) || IsOfFirstRow(attribute)) return true;
   if (const auto derived = derived_.find(attribute); derived != derived_.end()) {
     bool determined = true;
+    bool varies = false;
     derived->second.ForEach([&](Attribute source) {
       determined &= !input_.attributes.Has(source) || (IsGrouped(source) && !optional_.Has(source));
+      varies |= IsOfFirstRow(source);
     });
-    if (determined) AddGroup(binding_.Ref(attribute));
+    if (determined && varies) TakeFromFirstRow(attribute);
+    if (determined && !varies) AddGroup(binding_.Ref(attribute));
     return determined;
   }
   const AttributeInfo& info = binding_.Info(attribute);
@@ -115,10 +155,14 @@ bool Grouping::IsGrouped(Attribute attribute) {
   const bool depends = std::all_of(key.begin(), key.end(), [&](const IndexColumn& column) {
     return columns_.Has(first + column.column) && !optional_.Has(first + column.column);
   });
-  // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
   if (!depends) return false;
   if (Resolution* const resolution = binding_.resolution()) resolution->NotePrimaryKey(*info.table);
-  AddGroup(binding_.Ref(attribute));
+  if (info.table->is_union()) {
+    TakeFromFirstRow(attribute);
+  } else {
+    // The column depends on the grouped primary key, so adding it leaves the groups unchanged.
+    AddGroup(binding_.Ref(attribute));
+  }
   return true;
 }
 

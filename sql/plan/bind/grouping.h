@@ -34,7 +34,7 @@ class Grouping {
   // Checks that a subquery refers only to grouped columns of the input.
   absl::Status Check(const AttributeSet& outer);
 
-  // Groups `rows`. Call it after the last Regroup() and Check(), which may add keys.
+  // Groups `rows`. Call it after the last Regroup() and Check(), which may add keys and calls.
   logical::RelationPtr Apply(logical::RelationPtr rows) &&;
 
  private:
@@ -44,6 +44,9 @@ class Grouping {
   // Whether the column is constant within a group, because it or its table's primary key is
   // grouped.
   bool IsGrouped(Attribute attribute);
+  // Whether the attribute stands for its value in the first row of each group.
+  bool IsOfFirstRow(Attribute attribute) const;
+  void TakeFromFirstRow(Attribute attribute);
 
   Binding& binding_;
   const logical::Relation& input_;

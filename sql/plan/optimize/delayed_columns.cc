@@ -248,6 +248,7 @@ class ColumnDelayer {
   void Visit(logical::Aggregation* node, RelationPtr* step) {
     VisitAny(step);
     for (const logical::Computed& group : node->groups) definitions_.erase(group.attribute);
+    for (const logical::Aggregation::Call& call : node->calls) definitions_.erase(call.result);
   }
 
   template <typename Other>

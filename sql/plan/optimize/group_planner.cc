@@ -190,13 +190,15 @@ const ScanPlan* ScanBelowSmallJoins(const Plan& plan, bool combined = false) {
 }
 
 // Whether the shards can compute partial aggregates over the scan. Precondition: all calls on its
-// rows are immutable, and each aggregate can merge partial states in any order.
+// rows are immutable, and each aggregate can merge partial states in any order. A sum of floats
+// cannot, because its rounding would depend on where the pages end.
 bool CanSumAtShards(const AggregatePlan& plan, const ScanPlan& scan) {
   const auto can_be_saved = [](const AggregateCallPlan& call) {
     return !call.distinct && call.order.empty() && RunsAnywhere(call.filter) &&
            std::all_of(call.arguments.begin(), call.arguments.end(), RunsAnywhere) &&
            call.aggregate->since == runtime::kOldestLevel &&
-           call.aggregate->accumulate()->saved_by_shards();
+           call.aggregate->accumulate()->saved_by_shards() &&
+           !call.aggregate->accumulate()->rounds();
   };
   return scan.limit == nullptr && RunsAnywhere(scan.filter) &&
          std::all_of(plan.groups.begin(), plan.groups.end(), RunsAnywhere) &&
