@@ -173,6 +173,8 @@ enum FunctionTrait : unsigned {
   // It needs nothing of the session's node, so a forwarded statement may call it (TX-FORWARD).
   kOnAnyNode = 1 << 27,
 
+  kCorrected = 1 << 23,  // Some databases get other results (resolver/corrected_functions.h).
+
   kReadsRoles = 1 << 24,   // It reads the catalog's roles or comments.
   kReadsOwners = 1 << 25,  // It reads only the roles that own objects.
 
