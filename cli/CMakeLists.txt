@@ -113,6 +113,7 @@ add_floor(
     paper/zone_loss.cc
     migrate/contents.cc
     migrate/database_move.cc
+    migrate/moved_results.cc
     migrate/schema_copy.cc
     migrate/side.cc
     client/backup_list.cc

@@ -1,6 +1,6 @@
 add_floor(
   sql/backup
-  SOURCES archive.cc backup_job.cc backup_service.cc catalog_history.cc chain.cc
+  SOURCES archive.cc backup_job.cc backup_service.cc catalog_history.cc chain.cc restored_results.cc
           dispatcher.cc file_format.cc new_ids.cc pieces.cc renumbering.cc restore_job.cc
           restore_plan.cc row_translator.cc selection.cc system_rows.cc worker.cc rebuild.cc
           stale_tables.cc rights/acls.cc rights/entrances.cc rights/merging.cc rights/narrowing.cc

@@ -8,6 +8,7 @@ add_floor(
     cluster_privileges.cc
     comments.cc
     extensions.cc
+    former_results.cc
     inheritance.cc
     key_space.cc
     local_reads.cc

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/routine.h"
 
 namespace sql {
@@ -61,6 +62,7 @@ void CatalogUses::NoteList() {
 }
 
 bool CatalogUses::HoldIn(const Catalog& now, const Catalog& then, bool writes) const {
+  if (ResultsOf(now) != ResultsOf(then)) return false;
   if (listed_) return now.version() == then.version();
   for (const Object::Kind kind : kinds_) {
     const ObjectSet::List list = ObjectSet::List::OfKind(kind);

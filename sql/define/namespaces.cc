@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/collations.h"
 #include "sql/define/commands.h"
@@ -97,6 +98,14 @@ void WarnOfUnusedCtype(const DatabaseDefinition::Locale& locale, Editor* editor)
          .detail = "lower(), upper() and ILIKE follow the rules of LC_COLLATE."});
     return;
   }
+}
+
+bool NamesAsciiCtype(const syntax::CreateDatabase& written) {
+  for (const char* const name : {"lc_ctype", "locale"}) {
+    const auto option = std::ranges::find(written.options, name, &syntax::StorageParameter::name);
+    if (option != written.options.end()) return option->value == "C" || option->value == "POSIX";
+  }
+  return false;
 }
 
 absl::Status CheckSchemaNameFree(const Editor& editor, const std::string& name) {
@@ -249,6 +258,8 @@ absl::Status Apply(const syntax::CreateDatabase& written, Editor* editor) {
   ASSIGN_OR_RETURN(DatabaseDefinition::Locale locale, LocaleOfDatabase(written));
   WarnOfUnusedCtype(locale, editor);
   database->As<DatabaseDefinition>()->set_locale(std::move(locale));
+  if (editor->context().Allows(runtime::feature::kCorrectedResults))
+    SetResults({.ascii_letters = NamesAsciiCtype(written)}, database->As<DatabaseDefinition>());
   const auto limit =
       std::ranges::find(written.options, kConnectionLimitOption, &syntax::StorageParameter::name);
   return limit == written.options.end() ? absl::OkStatus()

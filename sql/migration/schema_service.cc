@@ -113,7 +113,10 @@ Task<absl::Status> SchemaService::Sweep(LibraryWatch* libraries) {
     if (table->build_claim != 0) Supervise(table->build_claim);
   }
   // A new cluster leaves this to its first change.
-  if (lease.catalog->version() > 0 && !lease.catalog->holds_roles() &&
+  // One of level 3 cannot wait, or its databases would count as new after the finalize.
+  const bool is_new =
+      lease.catalog->version() == 0 && catalogs_.world().level().get() != runtime::Level::k3;
+  if (!is_new && !lease.catalog->holds_roles() &&
       catalogs_.world().level().Allows(runtime::feature::kRolesInRecords)) {
     (co_await TakeOverRoles()).IgnoreError();
   }

@@ -10,6 +10,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/client_write_id.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/leases/homes.h"
 #include "sql/catalog/privileges.h"
@@ -74,6 +75,20 @@ absl::Status WriteMarkOfTakeover(txn::Transaction* transaction, Announcement* ch
       Role{{.id = kBuiltInOwner, .schema = "", .name = "", .kind = Object::Kind::kRole}});
   change->definitions[kBuiltInOwner] = record;
   return transaction->Put(DefinitionKey(kBuiltInOwner), record);
+}
+
+// Stores the records that the catalog of version 0 has (DatabasesOfNewCluster()), unless the change
+// writes them anyway. The lock on the version row protects them too.
+absl::Status WriteFirstRecords(const Catalog& first, txn::Transaction* transaction,
+                               Announcement* change) {
+  if (first.version() != 0) return absl::OkStatus();
+  for (const DatabaseDefinition* const database : first.databases()) {
+    if (ResultsOf(*database).former || change->definitions.contains(database->id)) continue;
+    const std::string record = EncodeObject(*database);
+    change->definitions[database->id] = record;
+    RETURN_IF_ERROR(transaction->Put(DefinitionKey(database->id), record));
+  }
+  return absl::OkStatus();
 }
 
 // The next read then takes the locks of a small change too, which saves a round trip.
@@ -494,6 +509,7 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   }
   if (may_take_over && !committed_->holds_roles()) {
     CO_RETURN_IF_ERROR(WriteMarkOfTakeover(transaction, &change));
+    CO_RETURN_IF_ERROR(WriteFirstRecords(*committed_, transaction, &change));
   }
   CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-SHORT-LEASE
   change.version = last.version + 1;

@@ -1,7 +1,7 @@
 add_floor(
   sql/plan
   SOURCES attribute.cc binding.cc definition_binder.cc definition_level.cc
-          column_masks.cc column_shares.cc statistics.cc
+          column_masks.cc column_shares.cc statistics.cc stored_results.cc
           estimates.cc explain.cc explain_format.cc key_tests.cc
           term_tests.cc family_join.cc
           logical.cc named_queries.cc placement.cc planner.cc

@@ -24,11 +24,11 @@ constexpr uint64_t kPartitionSeed = 0x7A5B22367996DCFD;
 // Bob Jenkins' lookup3, with PostgreSQL's initial state and 64 bits of result.
 class Lookup3 {
  public:
-  static uint64_t Of(absl::string_view bytes) {
+  static uint64_t Of(absl::string_view bytes, uint64_t seed = kPartitionSeed) {
     constexpr size_t kBlockBytes = 12;
     Lookup3 hash;
     hash.state_.fill(0x9e3779b9 + 3923095 + static_cast<uint32_t>(bytes.size()));
-    hash.Mix({static_cast<uint32_t>(kPartitionSeed >> 32), static_cast<uint32_t>(kPartitionSeed)});
+    if (seed != 0) hash.Mix({static_cast<uint32_t>(seed >> 32), static_cast<uint32_t>(seed)});
     for (; bytes.size() >= kBlockBytes; bytes.remove_prefix(kBlockBytes))
       hash.Mix(WordsOf(bytes.substr(0, kBlockBytes)));
     Words rest = WordsOf(bytes);
@@ -157,6 +157,8 @@ uint64_t HashKeyValue(const Type& type, const Datum& value) {
 }
 
 }  // namespace
+
+uint64_t HashOfBytes(absl::string_view bytes, uint64_t seed) { return Lookup3::Of(bytes, seed); }
 
 bool HasPartitionHash(const Type& type) {
   if (type.collation && !type.collation->spec().deterministic) return false;

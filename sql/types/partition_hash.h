@@ -9,10 +9,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
 namespace sql {
+
+// The hash of PostgreSQL's hashtextextended(). With the seed 0, its low half is that of hashtext().
+uint64_t HashOfBytes(absl::string_view bytes, uint64_t seed);
 
 bool HasPartitionHash(const Type& type);
 

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
 #include "sql/syntax/secret_text.h"
@@ -34,8 +35,12 @@ void AddRole(const Role& role, const Datum& password, ViewRows* rows) {
 Datum ConfigOf(const Catalog& catalog, const DatabaseDefinition& keeper, const std::string& role,
                bool every_database) {
   Array config;
+  // A dump is loaded into a new database, so it must name the value that such a one lacks.
+  if (role.empty() && !every_database && ResultsOf(keeper).former)
+    config.elements.emplace_back(absl::StrCat(kFormerResultsSetting, "=on"));
   for (const StoredSetting& setting : keeper.settings) {
     if (setting.role != role || setting.every_database != every_database) continue;
+    if (setting.name == kFormerResultsSetting) continue;
     const std::string value = Rights(catalog).is_superuser()
                                   ? setting.value
                                   : syntax::ValueUnlessSecret(setting.name, setting.value);

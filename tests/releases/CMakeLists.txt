@@ -1,6 +1,7 @@
 add_node_test(releases releases_test.py)
 add_node_test(releases.levels levels_test.py ${PROJECT_VERSION})
 add_node_test(releases.stored_keys stored_keys_test.py)
+add_node_test(releases.former_results former_results_test.py)
 if(NOT ISOCHRON_SANITIZE)
   # The first run of each builds its release, which takes up to half an hour on two cores.
   foreach(release 0.1.0 0.2.0)

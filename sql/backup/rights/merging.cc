@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "sql/backup/rights/acls.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/privileges.h"
 #include "sql/define/owners.h"
 #include "sql/define/rights/acl_changes.h"
@@ -105,6 +106,7 @@ void RecordMerger::MergeAcl(const std::string& key, const Acl& saved, Acl* acl) 
 // The notes show no value, because it may be a secret.
 void RecordMerger::MergeSettings(const DatabaseDefinition& saved, DatabaseDefinition* database) {
   for (const StoredSetting& setting : saved.settings) {
+    if (setting.name == kFormerResultsSetting) continue;  // SettleResults() decides about it.
     const auto own = std::ranges::find_if(database->settings, [&](const StoredSetting& other) {
       return other.role == setting.role && other.every_database == setting.every_database &&
              other.name == setting.name;

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "runtime/world.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/leases/change_announcer.h"
 #include "sql/catalog/leases/schema_lease.h"
@@ -131,6 +132,7 @@ class VersionedCatalog::Core {
  private:
   InForce* Find(uint64_t version);
   void Keep(std::shared_ptr<const Catalog> catalog);
+  std::shared_ptr<const Catalog> MakeCatalog(uint64_t version, const ObjectSet& stored) const;
   std::shared_ptr<const Catalog> CatalogOf(const LeasedCatalog& leased);
   std::shared_ptr<const Catalog> CatalogOf(const LeaseTerm& term) {
     return CatalogOf(term.catalog());
@@ -191,10 +193,17 @@ void VersionedCatalog::Core::Keep(std::shared_ptr<const Catalog> catalog) {
   if (past_.size() > kPastMax) past_.pop_back();
 }
 
+std::shared_ptr<const Catalog> VersionedCatalog::Core::MakeCatalog(uint64_t version,
+                                                                   const ObjectSet& stored) const {
+  const ObjectSet objects = stored.WithBuiltins(builtins_);
+  const bool is_new = version == 0 && world_.level().Allows(runtime::feature::kCorrectedResults);
+  return std::make_shared<const Catalog>(version,
+                                         is_new ? objects.With(DatabasesOfNewCluster()) : objects);
+}
+
 std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeasedCatalog& leased) {
   if (const InForce* const known = Find(leased.version)) return known->catalog;
-  auto catalog =
-      std::make_shared<const Catalog>(leased.version, leased.objects.WithBuiltins(builtins_));
+  auto catalog = MakeCatalog(leased.version, leased.objects);
   Keep(catalog);
   return catalog;
 }
@@ -202,7 +211,7 @@ std::shared_ptr<const Catalog> VersionedCatalog::Core::CatalogOf(const LeasedCat
 std::shared_ptr<const Catalog> VersionedCatalog::Core::LastKnown() {
   if (!lease_->terms().empty()) CatalogOf(*lease_->terms().front());
   if (newest_.catalog != nullptr) return newest_.catalog;
-  return std::make_shared<const Catalog>(0, ObjectSet().WithBuiltins(builtins_));
+  return MakeCatalog(0, ObjectSet());
 }
 
 CatalogLease VersionedCatalog::Core::Observe(const CatalogVersion& version, Timestamp at) {
@@ -218,10 +227,13 @@ Task<absl::Status> VersionedCatalog::Core::Load(txn::ReadOnly* reads, uint64_t v
   while (!not_loading_.is_set()) CO_RETURN_IF_ERROR(co_await not_loading_.Wait());
   if (Find(version) != nullptr) co_return absl::OkStatus();
   not_loading_.Reset();
-  auto catalog = co_await ReadCatalog(reads, version, newest_.catalog, builtins_);
+  // The catalog of version 0 may have records that the store lacks.
+  std::shared_ptr<const Catalog> known = newest_.catalog;
+  if (known != nullptr && known->version() == 0) known = nullptr;
+  auto catalog = co_await ReadCatalog(reads, version, std::move(known), builtins_);
   not_loading_.Set();
   CO_RETURN_IF_ERROR(catalog.status());
-  Keep(std::make_shared<const Catalog>(version, (*catalog)->objects().WithBuiltins(builtins_)));
+  Keep(MakeCatalog(version, (*catalog)->objects()));
   co_return absl::OkStatus();
 }
 

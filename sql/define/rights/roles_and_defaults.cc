@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/placement_uses.h"
@@ -17,6 +18,7 @@
 #include "sql/define/placements/placements.h"
 #include "sql/define/rights/roles.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/plan/stored_results.h"
 #include "sql/types/format.h"
 
 namespace sql::define {
@@ -212,6 +214,25 @@ absl::Status DropOneRole(const Role& role, Editor* editor) {
   return absl::OkStatus();
 }
 
+// A schema change depends on its database, so a concurrent one conflicts with this.
+absl::Status SwitchResults(const DatabaseDefinition& database, bool former, Editor* editor) {
+  if (ResultsOf(database).former == former) return absl::OkStatus();
+  const Catalog& catalog = editor->original();
+  const DatabaseResults wanted{.former = former};
+  const std::vector<std::string> users = DescribeUsersOfResults(
+      catalog, database, catalog.objects().Listed<Table>(ObjectSet::List::TablesOf(database.id)),
+      wanted);
+  if (!users.empty()) {
+    return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                     .message = absl::StrCat("cannot change ", kFormerResultsSetting,
+                                             ", because stored values may depend on it"),
+                     .detail = absl::StrCat("They belong to ", absl::StrJoin(users, ", "), "."),
+                     .hint = "Drop those first, and create them again afterwards."});
+  }
+  SetResults(wanted, editor->Edit<DatabaseDefinition>(database.id));
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 absl::StatusOr<Role*> CreateRoleOfUser(const std::string& name, Editor* editor) {
@@ -342,6 +363,8 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   if (!written.setting.empty()) {
     ASSIGN_OR_RETURN(setting, editor->context().check_setting(written));
   }
+  if (setting.name == kFormerResultsSetting)
+    return SwitchResults(*keeper->As<DatabaseDefinition>(), setting.value == "on", editor);
   if (setting.name == kPlacementSetting) RETURN_IF_ERROR(UsePlacement(setting.value, editor));
   const absl::Status may_set_priority = CheckRightToSetPriority(*editor, written);
   if (setting.name == kPrioritySetting) RETURN_IF_ERROR(may_set_priority);
@@ -353,6 +376,7 @@ absl::Status Apply(const syntax::AlterDefaults& written, Editor* editor) {
   // As in PostgreSQL, RESET ALL leaves the settings that the user may not change.
   const auto is_named = [&](const StoredSetting& other) {
     if (other.name == kPrioritySetting && !may_set_priority.ok()) return false;
+    if (other.name == kFormerResultsSetting) return false;
     // Only `off` stops the tracking, because that voids the earlier snapshots (TX-ID-LEDGER).
     if (other.name == kTrackingSetting && other.value == "on" && written.resets()) return false;
     return other.role == setting.role && other.every_database == setting.every_database &&

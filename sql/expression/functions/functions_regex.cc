@@ -328,8 +328,11 @@ absl::StatusOr<std::string> SimilarPattern(const std::string& pattern, const std
 }
 absl::StatusOr<Datum> SubstringSimilar(const std::string& text, const std::string& pattern,
                                        const std::string& escape) {
-  ASSIGN_OR_RETURN(const std::string translated, SimilarPattern(pattern, escape));
-  return SubstringOfMatch(text, translated);
+  // The mark must stay in front.
+  const size_t mark =
+      absl::StartsWith(pattern, regex::kAsciiLettersMark) ? regex::kAsciiLettersMark.size() : 0;
+  ASSIGN_OR_RETURN(const std::string translated, SimilarPattern(pattern.substr(mark), escape));
+  return SubstringOfMatch(text, pattern.substr(0, mark) + translated);
 }
 absl::StatusOr<std::string> SimilarPatternPlain(const std::string& pattern) {
   return SimilarPattern(pattern, "\\");

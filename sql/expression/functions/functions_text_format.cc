@@ -279,8 +279,7 @@ std::string Sha(const std::string& bytes) {
   return Digest(kMethod(), bytes);
 }
 
-// Applications derive the keys of advisory locks from hashtext(). The value is the same on all
-// nodes and in all versions, but differs from PostgreSQL's.
+// The hash in a database with the former results. resolver/corrected_functions.h has PostgreSQL's.
 int64_t HashText(const Function& self, const std::string& text, Arguments arguments) {
   const int64_t seed = arguments.size() > 1 ? arguments[1].integer() : 0;
   const auto hash =

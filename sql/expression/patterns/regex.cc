@@ -227,7 +227,8 @@ class Divider {
     absl::string_view captured = *group;
     while (!captured.empty() && !text.empty() && --*steps_ >= 0) {
       const char32_t a = FirstCharacter(captured), b = FirstCharacter(text);
-      if (a != b && (!any_case || LowerCharacter(a) != LowerCharacter(b))) return false;
+      const bool has_cases = any_case && (!compiled_.pattern().ascii_letters || (a | b) < 0x80);
+      if (a != b && (!has_cases || LowerCharacter(a) != LowerCharacter(b))) return false;
       captured.remove_prefix(std::min(captured.size(), CharacterBytes(captured[0])));
       text.remove_prefix(std::min(text.size(), CharacterBytes(text[0])));
     }

@@ -43,6 +43,7 @@ Automaton::Automaton(Part part, Direction direction)
 }
 
 int Automaton::Emit(Instruction instruction) {
+  if (instruction.test != nullptr) ascii_letters_ |= instruction.test->characters.ascii_letters;
   program_.push_back(instruction);
   return static_cast<int>(program_.size()) - 1;
 }
@@ -95,9 +96,10 @@ int Automaton::CompileRepeat(Part part, int next) {
   return entry;
 }
 
-Automaton::Neighbour Automaton::NeighbourOf(char32_t character) {
+Automaton::Neighbour Automaton::NeighbourOf(char32_t character) const {
   if (character == kNoCharacter) return Neighbour::kNone;
   if (character == '\n') return Neighbour::kNewline;
+  if (ascii_letters_ && character >= 0x80) return Neighbour::kOther;
   return IsOfClass(character, CharacterClass::kWord) ? Neighbour::kWord : Neighbour::kOther;
 }
 

@@ -72,7 +72,7 @@ class Automaton {
     std::array<Transition, 129> ascii = {};  // The last entry is for the end of the text.
   };
 
-  static Neighbour NeighbourOf(char32_t character);
+  Neighbour NeighbourOf(char32_t character) const;
   static bool Satisfied(Constraint constraint, Neighbour left, Neighbour right);
 
   // These return the first instruction of code that continues at `next`.
@@ -87,6 +87,7 @@ class Automaton {
 
   const Direction direction_;
   const bool shortest_;
+  bool ascii_letters_ = false;  // Only the letters and digits of ASCII make words.
   std::vector<Instruction> program_;
   int entry_ = 0;
 

@@ -29,6 +29,7 @@ enum class Flavor : uint8_t { kAdvanced, kExtended, kBasic, kLiteral };
 struct Syntax {
   Flavor flavor = Flavor::kAdvanced;
   bool any_case = false;
+  bool ascii_letters = false;
   bool expanded = false;          // White space and comments are ignored.
   bool newline_stops = false;     // . and [^...] do not match a newline.
   bool anchors_at_lines = false;  // ^ and $ also match at a newline.
@@ -52,6 +53,12 @@ struct Syntax {
     return true;
   }
 };
+
+// The control characters are the same in every locale.
+bool HasClass(char32_t character, CharacterClass wanted, bool ascii_letters) {
+  return (!ascii_letters || character < 0x80 || wanted == CharacterClass::kCntrl) &&
+         IsOfClass(character, wanted);
+}
 
 bool Conflict(Greed a, Greed b) { return a != Greed::kNone && b != Greed::kNone && a != b; }
 
@@ -96,7 +103,10 @@ class Parser {
       ASSIGN_OR_RETURN(root, ParseChoice());
     }
     if (!rest_.empty()) return Invalid("parentheses () not balanced");
-    return Pattern{.root = std::move(root), .groups = groups_, .any_case = syntax_.any_case};
+    return Pattern{.root = std::move(root),
+                   .groups = groups_,
+                   .any_case = syntax_.any_case,
+                   .ascii_letters = syntax_.ascii_letters};
   }
 
  private:
@@ -118,7 +128,8 @@ class Parser {
         SkipPast(')');
       } else if (syntax_.expanded && Sees("#")) {
         SkipPast('\n');
-      } else if (syntax_.expanded && IsOfClass(FirstCharacter(rest_), CharacterClass::kSpace)) {
+      } else if (syntax_.expanded &&
+                 HasClass(FirstCharacter(rest_), CharacterClass::kSpace, syntax_.ascii_letters)) {
         TakeCharacter();
       } else {
         return;
@@ -128,6 +139,7 @@ class Parser {
 
   Node OneOf(CharacterSet set) const {
     set.any_case = syntax_.any_case;
+    set.ascii_letters = syntax_.ascii_letters;
     if (set.negated && syntax_.newline_stops) set.ranges.emplace_back('\n', '\n');
     return {.kind = Node::Kind::kCharacter, .characters = std::move(set)};
   }
@@ -163,7 +175,9 @@ class Parser {
     for (bool first = true; !AtBranchEnd(); first = false) {
       const bool caret = Sees("^");
       if (const std::optional<Constraint> constraint = TakeConstraint(first)) {
-        Adopt(&run, {.kind = Node::Kind::kConstraint, .constraint = *constraint});
+        Adopt(&run, {.kind = Node::Kind::kConstraint,
+                     .characters = {.ascii_letters = syntax_.ascii_letters},
+                     .constraint = *constraint});
         star_is_literal &= caret;
         continue;
       }
@@ -440,8 +454,9 @@ class Parser {
 }  // namespace
 
 bool CharacterSet::Contains(char32_t character) const {
-  char32_t lower = any_case ? LowerCharacter(character) : character;
-  char32_t upper = any_case ? UpperCharacter(character) : character;
+  const bool has_cases = any_case && (!ascii_letters || character < 0x80);
+  char32_t lower = has_cases ? LowerCharacter(character) : character;
+  char32_t upper = has_cases ? UpperCharacter(character) : character;
   // A case counts only if it maps back to the character. So I matches i, but not the dotless i.
   if (lower != character && UpperCharacter(lower) != character) lower = character;
   if (upper != character && LowerCharacter(upper) != character) upper = character;
@@ -451,13 +466,13 @@ bool CharacterSet::Contains(char32_t character) const {
     }
   }
   for (const auto& [named, wanted] : classes) {
-    if (IsOfClass(character, named) == wanted) return !negated;
+    if (HasClass(character, named, ascii_letters) == wanted) return !negated;
   }
   return negated;
 }
 
 absl::StatusOr<Pattern> ParsePattern(absl::string_view pattern, absl::string_view flags) {
-  Syntax syntax;
+  Syntax syntax{.ascii_letters = absl::ConsumePrefix(&pattern, kAsciiLettersMark)};
   for (size_t i = 0; i < flags.size(); ++i) {
     if (syntax.Apply(flags[i])) continue;
     return SqlError(sqlstate::kInvalidParameter,

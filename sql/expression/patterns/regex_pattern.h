@@ -14,12 +14,17 @@
 
 namespace sql::regex {
 
+// A pattern that starts with this mark has the letters, digits and spaces of ASCII only. No text
+// can start with it, because it is not UTF-8.
+inline constexpr absl::string_view kAsciiLettersMark = "\xFF";
+
 struct CharacterSet {
   std::vector<std::pair<char32_t, char32_t>> ranges = {};
   // A class paired with false means its complement, as in \W.
   std::vector<std::pair<CharacterClass, bool>> classes = {};
   bool negated = false;
   bool any_case = false;
+  bool ascii_letters = false;  // A kConstraint node has it too, for the edges of words.
 
   bool Contains(char32_t character) const;
 };
@@ -77,6 +82,7 @@ struct Pattern {
   Node root;
   size_t groups = 0;
   bool any_case = false;
+  bool ascii_letters = false;
 };
 
 // A text, and for each lookaround of the pattern the positions at which it holds.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/former_results.h"
 #include "sql/expression/type_category.h"
 #include "sql/expression/wrap.h"
 #include "sql/types/error.h"
@@ -172,13 +173,16 @@ CollationPtr CollationOfNames() {
   return of_names;
 }
 
-// Returns "C" for a name that becomes another string, which would else take the database's order.
+// Returns "C" for a name that becomes another string, which would else take the database's order
+// and letters.
 CollationPtr CollationAfterCast(const Catalog* catalog, const Type& from, const Type& to) {
   if (from.id != TypeId::kName || from.collation || !IsCollatable(to) || !TakesDatabaseOrder(to) ||
-      catalog == nullptr || !catalog->default_collation()) {
+      catalog == nullptr) {
     return from.collation;
   }
-  return CollationOfNames();
+  const bool differs =
+      catalog->default_collation() ? !binds_stored_keys : !ResultsOf(*catalog).former;
+  return differs ? CollationOfNames() : CollationPtr();
 }
 
 // The database's order has the same equality as that of bytes. It stays unless the other side is a
@@ -226,15 +230,18 @@ absl::Status CheckCollatable(const Type& type, int position) {
                   absl::StrCat("collations are not supported by type ", TypeName(type)), position);
 }
 
-absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr collation,
-                                       int position) {
+absl::StatusOr<ExpressionPtr> Collated(const Catalog* catalog, ExpressionPtr operand,
+                                       CollationPtr collation, int position) {
   if (!TakesCollation(*operand)) {
     // Level 1 accepts these on a value of any type.
     if (collation.compares_bytes()) return operand;
     return CheckCollatable(operand->type, position);
   }
-  // A type without a collation has that order already, and shards of level 1 can read it.
-  if (operand->type.collation || !collation.compares_bytes())
+  // A type without a collation has that order already, and shards of level 1 can read it. But
+  // it lacks the letters of "C".
+  const bool has_own_letters =
+      catalog != nullptr && collation->spec().name != "default" && !ResultsOf(*catalog).former;
+  if (operand->type.collation || !collation.compares_bytes() || has_own_letters)
     operand = Recollated(std::move(operand), collation);
   auto marked = std::make_shared<Expression>(*operand);
   marked->origin = 0;
@@ -257,13 +264,12 @@ ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key) {
 absl::StatusOr<ExpressionPtr> Resolver::Cast(ExpressionPtr operand, const Type& to,
                                              CastContext context, int position) {
   if (cast_observer_) cast_observer_(*operand, to, context);
-  const CollationPtr own =
-      binds_stored_keys ? operand->type.collation : CollationAfterCast(catalog_, operand->type, to);
+  const CollationPtr own = CollationAfterCast(catalog_, operand->type, to);
   const CollationPtr written = operand->written_collation;
   if (!own && !written && !to.collation) return Convert(std::move(operand), to, context, position);
   ASSIGN_OR_RETURN(operand, Convert(std::move(operand), WithCollation(to, own), context, position));
   if (written && IsCollatable(to)) {
-    ASSIGN_OR_RETURN(operand, Collated(std::move(operand), written, position));
+    ASSIGN_OR_RETURN(operand, Collated(catalog_, std::move(operand), written, position));
     if (context == CastContext::kExplicit) return operand;
   }
   return to.collation ? Recollated(std::move(operand), to.collation) : operand;

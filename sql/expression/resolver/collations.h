@@ -32,8 +32,9 @@ class BindingStoredKeys {
 
 // Fails with 42804 unless the type is collatable.
 absl::Status CheckCollatable(const Type& type, int position = -1);
-// Builds `operand COLLATE collation`.
-absl::StatusOr<ExpressionPtr> Collated(ExpressionPtr operand, CollationPtr collation, int position);
+// Builds `operand COLLATE collation`. `catalog` may be null.
+absl::StatusOr<ExpressionPtr> Collated(const Catalog* catalog, ExpressionPtr operand,
+                                       CollationPtr collation, int position);
 // Returns the operand with this collation in its type.
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation);
 

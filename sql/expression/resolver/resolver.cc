@@ -24,6 +24,7 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/collations.h"
+#include "sql/expression/resolver/corrected_functions.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/missing_functions.h"
 #include "sql/expression/resolver/range_calls.h"
@@ -384,6 +385,9 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   if (function->routine == nullptr && function->name == "pg_collation_for" &&
       IsUnknown(arguments[0]->type) && IsConstant(arguments[0]) && !arguments[0]->written_collation)
     arguments[0] = MakeConstant(WithCollation(kTextType, Collation::Undetermined()), Datum());
+  // A client's address stands for the text that it was in release 0.2.0, which has no mask.
+  const auto is_address = [](const ExpressionPtr& one) { return one->type == kClientAddressType; };
+  const bool may_correct = catalog_ != nullptr && std::ranges::none_of(arguments, is_address);
   Type element;
   if (function->polymorphic) {
     ASSIGN_OR_RETURN(element, ElementTypeFor(*function, arguments, position));
@@ -412,6 +416,7 @@ absl::StatusOr<ExpressionPtr> Resolver::CallOf(const Function* function,
   }
   if (generic && function->Has(kTakesFields)) arguments[0] = OrRowOfNulls(arguments[0]);
   ASSIGN_OR_RETURN(function, ApplyCollation(catalog_, function, &arguments, &result));
+  if (may_correct) function = FunctionOfDatabase(*catalog_, function, arguments);
   traits_ |= function->traits;
   AddCalled(function);
   newest_function_ = Newer(newest_function_, function);

@@ -102,7 +102,7 @@ constexpr FunctionEntry kFuzzyFunctions[] = {
     {"levenshtein(text, text, int4, int4, int4) int4", Wrap<Levenshtein<false>>},
     {"levenshtein_less_equal(text, text, int4) int4", Wrap<Levenshtein<true>>},
     {"levenshtein_less_equal(text, text, int4, int4, int4, int4) int4", Wrap<Levenshtein<true>>},
-    {"metaphone(text, int4) text", Wrap<metaphone::Encode>},
+    {"metaphone(text, int4) text", Wrap<metaphone::FormerEncode>},
     {"dmetaphone(text) text", Wrap<double_metaphone::Primary>},
     {"dmetaphone_alt(text) text", Wrap<double_metaphone::Alternate>},
     {"soundex(text) text", Wrap<Soundex>},

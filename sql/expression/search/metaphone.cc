@@ -22,8 +22,8 @@ constexpr SoundRule kSoundRules[] = {
     {"^", "AE", "", "E"},  {"^", "A", "", "A"},    {"^", "E", "", "E"},   {"^", "I", "", "I"},
     {"^", "O", "", "O"},   {"^", "U", "", "U"},    {"^", "GN", "", "N"},  {"^", "KN", "", "N"},
     {"^", "PN", "", "N"},  {"^", "WH", "", "H"},   {"^", "WR", "", "R"},  {"^", "X", "", "S"},
-    {"M", "B", "", ""},    {"", "B", "", "B"},     {"", "CI", "A", "X"},  {"S", "Ce", "", ""},
-    {"", "Ce", "", "S"},   {"", "CH", "R", "K"},   {"S", "CH", "", "K"},  {"", "CH", "", "X"},
+    {"M", "B", "", ""},    {"", "B", "", "B"},     {"", "CI", "A", "X"},  {"S", "C", "e", ""},
+    {"", "C", "e", "S"},   {"", "CH", "R", "K"},   {"S", "CH", "", "K"},  {"", "CH", "", "X"},
     {"", "C", "", "K"},    {"", "DG", "e", "J"},   {"", "D", "", "T"},    {"", "F", "", "F"},
     {"b..", "G", "H", ""}, {"H...", "G", "H", ""}, {"", "GH", "", "F"},   {"", "G", "N ", ""},
     {"", "G", "NED", ""},  {"", "G", "e", "J"},    {"", "G", "", "K"},    {"c", "H", "", ""},
@@ -31,9 +31,9 @@ constexpr SoundRule kSoundRules[] = {
     {"", "L", "", "L"},    {"", "M", "", "M"},     {"", "N", "", "N"},    {"", "P", "H", "F"},
     {"", "P", "", "P"},    {"", "Q", "", "K"},     {"", "R", "", "R"},    {"", "S", "IA", "X"},
     {"", "S", "IO", "X"},  {"", "SH", "", "X"},    {"", "SCH", "W", "X"}, {"", "S", "", "S"},
-    {"", "T", "IA", "X"},  {"", "T", "IO", "X"},   {"", "TH", "", "0"},   {"", "T", "CH", ""},
-    {"", "T", "", "T"},    {"", "V", "", "F"},     {"", "W", "a", "W"},   {"", "X", "", "KS"},
-    {"", "Y", "a", "Y"},   {"", "Z", "", "S"},
+    {"", "T", "IA", "X"},  {"", "T", "IO", "X"},   {"", "TH", "", "0"},   {"", "T", "", "T"},
+    {"", "V", "", "F"},    {"", "W", "a", "W"},    {"", "X", "", "KS"},   {"", "Y", "a", "Y"},
+    {"", "Z", "", "S"},
 };
 
 bool Fits(absl::string_view pattern, absl::string_view text) {
@@ -55,9 +55,7 @@ std::string MarkedLetters(const std::string& text) {
   return absl::StrCat("^", absl::StripLeadingAsciiWhitespace(letters), " ");
 }
 
-}  // namespace
-
-absl::StatusOr<std::string> Encode(const std::string& text, int64_t length_max) {
+absl::StatusOr<std::string> CodeOf(const std::string& text, int64_t length_max, bool former) {
   constexpr int64_t kWordBytesMax = 255;
   if (text.empty()) return text;
   if (std::ssize(text) > kWordBytesMax || length_max > kWordBytesMax) {
@@ -70,6 +68,7 @@ absl::StatusOr<std::string> Encode(const std::string& text, int64_t length_max) 
   std::string code;
   for (size_t at = 1; at < word.size(); ++at) {
     if (word[at] == word[at - 1] && word[at] != 'C') continue;
+    if (former && (word.substr(at, 3) == "TCH" || word.substr(at - 1, 2) == "CY")) continue;
     for (const auto& [before, letters, after, sound] : kSoundRules) {
       if (Fits(letters, word.substr(at)) && Fits(after, word.substr(at + letters.size())) &&
           before.size() <= at && Fits(before, word.substr(at - before.size()))) {
@@ -80,6 +79,16 @@ absl::StatusOr<std::string> Encode(const std::string& text, int64_t length_max) 
     }
   }
   return code.substr(0, length_max);
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> Encode(const std::string& text, int64_t length_max) {
+  return CodeOf(text, length_max, /*former=*/false);
+}
+
+absl::StatusOr<std::string> FormerEncode(const std::string& text, int64_t length_max) {
+  return CodeOf(text, length_max, /*former=*/true);
 }
 
 }  // namespace sql::metaphone

@@ -11,6 +11,8 @@ namespace sql::metaphone {
 
 // The text and the length are limited to 255 bytes.
 absl::StatusOr<std::string> Encode(const std::string& text, int64_t length_max);
+// The code in a database with the former results, where a T before CH and a Y after C are silent.
+absl::StatusOr<std::string> FormerEncode(const std::string& text, int64_t length_max);
 
 }  // namespace sql::metaphone
 

@@ -7,6 +7,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "runtime/interrupt.h"
+#include "sql/expression/function.h"
 #include "sql/expression/letters.h"
 #include "sql/expression/patterns/regex_pattern.h"
 #include "sql/expression/terms/distinct_list.h"
@@ -131,12 +132,15 @@ TermQuery QueryRegexNode(const TermRequest& request, const regex::Node& node);
 void CollectRegexNode(const TermRequest& request, const regex::Node& node,
                       TrigramCollector* collector, std::vector<TermQuery>* parts) {
   using Kind = regex::Node::Kind;
+  // Under the collation "C", a word may end at a letter that trigrams count as part of it.
+  const regex::Constraint last_boundary =
+      request.test.Has(kCorrected) ? regex::Constraint::kLineEnd : regex::Constraint::kWordEdge;
   if (node.kind == Kind::kSequence || node.kind == Kind::kCapture) {
     for (const regex::Node& child : node.children)
       CollectRegexNode(request, child, collector, parts);
   } else if (node.kind == Kind::kCharacter && IsOneLetter(node.characters)) {
     collector->Add(node.characters.ranges.front().first);
-  } else if (node.kind == Kind::kConstraint && node.constraint <= regex::Constraint::kWordEdge) {
+  } else if (node.kind == Kind::kConstraint && node.constraint <= last_boundary) {
     collector->AddBoundary();
   } else {
     collector->AddGap();

@@ -134,6 +134,8 @@ constexpr SettingDefinition kSettings[] = {
      Boolean},
     {"isochron.disabled_rewrites", "",
      "The rewrites that the planner leaves out, separated by commas", RewriteList},
+    {"isochron.former_results", "off",
+     "Whether some functions give the results of release 0.3.0; ALTER DATABASE sets it", nullptr},
     {"isochron.forward", "on",
      "Whether a statement whose rows are led in another region runs on a node there", Boolean},
     {"isochron.history_hold_limit", "2d",

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/frame/settings/exact_time.h"
@@ -219,7 +220,8 @@ absl::Status Settings::Change(Values* values, absl::string_view name,
           {.sqlstate = "55P02",
            .message = absl::StrCat("parameter \"", setting.name, "\" cannot be changed"),
            .hint = IsHistorySetting(std::string(setting.name)) ||
-                           setting.name == kPlacementSetting || setting.name == kTrackingSetting
+                           setting.name == kPlacementSetting || setting.name == kTrackingSetting ||
+                           setting.name == kFormerResultsSetting
                        ? "Use ALTER DATABASE ... SET."
                        : ""});
     }

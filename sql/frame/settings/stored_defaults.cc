@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/catalog/rights.h"
@@ -104,8 +105,10 @@ absl::StatusOr<StoredSetting> CheckStoredDefault(const SessionFacts* session,
     return stored;
   }
   if (stored.name == kPlacementSetting && !written.role && !written.database.empty()) return stored;
-  if (stored.name == kTrackingSetting && !written.role && !written.database.empty()) {
-    if (written.resets() || stored.value == "auto") return stored;
+  if ((stored.name == kTrackingSetting || stored.name == kFormerResultsSetting) && !written.role &&
+      !written.database.empty()) {
+    if (written.resets() || (stored.name == kTrackingSetting && stored.value == "auto"))
+      return stored;
     ASSIGN_OR_RETURN(const bool on, ParseBoolean(stored.value));
     stored.value = on ? "on" : "off";
     return stored;
@@ -132,6 +135,9 @@ std::vector<ErrorReport> ApplyStoredDefaults(const Catalog& catalog, TableId dat
   for (const char* const name : {kPlacementSetting, kTrackingSetting}) {
     if (const auto stored = defaults.extract(name)) settings->Fix(name, stored.mapped().value);
   }
+  defaults.erase(kFormerResultsSetting);
+  if (ResultsOf(Catalog(catalog, {.database = database})).former)
+    settings->Fix(kFormerResultsSetting, "on");
   // To store an isolation level is to opt in to the weaker levels.
   if (const auto level = defaults.find("default_transaction_isolation"); level != defaults.end()) {
     StoredSetting opt_in = level->second;

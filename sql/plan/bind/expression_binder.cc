@@ -14,6 +14,7 @@
 #include "sql/expression/registered.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/shared_operands.h"
+#include "sql/expression/type_category.h"
 #include "sql/plan/bind/access.h"
 #include "sql/plan/bind/operator_binder.h"
 #include "sql/plan/bind/resolution.h"
@@ -66,6 +67,17 @@ absl::Status UseSearchObject(Binding* binding, const syntax::Expression& written
           : nullptr;
   return object == nullptr ? absl::OkStatus()
                            : UseSchemaOf(binding, {object->schema, object->name}, written.position);
+}
+
+// As in PostgreSQL, an operand without a type is a text, also beside a citext or a char(n). Beside
+// other types, where PostgreSQL fails, it takes those. A stored tree has decided this already.
+absl::StatusOr<ExpressionPtr> OperandOfCase(Resolver* resolver, const syntax::Case& node,
+                                            const ExpressionPtr& operand, const Type& value) {
+  if (node.operators.fixed || !IsUnknown(operand->type) ||
+      CategoryOf(value) != TypeCategory::kString) {
+    return operand;
+  }
+  return resolver->Cast(operand, kTextType, CastContext::kImplicit, operand->position);
 }
 
 }  // namespace
@@ -298,7 +310,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Collate& 
     ASSIGN_OR_RETURN(operand,
                      binding_.resolver().Cast(operand, kTextType, CastContext::kImplicit, -1));
   }
-  return Collated(std::move(operand), *collation, position);
+  return Collated(&catalog, std::move(operand), *collation, position);
 }
 
 absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::ArrayOf& node,
@@ -406,9 +418,11 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::BindNode(const syntax::Case& nod
   for (const syntax::Case::When& when : node.whens) {
     ASSIGN_OR_RETURN(ExpressionPtr condition, Bind(*when.condition));
     if (operand != nullptr) {
+      ASSIGN_OR_RETURN(const ExpressionPtr left,
+                       OperandOfCase(&binding_.resolver(), node, operand, condition->type));
       ASSIGN_OR_RETURN(condition,
                        OperatorBinder(&binding_, "=", &node.operators, when.condition->position)
-                           .Test({operand, std::move(condition)}, whens.size(), "CASE"));
+                           .Test({left, std::move(condition)}, whens.size(), "CASE"));
     } else {
       ASSIGN_OR_RETURN(condition,
                        ToCondition(std::move(condition), "CASE/WHEN", when.condition->position));

@@ -1,0 +1,21 @@
+// The functions whose results depend on the database (sql/catalog/former_results.h).
+//
+// The library's record of such a function has the former results, because the scan programs of
+// earlier releases name it. A database with PostgreSQL's results calls a copy with another body and
+// the trait kCorrected. Shards know no such copy, so the session's node evaluates it.
+#ifndef SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
+#define SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
+
+#include "absl/types/span.h"
+#include "sql/expression/function.h"
+
+namespace sql {
+
+// Returns the record that the catalog's database calls for `function`. `arguments` have the types
+// that it takes. Equal calls get the same record, which lives as long as the process.
+const Function* FunctionOfDatabase(const Catalog& catalog, const Function* function,
+                                   absl::Span<const ExpressionPtr> arguments);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_

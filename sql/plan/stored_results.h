@@ -1,0 +1,24 @@
+// Finds the stored values that would be wrong in a database with other results of its functions
+// (sql/catalog/former_results.h).
+#ifndef SQL_PLAN_STORED_RESULTS_H_
+#define SQL_PLAN_STORED_RESULTS_H_
+
+#include <string>
+#include <vector>
+
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/former_results.h"
+
+namespace sql {
+
+// Describes the indexes, generated columns, partition keys and checks of `tables` that may hold
+// only with their database's present results, and not with `other`. Each of them that calls a
+// user's function counts. `tables` are tables and domains of `database`.
+std::vector<std::string> DescribeUsersOfResults(const Catalog& catalog,
+                                                const DatabaseDefinition& database,
+                                                const std::vector<const Table*>& tables,
+                                                DatabaseResults other);
+
+}  // namespace sql
+
+#endif  // SQL_PLAN_STORED_RESULTS_H_
