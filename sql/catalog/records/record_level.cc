@@ -11,6 +11,7 @@
 #include "google/protobuf/message.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/cluster_privileges.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/object_kinds.h"
 
 namespace sql {
@@ -142,6 +143,7 @@ constexpr auto kSettingsOfLevel3 = std::to_array<const char*>(
 void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* need) {
   if (std::ranges::count(kSettingsOfLevel3, setting.name()) > 0)
     need->Add(Level::k3, "a stored value of " + setting.name());
+  if (setting.name() == kFormerResultsSetting) need->Add(runtime::feature::kCorrectedResults);
 }
 
 // Returns null if no release knows the field with this value.
