@@ -9,10 +9,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/restored_results.h"
 #include "sql/backup/rights/acls.h"
 #include "sql/backup/rights/merging.h"
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
+#include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/catalog/oids.h"
@@ -156,7 +158,7 @@ absl::Status RestorePlan::AddDatabase(const DatabaseDefinition& database) {
     objects_.created[database.id] = copy;
     return absl::OkStatus();
   }
-  if (existing->id == kTemplateDatabase || existing->locale() != database.locale()) {
+  if (existing->id == kTemplateDatabase || !HaveSameLocale(*existing, database)) {
     return SqlError(sqlstate::kDuplicateDatabase,
                     absl::StrCat("database \"", copy->name,
                                  "\" already exists, as a template or with another locale"));
@@ -177,8 +179,11 @@ void RestorePlan::AddExisting(const std::shared_ptr<Object>& object, ObjectId da
     return;
   }
   const auto* const saved = object->As<DatabaseDefinition>();
-  const bool has_settings =
-      saved != nullptr && (!saved->settings.empty() || saved->connection_limit >= 0);
+  const auto is_default = [](const StoredSetting& one) {
+    return one.name != kFormerResultsSetting;
+  };
+  const bool has_settings = saved != nullptr && (std::ranges::any_of(saved->settings, is_default) ||
+                                                 saved->connection_limit >= 0);
   if (!has_settings && !time_.enforces()) return;
   notes_.push_back(absl::StrCat("the existing ", Mention(*backup_, *object), " keeps its own ",
                                 saved != nullptr ? "settings, limit, " : "",
@@ -375,6 +380,7 @@ absl::StatusOr<CatalogChanges> RestorePlan::Changes(Renumbering ids, Notes* note
   }
   Notes all = notes_;
   SettleRights(time_, objects_, ids, &changes, &all);
+  RETURN_IF_ERROR(SettleResults(time_, objects_, ids, &changes, &all));
   if (notes != nullptr) *notes = std::move(all);
   return changes;
 }

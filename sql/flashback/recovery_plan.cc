@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/restored_results.h"
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
@@ -338,6 +339,7 @@ absl::StatusOr<CatalogChanges> RecoveryPlan::Changes(const backup::Renumbering& 
     changes[object->id] = object;
   }
   backup::SettleRights(time_, objects_, ids, &changes, &omissions_);
+  RETURN_IF_ERROR(backup::SettleResults(time_, objects_, ids, &changes, &omissions_));
   return changes;
 }
 
