@@ -14,6 +14,7 @@
 #include "cli/migrate/contents.h"
 #include "cli/migrate/differences.h"
 #include "cli/migrate/late_writes.h"
+#include "cli/migrate/moved_results.h"
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
 #include "cli/migrate/write_guard.h"
@@ -236,6 +237,7 @@ absl::Status DatabaseMove::Begin() {
 absl::Status DatabaseMove::LoadSchema(const DumpedSchema& schema,
                                       std::vector<std::string> remarks) {
   ASSIGN_OR_RETURN(Side session, cluster_.NewSession(source_.database()));
+  RETURN_IF_ERROR(LeaveFormerResults(&session, options_.goal == Goal::kCheck, &remarks));
   ASSIGN_OR_RETURN(std::vector<std::string> statements, DumpRoles(&source_, &session, &remarks));
   statements.insert(statements.end(), schema.statements.begin(), schema.statements.end());
   ASSIGN_OR_RETURN(const std::vector<std::string> refused, TryStatements(&session, statements));
