@@ -144,6 +144,7 @@ enum FunctionTrait : unsigned {
   kStable = 1 << 0,
   kVolatile = 1 << 1,  // A built-in function that waits is always volatile.
   kTakesNulls = 1 << 2,
+  kCorrected = 1 << 3,  // Some databases get other results (resolver/corrected_functions.h).
 
   // How calls are resolved.
   kTakesJson = 1 << 4,     // Arguments of type `any` are passed as JSON instead of text.
@@ -172,8 +173,6 @@ enum FunctionTrait : unsigned {
   kUnrepeatable = 1 << 18,  // After a call, the statement is not retried, nor the block replayed.
   // It needs nothing of the session's node, so a forwarded statement may call it (TX-FORWARD).
   kOnAnyNode = 1 << 27,
-
-  kCorrected = 1 << 23,  // Some databases get other results (resolver/corrected_functions.h).
 
   kReadsRoles = 1 << 24,   // It reads the catalog's roles or comments.
   kReadsOwners = 1 << 25,  // It reads only the roles that own objects.
