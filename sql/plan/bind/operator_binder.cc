@@ -93,11 +93,13 @@ bool ComparesInOneType(const ExpressionPtr& operand, const std::vector<Expressio
   // A parameter has only one type. PostgreSQL fails if the comparisons want several.
   if (is_untyped(operand) && !IsConstant(operand) && CategoryOf(first) != TypeCategory::kString)
     return true;
+  const bool has_literal = std::ranges::any_of(
+      values, [&](const ExpressionPtr& one) { return is_untyped(one) && !IsNullConstant(one); });
   const auto compared_as = [&](Type type) {
     if (type.array) return type;
     if (type.id == TypeId::kVarchar) return kTextType;
     // The width of an integer matters only to a literal that is read as one.
-    return IsInteger(type.id) && !has_untyped && !is_untyped(operand) ? kBigintType : type;
+    return IsInteger(type.id) && !has_literal && !is_untyped(operand) ? kBigintType : type;
   };
   return std::ranges::all_of(values, [&](const ExpressionPtr& value) {
     if (value->written_collation) return false;
