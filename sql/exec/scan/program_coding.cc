@@ -10,6 +10,7 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/function.h"
 #include "sql/expression/function_library.h"
+#include "sql/expression/resolver/corrected_functions.h"
 
 namespace sql {
 
@@ -24,7 +25,7 @@ absl::Status Garbage() { return absl::DataLossError("invalid scan program"); }
 
 // --- Functions, encoded as the kind of lookup and the types to look up ---
 
-enum class Source : uint8_t { kNone, kNamed, kCast, kModifier, kOutput };
+enum class Source : uint8_t { kNone, kNamed, kCast, kModifier, kOutput, kNamedAndCorrected };
 
 const Function* FindNamed(const std::string& name, bool is_operator,
                           const std::vector<Type>& arguments) {
@@ -38,8 +39,10 @@ const Function* FindNamed(const std::string& name, bool is_operator,
 Source SourceOf(const Function& function) {
   const std::vector<Type>& arguments = function.arguments;
   if (!function.is_cast) {
-    const bool found = FindNamed(function.name, function.is_operator, arguments) == &function;
-    return found ? Source::kNamed : Source::kNone;
+    const Function* const named = FindNamed(function.name, function.is_operator, arguments);
+    if (named == &function) return Source::kNamed;
+    const bool is_copy = named != nullptr && CorrectedCopyOf(named) == &function;
+    return is_copy ? Source::kNamedAndCorrected : Source::kNone;
   }
   if (FindCast(arguments[0], function.result).function == &function) return Source::kCast;
   if (ModifierFunction(function.result) == &function) return Source::kModifier;
@@ -69,6 +72,10 @@ absl::StatusOr<const Function*> TakeFunction(Decoder* in, size_t given) {
   if (in->failed()) return Garbage();
   const Function* function = nullptr;
   if (source == Source::kNamed) function = FindNamed(name, is_operator, arguments);
+  if (source == Source::kNamedAndCorrected) {
+    const Function* const named = FindNamed(name, is_operator, arguments);
+    if (named != nullptr) function = CorrectedCopyOf(named);
+  }
   if (source == Source::kModifier) function = ModifierFunction(result);
   if (!arguments.empty() && source == Source::kCast) {
     function = FindCast(arguments[0], result).function;

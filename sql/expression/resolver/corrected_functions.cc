@@ -166,6 +166,21 @@ bool HasOnlyAsciiLetters(CollationPtr collation, DatabaseResults results) {
   return spec.locale == "C" || spec.locale == "POSIX" || spec.locale.empty();
 }
 
+const Function* CopyWithCorrection(const Correction& correction, const Function* function,
+                                   const Collation* kept) {
+  static GrowingList<CorrectedFunction> copies;
+  const auto matches = [&](const CorrectedFunction& copy) {
+    return copy.former == function && copy.collation == kept;
+  };
+  const auto make = [&] {
+    auto copy = std::make_unique<CorrectedFunction>(CorrectedFunction{*function, function, kept});
+    copy->body = correction.body;
+    copy->traits |= kCorrected;
+    return copy;
+  };
+  return &copies.FindOrAdd(matches, make);
+}
+
 }  // namespace
 
 const Function* FunctionOfDatabase(const Catalog& catalog, const Function* function,
@@ -182,18 +197,12 @@ const Function* FunctionOfDatabase(const Catalog& catalog, const Function* funct
   if (correction->of_letters && !HasOnlyAsciiLetters(collation, results)) return function;
   const Collation* const kept =
       collation && !collation->spec().deterministic ? collation.get() : nullptr;
+  return CopyWithCorrection(*correction, function, kept);
+}
 
-  static GrowingList<CorrectedFunction> copies;
-  const auto matches = [&](const CorrectedFunction& copy) {
-    return copy.former == function && copy.collation == kept;
-  };
-  const auto make = [&] {
-    auto copy = std::make_unique<CorrectedFunction>(CorrectedFunction{*function, function, kept});
-    copy->body = correction->body;
-    copy->traits |= kCorrected;
-    return copy;
-  };
-  return &copies.FindOrAdd(matches, make);
+const Function* CorrectedCopyOf(const Function* former) {
+  const Correction* const correction = CorrectionOf(*former);
+  return correction != nullptr ? CopyWithCorrection(*correction, former, nullptr) : nullptr;
 }
 
 }  // namespace sql

@@ -2,7 +2,7 @@
 //
 // The library's record of such a function has the former results, because the scan programs of
 // earlier releases name it. A database with PostgreSQL's results calls a copy with another body and
-// the trait kCorrected. Shards know no such copy, so the session's node evaluates it.
+// the trait kCorrected. Only level 4 has such databases, so every shard knows the copy too.
 #ifndef SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
 #define SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
 
@@ -15,6 +15,9 @@ namespace sql {
 // that it takes. Equal calls get the same record, which lives as long as the process.
 const Function* FunctionOfDatabase(const Catalog& catalog, const Function* function,
                                    absl::Span<const ExpressionPtr> arguments);
+
+// Returns the copy of `former` for deterministic collations, or null if it has none.
+const Function* CorrectedCopyOf(const Function* former);
 
 }  // namespace sql
 

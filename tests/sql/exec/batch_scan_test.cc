@@ -13,8 +13,11 @@
 #include "absl/strings/str_replace.h"
 #include "sql/exec/scan/column_pack.h"
 #include "sql/exec/scan/probe_table.h"
+#include "sql/exec/scan/program_coding.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/expression/batches/batch_expressions.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/resolver/corrected_functions.h"
 #include "sql/rows/sql_cutter.h"
 #include "sql/types/value_coding.h"
 #include "storage/files/row_file.h"
@@ -126,9 +129,10 @@ class BatchScans : public testing::TestWithParam<Storing> {
 
 TEST_P(BatchScans, SumAllKindsOfColumns) {
   Check(
-      "select count(*), sum(id), count(a), sum(a), avg(n), sum(f), bool_or(b), min(c), max(t), "
+      "select count(*), sum(id), count(a), sum(a), avg(n), max(f), bool_or(b), min(c), max(t), "
       "sum(span), max(list), sum(late), min(note) from @ r",
       "3000 4501500");
+  Check("select sum(f), avg(f) from @ r");  // The shards would sum nothing else beside these.
   Check("select sum(mixed), max(mixed), sum(n * (1 - n)) from @ r where id % 500 <> 1");
   Check("select count(*), sum(a) from @ r where t like 'w1%' and (b or f > 3)");
   Check("select count(*), sum(a) from @ r where a < 0", "0 null");
@@ -253,6 +257,21 @@ TEST_P(BatchScans, LeaveCommonExpressionsToLoops) {
 INSTANTIATE_TEST_SUITE_P(Rows, BatchScans,
                          testing::Values(Storing::kSingly, Storing::kSinglyAtLevel2,
                                          Storing::kInBlocks, Storing::kPartlyOverwritten));
+
+TEST(ScanProgramCoding, TellsACorrectedFunctionFromItsFormerOne) {
+  const Function* const former = CoreFunctions().Named("pg_catalog", "hashtext").front();
+  for (const Function* const function : {former, CorrectedCopyOf(former)}) {
+    const ExpressionPtr call =
+        MakeExpression(kIntegerType, Call{function, {MakeConstant(kTextType, Datum("a"))}});
+    ASSERT_TRUE(IsPortable(*call));
+    std::string bytes;
+    AppendExpression(*call, &bytes);
+    storage::Decoder in(bytes);
+    const absl::StatusOr<ExpressionPtr> taken = TakeExpression(&in);
+    ASSERT_TRUE(taken.ok());
+    EXPECT_EQ(As<Call>(*taken)->function, function);
+  }
+}
 
 // Returns a program that joins the parts with their facts and with a small table, and then sums.
 std::string ProgramOfTwoJoins(const StatementRunner& runner) {
