@@ -144,6 +144,7 @@ enum FunctionTrait : unsigned {
   kStable = 1 << 0,
   kVolatile = 1 << 1,  // A built-in function that waits is always volatile.
   kTakesNulls = 1 << 2,
+  kCorrected = 1 << 3,  // Some databases get other results (resolver/corrected_functions.h).
 
   // How calls are resolved.
   kTakesJson = 1 << 4,     // Arguments of type `any` are passed as JSON instead of text.

@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "runtime/status_macros.h"
 #include "sql/backup/left_out.h"
+#include "sql/backup/restored_results.h"
 #include "sql/backup/rights/narrowing.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/comments.h"
@@ -352,6 +353,7 @@ absl::StatusOr<CatalogChanges> RecoveryPlan::Changes(const backup::Renumbering& 
     changes[object->id] = object;
   }
   backup::SettleRights(time_, objects_, ids, &changes, &omissions_);
+  RETURN_IF_ERROR(backup::SettleResults(time_, objects_, ids, &changes, &omissions_));
   return changes;
 }
 
