@@ -12,6 +12,7 @@ add_floor(
     key_space.cc
     local_reads.cc
     named_placement.cc
+    newer_names.cc
     object.cc
     object_kinds.cc
     object_set.cc

@@ -32,6 +32,8 @@ struct NameScope {
   // The session's temporary schema, for which "pg_temp" stands. It need not exist yet.
   std::string temporary_schema = {};
   DateOrder date_order = DateOrder::kMdy;
+  // In a routine, the OID of its owner if that changes what a name means (newer_names.h). Else 0.
+  uint32_t author = 0;
   // In the function of a trigger with transition tables: their names, which may be empty, and the
   // table whose columns they have.
   struct Transition {

@@ -41,6 +41,7 @@ add_floor(
           json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/collations.cc
+          resolver/missing_overloads.cc
           resolver/missing_functions.cc resolver/resolver.cc resolver/unknown_literals.cc
           resolver/resolver_common.cc resolver/subscripts.cc
           search/analyzer.cc search/conversion.cc search/document_functions.cc search/headline.cc

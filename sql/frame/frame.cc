@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
 #include "sql/catalog/routine.h"
 #include "sql/exec/open_partitions.h"
@@ -19,6 +20,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/stopped_writes.h"
 #include "sql/frame/trigger_calls.h"
+#include "sql/plan/bind/namesakes.h"
 
 namespace sql {
 
@@ -35,6 +37,7 @@ Frame::Frame(Frame* parent, const BoundStatement* statement, SqlTransaction* tra
       base_(parent->base_),
       parent_(parent),
       depth_(parent->depth_),
+      author_(parent->author_),
       acting_user_(parent->acting_user_),
       statement_(statement),
       transaction_(transaction),
@@ -89,16 +92,22 @@ const std::shared_ptr<const Catalog>& Frame::visible_catalog() const {
   session_.scope.set_date_order(effects.date_order);
   const std::shared_ptr<const Catalog>& visible =
       session_.scope.Apply(stored_catalog(), effects.search_path, user());
-  if (trigger_ == nullptr || !trigger_->trigger->has_transition_table()) return visible;
+  const bool has_author = author_ != 0 && NamesDependOnAuthor(*visible, author_);
+  const bool has_transition = trigger_ != nullptr && trigger_->trigger->has_transition_table();
+  if (!has_author && !has_transition) return visible;
   NameScope scope = visible->scope();
-  scope.transition = {trigger_->table->id, trigger_->trigger->old_table,
-                      trigger_->trigger->new_table};
+  scope.author = has_author ? author_ : 0;
+  if (has_transition) {
+    scope.transition = {trigger_->table->id, trigger_->trigger->old_table,
+                        trigger_->trigger->new_table};
+  }
   return visible->WithScope(scope);
 }
 
 void Frame::ActAsOwnerOf(const Object& object) {
   const std::string name = OwnerNameOf(*stored_catalog(), object);
   acting_user_ = std::make_shared<const std::string>(name.empty() ? user() : name);
+  author_ = 0;
 }
 
 void Frame::RestrictToOwnerOf(const Object& object) {
@@ -161,7 +170,10 @@ void Frame::HideWritesFromCallers() {
 
 void Frame::EnterRoutine(const Routine& routine) {
   in_stable_routine_ = routine.volatility != Routine::Volatility::kVolatile;
-  if (routine.security_definer) ActAsOwnerOf(routine);
+  if (routine.security_definer) return ActAsOwnerOf(routine);
+  const Catalog& catalog = *stored_catalog();
+  const Role* const owner = catalog.enforces_rights() ? catalog.FindRole(routine.owner) : nullptr;
+  author_ = owner != nullptr && !owner->attributes.superuser ? OidOf(*owner) : 0;
 }
 
 const Frame* Frame::CallingQuery() const {
@@ -212,6 +224,7 @@ absl::Status Frame::BeginAction(const Table& child) const {
 void Frame::EndAction() const {
   auto* const frame = const_cast<Frame*>(this);
   frame->acting_user_ = parent_->acting_user_;
+  frame->author_ = parent_->author_;
   --frame->trigger_depth_;
 }
 

@@ -134,7 +134,9 @@ class Frame final : public SessionFacts {
 
   // Makes this the frame of a routine's body.
   void EnterRoutine(const Routine& routine);
-  // The same for a built-in function that runs queries, and counts as a stable routine.
+  // Whether the owner of that routine changes what a name means (NameScope::author).
+  bool has_names_of_author() const { return author_ != 0 && catalog().scope().author != 0; }
+  // Like EnterRoutine(), for a built-in function that runs queries. It counts as stable.
   void EnterStableFunction() { in_stable_routine_ = true; }
   // Whether the innermost routine is stable or immutable. It must not write then, and its queries
   // see the rows that the query that called it sees.
@@ -206,6 +208,7 @@ class Frame final : public SessionFacts {
   Frame& base_;
   Frame* parent_ = nullptr;
   int depth_ = 0;
+  uint32_t author_ = 0;  // The OID of the owner of the routine that runs, or 0.
   std::shared_ptr<const std::string> acting_user_;  // Null unless ActAsOwnerOf() has set it.
   const BoundStatement* statement_ = nullptr;
   SqlTransaction* transaction_ = nullptr;

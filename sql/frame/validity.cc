@@ -13,7 +13,7 @@ bool MayHaveStamp(const Frame& frame) {
   const SqlTransaction* const transaction =
       frame.transaction() != nullptr ? frame.transaction() : frame.block().transaction();
   return !frame.acts_as_owner() && !frame.is_restricted() && frame.trigger_depth() == 0 &&
-         !frame.session().is_guest &&
+         !frame.session().is_guest && !frame.has_names_of_author() &&
          (transaction == nullptr ||
           (!transaction->read_time().is_past() && !transaction->may_change_schema()));
 }

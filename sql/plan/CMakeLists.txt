@@ -19,7 +19,7 @@ add_floor(
           bind/routine_aggregate.cc bind/routine_binder.cc procedure_call.cc
           resolved_change.cc sql_body.cc
           bind/row_function.cc bind/row_identity.cc bind/row_version.cc
-          bind/same_subquery.cc
+          bind/namesakes.cc bind/same_subquery.cc
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc

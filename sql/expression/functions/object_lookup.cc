@@ -143,7 +143,9 @@ absl::StatusOr<Type> RequireType(const syntax::TypeName& name, const Catalog* ca
     }
     const Table* const object =
         catalog != nullptr ? catalog->FindType(schema, std::string(wanted)) : nullptr;
-    if (object != nullptr) return TypeDefinedBy(*object);
+    if (object != nullptr && (!schema.empty() || !HasNameOfBuiltInType(*catalog, *object) ||
+                              MayHideNewerName(*catalog, *object)))
+      return TypeDefinedBy(*object);
     const std::optional<TypeId> id = FindExtensionType(wanted);
     if (id && catalog != nullptr && HasExtensionIn(*catalog, ExtensionOf(*id), schema))
       return Type{*id};

@@ -165,8 +165,9 @@ std::string PortableText(const Catalog& catalog, const Table* owner, const synta
     return std::ranges::any_of(
         LibraryOf(&of).Named("pg_catalog", function), [](const Function* one) {
           return IsNewerName(one->since) &&
-                 std::ranges::none_of(one->arguments, IsNewerName,
-                                      [](const Type& type) { return SinceOf(type.id); });
+                 std::ranges::all_of(one->arguments, [one](const Type& type) {
+                   return SinceOf(type.id) < one->since;
+                 });
         });
   };
   return std::string(absl::StripAsciiWhitespace(PrintTree(tree, {.catalog = &pathless,

@@ -234,11 +234,15 @@ const CallCandidate* BestOperator(const std::vector<CallCandidate>& candidates,
 
 bool YieldsToRoutines(const Catalog& catalog, const Function& function, const Overloads& overloads,
                       const std::vector<Type>& given) {
-  const auto is_newer = [](const Type& type) { return IsNewerName(SinceOf(type.id)); };
-  if (!IsNewerName(function.since) || std::ranges::any_of(given, is_newer)) return false;
+  // A call with a type that is as new as the function cannot come from an older program.
+  const auto is_as_new = [&](const Type& type) { return SinceOf(type.id) >= function.since; };
+  if (!IsNewerName(function.since) || std::ranges::any_of(given, is_as_new)) return false;
   if (!function.extension.empty()) return CreatedExtension(catalog, function.extension) == nullptr;
-  // In PostgreSQL these two take no number, so a user's routine wins there too.
-  if (function.name == "age" || function.name == "mxid_age") return true;
+  // In PostgreSQL these two take no number, so a user's routine wins there too. But a bigint may be
+  // a column such as datfrozenxid, which is an xid there.
+  if ((function.name == "age" || function.name == "mxid_age") &&
+      std::ranges::count(given, kBigintType) == 0)
+    return true;
   return std::ranges::all_of(overloads.routines,
                              [&](const Routine* own) { return MayHideNewerName(catalog, *own); });
 }
@@ -246,13 +250,20 @@ bool YieldsToRoutines(const Catalog& catalog, const Function& function, const Ov
 absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog,
                                                           const Overloads& overloads,
                                                           const CallShape& call) {
-  std::vector<CallCandidate> candidates = BuiltInCandidates(catalog, overloads, call);
+  // A routine that does not accept the call has no say in whether a built-in function yields.
+  Overloads accepting{overloads.name, overloads.functions};
+  std::vector<CallCandidate> routines;
   for (const Routine* const routine : overloads.routines) {
     std::optional<RoutineMatch> match = AssignArguments(*routine, call);
     if (!match) continue;
     ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));
-    AddCandidate(std::move(candidate), &candidates);
+    if (!AcceptsTypes(catalog, candidate, call)) continue;
+    accepting.routines.push_back(routine);
+    routines.push_back(std::move(candidate));
   }
+  if (routines.empty()) return std::nullopt;
+  std::vector<CallCandidate> candidates = BuiltInCandidates(catalog, accepting, call);
+  for (CallCandidate& routine : routines) AddCandidate(std::move(routine), &candidates);
   std::erase_if(candidates, [&](const auto& one) { return !AcceptsTypes(catalog, one, call); });
   const auto is_routine = [](const CallCandidate& one) { return one.match.routine != nullptr; };
   if (std::ranges::none_of(candidates, is_routine)) return std::nullopt;

@@ -17,6 +17,7 @@
 #include "sql/expression/shared_operands.h"
 #include "sql/expression/type_category.h"
 #include "sql/plan/bind/expression_binder.h"
+#include "sql/plan/bind/namesakes.h"
 #include "sql/plan/bind/resolution.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/rewrites.h"
@@ -231,7 +232,8 @@ bool MayInline(Binding* binding, const Routine& routine) {
   return routine.language == Routine::Language::kSql && routine.result != pseudo_type::kVoid &&
          !routine.security_definer && routine.settings.empty() && open.size() < kInlinedDepthMax &&
          std::ranges::count(open, routine.id) == 0 &&
-         Rights(binding->catalog()).Require(routine, privilege::kExecute).ok();
+         Rights(binding->catalog()).Require(routine, privilege::kExecute).ok() &&
+         BodyReadsAlikeIn(binding->catalog(), routine);
 }
 
 // Precondition: the body is one expression without a subquery, is no more volatile than declared,

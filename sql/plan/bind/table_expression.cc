@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/expression/evaluate.h"
@@ -33,11 +34,16 @@ struct BoundTable {
 };
 struct BoundTables final : Catalog::Kept {
   std::map<std::pair<TableId, bool>, BoundTable> tables;  // By id and is_union().
+  std::optional<std::vector<Namesake>> namesakes;
 };
 
-BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
+BoundTables& BoundTablesOf(const Catalog& catalog) {
   if (catalog.kept() == nullptr) catalog.kept() = std::make_unique<BoundTables>();
-  return static_cast<BoundTables&>(*catalog.kept()).tables[{table.id, table.is_union()}];
+  return static_cast<BoundTables&>(*catalog.kept());
+}
+
+BoundTable& BoundOf(const Catalog& catalog, const Table& table) {
+  return BoundTablesOf(catalog).tables[{table.id, table.is_union()}];
 }
 
 absl::StatusOr<ComputedColumn> BindGenerated(const Catalog& catalog, const Table& table,
@@ -200,6 +206,13 @@ absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, con
   ASSIGN_OR_RETURN(PartitionTree tree, PartitionTree::Make(catalog, table));
   if (kept == nullptr) kept = std::make_unique<const PartitionTree>(std::move(tree));
   return kept.get();
+}
+
+const std::vector<Namesake>& NamesakesOf(const Catalog& catalog) {
+  const runtime::OnLoop on_loop;
+  std::optional<std::vector<Namesake>>& kept = BoundTablesOf(catalog).namesakes;
+  if (!kept) kept = FindNamesakes(catalog.unrecorded());
+  return *kept;
 }
 
 const Table& UnionOf(const Catalog& catalog, const Table& table) {

@@ -12,6 +12,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/table.h"
 #include "sql/expression/expression.h"
+#include "sql/plan/bind/namesakes.h"
 #include "sql/plan/binding.h"
 #include "sql/plan/table_rules.h"
 
@@ -28,6 +29,8 @@ absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, con
 // Returns the table's union with its descendants (sql/catalog/inheritance.h), or the table itself
 // if it has none. This result is cached too.
 const Table& UnionOf(const Catalog& catalog, const Table& table);
+// Returns the cached result of FindNamesakes(). It records no use of the catalog.
+const std::vector<Namesake>& NamesakesOf(const Catalog& catalog);
 
 absl::StatusOr<IndexRules> BindIndexRules(const Catalog& catalog, const Table& table,
                                           const Index& index);

@@ -1,5 +1,6 @@
 add_node_test(sql.rights.matrix matrix_test.py)
 add_node_test(sql.rights.marked_values marked_values_test.py)
+add_node_test(sql.rights.namesakes namesakes_test.py)
 add_node_test(sql.rights.recipes recipes_test.py)
 
 set(matrix_tests sql.rights.matrix)

@@ -1,0 +1,78 @@
+#include "sql/catalog/newer_names.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
+#include "sql/catalog/builtins.h"
+#include "sql/catalog/extensions.h"
+#include "sql/catalog/oids.h"
+#include "sql/catalog/privileges.h"
+#include "sql/catalog/rights.h"
+#include "sql/types/absent_types.h"
+
+namespace sql {
+namespace {
+
+// The owner of a schema can replace all that a user takes from it anyway. But a monitoring tool
+// takes only names with "pg_", and "$user" puts a schema on the path that nobody has chosen.
+bool IsOfChosenSchemasOwner(const Catalog& catalog, const Object& own, const Rights& owner) {
+  if (own.name.starts_with("pg_") || own.schema == catalog.scope().user) return false;
+  const Object* const schema = catalog.FindSchema(own.schema);
+  return schema != nullptr && owner.Owns(*schema);
+}
+
+}  // namespace
+
+bool MayHideNewerName(const Catalog& catalog, const Object& own, uint32_t author) {
+  const std::vector<std::string>& path = catalog.lookup_path();
+  if (!own.temporary() &&
+      std::ranges::find(path, own.schema) < std::ranges::find(path, "pg_catalog"))
+    return true;
+  catalog.NoteUseOfAll();  // Any change of the catalog may be one of a membership or an owner.
+  if (std::ranges::any_of(catalog.extensions(), &ExtensionDefinition::in_script)) return false;
+  const Rights owner(catalog, OwnerOf(catalog, own));
+  if (!catalog.enforces_rights() || owner.is_superuser()) return true;
+  if (owner.role() == nullptr) return false;
+  if (OidOf(*owner.role()) == author) return true;
+  const Rights user(catalog);
+  if (user.role() == nullptr) return false;
+  if (owner.IsMemberOf(user.role()->id)) return true;
+  // A role with CREATEROLE can make a superuser its member.
+  if (own.temporary() || user.is_superuser()) return false;
+  return user.IsMemberOf(owner.role()->id) || IsOfChosenSchemasOwner(catalog, own, owner);
+}
+
+bool MayHideNewerName(const Catalog& catalog, const Object& own) {
+  return MayHideNewerName(catalog, own, catalog.scope().author);
+}
+
+bool HasNameOfBuiltInType(const Catalog& catalog, const Table& own) {
+  absl::string_view element = own.name;
+  const bool is_array = absl::ConsumePrefix(&element, "_");
+  if (const std::optional<TypeId> id = FindType(element))
+    return is_array || IsNewerName(SinceOf(*id));
+  if (element == "int2vector" || element == "oidvector" || FindAbsentType(element) != nullptr)
+    return true;
+  const std::optional<TypeId> of_extension = FindExtensionType(element);
+  for (const std::string& schema : catalog.lookup_path()) {
+    if (schema == own.schema) break;
+    if (catalog.builtins().FindView(schema, own.name) != nullptr ||
+        (of_extension && HasExtensionIn(catalog, ExtensionOf(*of_extension), schema)))
+      return true;
+  }
+  return false;
+}
+
+bool IsHiddenType(const Catalog& catalog, TypeId id) {
+  if (!IsNewerName(SinceOf(id))) return false;
+  const Table* const own = catalog.FindType("", std::string(ShortTypeName(id)));
+  if (own == nullptr || !MayHideNewerName(catalog, *own)) return false;
+  return std::ranges::none_of(own->columns,
+                              [id](const Column& column) { return column.type.id == id; });
+}
+
+}  // namespace sql

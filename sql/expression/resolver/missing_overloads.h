@@ -1,0 +1,15 @@
+// The signatures that PostgreSQL has in pg_catalog and Isochron lacks. A call that was written for
+// one of them must not reach a namesake of a role that its user does not trust (newer_names.h).
+#ifndef SQL_EXPRESSION_RESOLVER_MISSING_OVERLOADS_H_
+#define SQL_EXPRESSION_RESOLVER_MISSING_OVERLOADS_H_
+
+#include "sql/catalog/routine.h"
+
+namespace sql {
+
+// Whether the routine has such a signature, or the name of a missing function.
+bool StandsForMissingFunction(const Routine& routine);
+
+}  // namespace sql
+
+#endif  // SQL_EXPRESSION_RESOLVER_MISSING_OVERLOADS_H_
