@@ -11,6 +11,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/row_addresses.h"
+#include "sql/plan/bind/table_expression.h"
 #include "sql/plan/rewrites.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
@@ -55,18 +56,12 @@ class RecordingSizes final : public TableSizes {
   UsedSizes used_;
 };
 
-// Whether the current user may decide what a name means (MayHideNewerName()).
-bool NamesDependOnUser(const Catalog& catalog) {
-  const std::vector<std::string>& path = catalog.search_path();
-  return path.end() - std::ranges::find(path, "pg_catalog") > 1 ||
-         std::ranges::count(catalog.lookup_path(), catalog.scope().temporary_schema) > 0;
-}
-
 bool ReadNamesAlike(const Catalog& a, const Catalog& b) {
   return a.scope().database == b.scope().database && a.scope().date_order == b.scope().date_order &&
          a.lookup_path() == b.lookup_path() && a.scope().transition == b.scope().transition &&
          a.search_path() == b.search_path() &&
-         (a.scope().user == b.scope().user || !NamesDependOnUser(a));
+         ((a.scope().user == b.scope().user && a.scope().author == b.scope().author) ||
+          NamesakesOf(a) == NamesakesOf(b));
 }
 
 // Prepares a plan for the cache. Returns null, and leaves it alone, if it is large and the large
