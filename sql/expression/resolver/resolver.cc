@@ -14,6 +14,7 @@
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/inheritance.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/casts/user_casts.h"
 #include "sql/expression/evaluate.h"
@@ -26,6 +27,7 @@
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/resolver/former_types.h"
 #include "sql/expression/resolver/missing_functions.h"
+#include "sql/expression/resolver/missing_overloads.h"
 #include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/resolver/routine_choice.h"
 #include "sql/expression/resolver/unknown_literals.h"
@@ -261,6 +263,9 @@ absl::StatusOr<Overloads> Resolver::FindFunctions(absl::Span<const std::string> 
       if (schema == "pg_catalog" || schema == catalog_->scope().temporary_schema) continue;
       std::ranges::copy(catalog_->FindRoutines(schema, last), std::back_inserter(found.routines));
     }
+    std::erase_if(found.routines, [this](const Routine* own) {
+      return StandsForMissingFunction(*own) && !MayHideNewerName(*catalog_, *own);
+    });
     AddExtensionFunctions(*catalog_, "", last, &found.functions);
     return found;
   }
