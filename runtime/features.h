@@ -91,6 +91,9 @@ inline constexpr Feature kRowFiles{Level::k3, "a row file"};
 inline constexpr Feature kOutcomePages{Level::k3, "a page of outcomes"};
 inline constexpr Feature kColumnScans{Level::k3, "a scan that joins, or answers by column"};
 
+// Release 0.4.0.
+inline constexpr Feature kTrackingPrivilege{Level::k4, "a privilege for tracking transaction ids"};
+
 }  // namespace feature
 }  // namespace runtime
 

@@ -20,6 +20,7 @@ struct ClusterPrivilegeName {
 constexpr auto kClusterPrivilegeNames = std::to_array<ClusterPrivilegeName>({
     {"isochron.read_timestamp", "read the past"},
     {kPlacementSetting, "place or split data"},
+    {kTrackingSetting, "start the tracking of transaction ids"},
 });
 
 // Only superusers may set these, until SET on them is granted.
@@ -49,6 +50,11 @@ bool IsGuardedParameter(std::string_view parameter) {
 // It begins like the key of a built-in thing's ACL, but no AclKind has its second letter.
 std::string WithheldKey(ClusterPrivilege which) {
   return std::string("Bw").append(ParameterOf(which));
+}
+
+runtime::Feature FeatureOfWithholding(ClusterPrivilege which) {
+  return which == ClusterPrivilege::kTrackIds ? runtime::feature::kTrackingPrivilege
+                                              : runtime::feature::kClusterPrivileges;
 }
 
 bool IsWithheld(const Catalog& catalog, ClusterPrivilege which) {

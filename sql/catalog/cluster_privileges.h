@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "absl/status/status.h"
+#include "runtime/features.h"
 #include "sql/catalog/rights.h"
 
 namespace sql {
@@ -21,17 +22,20 @@ namespace sql {
 enum class ClusterPrivilege : uint8_t {
   kReadPast,  // isochron.read_timestamp
   kPlace,     // isochron.placement
+  kTrackIds,  // isochron.track_transactions
 };
-inline constexpr ClusterPrivilege kAllClusterPrivileges[] = {ClusterPrivilege::kReadPast,
-                                                             ClusterPrivilege::kPlace};
+inline constexpr ClusterPrivilege kAllClusterPrivileges[] = {
+    ClusterPrivilege::kReadPast, ClusterPrivilege::kPlace, ClusterPrivilege::kTrackIds};
 
 std::string_view ParameterOf(ClusterPrivilege which);
 std::optional<ClusterPrivilege> FindClusterPrivilege(std::string_view parameter);
 // Whether the privilege SET on the parameter allows something. The name is in lower case.
 bool IsGuardedParameter(std::string_view parameter);
 
-// The mark is an empty ACL under this key in the initial database. It needs level 3.
+// The mark is an empty ACL under this key in the initial database.
 std::string WithheldKey(ClusterPrivilege which);
+// What the cluster's level must allow before the mark is stored.
+runtime::Feature FeatureOfWithholding(ClusterPrivilege which);
 // Whether PUBLIC has lost the privilege.
 bool IsWithheld(const Catalog& catalog, ClusterPrivilege which);
 

@@ -41,12 +41,10 @@ absl::Status CheckPrivileges(PrivilegeSet wanted, PrivilegeSet possible, const c
   return Error(sqlstate::kInvalidGrantOperation, "invalid privilege type ", word, " for ", noun);
 }
 
-// Returns the key of the mark that says that PUBLIC has lost SET, if the securable can have one.
-std::optional<std::string> WithheldKeyOf(const Securable& securable) {
+// Returns nullopt unless the securable is a parameter on which PUBLIC starts with SET.
+std::optional<ClusterPrivilege> ClusterPrivilegeOf(const Securable& securable) {
   if (securable.kind != AclKind::kParameter) return std::nullopt;
-  const std::optional<ClusterPrivilege> which =
-      FindClusterPrivilege(absl::AsciiStrToLower(std::string(securable.name)));
-  return which.has_value() ? std::optional(WithheldKey(*which)) : std::nullopt;
+  return FindClusterPrivilege(absl::AsciiStrToLower(std::string(securable.name)));
 }
 
 // The ACL of a parameter while none is stored, without a grant to PUBLIC.
@@ -132,22 +130,23 @@ absl::Status Granter::Read() {
 Acl Granter::Current(const Securable& securable) const {
   const Acls& acls = editor_.FindObject(securable.holder)->acls;
   const auto stored = acls.find(securable.key);
-  const std::optional<std::string> withheld = WithheldKeyOf(securable);
-  if (!withheld.has_value()) return stored != acls.end() ? stored->second : InitialAcl(securable);
+  const std::optional<ClusterPrivilege> which = ClusterPrivilegeOf(securable);
+  if (!which.has_value()) return stored != acls.end() ? stored->second : InitialAcl(securable);
   Acl acl = stored != acls.end() ? stored->second : OwnersAcl(securable);
-  if (!acls.contains(*withheld)) AddGrant({ObjectId(), securable.owner, privilege::kSet}, &acl);
+  if (!acls.contains(WithheldKey(*which)))
+    AddGrant({ObjectId(), securable.owner, privilege::kSet}, &acl);
   return acl;
 }
 
 void Granter::Store(const Securable& securable, Acl acl) {
   Acls& acls = editor_.Edit<Object>(securable.holder)->acls;
-  if (const std::optional<std::string> withheld = WithheldKeyOf(securable)) {
+  if (const std::optional<ClusterPrivilege> which = ClusterPrivilegeOf(securable)) {
     const auto to_public = FindGrantLike({ObjectId(), securable.owner}, &acl);
     if (to_public == acl.end() || (to_public->privileges & privilege::kSet) == 0) {
-      editor_.result().need.Add(runtime::feature::kClusterPrivileges);
-      acls.try_emplace(*withheld);
+      editor_.result().need.Add(FeatureOfWithholding(*which));
+      acls.try_emplace(WithheldKey(*which));
     } else {
-      acls.erase(*withheld);
+      acls.erase(WithheldKey(*which));
       to_public->privileges ^= privilege::kSet;
       if (to_public->privileges == 0) acl.erase(to_public);
     }

@@ -15,6 +15,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/time.h"
+#include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/rights.h"
 #include "sql/frame/settings/exact_time.h"
@@ -54,8 +55,9 @@ std::string TrackingOf(const DatabaseDefinition& database) {
 bool TracksIds(const DatabaseDefinition& database) { return TrackingOf(database) == "on"; }
 
 // Tells an application from a monitoring tool: it may use a column that stores ids or snapshots.
-bool UsesStoredIds(const Catalog& catalog) {
+bool MayStartTracking(const Catalog& catalog) {
   const Rights rights(catalog);
+  if (!HasClusterPrivilege(rights, catalog, ClusterPrivilege::kTrackIds)) return false;
   return std::ranges::any_of(catalog.database_objects(), [&](const Table* table) {
     if (table->kind != Table::Kind::kStored || table->temporary()) return false;
     return std::ranges::any_of(table->columns, [&](const Column& column) {
@@ -185,7 +187,8 @@ Task<absl::StatusOr<IdSnapshot>> TransactionIds::SnapshotAt(const SessionFacts* 
       co_return NotSupported("a snapshot of transaction ids from before they were tracked");
     const ObjectId id = session->catalog().scope().database;
     const DatabaseDefinition* const database = session->catalog().FindDatabase(id);
-    if (database != nullptr && TrackingOf(*database) == "auto" && UsesStoredIds(session->catalog()))
+    if (database != nullptr && TrackingOf(*database) == "auto" &&
+        MayStartTracking(session->catalog()))
       CO_RETURN_IF_ERROR(co_await TrackOnDemand(&core_, id));
     CO_RETURN_IF_ERROR(co_await StartLedger(id));
     co_return core_.transaction.NoteLoss(

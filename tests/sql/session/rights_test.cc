@@ -65,6 +65,20 @@ class RightsCluster : public testing::Test {
   SqlCluster cluster_;
 };
 
+TEST_F(RightsCluster, TheRightToStartTrackingIdsCanBeWithheldFromLevel4) {
+  const std::string revoke = "REVOKE SET ON PARAMETER isochron.track_transactions FROM PUBLIC";
+  const std::string snapshot = "SELECT pg_current_snapshot() IS NOT NULL";
+  Do("admin", "CREATE ROLE eve LOGIN; CREATE TABLE t (x xid8); GRANT SELECT ON t TO eve");
+  SetLevel(runtime::Level::k3);
+  EXPECT_EQ(Ask("admin", revoke), "55000");
+  SetLevel(runtime::Level::k4);
+  Do("admin", revoke);
+  EXPECT_EQ(Ask("eve", snapshot), "55000");
+  EXPECT_EQ(Ask("admin", "SELECT count(*) FROM pg_db_role_setting"), "0");
+  Do("admin", "GRANT SET ON PARAMETER isochron.track_transactions TO eve");
+  EXPECT_EQ(Ask("eve", snapshot), "t");
+}
+
 TEST_F(RightsCluster, EveryRoleMayDoEverythingUntilThePrivilegeStatement) {
   Do("maker", "CREATE TABLE t (id int)");
   Do("admin", "CREATE ROLE app LOGIN");
