@@ -197,7 +197,7 @@ LevelNeed NeedOfRecord(absl::string_view record) {
   for (const auto& setting : message.routine().settings()) AddNeedOfSetting(setting, &need);
   for (const isochron::sql::Acl& acl : message.acls()) {
     for (const ClusterPrivilege which : kAllClusterPrivileges) {
-      if (acl.key() == WithheldKey(which)) need.Add(runtime::feature::kClusterPrivileges);
+      if (acl.key() == WithheldKey(which)) need.Add(FeatureOfWithholding(which));
     }
   }
   return need;
