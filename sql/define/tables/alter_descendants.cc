@@ -113,6 +113,17 @@ class InheritedAlteration {
   absl::Status operator()(const AlterTable::SetNotNull& /*action*/) const { return ApplyToAll(); }
   absl::Status operator()(const AlterTable::SetDefault& /*action*/) const { return ApplyToAll(); }
 
+  // PostgreSQL passes these two on. They change nothing here, but need the same rights.
+  absl::Status operator()(const AlterTable::Hint& action) const {
+    RETURN_IF_ERROR(apply_(&table_));
+    using Kind = AlterTable::Hint::Kind;
+    if (only_ || (action.kind != Kind::kStatistics && action.kind != Kind::kStorage))
+      return absl::OkStatus();
+    const Rights rights(editor_.original());
+    for (const TableId id : descendants_) RETURN_IF_ERROR(rights.RequireOwner(*editor_.Find(id)));
+    return absl::OkStatus();
+  }
+
   // All other actions concern only the table that they name.
   template <typename Other>
   absl::Status operator()(const Other& /*action*/) const {
