@@ -338,7 +338,8 @@ Task<absl::Status> FillBackups(sql::Frame* frame, sql::ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-constexpr unsigned kStartsJob = sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls;
+constexpr unsigned kStartsJob =
+    sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls | sql::kAuditsItself;
 // A read-only transaction refuses these.
 constexpr unsigned kStartsWrites = kStartsJob | sql::kWritesRows | sql::kInTransaction;
 constexpr sql::FunctionEntry kBackupFunctions[] = {

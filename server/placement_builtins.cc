@@ -79,7 +79,8 @@ Task<absl::StatusOr<Datum>> DropNamedPlacement(const sql::Function*, sql::Row ar
   co_return Datum(absl::StrCat("placement \"", name, "\" is dropped"));
 }
 
-constexpr unsigned kEditsPlacements = sql::kInTransaction | sql::kReadsRows | sql::kWritesRows;
+constexpr unsigned kEditsPlacements =
+    sql::kInTransaction | sql::kReadsRows | sql::kWritesRows | sql::kAuditsItself;
 constexpr sql::FunctionEntry kPlacementFunctions[] = {
     {"create_placement(name text, regions text = '', survive text = '', voters text = '', "
      "witnesses text = '', read_only text = '', leaders text = '') text",

@@ -163,7 +163,8 @@ Task<absl::StatusOr<Datum>> SignalWith(const sql::Function*, sql::Row arguments,
   return SignalAnySession(kSignal, std::move(arguments), frame);
 }
 
-constexpr unsigned kSignals = sql::kLastingEffect | sql::kRecorded | sql::kForEveryRole;
+constexpr unsigned kSignals =
+    sql::kLastingEffect | sql::kRecorded | sql::kForEveryRole | sql::kSignalsSession;
 constexpr sql::FunctionEntry kMonitorFunctions[] = {
     {"queryid(text) int8", QueryIdOfText, sql::kForEveryRole, runtime::Level::k2},
     {"cancel_statement(node int8, session int4) bool", SignalWith<sql::SessionSignal::kCancel>,

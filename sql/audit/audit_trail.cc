@@ -1,8 +1,11 @@
 #include "sql/audit/audit_trail.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <optional>
+#include <set>
+#include <string_view>
 #include <tuple>
 #include <utility>
 
@@ -36,6 +39,35 @@ constexpr Duration kAuditSweepEvery = std::chrono::hours(1);
 constexpr Duration kAuditCloseMax = std::chrono::milliseconds(300);
 constexpr size_t kAuditBatchRows = 500;
 
+// The rate of one event that any client can cause at will.
+struct AuditAllowance {
+  // Counts the record if it does not admit it.
+  bool Admits(const AuditRecord& record) {
+    constexpr size_t kSparedMax = 1000;
+    const runtime::MonotonicTime now = runtime::Now();
+    const runtime::MonotonicTime paid =
+        std::max(paid_until, now) + AuditTrail::kFailedLoginInterval;
+    if (paid <= now + AuditTrail::kFailedLoginsBurst * AuditTrail::kFailedLoginInterval) {
+      paid_until = paid;
+      return true;
+    }
+    // One role's flood must not hide the others. The name in a failed login proves nothing.
+    if (event != "login_failed" && spared.size() < kSparedMax &&
+        spared.emplace(record.user, record.objects).second)
+      return true;
+    ++counted;
+    return false;
+  }
+
+  std::string_view event;
+  const char* others;  // It follows their number.
+  // Each record within the rate moves this on by one interval.
+  runtime::MonotonicTime paid_until = runtime::MonotonicTime::Min();
+  int64_t counted = 0;
+  // The users and objects that have had a record beyond the rate since the last count.
+  std::set<std::pair<std::string, std::vector<std::string>>> spared = {};
+};
+
 Task<absl::Status> AwaitAuditWork(runtime::Event* work) { co_return co_await work->Wait(); }
 
 }  // namespace
@@ -58,19 +90,13 @@ Task<absl::Status> AuditTrail::Commit(Batch* batch) {
 }
 
 struct AuditTrail::Inbox {
-  void Add(AuditRecord record, bool failed) {
+  void Add(AuditRecord record) {
     work.Set();
-    if (failed) {
-      const runtime::MonotonicTime now = runtime::Now();
-      const runtime::MonotonicTime paid = std::max(paid_until, now) + kFailedLoginInterval;
-      if (paid > now + kFailedLoginsBurst * kFailedLoginInterval) {
-        ++counted_failures;
-        return;
-      }
-      paid_until = paid;
+    for (AuditAllowance& allowance : allowances) {
+      if (allowance.event == record.event && !allowance.Admits(record)) return;
     }
-    if (logins.size() < kQueuedMax) {
-      logins.push_back(std::move(record));
+    if (notes.size() < kQueuedMax) {
+      notes.push_back(std::move(record));
     } else {
       ++lost;
     }
@@ -78,10 +104,11 @@ struct AuditTrail::Inbox {
 
   runtime::Event work;
   std::atomic<bool> has_new_rows = true;  // An earlier run of the node may have left some.
-  std::vector<AuditRecord> logins;
-  // Each failed login that is recorded moves this on by one interval.
-  runtime::MonotonicTime paid_until = runtime::MonotonicTime::Min();
-  int64_t counted_failures = 0;
+  std::vector<AuditRecord> notes;
+  std::array<AuditAllowance, 4> allowances = {{{"login_failed", "more logins failed"},
+                                               {"refused", "more statements were refused"},
+                                               {"identity", "more changes of identity"},
+                                               {"signal", "more signals were sent"}}};
   size_t lost = 0;
 };
 
@@ -102,7 +129,7 @@ void AuditTrail::Start() { scope_.Spawn(Run()); }
 
 Task<void> AuditTrail::Close() {
   co_await scope_.Close();
-  co_await FileLogins(/*closing=*/true);
+  co_await FileNotes(/*closing=*/true);
   (co_await runtime::WithTimeout(kAuditCloseMax, CatchUp())).IgnoreError();
 }
 
@@ -114,15 +141,17 @@ Timestamp AuditTrail::Now() const {
 }
 
 void AuditTrail::NoteLogin(AuditRecord record, const absl::Status& outcome) {
-  if (!is_on()) return;
   const bool failed = !outcome.ok();
   record.event = failed ? "login_failed" : "login";
   if (failed) record.detail = ReportOf(outcome).message;
+  Note(std::move(record));
+}
+
+void AuditTrail::Note(AuditRecord record) {
+  if (!is_on()) return;
   record.time = Now();
   record.Trim();
-  home_.Post([inbox = inbox_, login = std::move(record), failed]() mutable {
-    inbox->Add(std::move(login), failed);
-  });
+  home_.Post([inbox = inbox_, note = std::move(record)]() mutable { inbox->Add(std::move(note)); });
 }
 
 void AuditTrail::Wake() {
@@ -144,7 +173,7 @@ Task<void> AuditTrail::Run() {
   runtime::MonotonicTime next_sweep = runtime::Now() + kAuditPollEvery;
   while ((co_await runtime::SleepFor(kAuditBatchTime)).ok()) {
     inbox_->work.Reset();
-    co_await FileLogins(/*closing=*/false);
+    co_await FileNotes(/*closing=*/false);
     if (runtime::Now() >= next_sweep && is_on()) {
       next_sweep = runtime::Now() + kAuditSweepEvery;
       // The next sweep makes up for one that fails.
@@ -159,7 +188,7 @@ Task<void> AuditTrail::Run() {
 }
 
 Task<absl::Status> AuditTrail::CatchUp() {
-  CO_RETURN_IF_ERROR(co_await StoreLogins());
+  CO_RETURN_IF_ERROR(co_await StoreNotes());
   if (!inbox_->has_new_rows.exchange(false) || !is_on()) co_return absl::OkStatus();
   const absl::Status filed = co_await FileNewRows(/*sweep=*/false);
   if (!filed.ok()) inbox_->has_new_rows = true;
@@ -179,23 +208,29 @@ Task<absl::Status> AuditTrail::AppendToFile(std::vector<AuditRecord> records) {
   co_return written;
 }
 
-// --- Logins ---
+// --- Notes ---
 
-Task<void> AuditTrail::FileLogins(bool closing) {
-  std::vector<AuditRecord> records = std::exchange(inbox_->logins, {});
-  if ((inbox_->counted_failures > 0 || inbox_->lost > 0) &&
-      (closing || runtime::Now() >= next_count_)) {
+Task<void> AuditTrail::FileNotes(bool closing) {
+  std::vector<AuditRecord> records = std::exchange(inbox_->notes, {});
+  const bool has_counts =
+      inbox_->lost > 0 || std::ranges::any_of(inbox_->allowances, [](const AuditAllowance& one) {
+        return one.counted > 0;
+      });
+  if (has_counts && (closing || runtime::Now() >= next_count_)) {
     next_count_ = runtime::Now() + kAuditPollEvery;
-    if (const int64_t count = std::exchange(inbox_->counted_failures, 0); count > 0) {
-      records.push_back({.event = "login_failed",
-                         .detail = absl::StrCat(count, " more logins failed"),
-                         .time = Now()});
+    for (AuditAllowance& allowance : inbox_->allowances) {
+      allowance.spared.clear();
+      if (const int64_t count = std::exchange(allowance.counted, 0); count > 0) {
+        records.push_back({.event = std::string(allowance.event),
+                           .detail = absl::StrCat(count, " ", allowance.others),
+                           .time = Now()});
+      }
     }
     // This record must not be lost itself, so it waits for room in the queue.
     if (inbox_->lost > 0 && (closing || unstored_.size() + records.size() < kQueuedMax)) {
       records.push_back({.event = "gap",
                          .detail = absl::StrCat("the view lacks ", std::exchange(inbox_->lost, 0),
-                                                " logins; this node's files may have them"),
+                                                " records; this node's files may have them"),
                          .time = Now()});
     }
   }
@@ -215,7 +250,7 @@ Task<void> AuditTrail::FileLogins(bool closing) {
   }
 }
 
-Task<absl::Status> AuditTrail::StoreLogins() {
+Task<absl::Status> AuditTrail::StoreNotes() {
   while (!unstored_.empty()) {
     const size_t count = std::min(unstored_.size(), kAuditBatchRows);
     Batch batch;

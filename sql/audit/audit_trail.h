@@ -3,9 +3,10 @@
 // Changes:     it copies the node's new rows (audit_rows.h) to its files, and moves a row only when
 //              its line is durable. So a crash can repeat a line, but loses none. It also takes
 //              over the rows that another node has left for an hour.
-// Logins:      wait in memory for a moment, so that a login needs neither the disk nor the store.
-// Bounds:      it deletes what is older than the retention. Failed logins beyond a rate, and
-//              logins beyond the queue's size, are counted, and a record gives the count.
+// Notes:       the records of logins, refusals and calls wait in memory for a moment. So these need
+//              neither the disk nor the store, and an operator can act on a broken cluster.
+// Bounds:      it deletes what is older than the retention. What any client can cause has a limited
+//              rate. Notes beyond it or beyond the queue's size are counted in a record.
 // Owner:       the node. It outlives all sessions, which find it in DatabaseOptions.
 // Concurrency: the loop of its gateway, except where a method says otherwise.
 #ifndef SQL_AUDIT_AUDIT_TRAIL_H_
@@ -40,10 +41,11 @@ struct AuditOptions {
 
 class AuditTrail {
  public:
-  // A node records this many failed logins at once, and then one in each interval.
+  // A node records this many failed logins at once, and then one in each interval. Refusals,
+  // changes of identity and signals each have the same allowance.
   static constexpr int64_t kFailedLoginsBurst = 1000;
   static constexpr runtime::Duration kFailedLoginInterval = std::chrono::seconds(10);
-  // The most logins that wait for the file, and the most that wait for the store.
+  // The most notes that wait for the file, and the most that wait for the store.
   static constexpr size_t kQueuedMax = 20'000;
 
   AuditTrail(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
@@ -51,7 +53,7 @@ class AuditTrail {
   ~AuditTrail();
 
   void Start();
-  // Writes the waiting logins to the file, and tries briefly to finish the rest.
+  // Writes the waiting notes to the file, and tries briefly to finish the rest.
   runtime::Task<void> Close();
 
   // --- These may be called on any loop. ---
@@ -60,6 +62,8 @@ class AuditTrail {
   bool is_on() const;
   // Records a login with its outcome. The record needs only the fields that describe the client.
   void NoteLogin(AuditRecord record, const absl::Status& outcome);
+  // Records an event that belongs to no transaction, without waiting.
+  void Note(AuditRecord record);
   // Call it after a commit that may have written new rows.
   void Wake();
   // Records the end of a job in the transaction that completes it.
@@ -67,7 +71,7 @@ class AuditTrail {
 
  private:
   struct Inbox;
-  struct Login {
+  struct QueuedNote {
     AuditRecord record;
     bool filed = false;
   };
@@ -82,8 +86,8 @@ class AuditTrail {
   };
 
   runtime::Task<void> Run();
-  runtime::Task<void> FileLogins(bool closing);
-  runtime::Task<absl::Status> StoreLogins();
+  runtime::Task<void> FileNotes(bool closing);
+  runtime::Task<absl::Status> StoreNotes();
   // Files the new rows of this node. With `sweep`, also those that other nodes have left.
   runtime::Task<absl::Status> FileNewRows(bool sweep);
   runtime::Task<absl::Status> RemoveExpired();
@@ -102,7 +106,7 @@ class AuditTrail {
   const std::shared_ptr<Inbox> inbox_;  // A message from another loop may outlive this object.
   const std::string source_;            // It tells this run of the node from all others.
   uint64_t last_number_ = 0;
-  std::vector<Login> unstored_;
+  std::vector<QueuedNote> unstored_;
   Batch unmoved_;  // New rows that are in the file already, so that a retry repeats no line.
   runtime::MonotonicTime next_count_ = runtime::Now();  // When counts may be recorded again.
   bool file_fails_ = false;

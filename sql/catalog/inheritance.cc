@@ -71,6 +71,14 @@ bool DescendsFrom(const Catalog& catalog, const Table& table, TableId ancestor) 
   return std::ranges::count(AncestorsOf(catalog, table), ancestor, &Table::id) > 0;
 }
 
+Table::Audit AuditInForce(const Catalog& catalog, const Table& table) {
+  Table::Audit audit = table.audit;
+  if (table.parents.empty()) return audit;
+  for (const Table* const above : AncestorsOf(catalog, table))
+    audit = std::max(audit, above->audit);
+  return audit;
+}
+
 std::vector<const Table*> DescendantsOf(const Catalog& catalog, const Table& table) {
   std::vector<const Table*> found;
   std::set<TableId> seen;

@@ -19,6 +19,8 @@ namespace sql {
 std::vector<const Table*> ChildrenOf(const Catalog& catalog, const Table& table);
 std::vector<const Table*> AncestorsOf(const Catalog& catalog, const Table& table);
 bool DescendsFrom(const Catalog& catalog, const Table& table, TableId ancestor);
+// Returns the highest `audit` among the table and its ancestors, whose rows its own rows are too.
+Table::Audit AuditInForce(const Catalog& catalog, const Table& table);
 
 // Lists each descendant once, level by level. It leaves out other sessions' temporary tables.
 std::vector<const Table*> DescendantsOf(const Catalog& catalog, const Table& table);

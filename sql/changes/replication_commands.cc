@@ -13,6 +13,7 @@
 #include "sql/changes/slots.h"
 #include "sql/changes/standby_feed.h"
 #include "sql/changes/standby_keys.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
 #include "sql/history/snapshot_name.h"
@@ -164,13 +165,14 @@ Task<absl::Status> StartReplication(Frame* frame, CommandWords words, ResultSink
 struct ReplicationCommand {
   const char* keyword;
   Task<absl::Status> (*run)(Frame*, CommandWords, ResultSink*);  // Null for physical replication.
+  bool audited = true;
 };
 constexpr ReplicationCommand kReplicationCommands[] = {
-    {"IDENTIFY_SYSTEM", IdentifySystem},
+    {"IDENTIFY_SYSTEM", IdentifySystem, /*audited=*/false},
     {"CREATE_REPLICATION_SLOT", CreateReplicationSlot},
     {"DROP_REPLICATION_SLOT", DropReplicationSlot},
     {"START_REPLICATION", StartReplication},
-    {kStandbyCopyCommand, CopyForStandby},
+    {kStandbyCopyCommand, CopyForStandby, /*audited=*/false},  // It writes its own record.
     {"READ_REPLICATION_SLOT", nullptr},
     {"TIMELINE_HISTORY", nullptr},
     {"BASE_BACKUP", nullptr},
@@ -201,6 +203,7 @@ Task<absl::Status> RunReplicationCommand(Frame* frame, std::string text, ResultS
   frame->UseCatalog(newest.catalog);
   CO_RETURN_IF_ERROR(CheckIdentity(*frame));
   CO_RETURN_IF_ERROR(co_await CheckMayReplicate(frame));
+  if (command->audited) AuditNote(*frame, {.event = "stream", .command = command->keyword});
   CO_RETURN_IF_ERROR(co_await command->run(frame, words, sink));
   co_return co_await sink->Complete(command->keyword);
 }

@@ -180,6 +180,12 @@ enum FunctionTrait : unsigned {
   // in schema isochron: there superusers call the functions, and pg_read_all_stats reads the views.
   kForSuperusers = 1 << 28,
   kForEveryRole = 1 << 29,
+
+  // The body checks a right of its own. The audit trail records these calls, and those of every
+  // function that PUBLIC may not call and that can change something (sql/frame/auditing.h).
+  kNeedsReplication = 1 << 22,
+  kSignalsSession = 1 << 23,
+  kAuditsItself = 1 << 26,  // The body writes a fuller record instead.
 };
 
 struct Function {

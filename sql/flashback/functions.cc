@@ -127,7 +127,7 @@ Task<absl::StatusOr<Datum>> ListTableHistory(const Function* self, Row arguments
   co_return Datum(std::move(rows));
 }
 
-constexpr unsigned kRecoversTables = kInTransaction | kReadsRows | kWritesRows;
+constexpr unsigned kRecoversTables = kInTransaction | kReadsRows | kWritesRows | kAuditsItself;
 constexpr FunctionEntry kFlashbackFunctions[] = {
     {"recover_table(tables text, as_of timestamptz = infinity, before text = , into_schema text = "
      ") int8",

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/audit/audit_rows.h"
@@ -14,9 +16,16 @@
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
+#include "sql/catalog/user_operator.h"
+#include "sql/expression/functions/function_rights.h"
+#include "sql/expression/functions/identifier.h"
+#include "sql/expression/functions/object_lookup.h"
+#include "sql/plan/system_view.h"
 #include "sql/print/names.h"
 #include "sql/roles/scram.h"
 #include "sql/syntax/schema_statement.h"
+#include "sql/types/error.h"
+#include "sql/types/format.h"
 
 namespace sql {
 
@@ -85,11 +94,68 @@ Task<absl::Status> CommitRequestRecord(const Frame* frame, AuditRecord record) {
   co_return absl::UnavailableError("the audit trail is out of reach");
 }
 
+// Commits the record, unless the client's request has made the same read before.
+Task<absl::Status> CommitReadRecord(const Frame* frame, AuditRecord read) {
+  SessionState& session = frame->session();
+  CO_RETURN_IF_ERROR(session.StayHome());
+  if (frame->transaction() != nullptr)
+    CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckConnected());
+  AddClientAndStatement(*frame, &read);
+  std::string kind = KindOfRecord(*frame, read);
+  std::set<std::string>& recorded = session.audited.reads;
+  if (recorded.contains(kind)) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(co_await CommitRequestRecord(frame, std::move(read)));
+  if (recorded.size() == kRememberedReadsMax) recorded.clear();
+  recorded.insert(std::move(kind));
+  co_return absl::OkStatus();
+}
+
+// The views that are open to every role show only asterisks in these columns.
+bool ReadsVerifiers(const ViewRequest& request) {
+  const Table& view = *request.view;
+  if (view.kind != Table::Kind::kSystemView ||
+      (view.name != "pg_authid" && view.name != "pg_shadow"))
+    return false;
+  const auto is_verifier = [&view](size_t column) {
+    return view.columns[column].name == "rolpassword" || view.columns[column].name == "passwd";
+  };
+  return request.columns == nullptr || std::ranges::any_of(*request.columns, is_verifier);
+}
+
+std::string AuditedArguments(const Frame& frame, const Function& function, const Row& arguments) {
+  std::string text;
+  for (size_t i = 0; i < arguments.size(); ++i) {
+    const Datum& value = arguments[i];
+    const Type& type = function.arguments[std::min(i, function.arguments.size() - 1)];
+    if (i > 0) text += ", ";
+    if (value.is_null()) {
+      text += "NULL";
+    } else {
+      // An argument of the type `any` comes as a text.
+      text += QuoteLiteral(type.id == TypeId::kUnknown ? value.text()
+                                                       : ToText(type, value, frame.format()));
+    }
+  }
+  return text;
+}
+
+// A cast has no name of its own. `before` has its types, also if the step creates or drops it.
+std::string NameInSchemaRecord(const Catalog& before, const Object& object) {
+  const auto* const cast = ObjectAs<UserCast>(&object);
+  if (cast == nullptr) return AuditedName(object);
+  const Catalog pathless(before, {.database = object.database, .search_path = {}});
+  const auto name = [&pathless](uint32_t oid) {
+    const std::optional<Type> type = TypeOfOid(pathless, oid);
+    return type ? CastName(pathless, *type) : absl::StrCat(oid);
+  };
+  return absl::StrCat("cast (", name(cast->source()), " AS ", name(cast->target()), ")");
+}
+
 // A read of the past is recorded if the table was audited then, or is now.
 Table::Audit AuditOfTable(const Frame& frame, TableId id) {
   const auto audit_in = [id](const Catalog& catalog) {
     const Table* const table = catalog.FindTable(id);
-    return table != nullptr ? table->audit : Table::Audit::kNone;
+    return table != nullptr ? AuditInForce(catalog, *table) : Table::Audit::kNone;
   };
   const Table::Audit seen = audit_in(*frame.stored_catalog());
   if (!frame.transaction()->reader().has_old_catalog()) return seen;
@@ -146,7 +212,8 @@ absl::Status AuditSchemaChange(const Frame& frame, const SchemaStep& step) {
        {&step.changes, &step.edit.annotations, &step.edit.large_objects}) {
     for (const auto& [id, object] : *changes) {
       for (const Object* version : {step.before->Find(id), object.get()}) {
-        if (version != nullptr && !version->temporary()) names.insert(AuditedName(*version));
+        if (version != nullptr && !version->temporary())
+          names.insert(NameInSchemaRecord(*step.before, *version));
       }
     }
   }
@@ -165,7 +232,6 @@ bool UsesAuditedTable(const Frame& frame, const PlannedStatement& plan) {
 }
 
 Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) {
-  SessionState& session = frame->session();
   AuditRecord read{.event = "read", .command = CommandOfPlan(*plan)};
   AuditRecord write{.event = "write", .command = read.command};
   for (const TableId id : plan->relations) {
@@ -175,28 +241,73 @@ Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) 
     if (audit == Table::Audit::kAll && ReadsRowsOf(*plan, id)) read.objects.push_back(name);
     if (std::ranges::count(plan->targets, id) > 0) write.objects.push_back(name);
   }
-  if (!read.objects.empty()) {
-    CO_RETURN_IF_ERROR(session.StayHome());
-    CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckConnected());
-    AddClientAndStatement(*frame, &read);
-    std::string kind = KindOfRecord(*frame, read);
-    std::set<std::string>& recorded = session.audited.reads;
-    if (!recorded.contains(kind)) {
-      CO_RETURN_IF_ERROR(co_await CommitRequestRecord(frame, std::move(read)));
-      if (recorded.size() == kRememberedReadsMax) recorded.clear();
-      recorded.insert(std::move(kind));
-    }
-  }
+  if (!read.objects.empty()) CO_RETURN_IF_ERROR(co_await CommitReadRecord(frame, std::move(read)));
   if (write.objects.empty()) co_return absl::OkStatus();
   // A trigger or a loop may run a statement for each of a million rows.
   co_return WriteChangeRecord(*frame, std::move(write), /*once_per_request=*/frame->depth() > 1);
 }
 
 absl::Status AuditReferentialAction(const Frame& frame, const Table& child) {
-  if (child.audit == Table::Audit::kNone || TrailOf(frame) == nullptr) return absl::OkStatus();
+  if (TrailOf(frame) == nullptr ||
+      AuditInForce(*frame.stored_catalog(), child) == Table::Audit::kNone)
+    return absl::OkStatus();
   return WriteChangeRecord(
       frame, {.event = "write", .command = "FOREIGN KEY", .objects = {AuditedName(child)}},
       /*once_per_request=*/true);
+}
+
+Task<absl::Status> AuditViewRead(const Frame* frame, const ViewRequest* request) {
+  if (!ReadsVerifiers(*request) || !KeepsTrail(*frame)) co_return absl::OkStatus();
+  AuditRecord read{.event = "read", .command = "SELECT", .objects = {AuditedName(*request->view)}};
+  co_return co_await CommitReadRecord(frame, std::move(read));
+}
+
+void AuditNote(const Frame& frame, AuditRecord record) {
+  if (!KeepsTrail(frame)) return;
+  AddClientAndStatement(frame, &record);
+  TrailOf(frame)->Note(std::move(record));
+}
+
+absl::Status AuditRefusal(const Frame& frame, const absl::Status& error) {
+  if (!HasState(error, sqlstate::kInsufficientPrivilege) || !KeepsTrail(frame))
+    return absl::OkStatus();
+  RETURN_IF_ERROR(frame.session().StayHome());
+  AuditNote(frame, {.event = "refused", .command = "SQL", .detail = ReportOf(error).message});
+  return absl::OkStatus();
+}
+
+absl::Status AuditIdentity(const Frame& frame, absl::string_view setting) {
+  if (!KeepsTrail(frame)) return absl::OkStatus();
+  RETURN_IF_ERROR(frame.session().StayHome());
+  const bool of_role = absl::EqualsIgnoreCase(setting, "role");
+  AuditNote(frame, {.event = "identity",
+                    .command = of_role ? "SET ROLE" : "SET SESSION AUTHORIZATION",
+                    .objects = {QuoteIdentifier(frame.settings().effects().user)}});
+  return absl::OkStatus();
+}
+
+const char* AuditEventOf(const Function& function) {
+  if (function.Has(kAuditsItself)) return nullptr;
+  if (function.Has(kNeedsReplication)) return "stream";
+  if (function.Has(kSignalsSession)) return "signal";
+  const bool may_change = (function.traits & (kLastingEffect | kUnrepeatable | kWritesRows)) != 0;
+  return may_change && !IsOpenToPublic(function) ? "call" : nullptr;
+}
+
+Task<absl::StatusOr<Datum>> AuditedCall(const Function* function, Row arguments, Frame* frame) {
+  CO_RETURN_IF_ERROR(frame->session().StayHome());
+  AuditRecord record{.event = AuditEventOf(*function),
+                     .command = function->name + "()",
+                     .detail = AuditedArguments(*frame, *function, arguments)};
+  absl::StatusOr<Datum> result =
+      co_await std::get<WaitingBody>(function->body)(function, std::move(arguments), frame);
+  // A refusal has a record of its own, at a limited rate.
+  if (HasState(result.status(), sqlstate::kInsufficientPrivilege)) co_return result;
+  if (!result.ok())
+    record.detail =
+        absl::StrCat("failed with ", ReportOf(result.status()).sqlstate, ": ", record.detail);
+  AuditNote(*frame, std::move(record));
+  co_return result;
 }
 
 void AuditAfterCommit(SessionState* session) {

@@ -14,6 +14,7 @@
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot_rights.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/transact.h"
@@ -259,11 +260,15 @@ absl::Status SetAsUser(const Frame& frame, const std::string& name,
                        const std::optional<std::vector<std::string>>& values, bool local) {
   Settings& settings = frame.settings();
   RETURN_IF_ERROR(CheckRightToSet(frame, name, values));
-  RETURN_IF_ERROR(settings.Set(name, values, local));
   if (!IsIdentitySetting(name)) {
+    RETURN_IF_ERROR(settings.Set(name, values, local));
     if (values) WarnOfSetting(name, absl::StrJoin(*values, ", "), &frame.notices());
     return absl::OkStatus();
   }
+  const std::string former = settings.effects().user;
+  RETURN_IF_ERROR(settings.Set(name, values, local));
+  // A pool resets both settings after each client.
+  if (values || settings.effects().user != former) RETURN_IF_ERROR(AuditIdentity(frame, name));
   const bool is_login = frame.user() == frame.login_user() || frame.stored_catalog() == nullptr;
   settings.ShowSuperuser(
       is_login ? !frame.session().login.limited : Rights(frame.catalog()).is_superuser(), local);

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/changes/replication_commands.h"
 #include "sql/exec/spill/statement_heap.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/running_step.h"
@@ -92,6 +93,7 @@ class RequestRunner::Bounds {
   runtime::CancelScope* scope() { return &scope_; }
   // Awaiting the result waits until the statement may start.
   auto Admit(const BoundStatement& statement) {
+    statement_ = &statement;
     return runtime::Under(&scope_, runner_.account_.Admit(statement.parsed.get()));
   }
   // Takes the outcome of the work, and returns it as the client should see it. Await it at once.
@@ -112,12 +114,14 @@ class RequestRunner::Bounds {
   StatementHeap heap_;
   const FailingSession failing_;
   WaitWatcher::Watch watch_;
+  const BoundStatement* statement_ = nullptr;  // Set by Admit().
 };
 
 Task<absl::Status> RequestRunner::Bounds::CleanUpAndExplain(absl::Status status, bool has_looked) {
   if (has_looked) co_await watch_.Close();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (status.ok()) co_return status;
+  AuditRefusal(Frame(&runner_.base_, statement_), status).IgnoreError();  // This node is its home.
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
   if (scope_.cancelled() && !absl::IsUnknown(status)) {
@@ -144,6 +148,8 @@ void RequestRunner::TakeDefaults(const Catalog* catalog) {
     session_.notices.push_back(std::move(warning));
   }
   session_.ApplySettings();
+  // A client's option or a stored default may have set the role.
+  if (base_.user() != session_.record.user) AuditIdentity(base_, "role").IgnoreError();
 }
 
 // SET, SHOW and reads of the past work without the newest catalog, so they do not wait for it.
@@ -216,6 +222,7 @@ Task<absl::Status> RequestRunner::RunReplicationCommand(std::string text, Result
   const absl::Status status = co_await runtime::Under(
       &scope, changes::RunReplicationCommand(&base_, std::move(text), sink));
   running_ = nullptr;
+  AuditRefusal(base_, status).IgnoreError();  // No command is forwarded.
   if (!status.ok()) Fail();
   EndStatement();
   co_return status;

@@ -287,7 +287,7 @@ Task<absl::Status> FillSenders(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-constexpr unsigned kChangesSlot = kLastingEffect | kUnrepeatable;
+constexpr unsigned kChangesSlot = kLastingEffect | kUnrepeatable | kNeedsReplication;
 constexpr unsigned kEmitsMessage = kInTransaction | kWritesRows;
 
 // The arguments that are positions are texts, which a pg_lsn converts to.

@@ -161,7 +161,7 @@ Task<absl::Status> FillWalReceiver(Frame* frame, ViewRows* rows) {
   co_return absl::OkStatus();
 }
 
-constexpr unsigned kSteersStandby = kLastingEffect | kUnrepeatable;
+constexpr unsigned kSteersStandby = kLastingEffect | kUnrepeatable | kAuditsItself;
 
 constexpr FunctionEntry kStandbyFunctions[] = {
     {"start_standby(connection text) text", CallStartStandby, kSteersStandby},

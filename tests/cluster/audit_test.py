@@ -20,6 +20,8 @@ import psycopg2
 from node_process import LIMIT, Node, until
 
 ISOCHRON = sys.argv.pop(1)
+# The events that do not wait for their records, apart from logins.
+NOTES = "('refused', 'identity', 'call', 'stream', 'signal')"
 
 
 class OnNode(unittest.TestCase):
@@ -47,9 +49,15 @@ class OnNode(unittest.TestCase):
         self.admin.execute(text, values or None)
         return self.admin.fetchall()
 
-    def trail(self, columns, where="event NOT LIKE 'login%%'"):
+    def trail(self, columns, where=f"event NOT LIKE 'login%%' AND event NOT IN {NOTES}"):
         return self.rows(f"SELECT {columns} FROM isochron.audit_between(%s) WHERE {where}",
                          self.since)
+
+    def notes(self, columns):
+        """Returns the notes so far, once a last one has arrived."""
+        self.admin.execute("SELECT pg_stat_reset()")
+        until("the notes", lambda: self.trail("1", "command = 'pg_stat_reset()'"))
+        return self.trail(columns, f"event IN {NOTES} AND command <> 'pg_stat_reset()'")
 
     def lines(self):
         texts = [path.read_text() for path in sorted(Path(self.node.data).glob("audit/*.jsonl"))]
@@ -69,6 +77,85 @@ class Trail(OnNode):
             self.admin.execute(text)
         self.assertEqual([("read", ["public.heir"]), ("write", ["public.heir"])],
                          self.trail("event, objects", "event IN ('read', 'write')"))
+
+    def test_the_descendants_of_a_chosen_table_are_audited_also_after_they_leave(self):
+        ada = self.connect("ada")
+        ada.execute("CREATE TABLE wages (n int); CREATE TABLE early () INHERITS (wages)")
+        self.admin.execute("ALTER TABLE wages SET (audit = 'all')")
+        ada.execute("CREATE TABLE late () INHERITS (early); CREATE TABLE adopted (n int);"
+                    "ALTER TABLE adopted INHERIT wages")
+        for text in ["TABLE ONLY early", "INSERT INTO late VALUES (1)", "UPDATE adopted SET n = 2",
+                     "ALTER TABLE late NO INHERIT early", "TABLE late"]:
+            ada.execute(text)
+        self.assertEqual([("read", ["public.early"]), ("write", ["public.late"]),
+                          ("write", ["public.adopted"]), ("read", ["public.late"])],
+                         self.trail("event, objects", "event IN ('read', 'write')"))
+
+    def test_every_refusal_is_recorded_also_if_a_handler_catches_it(self):
+        self.admin.execute("CREATE TABLE salaries (n int)")
+        bob = self.connect("bob")
+        texts = ["TABLE salaries", "DROP TABLE salaries", "SET ROLE ada", "TABLE pg_authid",
+                 "SELECT isochron.drop_schedule('x')", "SELECT pg_drop_replication_slot('x')",
+                 "SELECT 1; TABLE salaries", "DO $$ BEGIN DELETE FROM salaries; END $$"]
+        for text in texts:
+            self.assertEqual("42501", self.refused(bob, text))
+        self.assertEqual("42P01", self.refused(bob, "TABLE missing"))
+        texts.append("DO $$ BEGIN TRUNCATE salaries; EXCEPTION WHEN OTHERS THEN END $$")
+        bob.execute(texts[-1])
+        self.assertEqual([("refused", "bob", text) for text in texts],
+                         self.notes("event, user_name, statement"))
+        self.assertEqual(("permission denied for table salaries",),
+                         self.trail("detail", "event = 'refused'")[0])
+
+    def test_privileged_calls_and_streams(self):
+        self.admin.execute("CREATE TABLE cut (id int PRIMARY KEY)")
+        victim = self.connect("bob").connection.get_backend_pid()
+        for text in ["isochron.split_at('cut', 5)", f"pg_terminate_backend({victim})",
+                     "pg_create_logical_replication_slot('s', 'test_decoding')",
+                     "pg_logical_slot_peek_changes('s', NULL, 1)", "isochron.queryid('SELECT 1')",
+                     "pg_advisory_xact_lock(1)"]:
+            self.admin.execute(f"SELECT {text}")
+        state = self.refused(self.admin, "SELECT isochron.drop_schedule('nightly')")
+        replication = self.connect(replication="database")
+        for text in ["IDENTIFY_SYSTEM", "DROP_REPLICATION_SLOT s"]:
+            replication.execute(text)
+        self.assertEqual(
+            [("call", "split_at()", "'cut', '5'"),
+             ("signal", "pg_terminate_backend()", f"'{victim}'"),
+             ("stream", "pg_create_logical_replication_slot()", "'s', 'test_decoding'"),
+             ("stream", "pg_logical_slot_peek_changes()", "'s', NULL, '1'"),
+             ("call", "drop_schedule()", f"failed with {state}: 'nightly'"),
+             ("stream", "DROP_REPLICATION_SLOT", None)],
+            self.notes("event, command, detail"))
+
+    def test_each_way_to_another_identity(self):
+        client = self.connect(options="-c role=bob")
+        for text in ["SET ROLE ada", "SET ROLE NONE", "SELECT set_config('role', 'bob', true)",
+                     "SET SESSION AUTHORIZATION ada", "RESET SESSION AUTHORIZATION"]:
+            client.execute(text)
+        self.admin.execute("DISCARD ALL")
+        self.admin.execute("CREATE FUNCTION as_ada() RETURNS int RETURN 1;"
+                           "ALTER FUNCTION as_ada SET role = ada")
+        self.admin.execute("SELECT as_ada()")
+        self.assertEqual(
+            [*(("SET ROLE", [role]) for role in ["bob", "ada", "isochron", "bob"]),
+             ("SET SESSION AUTHORIZATION", ["ada"]), ("SET SESSION AUTHORIZATION", ["isochron"]),
+             ("SET ROLE", ["ada"])], self.notes("command, objects"))
+
+    def test_a_read_of_the_verifiers(self):
+        reads = ["SELECT rolpassword FROM pg_authid", "TABLE pg_shadow",
+                 "SELECT 1 FROM pg_authid WHERE rolpassword LIKE 'S%'",
+                 "SELECT a::text FROM pg_authid a"]
+        for text in ["SELECT rolname FROM pg_authid", "TABLE pg_roles", *reads]:
+            self.admin.execute(text)
+        self.assertEqual([(text,) for text in reads], self.trail("statement", "event = 'read'"))
+
+    def test_a_cast_is_named_by_its_types(self):
+        self.admin.execute("CREATE TYPE mood AS ENUM ('1'); CREATE CAST (mood AS int) WITH INOUT")
+        self.admin.execute("DROP TYPE mood CASCADE")
+        name = "cast (public.mood AS integer)"
+        self.assertEqual([(["public.mood"],), ([name],), ([name, "public.mood"],)],
+                         self.trail("objects"))
 
     def test_a_change_names_its_users_and_its_commit(self):
         client = self.connect(application_name="migrate")

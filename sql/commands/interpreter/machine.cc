@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/conditions.h"
+#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/exact_time.h"
 
@@ -202,6 +203,9 @@ Task<absl::Status> Machine::Catch(absl::Status error) {
   // The error may stem from an outdated definition, which calls for a new attempt.
   if (frame_.transaction() != nullptr && FindHandler(error)) {
     error = co_await frame_.transaction()->Reconsider(std::move(error));
+  }
+  if (FindHandler(error)) {
+    if (absl::Status noted = AuditRefusal(frame_, error); !noted.ok()) error = std::move(noted);
   }
   const auto handler = FindHandler(error);
   for (Scope& scope : scopes_) {

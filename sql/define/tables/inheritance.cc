@@ -292,7 +292,12 @@ absl::Status Apply(const AlterTable::SetParent& action, Table* table, Editor* ed
                  " is not a parent of relation ", Quoted(table->name));
   }
   AdoptOrphanedParts(*editor, table);
-  if (!action.inherits) return absl::OkStatus();
+  if (!action.inherits) {
+    // Otherwise its owner could take the rows out of the audit trail.
+    if (!table->temporary())
+      table->audit = std::max(table->audit, AuditInForce(editor->original(), *parent));
+    return absl::OkStatus();
+  }
   RETURN_IF_ERROR(CheckMayBecomeChild(*editor, *parent, *table));
   table->parents.push_back(parent->id);
   return absl::OkStatus();

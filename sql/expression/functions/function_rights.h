@@ -10,6 +10,12 @@ namespace sql {
 // A routine's owner and ACL are those that it has in `catalog`.
 Securable SecurableOf(const Catalog& catalog, const Function& function);
 
+// Whether PUBLIC may call a built-in function before any GRANT or REVOKE.
+inline bool IsOpenToPublic(const Function& function) {
+  return function.schema == "isochron" ? function.Has(kForEveryRole)
+                                       : !function.Has(kForSuperusers);
+}
+
 }  // namespace sql
 
 #endif  // SQL_EXPRESSION_FUNCTIONS_FUNCTION_RIGHTS_H_

@@ -305,9 +305,8 @@ Securable SecurableOf(const Catalog& catalog, const Function& function) {
   }
   std::string identity = absl::StrCat("@", function.schema);
   for (const Type& type : function.arguments) absl::StrAppend(&identity, " ", OidOf(type));
-  const bool open =
-      function.schema == "isochron" ? function.Has(kForEveryRole) : !function.Has(kForSuperusers);
-  return BuiltInSecurable(catalog, AclKind::kFunction, function.name, identity, open);
+  return BuiltInSecurable(catalog, AclKind::kFunction, function.name, identity,
+                          IsOpenToPublic(function));
 }
 
 FunctionEntries PrivilegeFunctions() {

@@ -51,6 +51,12 @@ class AuditTrailTest : public testing::Test {
     co_return true;
   }
 
+  Task<bool> Refuse(std::string user, int64_t count) {
+    for (int64_t i = 0; i < count; ++i)
+      trail_->Note({.event = "refused", .detail = user, .user = user});
+    co_return true;
+  }
+
   static Task<absl::Status> Put(AuditRecord record, bool filed, txn::Transaction* transaction) {
     co_return PutTimedAuditRecord(record, filed, transaction);
   }
@@ -97,6 +103,16 @@ TEST_F(AuditTrailTest, FailedLoginsBeyondTheLimitAreCounted) {
   const std::vector<std::string> details = Details();
   EXPECT_THAT(details, testing::SizeIs(AuditTrail::kFailedLoginsBurst + 1));
   EXPECT_THAT(details, testing::Contains("70 more logins failed"));
+}
+
+TEST_F(AuditTrailTest, AFloodOfRefusalsHidesNeitherAnotherRoleNorAFailedLogin) {
+  ASSERT_EQ(cluster_.Await(kNode, Refuse("eve", AuditTrail::kFailedLoginsBurst + 71)), true);
+  ASSERT_EQ(cluster_.Await(kNode, Refuse("bob", 1)), true);
+  ASSERT_EQ(cluster_.Await(kNode, FailLogins(1)), true);
+  cluster_.RunFor(std::chrono::seconds(2));
+  const std::vector<std::string> details = Details();
+  EXPECT_THAT(details, testing::SizeIs(AuditTrail::kFailedLoginsBurst + 4));
+  EXPECT_THAT(details, testing::IsSupersetOf({"70 more statements were refused", "bob", "wrong"}));
 }
 
 TEST_F(AuditTrailTest, NoLineFollowsAFailedSyncInItsFile) {

@@ -1,0 +1,59 @@
+// A built-in function that needs a right, or has a lasting effect, is in the audit trail. The lists
+// here name all exceptions, so a new function fails until its record or a list says what it is.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <set>
+#include <string>
+
+#include "server/node_builtins.h"
+#include "sql/expression/function_library.h"
+#include "sql/expression/functions/function_rights.h"
+#include "sql/frame/auditing.h"
+
+namespace server {
+namespace {
+
+template <typename Predicate>
+std::set<std::string> NamesOfUnauditedFunctions(Predicate chosen) {
+  std::set<std::string> names;
+  for (const sql::Function* const function : NodeBuiltins().functions->numbered()) {
+    if (sql::AuditEventOf(*function) == nullptr && chosen(*function)) names.insert(function->name);
+  }
+  return names;
+}
+
+TEST(AuditedFunctions, ThePrivilegedOnesWithoutARecordOnlyRead) {
+  EXPECT_THAT(NamesOfUnauditedFunctions([](const sql::Function& function) {
+                return !sql::IsOpenToPublic(function) && !function.Has(sql::kAuditsItself);
+              }),
+              testing::UnorderedElementsAre("audit_between", "await_job", "check_problems",
+                                            "pg_relpages", "pgstatindex", "pgstattuple",
+                                            "pgstattuple_approx", "table_history"));
+}
+
+TEST(AuditedFunctions, TheOpenOnesWithALastingEffectNeedNoSpecialRight) {
+  EXPECT_THAT(NamesOfUnauditedFunctions([](const sql::Function& function) {
+                return (function.outlasts_attempt() || function.Has(sql::kUnrepeatable)) &&
+                       !function.Has(sql::kAuditsItself);
+              }),
+              testing::UnorderedElementsAre("bulk_dml", "setseed", "setval"));
+}
+
+TEST(AuditedFunctions, OnlyTheseWriteTheirOwnRecords) {
+  EXPECT_THAT(NamesOfUnauditedFunctions(
+                  [](const sql::Function& function) { return function.Has(sql::kAuditsItself); }),
+              testing::UnorderedElementsAre("alter_placement", "backup", "create_placement",
+                                            "drop_placement", "pg_promote", "promote_standby",
+                                            "recover_table", "restore", "schedule_backup",
+                                            "start_standby", "verify_backup"));
+}
+
+// The frame records a call, and it runs only the bodies that wait.
+TEST(AuditedFunctions, AllOfThemPassThroughTheFrame) {
+  for (const sql::Function* const function : NodeBuiltins().functions->numbered())
+    EXPECT_TRUE(sql::AuditEventOf(*function) == nullptr || function->waits()) << function->name;
+}
+
+}  // namespace
+}  // namespace server
