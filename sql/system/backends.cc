@@ -106,11 +106,11 @@ constexpr FunctionEntry kBackendFunctions[] = {
     {"pg_isolation_test_session_is_blocked(int4, int4[]) bool", BlockersOfBackend, kRecorded,
      runtime::Level::k2},
     {"pg_cancel_backend(int4) bool", SignalBackend<SessionSignal::kCancel>,
-     kLastingEffect | kRecorded},
+     kLastingEffect | kRecorded | kSignalsSession},
     {"pg_terminate_backend(int4) bool", SignalBackend<SessionSignal::kTerminate>,
-     kLastingEffect | kRecorded},
+     kLastingEffect | kRecorded | kSignalsSession},
     {"pg_terminate_backend(int4, int8) bool", SignalBackend<SessionSignal::kTerminate>,
-     kLastingEffect | kRecorded},
+     kLastingEffect | kRecorded | kSignalsSession},
 };
 
 }  // namespace
