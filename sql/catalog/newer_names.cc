@@ -57,6 +57,9 @@ bool HasNameOfBuiltInType(const Catalog& catalog, const Table& own) {
     return is_array || IsNewerName(SinceOf(*id));
   if (element == "int2vector" || element == "oidvector" || FindAbsentType(element) != nullptr)
     return true;
+  if (own.name == "any" ||
+      std::ranges::count(kSignatureTypes, absl::string_view(own.name), &SignatureType::name) > 0)
+    return true;
   const std::optional<TypeId> of_extension = FindExtensionType(element);
   for (const std::string& schema : catalog.lookup_path()) {
     if (schema == own.schema) break;

@@ -23,7 +23,7 @@ bool MayHideNewerName(const Catalog& catalog, const Object& own, uint32_t author
 bool MayHideNewerName(const Catalog& catalog, const Object& own);
 
 // Whether a user's type or relation has the name of a newer type or of a system view. The names of
-// arrays, of the types that Isochron lacks and of an extension's types count too.
+// arrays, of pseudo-types, of the types that Isochron lacks and of an extension's types count too.
 bool HasNameOfBuiltInType(const Catalog& catalog, const Table& own);
 
 // Whether a user's type or table on the search path takes the name of this type of pg_catalog.

@@ -24,12 +24,12 @@ std::set<std::string> NamesOfUnauditedFunctions(Predicate chosen) {
 }
 
 TEST(AuditedFunctions, ThePrivilegedOnesWithoutARecordOnlyRead) {
-  EXPECT_THAT(NamesOfUnauditedFunctions([](const sql::Function& function) {
-                return !sql::IsOpenToPublic(function) && !function.Has(sql::kAuditsItself);
-              }),
-              testing::UnorderedElementsAre("audit_between", "await_job", "check_problems",
-                                            "pg_relpages", "pgstatindex", "pgstattuple",
-                                            "pgstattuple_approx", "table_history"));
+  EXPECT_THAT(
+      NamesOfUnauditedFunctions([](const sql::Function& function) {
+        return !sql::IsOpenToPublic(function) && !function.Has(sql::kAuditsItself);
+      }),
+      testing::UnorderedElementsAre("audit_between", "await_job", "check_problems", "pg_relpages",
+                                    "pgstattuple", "pgstattuple_approx", "table_history"));
 }
 
 TEST(AuditedFunctions, TheOpenOnesWithALastingEffectNeedNoSpecialRight) {
