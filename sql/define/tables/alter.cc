@@ -216,6 +216,7 @@ absl::Status Apply(const AlterTable& written, Editor* editor) {
     const auto apply = [&](Table* target) {
       return std::visit([&](const auto& each) { return Apply(each, target, editor); }, *action);
     };
+    if (!written.only) RETURN_IF_ERROR(RequirePartitionOwners(*action, *table, *editor));
     RETURN_IF_ERROR(table->partitioning || table->partition
                         ? AlterInTree(*action, written.only, table, editor, apply)
                         : AlterWithDescendants(*action, written.only, table, editor, apply));

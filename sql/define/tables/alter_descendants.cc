@@ -1,6 +1,7 @@
 #include "sql/define/tables/alter_descendants.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -18,6 +19,7 @@
 #include "sql/define/names.h"
 #include "sql/define/tables/inheritance.h"
 #include "sql/define/tables/inherited_parts.h"
+#include "sql/define/tables/partitions.h"
 
 namespace sql::define {
 
@@ -254,7 +256,63 @@ class InheritedAlteration {
   const bool only_;
 };
 
+// Whether an action also needs the ownership of the table's partitions. As in PostgreSQL, changes
+// of columns and checks do. Changes of indexes, foreign keys and triggers do not.
+struct NeedsPartitionOwners {
+  bool operator()(const AlterTable::AddColumn& action) const {
+    return !table.FindColumn(action.column.name);
+  }
+  bool operator()(const AlterTable::DropColumn& action) const {
+    return table.FindColumn(action.column).has_value();
+  }
+  bool operator()(const AlterTable::AddConstraint& action) const {
+    using Kind = syntax::Constraint::Kind;
+    if (action.constraint.kind != Kind::kPrimaryKey) return action.constraint.kind == Kind::kCheck;
+    return std::ranges::any_of(action.constraint.columns,
+                               [this](const std::string& name) { return IsNullable(name); });
+  }
+  bool operator()(const AlterTable::DropConstraint& action) const {
+    return std::ranges::count(table.checks, action.name, &Check::name) > 0;
+  }
+  bool operator()(const AlterTable::RenameConstraint& action) const {
+    return std::ranges::count(table.checks, action.from, &Check::name) > 0;
+  }
+  bool operator()(const AlterTable::SetNotNull& action) const {
+    return !action.not_null || IsNullable(action.column);
+  }
+  bool operator()(const AlterTable::Hint& action) const {
+    using Kind = AlterTable::Hint::Kind;
+    return action.kind == Kind::kStatistics || action.kind == Kind::kStorage;
+  }
+  bool operator()(const AlterTable::SetType& /*action*/) const { return true; }
+  bool operator()(const AlterTable::SetDefault& /*action*/) const { return true; }
+  bool operator()(const AlterTable::RenameColumn& /*action*/) const { return true; }
+  bool operator()(const AlterTable::DropExpression& /*action*/) const { return true; }
+  template <typename Other>
+  bool operator()(const Other& /*action*/) const {
+    return false;
+  }
+
+  bool IsNullable(const std::string& name) const {
+    const std::optional<size_t> position = table.FindColumn(name);
+    return position.has_value() && !table.columns[*position].not_null;
+  }
+
+  const Table& table;
+};
+
 }  // namespace
+
+absl::Status RequirePartitionOwners(const AlterTable::Action& action, const Table& table,
+                                    const Editor& editor) {
+  if (!table.partitioning || !std::visit(NeedsPartitionOwners{table}, action))
+    return absl::OkStatus();
+  const Rights rights(editor.original());
+  for (const Table* each : TreeOf(editor, table)) {
+    if (each->id != table.id) RETURN_IF_ERROR(rights.RequireOwner(*each));
+  }
+  return absl::OkStatus();
+}
 
 absl::Status AlterWithDescendants(const AlterTable::Action& action, bool only, Table* table,
                                   Editor* editor, absl::FunctionRef<absl::Status(Table*)> apply) {

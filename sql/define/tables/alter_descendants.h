@@ -15,6 +15,11 @@ namespace sql::define {
 absl::Status AlterWithDescendants(const syntax::AlterTable::Action& action, bool only, Table* table,
                                   Editor* editor, absl::FunctionRef<absl::Status(Table*)> apply);
 
+// Fails with 42501 if the action changes columns or checks of a partition that the user does not
+// own.
+absl::Status RequirePartitionOwners(const syntax::AlterTable::Action& action, const Table& table,
+                                    const Editor& editor);
+
 }  // namespace sql::define
 
 #endif  // SQL_DEFINE_TABLES_ALTER_DESCENDANTS_H_
