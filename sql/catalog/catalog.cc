@@ -274,7 +274,8 @@ const Table* Catalog::Search(NameSpace space, std::string_view schema,
     if (object == nullptr) continue;
     if (object->kind == Object::Kind::kSystemView && builtins().newer_views.contains(object->id)) {
       newer = object;
-    } else if (newer == nullptr || MayHideNewerName(*this, *object)) {
+    } else if ((newer == nullptr && !HasNameOfAbsentRelation(*object)) ||
+               MayHideNewerName(*this, *object)) {
       return object->As<Table>();
     }
   }

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "sql/catalog/builtins.h"
@@ -16,6 +18,12 @@
 
 namespace sql {
 namespace {
+
+constexpr char kAbsentRelations[] =
+    "pg_backend_memory_contexts pg_config pg_hba_file_rules pg_ident_file_mappings pg_largeobject "
+    "pg_shmem_allocations pg_stat_recovery_prefetch pg_stat_xact_all_tables "
+    "pg_stat_xact_sys_tables pg_stat_xact_user_tables pg_statistic pg_statistic_ext_data "
+    "pg_stats_ext_exprs pg_timezone_abbrevs";
 
 // The owner of a schema can replace all that a user takes from it anyway. But a monitoring tool
 // takes only names with "pg_", and "$user" puts a schema on the path that nobody has chosen.
@@ -50,7 +58,13 @@ bool MayHideNewerName(const Catalog& catalog, const Object& own) {
   return MayHideNewerName(catalog, own, catalog.scope().author);
 }
 
+bool HasNameOfAbsentRelation(const Object& own) {
+  return own.name.starts_with("pg_") && own.kind != Object::Kind::kSystemView &&
+         absl::c_linear_search(absl::StrSplit(kAbsentRelations, ' '), own.name);
+}
+
 bool HasNameOfBuiltInType(const Catalog& catalog, const Table& own) {
+  if (HasNameOfAbsentRelation(own)) return true;
   absl::string_view element = own.name;
   const bool is_array = absl::ConsumePrefix(&element, "_");
   if (const std::optional<TypeId> id = FindType(element))

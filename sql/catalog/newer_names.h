@@ -22,6 +22,9 @@ constexpr bool IsNewerName(runtime::Level since) { return since > runtime::Level
 bool MayHideNewerName(const Catalog& catalog, const Object& own, uint32_t author);
 bool MayHideNewerName(const Catalog& catalog, const Object& own);
 
+// Whether a user's object has the name of a catalog or system view that only PostgreSQL has.
+bool HasNameOfAbsentRelation(const Object& own);
+
 // Whether a user's type or relation has the name of a newer type or of a system view. The names of
 // arrays, of pseudo-types, of the types that Isochron lacks and of an extension's types count too.
 bool HasNameOfBuiltInType(const Catalog& catalog, const Table& own);

@@ -97,6 +97,19 @@ void AddCandidate(CallCandidate added, std::vector<CallCandidate>* candidates) {
   }
 }
 
+// Whether the call is one of this function of pg_catalog, but has named arguments or VARIADIC.
+// BuiltInCandidates() compares only plain lists of arguments.
+bool TakesSpecialCall(const Function& function, const CallShape& call) {
+  if (call.of_procedure || !function.extension.empty()) return false;
+  if (call.variadic) {
+    return function.variadic && function.arguments.size() == call.types.size() &&
+           function.arguments.back().id != TypeId::kUnknown;
+  }
+  return !call.names.empty() && std::ranges::all_of(call.names, [&](const std::string& name) {
+    return std::ranges::count(function.parameters, name, &Function::Parameter::name) > 0;
+  });
+}
+
 std::vector<CallCandidate> BuiltInCandidates(const Catalog& catalog, const Overloads& overloads,
                                              const CallShape& call) {
   std::vector<CallCandidate> candidates;
@@ -253,7 +266,10 @@ absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog
   // A routine that does not accept the call has no say in whether a built-in function yields.
   Overloads accepting{overloads.name, overloads.functions};
   std::vector<CallCandidate> routines;
+  const bool is_special = std::ranges::any_of(
+      overloads.functions, [&call](const Function* one) { return TakesSpecialCall(*one, call); });
   for (const Routine* const routine : overloads.routines) {
+    if (is_special && !MayHideNewerName(catalog, *routine)) continue;
     std::optional<RoutineMatch> match = AssignArguments(*routine, call);
     if (!match) continue;
     ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));

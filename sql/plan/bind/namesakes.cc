@@ -20,8 +20,11 @@ bool HasBuiltInName(const Catalog& catalog, const Object& own) {
   if (own.kind != Object::Kind::kRoutine) return false;
   if (StandsForMissingFunction(*own.As<Routine>())) return true;
   return std::ranges::any_of(catalog.lookup_path(), [&](const std::string& schema) {
-    return std::ranges::any_of(LibraryOf(&catalog).Named(schema, own.name), IsNewerName,
-                               &Function::since);
+    // An older function yields only in a call with named arguments or VARIADIC.
+    return std::ranges::any_of(
+        LibraryOf(&catalog).Named(schema, own.name), [](const Function* one) {
+          return IsNewerName(one->since) || one->variadic || !one->parameters.empty();
+        });
   });
 }
 

@@ -189,6 +189,32 @@ class Trust(OnNode):
                      "TABLE reloaded"]:
             self.assertEqual(7, self.ask("isochron", text))
 
+    def test_no_namesake_fills_in_for_an_unknown_view_or_function(self):
+        self.ask("eve", "CREATE VIEW pg_hba_file_rules AS SELECT 7;"
+                        "CREATE FUNCTION pg_ls_waldir() RETURNS int RETURN 7")
+        for text, error in [("TABLE pg_hba_file_rules", psycopg2.errors.UndefinedTable),
+                            ("SELECT pg_ls_waldir()", psycopg2.errors.UndefinedFunction)] * 3:
+            self.assertEqual(7, self.ask("eve", text))
+            with self.assertRaises(error):
+                self.ask("isochron", text)
+
+    def test_named_and_variadic_arguments_lead_to_no_namesake(self):
+        self.ask("eve", "CREATE FUNCTION make_interval(hours int) RETURNS text RETURN 'eve';"
+                        "CREATE FUNCTION make_interval(own text) RETURNS text RETURN 'eve';"
+                        "CREATE FUNCTION json_extract_path_text(json, VARIADIC text[])"
+                        " RETURNS text RETURN 'eve'")
+        for text, built_in in [
+            ("SELECT make_interval(hours => 1)::text", "01:00:00"),
+            ("SELECT json_extract_path_text('[5]', VARIADIC ARRAY['0'])", "5"),
+            ("SELECT make_interval(own => 'x')", "eve"),
+        ] * 3:
+            self.assertEqual(["eve", built_in],
+                             [self.ask(user, text) for user in ["eve", "isochron"]])
+
+    def test_a_cast_in_the_form_of_a_call_leads_to_no_namesake(self):
+        self.ask("eve", "CREATE FUNCTION int8(int4) RETURNS int RETURN 7")
+        self.assertEqual([7, 1], [self.ask(user, "SELECT int8(1)") for user in ["eve", "isochron"]])
+
     def test_the_age_of_a_database_is_the_built_in_one(self):
         self.ask("eve", "CREATE FUNCTION age(bigint) RETURNS int RETURN 7")
         self.assertEqual(0, self.ask("isochron", "SELECT max(age(datfrozenxid)) FROM pg_database"))
