@@ -94,6 +94,7 @@ inline constexpr Feature kColumnScans{Level::k3, "a scan that joins, or answers 
 // Release 0.4.0.
 inline constexpr Feature kOidRebuilds{Level::k4, "a rebuild for the new OIDs of a restore"};
 inline constexpr Feature kCorrectedResults{Level::k4, "isochron.former_results = off"};
+inline constexpr Feature kTrackingPrivilege{Level::k4, "a privilege for tracking transaction ids"};
 
 }  // namespace feature
 }  // namespace runtime
