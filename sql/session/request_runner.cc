@@ -21,6 +21,7 @@
 #include "sql/session/counted_statement.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
+#include "txn/gateway/enclosure.h"
 
 namespace sql {
 
@@ -109,6 +110,9 @@ class RequestRunner::Bounds {
   RequestRunner& runner_;
   SessionState& session_;
   TimeoutScope scope_;
+  // TX-INNER: the session's transaction waits for any other that the work runs.
+  const txn::Enclosure enclosure_{&session_.database.gateway(), &scope_,
+                                  &session_.record.transaction};
   StatementHeap heap_;
   const FailingSession failing_;
   WaitWatcher::Watch watch_;

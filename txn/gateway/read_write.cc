@@ -190,7 +190,7 @@ void ReadWrite::PromiseLocks() {
 
 bool ReadWrite::StartOver() {
   if (state_ != State::kOpen || IsSpeculative() || sender_ != nullptr || !staged_.empty() ||
-      spiller_.outgrown()) {
+      spiller_.outgrown() || has_last_lock_) {
     return false;
   }
   writes_.Clear();

@@ -114,8 +114,12 @@ class SqlTransaction final : public RowAccess {
   // Lets the transaction's only statement read keys before it locks them (TX-READ-AHEAD), and build
   // on commits that are still being replicated (TX-FOLLOW). Has no effect after ExpectSeveral().
   // The caller must then call ConfirmReads() before anything leaves the transaction other than by
-  // Commit() or Reconsider().
-  void Speculate();
+  // Commit() or Reconsider(). `may_draw` says that it may draw ids or read the clock (TX-DRAW).
+  void Speculate(bool may_draw);
+  // Whether a value that is drawn now would come before a lock, unless ConfirmReads() is called.
+  bool owes_locks() const {
+    return core_.transaction.get() != nullptr && core_.transaction.get()->owes_locks();
+  }
   runtime::Task<absl::Status> ConfirmReads() { return core_.transaction.ConfirmReads(); }
   // Makes all further reads take their locks at once (TX-DEFER).
   void StopDeferring() { core_.transaction.StopDeferring(); }
