@@ -28,7 +28,7 @@ add_floor(
           leader/stager.cc shard/part.cc shard/shard_state_stage.cc shard/staging_area.cc
           gateway/read_write_reads.cc shard/vacant_state.cc leader/deadlock_detector.cc
           leader/proposed_commits.cc gateway/contended_keys.cc leader/locked_read.cc
-          gateway/attempts.cc kernel/range_set.cc kernel/read_set.cc
+          gateway/attempts.cc gateway/enclosure.cc kernel/range_set.cc kernel/read_set.cc
           shard/journal_reader.cc shard/key_journal.cc gateway/range_reader.cc
           shard/coarse_keys.cc
           gateway/calm_tables.cc gateway/read_write_defer.cc

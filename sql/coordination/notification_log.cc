@@ -21,7 +21,6 @@ using runtime::Task;
 namespace {
 
 constexpr runtime::Duration kLogPollEvery = std::chrono::milliseconds(25);
-constexpr runtime::Duration kWaitWithCounterMax = std::chrono::seconds(2);
 
 storage::Key LogCounterKey() { return SystemPrefix(SystemRows::kNotifications); }
 storage::Key LogEntryKey(uint64_t number) { return SystemKey(SystemRows::kNotifications, number); }
@@ -72,12 +71,6 @@ Task<absl::Status> NotificationLog::Append(txn::Transaction* transaction,
   CO_ASSIGN_OR_RETURN(const txn::Values rows,
                       co_await transaction->Get({LogCounterKey()}, txn::LockMode::kExclusive,
                                                 txn::AtConflict::kWaitLast));
-  if (!locks_counter_last) {
-    // All other senders wait for the counter now, and one may hold a lock that this commit needs.
-    transaction->LimitLockWaits(
-        kWaitWithCounterMax,
-        absl::AbortedError("it waited for a lock while other notifications waited for it"));
-  }
   CO_ASSIGN_OR_RETURN(uint64_t newest, DecodeLogCounter(rows.front()));
   for (NotificationEntry& entry : entries) {
     entry.number = ++newest;

@@ -100,6 +100,7 @@ struct Sequences::Supply {
   std::optional<Timestamp> awaited = {};
   // Acts as a lock: IdleSupply() resets it, and Release() sets it when `block` is up to date.
   runtime::Event idle;
+  txn::Callers callers;  // They wait for the holder of that lock (TX-INNER).
 };
 
 // One transaction on a counter.
@@ -223,20 +224,26 @@ Task<void> Sequences::Close() {
   recalls_ = {};
 }
 
-Task<absl::StatusOr<Sequences::Drawn>> Sequences::Next(SequenceRules rules, Drawn last) {
+Task<absl::StatusOr<Sequences::Drawn>> Sequences::Next(SequenceRules rules, Drawn last,
+                                                       const txn::Gateway* caller) {
   if (const auto value = Take(rules, last, last.block.get()))
     co_return Drawn{*value, std::move(last.block)};
-  co_return co_await runtime::RunOn(&home_, NextAtHome(std::move(rules), std::move(last)));
+  Ticket ticket = txn::Callers::Capture(caller, co_await runtime::CurrentCancelScope());
+  co_return co_await runtime::RunOn(
+      &home_, NextAtHome(std::move(rules), std::move(last), std::move(ticket)));
 }
 
-Task<absl::Status> Sequences::Set(SequenceRules rules, SequencePosition position) {
+Task<absl::Status> Sequences::Set(SequenceRules rules, SequencePosition position,
+                                  const txn::Gateway* caller) {
   if (position.value < rules.min || position.value > rules.max) {
     co_return SqlError(
         sqlstate::kNumberOutOfRange,
         absl::StrCat("setval: value ", position.value, " is out of bounds for sequence \"",
                      rules.name, "\" (", rules.min, "..", rules.max, ")"));
   }
-  co_return co_await runtime::RunOn(&home_, SetAtHome(std::move(rules), position));
+  Ticket ticket = txn::Callers::Capture(caller, co_await runtime::CurrentCancelScope());
+  co_return co_await runtime::RunOn(&home_,
+                                    SetAtHome(std::move(rules), position, std::move(ticket)));
 }
 
 Task<absl::StatusOr<SequencePosition>> Sequences::Read(SequenceRules rules) {
@@ -255,13 +262,14 @@ std::optional<int64_t> Sequences::Take(const SequenceRules& rules, const Drawn& 
   return block->Take();
 }
 
-Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules, Drawn last) {
+Task<absl::StatusOr<Sequences::Drawn>> Sequences::NextAtHome(SequenceRules rules, Drawn last,
+                                                             Ticket ticket) {
   // A block stays in use while it is refilled.
   if (const auto found = supplies_.find(rules.key); found != supplies_.end()) {
     const std::shared_ptr<Block>& block = found->second->block;
     if (const auto value = Take(rules, last, block.get())) co_return Drawn{*value, block};
   }
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules, ticket));
   if (const auto value = Take(rules, last, supply->block.get())) {
     supply->Release();
     co_return Drawn{*value, supply->block};
@@ -366,8 +374,9 @@ Task<absl::StatusOr<ReservationReply>> Sequences::ReserveFor(runtime::NodeId cal
   co_return reply;
 }
 
-Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition position) {
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules));
+Task<absl::Status> Sequences::SetAtHome(SequenceRules rules, SequencePosition position,
+                                        Ticket ticket) {
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<Supply> supply, co_await IdleSupply(&rules, ticket));
   SequenceCounter written;
   const Edit set = [&](SequenceCounter* counter) {
     counter->position = position;
@@ -408,14 +417,15 @@ Task<absl::StatusOr<SequencePosition>> Sequences::ReadAtHome(SequenceRules rules
 }
 
 Task<absl::StatusOr<std::shared_ptr<Sequences::Supply>>> Sequences::IdleSupply(
-    const SequenceRules* rules) {
-  for (;;) {
+    const SequenceRules* rules, Ticket ticket) {
+  for (std::shared_ptr<Supply> known;;) {
     std::shared_ptr<Supply> supply = supplies_[rules->key];
     if (supply == nullptr) {
       supply = supplies_[rules->key] = std::make_shared<Supply>();
       supply->idle.Set();
       scope_.Spawn(Maintain(rules->key, supply));
     }
+    if (std::exchange(known, supply) != supply) supply->callers.Add(ticket);
     if (supply->idle.is_set()) {
       supply->idle.Reset();
       co_return supply;
@@ -431,7 +441,11 @@ Task<absl::Status> Sequences::Change(Update update) {
     const std::shared_ptr<Block> block = std::exchange(update.supply->block, nullptr);
     update.returned[block->reservation().version] = block->Seal().first;
   }
-  co_return (co_await gateway_.Run(std::bind_front(&Sequences::TryChange, this, &update))).status();
+  runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  const txn::Callers* const callers = update.supply != nullptr ? &update.supply->callers : nullptr;
+  const txn::Enclosure enclosure(&gateway_, &scope, callers);
+  const txn::Gateway::Body attempt = std::bind_front(&Sequences::TryChange, this, &update);
+  co_return (co_await runtime::Under(&scope, gateway_.Run(attempt))).status();
 }
 
 Task<absl::Status> Sequences::TryChange(Update* update, txn::Transaction* transaction) {

@@ -30,6 +30,7 @@
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "sql/coordination/sequence_counter.h"
+#include "txn/gateway/enclosure.h"
 
 namespace isochron::sql {
 class RecallReply;
@@ -70,10 +71,13 @@ class Sequences {
   // Returns the blocks that are kept ready, if their counters answer soon.
   runtime::Task<void> Close();
 
-  // Implements nextval(). `last` is the session's last result, if it has one.
-  runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, Drawn last);
+  // Implements nextval(). `last` is the session's last result, if it has one. `caller` is the
+  // gateway of the caller's loop, if a transaction there may wait for the call (TX-INNER).
+  runtime::Task<absl::StatusOr<Drawn>> Next(SequenceRules rules, Drawn last,
+                                            const txn::Gateway* caller = nullptr);
   // Implements setval(). Fails with 22003 if the value is out of bounds.
-  runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position);
+  runtime::Task<absl::Status> Set(SequenceRules rules, SequencePosition position,
+                                  const txn::Gateway* caller = nullptr);
   // Returns a position at or after every value handed out. It is exact unless another node holds a
   // block for quick use.
   runtime::Task<absl::StatusOr<SequencePosition>> Read(SequenceRules rules);
@@ -81,16 +85,19 @@ class Sequences {
  private:
   struct Supply;
   struct Update;
+  using Ticket = txn::Callers::Ticket;
   using Edit = std::function<absl::Status(SequenceCounter*)>;
 
   std::optional<int64_t> Take(const SequenceRules& rules, const Drawn& last, Block* block) const;
 
   // These run on `home_`.
-  runtime::Task<absl::StatusOr<Drawn>> NextAtHome(SequenceRules rules, Drawn last);
-  runtime::Task<absl::Status> SetAtHome(SequenceRules rules, SequencePosition position);
+  runtime::Task<absl::StatusOr<Drawn>> NextAtHome(SequenceRules rules, Drawn last, Ticket ticket);
+  runtime::Task<absl::Status> SetAtHome(SequenceRules rules, SequencePosition position,
+                                        Ticket ticket);
   runtime::Task<absl::StatusOr<SequencePosition>> ReadAtHome(SequenceRules rules);
   // Waits until this node is not changing the sequence's counter.
-  runtime::Task<absl::StatusOr<std::shared_ptr<Supply>>> IdleSupply(const SequenceRules* rules);
+  runtime::Task<absl::StatusOr<std::shared_ptr<Supply>>> IdleSupply(const SequenceRules* rules,
+                                                                    Ticket ticket = nullptr);
   runtime::Task<absl::StatusOr<Drawn>> Reserve(const SequenceRules* rules, Supply* supply);
   // Gives the supply a block from a distant leader. Returns false if there is none, or it fails.
   runtime::Task<bool> ReserveAtLeader(const SequenceRules* rules, Supply* supply, uint64_t wanted);

@@ -51,11 +51,23 @@ bool MaySpeculate(const Frame& frame, const PlannedStatement& plan) {
   return !frame.block().open() && plan.changes_rows && !may_recurse && !frame.session().seeded;
 }
 
+// TX-DRAW. A plan does not show what its routines and triggers call, or the triggers of partitions.
+bool MayDrawValues(const PlannedStatement& plan) {
+  const auto is_routine = [](const Function* called) { return called->routine != nullptr; };
+  const auto may_have_triggers = [&plan](TableId id) {
+    const Table* const table = plan.catalog->FindTable(id);
+    return table != nullptr && (!table->triggers.empty() || table->is_union());
+  };
+  return (plan.traits & (kVolatile | kReadsRows)) != 0 ||
+         std::ranges::any_of(plan.called, is_routine) ||
+         std::ranges::any_of(plan.relations, may_have_triggers);
+}
+
 Task<absl::Status> SendRowsOfQuery(Frame* frame, ResultSink* sink) {
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, &frame->statement()));
   SqlTransaction& transaction = *frame->transaction();
-  if (MaySpeculate(*frame, run->plan())) transaction.Speculate();
+  if (MaySpeculate(*frame, run->plan())) transaction.Speculate(MayDrawValues(run->plan()));
   uint64_t given = 0;
   const size_t rows_max = run->plan().changes_rows ? 0 : frame->statement().rows_max;
   if (rows_max > 0) {

@@ -15,6 +15,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/session/session_account.h"
+#include "txn/gateway/enclosure.h"
 
 namespace sql {
 
@@ -186,6 +187,8 @@ Task<absl::Status> Guests::Visit::RunPrepared(const BoundStatement* statement) {
   BeginAttempt();
   // The session's own node has admitted the statement.
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+  const txn::Enclosure enclosure(&session_.database.gateway(), &scope,
+                                 &session_.record.transaction);
   guest_.account.BeginTransaction();
   guest_.account.Open(&scope);
   const absl::Status status =

@@ -109,6 +109,11 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
   CO_ASSIGN_OR_RETURN(
       const Table* const sequence,
       UsableSequence(*frame, arguments[0].integer(), privilege::kUsage | privilege::kUpdate));
+  // TX-DRAW: a new attempt could draw in order too, but would leave a gap.
+  if (SqlTransaction* const transaction = frame->transaction();
+      transaction != nullptr && transaction->owes_locks()) {
+    CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+  }
   const TableId id = sequence->id;
   SessionSequences& own = frame->session().sequences;
   StepInputs& inputs = frame->session().inputs;
@@ -123,9 +128,9 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
   CO_RETURN_IF_ERROR(CheckSequenceInReach(*frame, *sequence));
   CO_RETURN_IF_ERROR(ForwardToCounter(*frame, *sequence->sequence, next.counter));
   Sequences::Drawn last = own.drawn.contains(id) ? own.drawn.at(id) : Sequences::Drawn();
-  CO_ASSIGN_OR_RETURN(
-      const Sequences::Drawn drawn,
-      co_await SequencesOf(*frame).Next(RulesOfSequence(*sequence), std::move(last)));
+  CO_ASSIGN_OR_RETURN(const Sequences::Drawn drawn,
+                      co_await SequencesOf(*frame).Next(RulesOfSequence(*sequence), std::move(last),
+                                                        &frame->session().database.gateway()));
   own.Change(own.last = id) = drawn;
   next.value = drawn.value;
   CO_RETURN_IF_ERROR(inputs.NoteNextValue(std::move(next)));
@@ -148,7 +153,9 @@ Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments
   }
   absl::Status status = CheckSequenceWritable(*frame, *self, *sequence);
   if (status.ok()) status = CheckSequenceInReach(*frame, *sequence);
-  if (status.ok()) status = co_await SequencesOf(*frame).Set(RulesOfSequence(*sequence), position);
+  if (status.ok())
+    status = co_await SequencesOf(*frame).Set(RulesOfSequence(*sequence), position,
+                                              &frame->session().database.gateway());
   if (status.ok() && position.called) own.Change(id) = {.value = position.value};
   call.result = status.ok() ? absl::StatusOr<Datum>(Datum(position.value)) : status;
   co_return inputs.Note(std::move(call));

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,6 +12,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "tests/txn/transaction_cluster.h"
+#include "txn/gateway/enclosure.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/leader/shard.h"
 
@@ -64,6 +66,30 @@ class LockWaits : public testing::Test {
   }
   void Commit(Transaction* transaction) {
     ASSERT_EQ(Await(Start(transaction, StatusOf(transaction->Commit()))), absl::OkStatus());
+  }
+  static runtime::Task<absl::Status> LockAndWrite(Key key, Transaction* transaction) {
+    CO_RETURN_IF_ERROR((co_await transaction->Get({key}, kExclusive)).status());
+    co_return transaction->Put(key, "inner");
+  }
+  static runtime::Task<absl::Status> WriteBlindly(Key key, Transaction* transaction) {
+    co_return transaction->Put(std::move(key), "inner");
+  }
+  static runtime::Task<absl::Status> RunEnclosed(Gateway* gateway,
+                                                 std::optional<TransactionId> outer,
+                                                 Gateway::Body body) {
+    runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
+    const Enclosure enclosure(gateway, &scope, &outer);
+    co_return (co_await runtime::Under(&scope, gateway->Run(std::move(body)))).status();
+  }
+  // Makes `outer` wait for a transaction that runs `body`.
+  Answer StartInner(const Transaction* outer, Gateway::Body body) {
+    Gateway* const gateway = cluster_.gateway(static_cast<int>(outer->id().gateway.value()));
+    return Start(outer, RunEnclosed(gateway, outer->id(), std::move(body)));
+  }
+  void TakeLast(Transaction* transaction, Key key) {
+    ASSERT_EQ(Await(Start(transaction, StatusOf(transaction->Get({std::move(key)}, kExclusive,
+                                                                 AtConflict::kWaitLast)))),
+              absl::OkStatus());
   }
   const LockTable& Table(int group) {
     return *cluster_.program(cluster_.AwaitLeader(group))
@@ -137,6 +163,96 @@ TEST_F(LockWaits, ALimitEndsAWait) {
   const Answer answer = Ask(waiter, {"a"});
   EXPECT_FALSE(answer->has_value());
   EXPECT_EQ(Await(answer, 200ms), absl::CancelledError("too long"));
+}
+
+TEST_F(LockWaits, ACycleThroughAnInnerTransactionAbortsTheYoungerOfTheOthers) {
+  for (int variant = 0; variant < 16; ++variant) {
+    SCOPED_TRACE(variant);
+    const bool outer_is_older = (variant & 1) != 0;
+    const bool inner_closes = (variant & 2) != 0;
+    const Key wanted = (variant & 4) != 0 ? "b" : "z";
+    const auto body = std::bind_front((variant & 8) != 0 ? &WriteBlindly : &LockAndWrite, wanted);
+    Transaction* const older = Begin("ada", 1);
+    Transaction* const younger = Begin("bob", 4);
+    Transaction* const outer = outer_is_older ? older : younger;
+    Transaction* const other = outer_is_older ? younger : older;
+    Take(outer, {"a"});
+    Take(other, {wanted});
+    Answer inner = inner_closes ? nullptr : StartInner(outer, body);
+    const Answer asked = Ask(other, {"a"});
+    if (inner_closes) inner = StartInner(outer, body);
+    cluster_.RunFor(50ms);
+    ASSERT_TRUE(asked->has_value());
+    EXPECT_FALSE(older->lost());
+    const absl::Status victim = Await(Ask(younger, {"m"}));
+    EXPECT_TRUE(IsDeadlock(victim)) << victim;
+    EXPECT_THAT(std::string(victim.message()),
+                testing::ContainsRegex("youngest of 2: .*waited for its inner transaction"));
+    if (!outer_is_older) Commit(other);
+    EXPECT_EQ(Await(inner), absl::OkStatus());
+    if (outer_is_older) Commit(outer);
+  }
+}
+
+TEST_F(LockWaits, AnInnerTransactionThatWaitsForItsOuterOneAbortsIt) {
+  Transaction* const outer = Begin();
+  Take(outer, {"a"});
+  EXPECT_EQ(Await(StartInner(outer, std::bind_front(LockAndWrite, "a")), 1s), absl::OkStatus());
+  EXPECT_TRUE(outer->lost());
+}
+
+TEST_F(LockWaits, ACycleOfTheInnerTransactionAloneSparesTheOuterOne) {
+  Transaction* const other = Begin();
+  Transaction* const outer = Begin();
+  Take(outer, {"a"});
+  Take(other, {"z"});
+  const Answer inner = StartInner(outer, [](Transaction* transaction) {
+    return StatusOf(transaction->Get({"m", "z"}, kExclusive));
+  });
+  Take(other, {"m"});
+  EXPECT_GT(cluster_.universe().probes().count("txn.deadlock"), 0u);
+  Commit(other);
+  EXPECT_EQ(Await(inner), absl::OkStatus());
+  Commit(outer);
+}
+
+TEST_F(LockWaits, ALastLockIsGivenUpInsteadOfAWaitForAnotherLock) {
+  Take(Begin(), {"a"});
+  for (const bool commits : {false, true}) {
+    Transaction* const holder = Begin();
+    TakeLast(holder, "b");
+    ASSERT_TRUE(holder->Put("a", "1").ok());
+    const Answer waited = commits ? Start(holder, StatusOf(holder->Commit())) : Ask(holder, {"a"});
+    Transaction* const next = Begin();
+    ASSERT_EQ(Await(Ask(next, {"b"}), 300ms), absl::OkStatus());
+    EXPECT_TRUE(absl::IsAborted(Await(waited)));
+    Commit(next);
+  }
+}
+
+TEST_F(LockWaits, ALastLockIsGivenUpIfALostLockHasAnotherHolder) {
+  Transaction* const holder = Begin();
+  Take(holder, {"a"});
+  TakeLast(holder, "z");
+  const int leader = cluster_.AwaitLeader(1);
+  cluster_.world(leader).Crash();
+  Take(Begin(), {"a"});
+  ASSERT_TRUE(holder->Put("a", "1").ok() && holder->Put("z", "1").ok());
+  EXPECT_TRUE(absl::IsAborted(Await(Start(holder, StatusOf(holder->Commit())))));
+  EXPECT_EQ(Await(Ask(Begin(), {"z"})), absl::OkStatus());
+}
+
+TEST_F(LockWaits, AHolderOfALastLockWaitsForAnotherLastLockAndCannotStartOver) {
+  Transaction* const first = Begin();
+  Transaction* const second = Begin();
+  TakeLast(first, "a");
+  TakeLast(second, "z");
+  EXPECT_FALSE(second->StartOver());
+  const Answer answer =
+      Start(second, StatusOf(second->Get({"a"}, kExclusive, AtConflict::kWaitLast)));
+  cluster_.RunFor(5s);
+  Commit(first);
+  EXPECT_EQ(Await(answer), absl::OkStatus());
 }
 
 TEST_F(LockWaits, ACommitThatWaitedPastItsDeadlineKeepsItsLocks) {

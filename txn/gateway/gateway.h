@@ -185,7 +185,7 @@ class Gateway {
   runtime::Experiments& experiments();
   // This node's possibly stale map of keys to shards.
   const ShardMap& map() const;
-  // For the simulator's invariants.
+  // For Enclosure, and the simulator's invariants.
   const GatewayCore& core() const { return *core_; }
 
  private:

@@ -33,6 +33,7 @@
 
 namespace txn {
 
+class Enclosure;
 class ReadWrite;
 
 class GatewayCore {
@@ -56,6 +57,8 @@ class GatewayCore {
   const OpenSnapshots& snapshots() const { return snapshots_; }
   // Statistics, which their reader resets. They affect no transaction.
   ShardUses& uses() const { return uses_; }
+  // Each Enclosure adds and removes itself.
+  std::vector<Enclosure*>& enclosures() const { return enclosures_; }
   const GatewayOptions& options() const { return options_; }
   void SetLocalReads(std::function<bool(const Key&)> test) { has_local_reads_ = std::move(test); }
   bool HasLocalReads(const Key& key) const { return has_local_reads_ && has_local_reads_(key); }
@@ -142,6 +145,7 @@ class GatewayCore {
   uint64_t last_sequence_;
   runtime::Timestamp last_begun_;
   std::map<TransactionId, ReadWrite*> open_;
+  mutable std::vector<Enclosure*> enclosures_;
   runtime::TaskScope releases_;
   runtime::TaskScope upkeep_;
 };

@@ -15,6 +15,8 @@
 #ifndef TXN_GATEWAY_READ_WRITE_H_
 #define TXN_GATEWAY_READ_WRITE_H_
 
+#include <atomic>
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
@@ -64,6 +66,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::Status> ConfirmReads() override;
   bool follows() const override { return !followed_.empty(); }
   bool defers() const override { return run_ || reads_.Count(Ground::kDeferred) > 0; }
+  bool owes_locks() const override { return draws_at_lock_ && reads_.Count(Ground::kNone) > 0; }
   void StopDeferring() override;
   std::unique_ptr<ReadOnly> Snapshot(const ReadBound& bound) override;
   runtime::Task<absl::Status> HoldLocksThrough(runtime::Timestamp snapshot) override;
@@ -89,6 +92,11 @@ class ReadWrite final : public Transaction {
 
   const LockLedger& ledger() const { return ledger_; }
   const ReadSet& reads() const { return reads_; }
+  // Whether it has asked for a last lock (TX-LAST-LOCK).
+  bool has_last_lock() const { return has_last_lock_; }
+  // These serve an Enclosure. Abort() does nothing unless the transaction is open.
+  Outer AsOuter() const;
+  void Abort(const absl::Status& why);
   // Sends keep-alives to the groups with no recent contact (TX-ALIVE).
   void KeepAlive(MonotonicTime now);
   void KeptAlive(storage::GroupId group, const absl::Status& kept);
@@ -141,6 +149,12 @@ class ReadWrite final : public Transaction {
     bool local = false;      // It is a single request to a single group.
     bool contended = false;  // Such a request has had to wait for a lock.
   };
+  // One try of a request that takes locks.
+  struct LockTry {
+    bool first = false;
+    bool for_last_lock = false;
+    const runtime::CancelScope* scope = nullptr;  // The caller runs under it (TX-INNER).
+  };
   // What replaces the ledger and the locks if all of them can be reclaimed.
   struct Reclaimed {
     LockLedger ledger;
@@ -176,6 +190,8 @@ class ReadWrite final : public Transaction {
 
   runtime::Task<absl::StatusOr<ReadResult>> GetUnrecorded(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<ReadResult>> LookUp(Lookup lookup);
+  // Takes the deferred locks before those of the lookup (TX-LAST-LOCK).
+  runtime::Task<absl::StatusOr<ReadResult>> LookUpLast(Lookup lookup);
   // Fills in the values that the transaction has written.
   absl::Status FindWrites(Lookup* lookup) const;
   // Fills in the rows that it has read at other nodes, unless they need a stronger lock now.
@@ -221,9 +237,11 @@ class ReadWrite final : public Transaction {
   // `fetches` is false if the values are at hand.
   bool ShouldReadAhead(const std::vector<Key>& keys, bool fetches) const;
   bool HasNearReplica(const ShardLocation& shard) const;
-  runtime::Task<absl::StatusOr<ReadResult>> GetAhead(Lookup lookup,
+  runtime::Task<absl::StatusOr<ReadResult>> GetAhead(Lookup lookup, bool lock_is_optional,
                                                      std::optional<EarlierValues> earlier);
   runtime::Task<absl::Status> GetAheadIn(std::vector<size_t> positions, Lookup* lookup);
+  // Ends the transaction if its caller has drawn a value ahead of a lock (TX-DRAW).
+  absl::Status CheckDraws();
   // After an abort, makes later transactions lock the keys that this one has read ahead.
   void NoteContendedKeys() const;
 
@@ -278,6 +296,7 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<bool>> RenewSafeTimeFor(const Plan* plan);
   runtime::Task<absl::Status> LockInPlaceOfSafeTime(const Plan* plan, MonotonicTime deadline);
   bool WritesAhead(const Plan& plan) const;
+  bool MayCommitUnderSafeTime(const Plan& plan) const;
   // Returns a timestamp above every write that came before the locks (TX-LOCKED-SNAPSHOT).
   absl::StatusOr<runtime::Timestamp> TimeUnderLocks() const;
 
@@ -293,11 +312,16 @@ class ReadWrite final : public Transaction {
   runtime::Task<absl::StatusOr<LockedRows>> AwaitAccess(LockedRead read, MonotonicTime deadline);
   void RecordGrant(LockedRead* read, const LockedRows& reply);
   // Sends a request that takes locks, and repeats it for as long as the leader says that it waits.
-  // `send` gets whether it is the first try, and its deadline.
+  // `send` gets the LockTry and its deadline.
   template <typename Reply, typename Send>
   runtime::Task<absl::StatusOr<Reply>> AskForLocks(storage::GroupId group, Send send,
-                                                   MonotonicTime deadline);
-  WaitTerms TermsFor(storage::GroupId group, bool first_try) const;
+                                                   MonotonicTime deadline,
+                                                   bool for_last_lock = false);
+  WaitTerms TermsFor(storage::GroupId group, const LockTry& lock_try) const;
+  // How long the request may keep others from the transaction's last locks (TX-LAST-LOCK).
+  std::optional<runtime::Duration> WaitMaxWithLastLock(const LockTry& lock_try) const;
+  // If `error` names an outer transaction as the victim of a deadlock, aborts that one (TX-INNER).
+  void PassOnToOuter(const absl::Status& error, const runtime::CancelScope* scope) const;
   // Moves a deadline so that the time in a lock queue does not count.
   MonotonicTime AfterWaits(MonotonicTime deadline) const;
   bool HoldsIn(storage::GroupId group) const { return reads_.locked().contains(group); }
@@ -398,6 +422,8 @@ class ReadWrite final : public Transaction {
   FollowedRows followed_;  // It stays empty after Speculate().
   ReadSet reads_;
   Speculation speculation_;
+  const std::atomic<uint64_t>* draws_ = nullptr;  // From Speculation::draws.
+  std::optional<uint64_t> draws_at_lock_;         // Its value when owes_locks() became true.
   bool spares_locks_;
   bool defers_locks_;
   std::optional<Run> run_;
@@ -410,6 +436,7 @@ class ReadWrite final : public Transaction {
   bool must_reclaim_ = false;   // A keep-alive found that locks were lost or have moved.
   bool commit_failed_ = false;  // A commit request has certainly not committed.
   bool locks_promised_ = false;
+  bool has_last_lock_ = false;
   bool started_over_ = false;
   int reopenings_ = 0;
   uint64_t withdrawals_ = 0;

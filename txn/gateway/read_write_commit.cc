@@ -35,6 +35,7 @@ Task<T> ReadWrite::ShieldedIfPatient(Task<T> task) const {
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::Commit() {
   CO_RETURN_IF_ERROR(CheckOpen());
+  CO_RETURN_IF_ERROR(CheckDraws());
   // A session that sets a commit deadline has flushed before.
   if (NeedsStaging() || commit_by_ == Timestamp::Max()) CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
@@ -113,11 +114,17 @@ std::vector<Lock> ReadWrite::MissingLocks(GroupId group, const std::vector<Write
 }
 
 Task<absl::Status> ReadWrite::LockWrites() {
+  CO_RETURN_IF_ERROR(CheckDraws());
   CO_RETURN_IF_ERROR(co_await Flush());
   Spend(TimelineStep::Kind::kSession);
   Plan plan;
   CO_RETURN_IF_ERROR(UpdatePlan(&plan));
-  co_return co_await LockPlan(&plan, core_.Deadline());
+  CO_RETURN_IF_ERROR(co_await LockPlan(&plan, core_.Deadline()));
+  if (plan.empty() || reads_.Count(Ground::kSafeTime) == 0 || MayCommitUnderSafeTime(plan))
+    co_return absl::OkStatus();
+  // TX-LAST-LOCK: otherwise the commit would take these locks after a last one.
+  const absl::Status locked = co_await LockInPlaceOfSafeTime(&plan, core_.Deadline());
+  co_return locked.ok() ? CheckOpen() : Fail(locked);
 }
 
 Task<absl::Status> ReadWrite::LockForCommit(PendingCommit* commit) {
@@ -293,11 +300,14 @@ Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInOneGroup(Plan* plan, Monotoni
     call.watched.insert(call.watched.end(), duty.locks.begin(), duty.locks.end());
     call.unchanged_since = duty.since;
   }
+  const runtime::CancelScope* const scope = co_await runtime::CurrentCancelScope();
   if (!call.locks.empty()) {
-    call.attempt.terms = TermsFor(group, /*first_try=*/false);
+    call.attempt.terms = TermsFor(group, {.scope = scope});
     if (patient()) call.attempt.terms.try_max = kCommitTryMax;
   }
-  co_return co_await Decide(&call, deadline);
+  absl::StatusOr<Timestamp> decided = co_await Decide(&call, deadline);
+  PassOnToOuter(decided.status(), scope);
+  co_return decided;
 }
 
 Task<absl::StatusOr<Timestamp>> ReadWrite::CommitInGroups(Plan* plan, MonotonicTime deadline) {

@@ -124,7 +124,7 @@ void ReadWrite::ProtectIdleRun() {
                     .attempt = AttemptIn(group),
                     .locks = std::move(duty.locks),
                     .on_conflict = proto::AccessRequest::SKIP};
-    read.attempt.terms = TermsFor(group, /*first_try=*/false);
+    read.attempt.terms = TermsFor(group, LockTry());
     core_.world().experiments().Probe("txn.idle_run_locked");
     core_.Spawn(SendLocksUnrecorded(&core_, std::move(read)));
   }

@@ -133,6 +133,7 @@ Task<absl::Status> ReadWrite::HoldLocksThrough(Timestamp snapshot) {
 }
 
 Task<absl::Status> ReadWrite::ConfirmReads() {
+  CO_RETURN_IF_ERROR(CheckDraws());
   speculation_ = {};
   run_.reset();
   CO_RETURN_IF_ERROR(co_await AwaitWriters());
@@ -182,8 +183,12 @@ bool ReadWrite::WritesAhead(const Plan& plan) const {
   });
 }
 
+bool ReadWrite::MayCommitUnderSafeTime(const Plan& plan) const {
+  return spares_locks_ && staged_.empty() && !WritesAhead(plan);
+}
+
 Task<absl::StatusOr<bool>> ReadWrite::RenewSafeTimeFor(const Plan* plan) {
-  if (!spares_locks_ || !staged_.empty() || WritesAhead(*plan)) co_return false;
+  if (!MayCommitUnderSafeTime(*plan)) co_return false;
   CO_ASSIGN_OR_RETURN(Timestamp now, core_.NowLatest());
   const runtime::Duration way = core_.world().network().round_trip() / 2;
   // A replica answers with the safe time that it has, and does not wait for a later one.
@@ -250,6 +255,8 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::ReadAfterWriters(ReadQuery query) {
 
 void ReadWrite::AllowFollowing(const Lookup& lookup, LockedRead* read) const {
   read->may_follow = speculation_.follows_writers && lookup.mode >= LockMode::kExclusive;
+  read->following.reads_clock = read->may_follow && draws_ != nullptr;
+  read->following.forwarded = read->following.reads_clock && fixed_coordinator_.has_value();
   if (read->may_follow || lookup.shown == kAllColumns || lookup.mode != LockMode::kExclusive ||
       IsSpeculative() || !followed_.HasRoomFor(lookup.keys.size()) ||
       !core_.world().level().Allows(runtime::feature::kFollowingBlocks)) {

@@ -9,10 +9,12 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/enclosure.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/lock_conflict.h"
+#include "txn/leader/deadlock_detector.h"
 #include "txn/shard/errors.h"
 
 namespace txn {
@@ -26,6 +28,10 @@ constexpr size_t kGroupsAlwaysNamed = 64;
 constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
 // How long a transaction waits for a lock while it has unchecked reads.
 constexpr runtime::Duration kUncheckedWaitMax = std::chrono::milliseconds(10);
+// How long a transaction with a last lock waits for another lock. A commit in progress ends within
+// the first limit and two round trips. A retry waits longer, in case the holder is slow.
+constexpr runtime::Duration kWaitWithLastLockMax = std::chrono::milliseconds(100);
+constexpr runtime::Duration kRetryWithLastLockMax = std::chrono::seconds(2);
 constexpr runtime::Duration kWithdrawalMax = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -51,10 +57,16 @@ Attempt ReadWrite::AttemptIn(GroupId group) const {
   return {.id = id_, .age = age_, .ballot = known->ballot, .generation = known->generation};
 }
 
-WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
+std::optional<runtime::Duration> ReadWrite::WaitMaxWithLastLock(const LockTry& lock_try) const {
+  if (!has_last_lock_ || lock_try.for_last_lock) return std::nullopt;
+  if (age_.first != id_ && reopenings_ == 0) return kRetryWithLastLockMax;
+  return kWaitWithLastLockMax + 2 * core_.world().network().round_trip();
+}
+
+WaitTerms ReadWrite::TermsFor(GroupId group, const LockTry& lock_try) const {
   WaitTerms terms{.withdrawals = withdrawals_};
   if (patient()) {
-    if (first_try && ledger_.groups().size() > kGroupsAlwaysNamed) {
+    if (lock_try.first && ledger_.groups().size() > kGroupsAlwaysNamed) {
       terms.try_max = kUnnamedTryMax;
       return terms;
     }
@@ -62,6 +74,12 @@ WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
     const GatewayOptions& options = core_.options();
     terms.try_max = std::min({options.attempt_max / 2, options.keep_alive_every, lock_wait_max_});
     if (reads_.Count(Ground::kNone) > 0) terms.try_max = kUncheckedWaitMax;
+  } else {
+    for (LocalOuter& one : Enclosure::OutersOf(core_, lock_try.scope))
+      terms.outers.push_back(std::move(one.outer));
+  }
+  if (const std::optional<runtime::Duration> limit = WaitMaxWithLastLock(lock_try)) {
+    terms.try_max = std::min(*limit, patient() ? terms.try_max : core_.options().attempt_max / 2);
   }
   for (const auto& [other, known] : ledger_.groups()) {
     if (other != group) terms.groups.push_back(other);
@@ -71,17 +89,38 @@ WaitTerms ReadWrite::TermsFor(GroupId group, bool first_try) const {
   return terms;
 }
 
+Outer ReadWrite::AsOuter() const {
+  Outer outer{.id = id_, .age = age_, .owner = patient() ? owner_() : ""};
+  for (const auto& [group, known] : ledger_.groups()) outer.groups.push_back(group);
+  return outer;
+}
+
+void ReadWrite::Abort(const absl::Status& why) {
+  if (state_ == State::kOpen) Fail(why).IgnoreError();
+}
+
+void ReadWrite::PassOnToOuter(const absl::Status& error, const runtime::CancelScope* scope) const {
+  if (patient() || !absl::IsAborted(error)) return;
+  const std::optional<Refusal> refusal = RefusalOf(error);
+  if (!refusal || !refusal->deadlock) return;
+  for (const LocalOuter& one : Enclosure::OutersOf(core_, scope)) {
+    if (NamesVictim(refusal->why, one.outer.id)) one.abort(error);
+  }
+}
+
 MonotonicTime ReadWrite::AfterWaits(MonotonicTime deadline) const {
   return std::max(deadline, waited_at_ + core_.options().call_max);
 }
 
 template <typename Reply, typename Send>
-Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
-                                                   MonotonicTime deadline) {
+Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send, MonotonicTime deadline,
+                                                   bool for_last_lock) {
   const MonotonicTime begin = GatewayCore::Now();
-  for (bool first_try = true;; first_try = false) {
-    absl::StatusOr<Reply> reply = co_await send(first_try, AfterWaits(deadline));
+  const runtime::CancelScope* const scope = co_await runtime::CurrentCancelScope();
+  for (LockTry lock_try{true, for_last_lock, scope};; lock_try.first = false) {
+    absl::StatusOr<Reply> reply = co_await send(lock_try, AfterWaits(deadline));
     if (reply.ok()) co_return reply;
+    PassOnToOuter(reply.status(), scope);
     if (!RefusalOf(reply.status())) ledger_.At(group).may_wait = true;
     if (!StillWaits(reply.status())) co_return co_await NoteMove(group, reply.status(), deadline);
     if (state_ == State::kEnded) co_return end_;
@@ -91,6 +130,12 @@ Task<absl::StatusOr<Reply>> ReadWrite::AskForLocks(GroupId group, Send send,
     }
     waited_at_ = GatewayCore::Now();
     if (waited_at_ - begin >= lock_wait_max_) co_return lock_wait_error_;
+    if (const auto limit = WaitMaxWithLastLock(lock_try); limit && waited_at_ - begin >= *limit) {
+      core_.world().experiments().Probe("txn.last_lock_given_up");
+      co_return Refuse(
+          Refusal::Kind::kAborted,
+          absl::StrCat("its commit would have held up all others: ", reply.status().message()));
+    }
   }
 }
 
@@ -136,12 +181,14 @@ Task<absl::StatusOr<LockedRows>> ReadWrite::AwaitAccess(LockedRead read, Monoton
   const GroupId group = read.group;
   if (LockedRows rows; MayDefer(read) && co_await AwaitDeferred(&read, &rows)) co_return rows;
   if (ShouldStartRun(read)) read.pin = id_.begun;
-  const auto send = [this, &read](bool first_try, MonotonicTime end) {
-    if (!read.locks.empty()) read.attempt.terms = TermsFor(read.group, first_try);
+  const auto send = [this, &read](const LockTry& lock_try, MonotonicTime end) {
+    if (!read.locks.empty()) read.attempt.terms = TermsFor(read.group, lock_try);
     return core_.Access(&read, end);
   };
   const MonotonicTime sent = GatewayCore::Now();
-  absl::StatusOr<LockedRows> reply = co_await AskForLocks<LockedRows>(group, send, deadline);
+  const bool is_last = read.on_conflict == proto::AccessRequest::WAIT;
+  absl::StatusOr<LockedRows> reply =
+      co_await AskForLocks<LockedRows>(group, send, deadline, is_last);
   if (!reply.ok()) co_return reply;
   RecordGrant(&read, *reply);
   AdvanceRun(read, *reply);
@@ -384,8 +431,8 @@ Task<absl::Status> ReadWrite::Reclaim(GroupId from, GroupId at, std::vector<Lock
   request.set_held_at(reads_.locked().at(from).at.nanoseconds());
   request.set_acquire(!locks_promised_);
   wire::Encode(locks, request.mutable_locks());
-  const auto send = [this, at, &request](bool first_try, MonotonicTime end) {
-    wire::Encode(TermsFor(at, first_try), request.mutable_terms());
+  const auto send = [this, at, &request](const LockTry& lock_try, MonotonicTime end) {
+    wire::Encode(TermsFor(at, lock_try), request.mutable_terms());
     return core_.caller().CallPatiently(kReclaim, at, request, end);
   };
   while (!request.locks().empty()) {

@@ -49,6 +49,14 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::LookUp(Lookup lookup) {
   co_return ReadResult{.values = std::move(lookup.values)};
 }
 
+Task<absl::StatusOr<ReadResult>> ReadWrite::LookUpLast(Lookup lookup) {
+  foreseen_.Set({});  // They would wait without a limit, as a part of this request.
+  StopDeferring();
+  if (MustLockDeferred()) CO_RETURN_IF_ERROR(co_await FinishRead(absl::OkStatus()));
+  has_last_lock_ = true;
+  co_return co_await LookUp(std::move(lookup));
+}
+
 // A shard refuses keys that have left it. Recover() then drops these entries.
 const ShardLocation* ReadWrite::ShardOf(const Key& key) {
   constexpr size_t kEnteredMax = 8;

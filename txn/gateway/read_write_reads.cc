@@ -114,8 +114,10 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::Read(ReadQuery query) {
   if (query.at_conflict == AtConflict::kWait && !lookup.keys.empty()) {
     if (std::ranges::all_of(lookup.keys, may_spare))
       return GetUnderSafeTime(std::move(lookup.keys));
-    if (speculation_.reads_ahead) return GetAhead(std::move(lookup), std::move(query.earlier));
+    if (speculation_.reads_ahead)
+      return GetAhead(std::move(lookup), query.lock_is_optional, std::move(query.earlier));
   }
+  if (query.at_conflict == AtConflict::kWaitLast) return LookUpLast(std::move(lookup));
   return LookUp(std::move(lookup));
 }
 
@@ -398,6 +400,7 @@ Task<absl::StatusOr<ScanPage>> ReadWrite::ScanUnderSafeTime(ScanQuery query) {
 
 void ReadWrite::Speculate(Speculation speculation) {
   speculation_ = speculation;
+  if (speculation.draws != nullptr) draws_ = speculation.draws;
   StopDeferring();
   // A leader of release 0.1.0 would commit without the check.
   if (!core_.world().level().Allows(runtime::feature::kReadAhead)) speculation_.reads_ahead = false;
@@ -424,7 +427,7 @@ bool ReadWrite::ShouldReadAhead(const std::vector<Key>& keys, bool fetches) cons
   return saves_a_trip;
 }
 
-Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(Lookup lookup,
+Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(Lookup lookup, bool lock_is_optional,
                                                      std::optional<EarlierValues> earlier) {
   CO_RETURN_IF_ERROR(CheckOpen());
   // Older values may be wrong although no newer version is left to show it.
@@ -456,7 +459,19 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::GetAhead(Lookup lookup,
   // The next attempt goes to the leaders, which do not need this replica's old versions.
   if (absl::IsOutOfRange(status)) status = absl::AbortedError(status.message());
   if (!status.ok()) co_return Fail(status);
+  // TX-DRAW: a plain read and an absent row promise no order with other holders of their locks.
+  const auto exists = [](const std::optional<std::string>& value) { return value.has_value(); };
+  if (draws_ != nullptr && !draws_at_lock_ && !lock_is_optional &&
+      std::ranges::any_of(lookup.values, exists)) {
+    draws_at_lock_ = draws_->load();
+  }
   co_return ReadResult{.values = std::move(lookup.values)};
+}
+
+absl::Status ReadWrite::CheckDraws() {
+  if (!owes_locks() || draws_at_lock_ == draws_->load()) return absl::OkStatus();
+  core_.world().experiments().Probe("txn.drew_ahead_of_lock");
+  return Fail(Refuse(Refusal::Kind::kAborted, "it has drawn a value before it had its locks"));
 }
 
 // Each shard is read at its own safe time, so that no read waits.

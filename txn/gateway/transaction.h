@@ -19,6 +19,7 @@
 #ifndef TXN_GATEWAY_TRANSACTION_H_
 #define TXN_GATEWAY_TRANSACTION_H_
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -49,8 +50,9 @@ class WriteBuffer;  // Defined in write_buffer.h.
 // What a read does if another transaction holds or waits for a conflicting lock.
 enum class AtConflict : uint8_t {
   kWait,  // Under wound-wait, it wounds a younger holder instead.
-  // Waits, and wounds nobody. To avoid a deadlock, every transaction must lock these keys last,
-  // after LockWrites().
+  // Waits, and wounds nobody. It is for keys that many transactions need at their commit, so call
+  // LockWrites() first. From then on the transaction aborts, rather than wait long for a lock of
+  // another kind (TX-LAST-LOCK).
   kWaitLast,
   // Leaves the key out, and waits only for commits in progress. Such a read returns no values.
   kSkip,
@@ -120,6 +122,10 @@ struct Speculation {
   bool reads_ahead = false;
   // Keys under an exclusive lock may come from commits that are only proposed (TX-FOLLOW).
   bool follows_writers = false;
+  // If not null, the caller may draw ids or read its clock, and counts that here (TX-DRAW). The
+  // transaction then aborts if the count changes while owes_locks(), and follows a commit of
+  // another node only once its timestamp has passed. The counter serves all further reads.
+  const std::atomic<uint64_t>* draws = nullptr;
 };
 
 class Transaction {
@@ -202,7 +208,7 @@ class Transaction {
   // defers none.
   virtual void PromiseLocks() = 0;
   // Drops all writes, savepoints and limits, and keeps the locks for a new attempt of the caller.
-  // Returns false, and does nothing, if the transaction has ended or its writes are large.
+  // Returns false, and does nothing, if the transaction has ended, has large writes or a last lock.
   virtual bool StartOver() = 0;
 
   // --- The end ---
@@ -211,7 +217,7 @@ class Transaction {
   // transaction's writes to the shards. Afterwards, only one more buffer of writes is accepted, and
   // RollBackTo() may end the transaction. Commit() calls it if necessary.
   virtual runtime::Task<absl::Status> Flush() = 0;
-  // Like Flush(), but also takes all the locks that the writes so far need.
+  // Like Flush(), but also takes the locks that a commit of the writes so far is known to need.
   virtual runtime::Task<absl::Status> LockWrites() = 0;
   // Makes Commit() return ABORTED rather than commit above `latest`. Replaces any earlier limit.
   virtual void CommitBy(runtime::Timestamp latest) = 0;
@@ -231,6 +237,12 @@ class Transaction {
 
   // Like Put() for each row. It is much faster in a transaction that outgrows its buffer.
   virtual absl::Status PutAll(const SortedRows& rows) = 0;
+
+  // --- Drawn values (TX-DRAW) ---
+
+  // Whether a read has returned a row ahead of a lock that is not optional. ConfirmReads() takes
+  // it, so that the caller can draw. It is false without Speculation::draws.
+  virtual bool owes_locks() const = 0;
 
  protected:
   Transaction() = default;

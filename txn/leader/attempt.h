@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "paxos/kernel/ballot.h"
@@ -12,6 +13,7 @@
 #include "storage/ids.h"
 #include "txn/calls/call_parts.h"
 #include "txn/kernel/lock.h"
+#include "txn/kernel/outer.h"
 #include "txn/kernel/transaction_id.h"
 
 namespace txn {
@@ -22,6 +24,7 @@ struct WaitTerms {
   std::vector<storage::GroupId> groups = {};
   std::string owner = {};
   uint64_t withdrawals = 0;
+  std::vector<Outer> outers = {};
 
   // Only a request that its gateway repeats carries the count.
   bool IsWithdrawnBy(uint64_t count) const {
@@ -29,12 +32,15 @@ struct WaitTerms {
   }
 };
 
-// What a request of a block says about proposed commits (TX-FOLLOW-BLOCK).
+// What a request says about proposed commits (TX-FOLLOW, TX-FOLLOW-BLOCK).
 struct Following {
   // The columns that must be certain, if the request may follow. 0 outside a block.
   ColumnMask shown = 0;
   // The rows that the block has already read from such commits. Its gateway watches over these.
   std::vector<Key> keys = {};
+  // A statement outside a block may go on to read its clock (TX-DRAW). A block always may.
+  bool reads_clock = false;
+  bool forwarded = false;  // It runs on another node than its id names (TX-FORWARD).
 };
 
 struct Attempt {
@@ -56,6 +62,12 @@ Attempt AttemptOf(const Request& request) {
     for (const uint64_t group : request.terms().groups()) attempt.terms.groups.emplace_back(group);
     attempt.terms.owner = request.terms().owner();
     attempt.terms.withdrawals = request.terms().withdrawals();
+    for (const auto& one : request.terms().outers()) {
+      Outer outer{
+          .id = wire::Decode(one.id()), .age = wire::Decode(one.age()), .owner = one.owner()};
+      for (const uint64_t group : one.groups()) outer.groups.emplace_back(group);
+      attempt.terms.outers.push_back(std::move(outer));
+    }
   }
   return attempt;
 }
@@ -78,6 +90,13 @@ inline void Encode(const WaitTerms& terms, proto::WaitTerms* out) {
   for (const storage::GroupId group : terms.groups) out->add_groups(group.value());
   if (!terms.owner.empty()) out->set_owner(terms.owner);
   out->set_withdrawals(terms.withdrawals);
+  for (const Outer& outer : terms.outers) {
+    proto::WaitTerms::Outer& one = *out->add_outers();
+    Encode(outer.id, one.mutable_id());
+    Encode(outer.age, one.mutable_age());
+    for (const storage::GroupId group : outer.groups) one.add_groups(group.value());
+    one.set_owner(outer.owner);
+  }
 }
 
 }  // namespace wire

@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
@@ -23,8 +24,18 @@ constexpr size_t kProbesInFlightMax = 4'000;
 constexpr int kChainsPerProbe = 1'000;
 // A probe that takes longer is dropped. Its request has started another one by then.
 constexpr runtime::Duration kProbeTimeout = std::chrono::seconds(1);
+// An inner transaction has this age in a cycle through its outer one, and so is not the victim.
+constexpr Age kAgeOfInner = {};
+
+std::string NameVictim(const TransactionId& id) {
+  return absl::StrCat("transaction ", ToText(id), " was aborted for a deadlock");
+}
 
 }  // namespace
+
+bool NamesVictim(absl::string_view why, const TransactionId& id) {
+  return absl::StartsWith(why, NameVictim(id));
+}
 
 // See WaitChain::Link in txn/service.proto.
 struct DeadlockDetector::Link {
@@ -33,6 +44,7 @@ struct DeadlockDetector::Link {
   WaitEdge edge;
   std::string conflict = {};
   std::string owner = {};
+  bool outer = false;
 };
 
 struct DeadlockDetector::Search {
@@ -66,11 +78,14 @@ bool DeadlockDetector::enabled() const {
 // --- The search ---
 
 void DeadlockDetector::Start(const TransactionId& id, RequestId request) {
-  const std::vector<GroupId>& groups = locks_.TermsOf(request).groups;
-  if ((groups.empty() && locks_.table().HeldBy(id).empty()) || !enabled()) return;
+  const WaitTerms& terms = locks_.TermsOf(request);
+  const std::vector<GroupId>& groups = terms.groups;
+  if ((groups.empty() && terms.outers.empty() && locks_.table().HeldBy(id).empty()) || !enabled())
+    return;
   Search search{.probe = context_.world.random().Next(), .origin = id, .start = request};
   search.open.emplace_back();
   for (const GroupId group : groups) search.onward[group].emplace_back();
+  ExtendByOuters({}, request, &search);
   Run(std::move(search));
 }
 
@@ -131,11 +146,33 @@ void DeadlockDetector::Extend(const Chain& chain, Search* search) {
     Chain longer = chain;
     longer.push_back({group_, locks_.ballot().value_or(paxos::Ballot()), edge});
     if (closes) {
+      if (longer.front().outer) longer.back().edge.age = kAgeOfInner;
       search->cycles.push_back(std::move(longer));
       continue;
     }
+    ExtendByOuters(longer, edge.request, search);
     for (const GroupId group : locks_.TermsOf(edge.request).groups) {
       search->onward[group].push_back(longer);
+    }
+    search->open.push_back(std::move(longer));
+  }
+}
+
+void DeadlockDetector::ExtendByOuters(const Chain& chain, RequestId request, Search* search) {
+  for (const Outer& outer : locks_.TermsOf(request).outers) {
+    const auto repeats = [&outer](const Link& link) { return link.edge.waiter == outer.id; };
+    if (outer.id == search->origin || std::ranges::any_of(chain, repeats) ||
+        !Visit(search->probe, outer.id)) {
+      continue;
+    }
+    Chain longer = chain;
+    if (!longer.empty()) longer.back().edge.age = kAgeOfInner;
+    longer.push_back({.group = group_,
+                      .ballot = locks_.ballot().value_or(paxos::Ballot()),
+                      .edge = {request, outer.id, outer.age},
+                      .outer = true});
+    for (const GroupId group : outer.groups) {
+      if (group != group_) search->onward[group].push_back(longer);
     }
     search->open.push_back(std::move(longer));
   }
@@ -155,7 +192,31 @@ size_t DeadlockDetector::WeakestOf(const Chain& cycle) {
   return youngest;
 }
 
+bool DeadlockDetector::ConfirmLink(Link* link, const TransactionId& blocker) const {
+  if (locks_.ballot() != link->ballot) return false;
+  const RequestId request = link->edge.request;
+  if (link->outer) {
+    if (std::ranges::count(locks_.table().RequestsOf(blocker), request) == 0) return false;
+    const std::vector<Outer>& outers = locks_.TermsOf(request).outers;
+    const auto outer = std::ranges::find(outers, link->edge.waiter, &Outer::id);
+    if (outer == outers.end()) return false;
+    link->conflict = absl::StrCat("transaction ", ToText(outer->id),
+                                  " waited for its inner transaction ", ToText(blocker));
+    link->owner = outer->owner;
+    return true;
+  }
+  const std::optional<LockConflict> conflict =
+      locks_.table().WhyWaitsFor(link->edge, blocker, runtime::Now());
+  if (!conflict) return false;
+  link->conflict = locks_.Describe(*conflict);
+  link->owner = locks_.TermsOf(request).owner;
+  return true;
+}
+
 void DeadlockDetector::Confirm(Chain cycle) {
+  const auto blocker_of = [&cycle](size_t i) {
+    return cycle[(i + cycle.size() - 1) % cycle.size()].edge.waiter;
+  };
   const size_t weakest = WeakestOf(cycle);
   const Link& last = cycle[weakest];
   GroupId next = last.group;
@@ -168,14 +229,8 @@ void DeadlockDetector::Confirm(Chain cycle) {
       }
       continue;
     }
-    const TransactionId& blocker = cycle[(i + cycle.size() - 1) % cycle.size()].edge.waiter;
-    const std::optional<LockConflict> conflict =
-        locks_.table().WhyWaitsFor(link.edge, blocker, runtime::Now());
-    if (locks_.ballot() != link.ballot || !conflict) {
+    if (!ConfirmLink(&link, blocker_of(i)))
       return context_.world.experiments().Probe("txn.cycle_was_gone");
-    }
-    link.conflict = locks_.Describe(*conflict);
-    link.owner = locks_.TermsOf(link.edge.request).owner;
   }
   if (next != group_) {
     proto::ProbeRequest message;
@@ -186,13 +241,15 @@ void DeadlockDetector::Confirm(Chain cycle) {
     locks_.LetPass(last.edge.request);
   } else {
     context_.world.experiments().Probe("txn.deadlock");
-    locks_.RefuseVictim(last.edge.waiter, ExplainCycle(cycle, weakest));
+    // An outer transaction has no request. The gateway of its inner one passes the refusal on.
+    const TransactionId refused = last.outer ? blocker_of(weakest) : last.edge.waiter;
+    locks_.RefuseVictim(refused, ExplainCycle(cycle, weakest));
   }
 }
 
 std::string DeadlockDetector::ExplainCycle(const Chain& cycle, size_t victim) {
-  std::string why = absl::StrCat("transaction ", ToText(cycle[victim].edge.waiter),
-                                 " was aborted for a deadlock, as the youngest of ", cycle.size());
+  std::string why = absl::StrCat(NameVictim(cycle[victim].edge.waiter), ", as the youngest of ",
+                                 std::ranges::count(cycle, false, &Link::outer));
   std::string owners;
   for (size_t step = 0; step < cycle.size(); ++step) {
     const Link& link = cycle[(victim + cycle.size() - step) % cycle.size()];
@@ -229,6 +286,7 @@ void DeadlockDetector::Encode(const Chain& chain, proto::WaitChain* out) {
     one.set_passable(link.edge.passable);
     one.set_conflict(link.conflict);
     one.set_owner(link.owner);
+    one.set_outer(link.outer);
   }
 }
 
@@ -237,8 +295,8 @@ DeadlockDetector::Chain DeadlockDetector::Decode(const proto::WaitChain& in) {
   for (const proto::WaitChain::Link& one : in.links()) {
     const WaitEdge edge{RequestId(one.request()), wire::Decode(one.waiter()),
                         wire::Decode(one.age()), one.passable()};
-    chain.push_back(
-        {GroupId(one.group()), wire::Decode(one.ballot()), edge, one.conflict(), one.owner()});
+    chain.push_back({GroupId(one.group()), wire::Decode(one.ballot()), edge, one.conflict(),
+                     one.owner(), one.outer()});
   }
   return chain;
 }

@@ -4,6 +4,8 @@
 //              backwards: who waits for this transaction, and who for those? Each request names the
 //              groups in which its transaction has locks or requests, so the probe goes from leader
 //              to leader. It has found a cycle when it reaches its own transaction again.
+// Inner ones:  a request also names the transactions that wait for its own at their gateway. The
+//              probe goes on from each of those (TX-INNER).
 // Cost:        a transaction that holds nothing starts no probe, and a probe ends where nobody
 //              waits. One step sends one message to each group, however long the queue is.
 // Passing:     if only the order of a queue closes the cycle, that request goes ahead.
@@ -24,6 +26,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "txn/leader/leader_locks.h"
@@ -31,6 +34,9 @@
 #include "txn/service.pb.h"
 
 namespace txn {
+
+// Whether the reason of a refusal names this transaction as the victim of a deadlock.
+bool NamesVictim(absl::string_view why, const TransactionId& id);
 
 class DeadlockDetector {
  public:
@@ -62,10 +68,14 @@ class DeadlockDetector {
   void Run(Search search);
   // Extends a chain by each request that waits for its last transaction.
   void Extend(const Chain& chain, Search* search);
+  // Extends a chain by each outer transaction of `request`, which its last transaction has made.
+  void ExtendByOuters(const Chain& chain, RequestId request, Search* search);
   // Whether this is the probe's first visit to the transaction here.
   bool Visit(uint64_t probe, const TransactionId& id);
   // Checks the cycle's waits in this group. Then it breaks the cycle, or passes it on.
   void Confirm(Chain cycle);
+  // Returns whether the link still waits for `blocker`, and then describes it.
+  bool ConfirmLink(Link* link, const TransactionId& blocker) const;
   void Send(storage::GroupId group, isochron::txn::ProbeRequest message);
   runtime::Task<void> Deliver(storage::GroupId group, isochron::txn::ProbeRequest message);
 

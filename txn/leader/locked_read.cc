@@ -25,6 +25,8 @@ proto::AccessRequest Encode(const LockedRead& read) {
   request.set_may_follow(read.may_follow);
   request.set_shown_columns(read.following.shown);
   for (const Key& key : read.following.keys) request.add_followed(key);
+  request.set_reads_clock(read.following.reads_clock);
+  request.set_forwarded(read.following.forwarded);
   Encode(read.watched, request.mutable_watched());
   request.set_unchanged_since(read.unchanged_since.nanoseconds());
   request.set_wait_max(read.wait_max.count());
@@ -40,7 +42,9 @@ absl::StatusOr<LockedRead> Decode(proto::AccessRequest* request) {
                   .on_conflict = request->on_conflict(),
                   .may_follow = request->may_follow(),
                   .following = {request->shown_columns(),
-                                {request->followed().begin(), request->followed().end()}},
+                                {request->followed().begin(), request->followed().end()},
+                                request->reads_clock(),
+                                request->forwarded()},
                   .unchanged_since = Timestamp(request->unchanged_since()),
                   .wait_max = runtime::Duration(request->wait_max()),
                   .promise_for = runtime::Duration(request->promise_for()),

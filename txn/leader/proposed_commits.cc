@@ -103,10 +103,7 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
         if (!Conflicts(held.lock.strength(), needed)) continue;
         last = by;
         if (!by->certain) beneath.doubtful |= by->suspect ? kAllColumns : needed.columns;
-        // A block goes on to read its clock, which must not be behind that of the writer's node.
-        const bool of_other_clock = by->forwarded || by->id.gateway != holder.gateway;
-        if (by->certain || (following.shown != 0 && of_other_clock))
-          beneath.to_pass = std::max(beneath.to_pass, by->timestamp);
+        if (by->certain) beneath.to_pass = std::max(beneath.to_pass, by->timestamp);
       }
       if (last == nullptr) return;
       if (!last->certain) uncertain.insert(last->id);
@@ -114,6 +111,16 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
     });
   }
   beneath.uncertain.assign(uncertain.begin(), uncertain.end());
+  if (uncertain.empty() || (following.shown == 0 && !following.reads_clock)) return beneath;
+  // TX-DRAW: the holder's clock must not be behind that of a writer's node. A writer may itself
+  // have followed any earlier commit, on other keys.
+  for (const auto& [id, entry] : commits_) {
+    const ProposedCommit& commit = entry.commit;
+    const bool same_clock =
+        !commit.forwarded && !following.forwarded && id.gateway == holder.gateway;
+    if (entry.unlocked && !same_clock && commit.timestamp <= beneath.latest)
+      beneath.to_pass = std::max(beneath.to_pass, commit.timestamp);
+  }
   return beneath;
 }
 

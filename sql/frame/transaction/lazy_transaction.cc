@@ -7,6 +7,7 @@
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/shared/statement_counts.h"
 #include "sql/frame/transaction/lock_timeout.h"
+#include "sql/frame/transaction/step_inputs.h"
 
 namespace sql {
 
@@ -49,7 +50,7 @@ txn::Transaction& LazyTransaction::Begin() {
                                      .keeps_timeline = options_.timeline != nullptr || is_sampled});
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
-  if (speculates_) Speculate();
+  if (speculates_) Speculate(may_draw_);
   if (saves_beginning_) transaction_->Save();
   return *transaction_;
 }
@@ -69,12 +70,16 @@ absl::Status LazyTransaction::NoteLoss(absl::Status status) {
   return status;
 }
 
-void LazyTransaction::Speculate() {
+void LazyTransaction::Speculate(bool may_draw) {
   speculates_ = true;
+  may_draw_ = may_draw;
   if (transaction_ == nullptr) return;
   // A later attempt locks first, so that it cannot fail again for the same reason.
   const bool is_first = transaction_->age().first == transaction_->id();
-  transaction_->Speculate({.reads_ahead = is_first, .follows_writers = true});
+  const bool draws = may_draw && options_.inputs != nullptr;
+  transaction_->Speculate({.reads_ahead = is_first,
+                           .follows_writers = true,
+                           .draws = draws ? options_.inputs->draw_counter() : nullptr});
 }
 
 runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {

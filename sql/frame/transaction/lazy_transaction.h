@@ -42,7 +42,7 @@ class LazyTransaction : public TransactionPart {
   void InheritLocks(std::unique_ptr<txn::Transaction> holder) { inherited_ = std::move(holder); }
 
   // These are like the methods of txn::Transaction, but do not begin it.
-  void Speculate();
+  void Speculate(bool may_draw);
   bool speculates() const { return speculates_; }
   runtime::Task<absl::Status> ConfirmReads();
   void StopDeferring();
@@ -66,6 +66,7 @@ class LazyTransaction : public TransactionPart {
   // records, and a load can send them early (TX-STAGE-AHEAD).
   bool saves_beginning_ = false;
   bool defers_locks_ = options_.defers_locks;
+  bool may_draw_ = false;
   std::unique_ptr<txn::Transaction> transaction_;
   std::unique_ptr<txn::Transaction> inherited_;  // Null after Begin().
 };

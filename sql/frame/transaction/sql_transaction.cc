@@ -94,9 +94,9 @@ void SqlTransaction::ExpectSeveral() {
   core_.one_read = false;
 }
 
-void SqlTransaction::Speculate() {
+void SqlTransaction::Speculate(bool may_draw) {
   if (!core_.several_statements && isolation() != Isolation::kRepeatableRead)
-    core_.transaction.Speculate();
+    core_.transaction.Speculate(may_draw);
 }
 
 void SqlTransaction::ReadAt(const txn::ReadPoint& point) {

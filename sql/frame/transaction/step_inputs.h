@@ -125,6 +125,7 @@ class StepInputs {
 
   // The number of ordered values that the session has used.
   uint64_t draws() const { return draws_; }
+  const std::atomic<uint64_t>* draw_counter() const { return &draws_; }
   // Each returns the recorded value if it is kept, and otherwise records and returns `fresh`.
   int64_t Clock(int64_t fresh);
   int64_t RowId(int64_t fresh);

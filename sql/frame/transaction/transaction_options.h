@@ -50,7 +50,7 @@ struct SqlTransactionOptions {
   // If not null, sees the keys that plans use. The transaction is the statement's own.
   Route* route = nullptr;
   std::optional<txn::Delegation> delegation = {};  // Set if the statement was forwarded.
-  // If not null, counts the values that the statements draw, for LockMarks.
+  // If not null, counts the values that the statements draw, for LockMarks and TX-DRAW.
   const StepInputs* inputs = nullptr;
 
   // The level at which the transaction runs.

@@ -25,6 +25,7 @@ add_isochron_test(
     long_statements_test.cc
     portal_test.cc
     printed_views_test.cc
+    late_locks_test.cc
     read_ahead_test.cc
     replay_test.cc
     retry_test.cc

@@ -73,10 +73,12 @@ class OutdatedRowTest : public testing::Test {
 
 // Without a first attempt on the old row, the other tests would prove nothing.
 TEST_F(OutdatedRowTest, IsReadByTheFirstAttempt) {
-  const std::string update = "UPDATE t SET v = nextval('runs') WHERE id = $id AND v = 0";
+  const std::string update =
+      "UPDATE t SET v = extract(dow FROM clock_timestamp()) WHERE id = $id AND v = 0";
   EXPECT_EQ(AfterChange(update), "UPDATE 0");
   EXPECT_EQ(AfterChange("WITH w AS (" + update + " RETURNING v) SELECT v FROM w"), "SELECT 0");
-  EXPECT_EQ(cluster_.Run("ada", "SELECT nextval('runs')").TakeRows().at(0), "3");
+  // Only an attempt that has found the row unchanged reads the clock.
+  EXPECT_EQ(cluster_.cluster().universe().probes().at("txn.drew_ahead_of_lock"), 2u);
 }
 
 TEST_F(OutdatedRowTest, IsInNoError) {
