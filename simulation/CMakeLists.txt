@@ -45,6 +45,7 @@ add_floor(
           transactions/transaction_node.cc
           scenarios/paxos_slow_scenario.cc
           scenarios/liveness_scenario.cc
+          scenarios/ids_scenario.cc transactions/standstill_watcher.cc
           overload/overload_scenario.cc overload/queue_history.cc overload/watched_session.cc
           serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc

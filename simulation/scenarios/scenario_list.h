@@ -68,6 +68,7 @@ Scenario SqlBackupScenario();
 Scenario SqlStandbyScenario();
 Scenario SqlScheduleScenario();
 Scenario SqlCutOffScenario();
+Scenario SqlIdsScenario();
 Scenario SqlLocalReadsScenario();
 Scenario SqlUpgradeScenario();
 Scenario CyclesScenario();

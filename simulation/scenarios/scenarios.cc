@@ -166,6 +166,7 @@ std::vector<Scenario> SqlScenarios() {
        {"steered.sql.wait.schema_commit", "steered.sql.wait.build_step",
         "steered.sql.wait.removal"}},
       SqlLoadScenario(),
+      SqlIdsScenario(),
       {"sql-replay",
        "clients that never retry lose no block to kills, splits and schema changes",
        RunSqlReplayScenario,

@@ -80,6 +80,18 @@ Task<absl::Status> Client::UpdateWhile(const bool* wanted) {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> Client::Race(const Piece* piece) {
+  constexpr int kRoundsOfRace = 4;
+  for (int round = 0; round < kRoundsOfRace; ++round) {
+    if (connection_ == nullptr) co_await Connect();
+    if (connection_ == nullptr) continue;
+    transaction_ = &history_.Add();
+    co_await RunLonePiece(piece);
+  }
+  connection_.reset();
+  co_return absl::OkStatus();
+}
+
 Task<void> Client::Connect() {
   size_t node = seat_ == Seat::kHome ? 0 : universe_.nodes().size() - 1;
   if (seat_ == Seat::kAnywhere) node = random_.Next();
@@ -120,7 +132,8 @@ Task<void> Client::RunLonePiece(const Piece* piece) {
   }
   const std::string text =
       absl::StrCat(piece->text, *piece->closing == '\0' ? "" : "; ", piece->closing);
-  const bool succeeded = co_await Send(absl::StrReplaceAll(text, choices), piece->errors);
+  const bool succeeded = co_await Send(absl::StrReplaceAll(text, choices), piece->errors,
+                                       absl::StrReplaceAll(piece->lock, choices));
   if (succeeded) universe_.experiments().Probe(absl::StrCat("serial.piece.", piece->name));
   if (succeeded && lasting != nullptr) {
     lasting->outcome = Transaction::Outcome::kCommitted;

@@ -41,6 +41,8 @@ class Client {
   runtime::Task<absl::Status> Work();
   // Runs equally long, but sends only plain updates, and only while `*wanted` is true.
   runtime::Task<absl::Status> UpdateWhile(const bool* wanted);
+  // Sends a lone piece a few times in a row.
+  runtime::Task<absl::Status> Race(const Piece* piece);
 
  private:
   // Maps each placeholder in a piece of SQL to the text that was drawn for it.

@@ -35,6 +35,7 @@ class ValueOrder {
     Drawn read;  // The highest value behind all that its requests have read so far.
     Drawn highest;
     for (const Request& request : transaction.requests) {
+      if (HasTakenLock(request)) read = std::max(read, BehindLock(request.lock));
       const Drawn before = read;
       for (const Version& version : transaction.versions) {
         if (NumberIn(version.row, "site") != request.site) continue;
@@ -49,7 +50,6 @@ class ValueOrder {
       for (const NamedRow& row : RowsShownBy(request)) {
         read = std::max(read, Behind(NumberIn(row, "site")));
       }
-      if (HasTakenLock(request)) read = std::max(read, BehindLock(request.lock));
     }
     highest = std::max(highest, read);
     by_transaction_[transaction.number] = highest;

@@ -290,6 +290,28 @@ const std::vector<Piece>& Repertoire() {
   return *pieces;
 }
 
+const std::vector<Piece>& Races() {
+  static const auto* const races = new std::vector<Piece>{
+      // The holders of this lock leave the row as it is.
+      {.name = "locked_entry",
+       .place = kAlone,
+       .text = "INSERT INTO entries (site) SELECT {site} "
+               "FROM (SELECT id FROM gates WHERE id = 1 FOR UPDATE) gate",
+       .lock = "gates/1"},
+      // It reads the clock before it calls nextval().
+      {.name = "locked_clock",
+       .place = kAlone,
+       .text =
+           "INSERT INTO entries (site, tick) SELECT {site}, tick FROM (SELECT clock_timestamp() "
+           "AS tick FROM (SELECT id FROM gates WHERE id = 2 FOR UPDATE) gate OFFSET 0) drawn",
+       .lock = "gates/2"},
+      {.name = "hot_clock",
+       .place = kAlone,
+       .text = "UPDATE clocks SET tick = clock_timestamp(), site = {site} WHERE id = 1"},
+  };
+  return *races;
+}
+
 const std::vector<std::string>& DrawnColumns() {
   static const auto* const columns =
       new std::vector<std::string>{"ticket", "tick", "began", "coin", "token"};

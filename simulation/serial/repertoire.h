@@ -7,6 +7,7 @@
 //   - What it draws goes into the columns that DrawnColumns() names, with one value for each site.
 //   - If it draws after it has read a row in the same request, it puts that row's site into the
 //     column `follows`. The row that an UPDATE replaces needs no mention.
+//   - If it takes an explicit lock and draws in the same request, it locks first.
 #ifndef SIMULATION_SERIAL_REPERTOIRE_H_
 #define SIMULATION_SERIAL_REPERTOIRE_H_
 
@@ -49,6 +50,9 @@ struct Piece {
 
 // The first piece is the plain UPDATE of an account, which causes most conflicts.
 const std::vector<Piece>& Repertoire();
+
+// These lone statements lock one row and then draw. The clients race with each (TX-DRAW).
+const std::vector<Piece>& Races();
 
 // `ticket` comes from a sequence and `tick` from a clock. Only these two have a promised order.
 const std::vector<std::string>& DrawnColumns();

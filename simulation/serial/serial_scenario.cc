@@ -56,6 +56,22 @@ Task<absl::Status> SplitAndMerge(SessionConnector* connector, const Author* auth
   co_return absl::OkStatus();
 }
 
+// The clocks stay correct, but those of neighbouring nodes differ by most of their intervals.
+Task<absl::Status> SkewClocks(SessionConnector* connector, int nodes) {
+  workload::PatientClient client(connector, 50s);
+  for (int node = 1; node <= nodes; ++node) {
+    CO_RETURN_IF_ERROR(
+        (co_await client.Run(absl::StrCat("SELECT isochron.set_epsilon(", node, ", '20ms')")))
+            .status());
+  }
+  for (int node = 1; node <= nodes; ++node) {
+    CO_RETURN_IF_ERROR((co_await client.Run(absl::StrCat("SELECT isochron.set_offset(", node, ", '",
+                                                         node % 2 == 0 ? 15 : -15, "ms')")))
+                           .status());
+  }
+  co_return co_await runtime::SleepFor(1s);
+}
+
 // Runs until this part of the transactions has begun.
 void RunTo(double progress, const Author& author, simulated::Universe* universe) {
   if (universe->RunUntil([&] { return author.progress() >= progress; }, 600s)) return;
@@ -87,6 +103,7 @@ void RunSerialScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   cluster.node_options().master.look_every = 1s;
   cluster.node_options().gateway.calm = txn::kAlwaysCalm;
+  cluster.node_options().front.database.experiments = true;
   // Only the values that one node draws from a sequence have an order.
   const bool one_node = universe->seed() % 3 == 0;
   Author author(random.Fork());
@@ -110,8 +127,17 @@ void RunSerialScenario(simulated::Universe* universe) {
   RunTo(random.Fraction() * 0.8, author, universe);
   cluster.Chaos(AllOf({ProcessHarms(universe), NetworkHarms(universe), LeadHarms(universe)}), 5s);
   cluster.Settle();
-  RunTo(1, author, universe);
+  cluster.Demand([&] { return author.progress() >= 1; }, 600s,
+                 "the clients do not get through their transactions");
   cluster.DemandEnd("a client waits for an answer long after all has healed");
+
+  cluster.Begin(SkewClocks(&steady, cluster.nodes()));
+  cluster.DemandEnd("the clocks cannot be set although all has healed");
+  cluster.Settle();
+  for (const Piece& piece : Races()) {
+    for (int i = 0; i < kClients; ++i) cluster.Begin(clients[static_cast<size_t>(i)].Race(&piece));
+    cluster.DemandEnd("a race does not end");
+  }
 
   cluster.Begin(ReadEvidence(&steady, &history));
   cluster.DemandEnd("the tables cannot be read although all has healed");
@@ -136,8 +162,9 @@ Scenario SqlSerialScenario() {
        "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded",
        "txn.block_follows", "txn.lock_deferred"},
       {"us", "us", "us-west"}};
-  for (const serial::Piece& piece : serial::Repertoire()) {
-    scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
+  for (const auto* const pieces : {&serial::Repertoire(), &serial::Races()}) {
+    for (const serial::Piece& piece : *pieces)
+      scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
   }
   return scenario;
 }

@@ -171,6 +171,8 @@ bool ServerNode::Connect(std::shared_ptr<SessionLine> line) {
   if (!open_) return false;
   const std::vector<sql::Database*>& databases = node_->front().session_databases();
   const auto drawn = static_cast<size_t>(universe_.random().Uniform(0, std::ssize(databases) - 1));
+  std::erase_if(lines_, [](const auto& one) { return one.expired(); });
+  lines_.push_back(line);
   sessions_->Spawn(ServeOnLoopOf(databases[drawn], std::move(line)));
   return true;
 }

@@ -61,6 +61,8 @@ class ServerNode final : public HostProgram {
   bool healthy() const override;
   // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);
+  // The lines of Connect(). Some may have ended.
+  const std::vector<std::weak_ptr<const SessionLine>>& lines() const { return lines_; }
   // Hands a connection to the SQL port, or closes it unless the node is open. Any loop may call it.
   void Accept(std::unique_ptr<runtime::ByteStream> stream);
   std::string Describe() override;
@@ -95,6 +97,7 @@ class ServerNode final : public HostProgram {
   bool open_ = false;
   bool reopen_ = false;
   std::unique_ptr<runtime::TaskScope> sessions_;
+  std::vector<std::weak_ptr<const SessionLine>> lines_;
   runtime::TaskScope scope_;
 };
 

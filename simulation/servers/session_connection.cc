@@ -132,9 +132,12 @@ Task<void> ServeSession(sql::Database* database, std::shared_ptr<SessionLine> li
     std::string text = line->question.Take();
     line->question = {};
     ResultKeeper results(&session, std::exchange(line->copy_data, std::nullopt));
+    ++line->questions;
+    line->running = true;
     const absl::Status done = co_await session.Run(std::move(text), &results);
     CHECK_EQ(sql::InternalErrorCount(), 0u) << "a statement broke an invariant: " << done;
     if (!done.ok()) co_await session.Failed();
+    line->running = false;
     line->in_block = session.state() != sql::TransactionState::kIdle;
     if (done.ok()) {
       line->answer.Set(results.Take());

@@ -7,6 +7,7 @@
 #define SIMULATION_SERVERS_SESSION_CONNECTION_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -40,7 +41,9 @@ struct SessionLine {
   runtime::Executor* session_loop = nullptr;
   bool in_block = false;  // Whether the last answer has left a transaction block open.
   bool client_left = false;
-  bool dead = false;  // The session has ended permanently.
+  bool dead = false;       // The session has ended permanently.
+  uint64_t questions = 0;  // The number that the session has begun to answer.
+  bool running = false;    // It has yet to answer the last.
 };
 
 // Disconnects and cancels the running statement, as a real server does when its client is gone.

@@ -12,6 +12,7 @@
 #include "simulation/frame/drawn_options.h"
 #include "simulation/frame/pending_work.h"
 #include "simulation/frame/region_harms.h"
+#include "simulation/transactions/standstill_watcher.h"
 #include "sql/types/error.h"
 #include "txn/gateway/lock_ledger.h"
 
@@ -177,9 +178,19 @@ Task<void> ServerCluster::Judge(Task<absl::Status> work) {
   }
 }
 
+void ServerCluster::Demand(const std::function<bool()>& done, Duration limit,
+                           absl::string_view what) {
+  StandstillWatcher standstill(&universe_);
+  const auto watched = [&] {
+    standstill.Look();
+    return done();
+  };
+  frame_.Demand(watched, limit, what);
+}
+
 void ServerCluster::DemandEnd(absl::string_view what) {
   const Duration limit = kSqlClientsEnd + kServerMessagesInLine * frame_.longest_delay();
-  frame_.Demand([this] { return under_way_ == 0; }, limit, what);
+  Demand([this] { return under_way_ == 0; }, limit, what);
 }
 
 void ServerCluster::Chaos(std::vector<Harm> harms, Duration length) {

@@ -58,7 +58,10 @@ class ServerCluster {
   // Begins work that runs `step` with a pause after each run, until StopRepeating().
   void Repeat(std::function<runtime::Task<void>()> step, runtime::Duration pause);
   void StopRepeating() { repeating_ = false; }
-  // Requires all work started by Begin() to finish in time. `what` is the failure message.
+  // Requires that `done` holds within `limit`, and that the clients never stand still until then
+  // (standstill_watcher.h). No fault may be left. `what` is the failure message.
+  void Demand(const std::function<bool()>& done, runtime::Duration limit, absl::string_view what);
+  // The same for the end of all work that Begin() has started.
   void DemandEnd(absl::string_view what);
   // Injects `harms` for `length`, then heals them.
   void Chaos(std::vector<Harm> harms, runtime::Duration length);
