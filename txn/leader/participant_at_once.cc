@@ -25,12 +25,14 @@ bool MeetsInsert(const LockedRead& read, const RowsFound& found, const PreparedT
 bool Participant::MeetsProposed(const LockedRead& read) const {
   if (proposed_.IsUnlocked(read.attempt.id)) return true;
   if (proposed_.empty()) return false;
-  const auto is_written = [this](const Lock& lock) { return proposed_.WritesIn(lock.range); };
+  const auto was_freed = [this](const Lock& lock) {
+    return proposed_.WritesIn(lock.range) || proposed_.HasOnlyLocked(lock);
+  };
   // The cache lacks the rows that the transaction follows.
   const auto is_followed = [&read](const Key& key) {
     return std::ranges::count(read.following.keys, key) > 0;
   };
-  return std::ranges::any_of(read.locks, is_written) ||
+  return std::ranges::any_of(read.locks, was_freed) ||
          std::ranges::any_of(read.wanted.get, is_followed) ||
          !proposed_.Under(read.attempt.id, read.following).IsSeenBy(Sees::kApplied, kAllColumns);
 }

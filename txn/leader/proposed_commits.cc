@@ -8,6 +8,18 @@
 
 namespace txn {
 
+namespace {
+
+// Beyond this number, a commit counts as having locked all keys of its shard.
+constexpr size_t kOnlyLockedMax = 64;
+
+bool MeetsExclusiveLocks(const std::vector<KeyRange>& ranges, const Lock& lock) {
+  return lock.mode != LockMode::kExistence &&
+         std::ranges::any_of(ranges, [&](const KeyRange& one) { return Overlap(one, lock.range); });
+}
+
+}  // namespace
+
 void ProposedCommits::Add(ProposedCommit commit) {
   const TransactionId id = commit.id;
   commits_.try_emplace(id, Entry{std::move(commit)});
@@ -19,6 +31,14 @@ void ProposedCommits::Unlock(const TransactionId& id) {
   for (const Write& write : *entry.commit.writes) {
     written_[write.key].push_back({&entry.commit, &write});
   }
+  for (const HeldLock& held : locks_.table().HeldBy(id)) {
+    if (held.lock.mode < LockMode::kExclusive) continue;
+    const KeyRange& range = held.lock.range;
+    const auto found = IsPoint(range) ? written_.find(range.start) : written_.end();
+    if (found != written_.end() && found->second.back().by == &entry.commit) continue;
+    entry.only_locked.push_back(range);
+  }
+  if (entry.only_locked.size() > kOnlyLockedMax) entry.only_locked.assign(1, KeyRange());
   locks_.Release(id);
 }
 
@@ -89,6 +109,12 @@ bool ProposedCommits::WritesIn(const KeyRange& range) const {
   return first != written_.end() && range.Contains(first->first);
 }
 
+bool ProposedCommits::HasOnlyLocked(const Lock& lock) const {
+  return std::ranges::any_of(commits_, [&lock](const auto& one) {
+    return MeetsExclusiveLocks(one.second.only_locked, lock);
+  });
+}
+
 ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
                                                 const Following& following) const {
   Beneath beneath;
@@ -109,6 +135,14 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
       if (!last->certain) uncertain.insert(last->id);
       beneath.latest = std::max(beneath.latest, last->timestamp);
     });
+  }
+  // TX-DRAW: an explicit lock orders the clock readings of its holders, even if they write nothing.
+  for (const auto& [id, entry] : commits_) {
+    if (entry.only_locked.empty()) continue;
+    for (const HeldLock& held : locks_.table().HeldBy(holder)) {
+      if (MeetsExclusiveLocks(entry.only_locked, held.lock))
+        beneath.to_pass = std::max(beneath.to_pass, entry.commit.timestamp);
+    }
   }
   beneath.uncertain.assign(uncertain.begin(), uncertain.end());
   if (uncertain.empty() || (following.shown == 0 && !following.reads_clock)) return beneath;

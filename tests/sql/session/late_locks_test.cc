@@ -175,6 +175,16 @@ TEST_F(LateLocksTest, AStatementReadsItsClockAfterTheCommitThatItFollows) {
     EXPECT_EQ(Finish("behind", 5s), absl::OkStatus());
   }
   EXPECT_GT(Visits("txn.read_proposed_commit"), followed);
+
+  // The same holds for a row that both only lock.
+  const std::string insert =
+      "INSERT INTO event SELECT extract(epoch FROM clock_timestamp()), '$who' "
+      "FROM (SELECT FROM gate WHERE id = 1 FOR UPDATE) l";
+  Start("ahead", leader_, absl::StrReplaceAll(insert, {{"$who", "first"}}), 500us);
+  Start("behind", 4, absl::StrReplaceAll(insert, {{"$who", "second"}}), 0ms);
+  EXPECT_EQ(Finish("ahead", 5s), absl::OkStatus());
+  EXPECT_EQ(Finish("behind", 5s), absl::OkStatus());
+  EXPECT_EQ(Must("ada", "SELECT who FROM event ORDER BY v"), "first second");
 }
 
 TEST_F(LateLocksTest, ACommitLocksItsLocalReadsBeforeTheLedger) {
