@@ -20,8 +20,10 @@
 #include "simulation/serial/promises.h"
 #include "simulation/serial/repertoire.h"
 #include "simulation/serial/rerun.h"
+#include "simulation/servers/server_node.h"
 #include "simulation/servers/session_connection.h"
 #include "simulation/transactions/server_cluster.h"
+#include "truetime/truetime.h"
 #include "workload/sql_trouble.h"
 
 namespace simulation::serial {
@@ -56,20 +58,20 @@ Task<absl::Status> SplitAndMerge(SessionConnector* connector, const Author* auth
   co_return absl::OkStatus();
 }
 
+Task<void> InjectOnLoop(server::Node* node, truetime::Injection injection) {
+  node->truetime().Inject(injection);
+  co_return;
+}
+
 // The clocks stay correct, but those of neighbouring nodes differ by most of their intervals.
-Task<absl::Status> SkewClocks(SessionConnector* connector, int nodes) {
-  workload::PatientClient client(connector, 50s);
-  for (int node = 1; node <= nodes; ++node) {
-    CO_RETURN_IF_ERROR(
-        (co_await client.Run(absl::StrCat("SELECT isochron.set_epsilon(", node, ", '20ms')")))
-            .status());
+void SkewClocks(simulated::Universe* universe) {
+  for (const auto& [id, world] : universe->nodes()) {
+    ServerNode* const node = FindServerNode(*world);
+    if (node == nullptr || node->node() == nullptr) continue;
+    const runtime::Duration offset = id.value() % 2 == 0 ? 15ms : -15ms;
+    node->SpawnWhileOpen(InjectOnLoop(node->node(), {.epsilon = 20ms, .offset = offset}));
   }
-  for (int node = 1; node <= nodes; ++node) {
-    CO_RETURN_IF_ERROR((co_await client.Run(absl::StrCat("SELECT isochron.set_offset(", node, ", '",
-                                                         node % 2 == 0 ? 15 : -15, "ms')")))
-                           .status());
-  }
-  co_return co_await runtime::SleepFor(1s);
+  universe->RunFor(1s);
 }
 
 // Runs until this part of the transactions has begun.
@@ -103,7 +105,6 @@ void RunSerialScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   cluster.node_options().master.look_every = 1s;
   cluster.node_options().gateway.calm = txn::kAlwaysCalm;
-  cluster.node_options().front.database.experiments = true;
   // Only the values that one node draws from a sequence have an order.
   const bool one_node = universe->seed() % 3 == 0;
   Author author(random.Fork());
@@ -131,8 +132,7 @@ void RunSerialScenario(simulated::Universe* universe) {
                  "the clients do not get through their transactions");
   cluster.DemandEnd("a client waits for an answer long after all has healed");
 
-  cluster.Begin(SkewClocks(&steady, cluster.nodes()));
-  cluster.DemandEnd("the clocks cannot be set although all has healed");
+  SkewClocks(universe);
   cluster.Settle();
   for (const Piece& piece : Races()) {
     for (int i = 0; i < kClients; ++i) cluster.Begin(clients[static_cast<size_t>(i)].Race(&piece));
