@@ -80,7 +80,6 @@ class SqlTransaction final : public RowAccess {
   // These pass the locks from one attempt to the next, as in LazyTransaction. A schema change
   // belongs to the id of its transaction, so an attempt that has made one leaves no locks.
   std::unique_ptr<txn::Transaction> LeaveLocks() {
-    if (ids_ != nullptr && ids_->may_hold_ledger()) return nullptr;
     return core_.migration == nullptr ? core_.transaction.LeaveLocks() : nullptr;
   }
   void InheritLocks(std::unique_ptr<txn::Transaction> holder) {

@@ -222,10 +222,8 @@ bool TransactionIds::HasCommitWork(CommitStage stage) const {
 }
 
 Task<absl::Status> TransactionIds::DoCommitWork(CommitStage stage, CommitContext* commit) {
-  if (stage == CommitStage::kLastWrites) {
-    may_hold_ledger_ = true;
+  if (stage == CommitStage::kLastWrites)
     co_return co_await open_in_->Close(commit->transaction, own_);
-  }
   for (const TableId id : tagged_) {  // No statement runs meanwhile.
     const Table* const table = commit->catalog->FindTable(id);
     if (table == nullptr) continue;

@@ -46,8 +46,6 @@ class TransactionIds : public TransactionPart {
   // Returns the result of pg_xact_status().
   runtime::Task<absl::StatusOr<Datum>> StatusOf(const SessionFacts* session, uint64_t id);
 
-  // If so, another attempt must not inherit the locks, or it would wait for itself in Assign().
-  bool may_hold_ledger() const { return may_hold_ledger_; }
   bool HasCommitWork(CommitStage stage) const override;
   runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
 
@@ -61,7 +59,6 @@ class TransactionIds : public TransactionPart {
   Reader& reader_;
   uint64_t own_ = 0;
   std::optional<IdLedger> open_in_;  // Set if the commit must close `own_`.
-  bool may_hold_ledger_ = false;
   std::set<TableId> tagged_;
   std::optional<std::pair<runtime::Timestamp, IdSnapshot>> last_snapshot_;
 };
