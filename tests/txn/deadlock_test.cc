@@ -230,6 +230,19 @@ TEST_F(LockWaits, ALastLockIsGivenUpInsteadOfAWaitForAnotherLock) {
   }
 }
 
+TEST_F(LockWaits, AHolderOfALastLockWaitsLongerIfItsWritesAreLarge) {
+  Transaction* const other = Begin();
+  Transaction* const holder = Begin();
+  Take(other, {"a"});
+  TakeLast(holder, "b");
+  ASSERT_TRUE(holder->Put("c", std::string(70'000, 'x')).ok());
+  const Answer waited = Ask(holder, {"a"});
+  cluster_.RunFor(1s);
+  EXPECT_FALSE(waited->has_value());
+  Commit(other);
+  EXPECT_EQ(Await(waited), absl::OkStatus());
+}
+
 TEST_F(LockWaits, ALastLockIsGivenUpIfALostLockHasAnotherHolder) {
   Transaction* const holder = Begin();
   Take(holder, {"a"});

@@ -32,6 +32,8 @@ constexpr runtime::Duration kUncheckedWaitMax = std::chrono::milliseconds(10);
 // the first limit and two round trips. A retry waits longer, in case the holder is slow.
 constexpr runtime::Duration kWaitWithLastLockMax = std::chrono::milliseconds(100);
 constexpr runtime::Duration kRetryWithLastLockMax = std::chrono::seconds(2);
+// So does a transaction with this many bytes of writes. It is dear to repeat, if a replay can.
+constexpr size_t kBytesDearToRepeat = size_t{64} * 1024;
 constexpr runtime::Duration kWithdrawalMax = std::chrono::milliseconds(500);
 
 }  // namespace
@@ -60,6 +62,7 @@ Attempt ReadWrite::AttemptIn(GroupId group) const {
 std::optional<runtime::Duration> ReadWrite::WaitMaxWithLastLock(const LockTry& lock_try) const {
   if (!has_last_lock_ || lock_try.for_last_lock) return std::nullopt;
   if (age_.first != id_ && reopenings_ == 0) return kRetryWithLastLockMax;
+  if (writes_.bytes() >= kBytesDearToRepeat || !staged_.empty()) return kRetryWithLastLockMax;
   return kWaitWithLastLockMax + 2 * core_.world().network().round_trip();
 }
 
