@@ -20,8 +20,10 @@
 #include "simulation/serial/promises.h"
 #include "simulation/serial/repertoire.h"
 #include "simulation/serial/rerun.h"
+#include "simulation/servers/server_node.h"
 #include "simulation/servers/session_connection.h"
 #include "simulation/transactions/server_cluster.h"
+#include "truetime/truetime.h"
 #include "workload/sql_trouble.h"
 
 namespace simulation::serial {
@@ -54,6 +56,22 @@ Task<absl::Status> SplitAndMerge(SessionConnector* connector, const Author* auth
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random.Exponential(300ms)));
   }
   co_return absl::OkStatus();
+}
+
+Task<void> InjectOnLoop(server::Node* node, truetime::Injection injection) {
+  node->truetime().Inject(injection);
+  co_return;
+}
+
+// The clocks stay correct, but those of neighbouring nodes differ by most of their intervals.
+void SkewClocks(simulated::Universe* universe) {
+  for (const auto& [id, world] : universe->nodes()) {
+    ServerNode* const node = FindServerNode(*world);
+    if (node == nullptr || node->node() == nullptr) continue;
+    const runtime::Duration offset = id.value() % 2 == 0 ? 15ms : -15ms;
+    node->SpawnWhileOpen(InjectOnLoop(node->node(), {.epsilon = 20ms, .offset = offset}));
+  }
+  universe->RunFor(1s);
 }
 
 // Runs until this part of the transactions has begun.
@@ -110,8 +128,16 @@ void RunSerialScenario(simulated::Universe* universe) {
   RunTo(random.Fraction() * 0.8, author, universe);
   cluster.Chaos(AllOf({ProcessHarms(universe), NetworkHarms(universe), LeadHarms(universe)}), 5s);
   cluster.Settle();
-  RunTo(1, author, universe);
+  cluster.Demand([&] { return author.progress() >= 1; }, 600s,
+                 "the clients do not get through their transactions");
   cluster.DemandEnd("a client waits for an answer long after all has healed");
+
+  SkewClocks(universe);
+  cluster.Settle();
+  for (const Piece& piece : Races()) {
+    for (int i = 0; i < kClients; ++i) cluster.Begin(clients[static_cast<size_t>(i)].Race(&piece));
+    cluster.DemandEnd("a race does not end");
+  }
 
   cluster.Begin(ReadEvidence(&steady, &history));
   cluster.DemandEnd("the tables cannot be read although all has healed");
@@ -136,8 +162,9 @@ Scenario SqlSerialScenario() {
        "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded",
        "txn.block_follows", "txn.lock_deferred"},
       {"us", "us", "us-west"}};
-  for (const serial::Piece& piece : serial::Repertoire()) {
-    scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
+  for (const auto* const pieces : {&serial::Repertoire(), &serial::Races()}) {
+    for (const serial::Piece& piece : *pieces)
+      scenario.required_probes.push_back(absl::StrCat("serial.piece.", piece.name));
   }
   return scenario;
 }
