@@ -99,6 +99,7 @@ class _Writer:
         for table in BEFORE_TRAITS:
             self._add(self._expand(table, picks))
         traits = [self._trait(trait) for trait in case.traits]
+        self._add(self._expand("reload", picks))
         self._add(self._expand("statistics", picks))
         return Case(picks, traits, [self._group(group) for group in case.groups])
 

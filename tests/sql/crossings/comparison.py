@@ -4,6 +4,7 @@ import contextlib
 import io
 import itertools
 import re
+import subprocess
 from collections import Counter
 from typing import NamedTuple
 
@@ -12,9 +13,10 @@ import psycopg2
 import cases
 import extended_protocol
 from cases import Case, Purpose, Step
-from databases import Database
+from databases import POSTGRESQL, Database
 from grammar import Unfit
 from outcomes import SUCCESS, Outcome, Pair, agree, explanation
+from table_entries import RELOAD, RELOAD_FROM_POSTGRESQL
 
 PREAMBLE = """CREATE EXTENSION pg_trgm;
 CREATE EXTENSION citext;
@@ -52,6 +54,7 @@ class Session:
     """A connection that works in a schema of its own, and drops it when it closes."""
 
     def __init__(self, database: Database, schema: str) -> None:
+        self.database = database
         self.schema = schema
         self.connection = psycopg2.connect(
             host="127.0.0.1", port=database.port, user="postgres", dbname=database.name,
@@ -83,6 +86,20 @@ class Session:
         except psycopg2.Error as error:
             return Outcome(error.pgcode or "08006", str(error).partition("\n")[0])
 
+    def dump(self) -> str:
+        """Returns a script that replaces the schema with what pg_dump writes of it."""
+        script = self.database.run(f"{POSTGRESQL}/pg_dump", "--schema", self.schema)
+        return f"DROP SCHEMA {self.schema} CASCADE;\n{script}"
+
+    def load(self, script: str) -> Outcome:
+        done = subprocess.run(
+            ["psql", "-Xq", "-v", "ON_ERROR_STOP=1", "-v", "VERBOSITY=verbose"], input=script,
+            env=self.database.environment(), capture_output=True, text=True, check=False,
+        )
+        error = re.search(r"ERROR:  (\w{5}): (.*)", done.stderr)
+        assert error or done.returncode == 0, done.stderr
+        return Outcome(error[1], error[2]) if error else Outcome()
+
     def _copy(self, statement: str) -> Outcome:
         command, _, data = statement.partition("\n")
         file = io.StringIO(data.removesuffix("\\."))
@@ -95,11 +112,15 @@ def for_isochron(text: str) -> str:
     return _ONLY_OURS.sub(r"\1", text)
 
 
-def _run(ours: Session, theirs: Session, statement: str, step: Step) -> Pair:
+def run_on_both(ours: Session, theirs: Session, statement: str, marks: frozenset[str]) -> Pair:
+    if statement in (RELOAD, RELOAD_FROM_POSTGRESQL):
+        script = theirs.dump()
+        mine = ours.load(ours.dump() if statement == RELOAD else script)
+        return Pair(statement, marks, mine, theirs.load(script))
     mine = ours.run(for_isochron(statement))
     if not _ONLY_OURS.fullmatch(statement):
-        return Pair(statement, step.marks, mine, theirs.run(statement))
-    return Pair(statement, step.marks, mine, Outcome(SUCCESS, mine.tag))
+        return Pair(statement, marks, mine, theirs.run(statement))
+    return Pair(statement, marks, mine, Outcome(SUCCESS, mine.tag))
 
 
 def compare(servers: Servers, steps: list[Step], tally: Counter[str]) -> Difference | None:
@@ -114,7 +135,7 @@ def compare(servers: Servers, steps: list[Step], tally: Counter[str]) -> Differe
             if step.purpose == Purpose.RECOVER and not theirs.has_failed():
                 continue
             for statement in step.statements:
-                pair = _run(ours, theirs, statement, step)
+                pair = run_on_both(ours, theirs, statement, step.marks)
                 tally["statements"] += 1
                 if not agree(pair) and explanation(pair):
                     tally["explained"] += 1
@@ -159,7 +180,7 @@ def shrink(servers: Servers, case: Case, found: Difference) -> Difference:
             return found
 
 
-def _describe(outcome: Outcome, other: Outcome) -> str:
+def describe(outcome: Outcome, other: Outcome) -> str:
     if outcome.state != SUCCESS:
         return f"{outcome.state} {outcome.tag}"
     if own := list((Counter(outcome.rows) - Counter(other.rows)).elements()):
@@ -180,7 +201,7 @@ def report(seed: int, found: Difference) -> str:
     return "\n".join([
         f"-- FAILED seed {seed}",
         *lines,
-        f"-- Isochron:   {_describe(pair.ours, pair.theirs)}",
-        f"-- PostgreSQL: {_describe(pair.theirs, pair.ours)}",
+        f"-- Isochron:   {describe(pair.ours, pair.theirs)}",
+        f"-- PostgreSQL: {describe(pair.theirs, pair.ours)}",
         "",
     ])

@@ -1,19 +1,25 @@
-"""Runs seeded scripts on a node and on PostgreSQL, and prints each difference as a small script."""
+"""Runs seeded scripts and trials on a node and on PostgreSQL, and prints each difference."""
 
 import argparse
 import contextlib
 import multiprocessing
+import re
 import signal
 import sys
 import time
+import zlib
 from collections import Counter
 from typing import Iterator
 
 import cases
 import databases
+from call_trials import call_trials
 from comparison import PREAMBLE, Servers, compare, for_isochron, report, shrink
+from trials import Bench, Trial, report_trial
+from type_trials import dump_trials, pair_trials
 
 SKIPPED = 77
+TRIALS_PER_SEED = 4
 
 
 def lies_in_files(seed: int) -> bool:
@@ -40,33 +46,60 @@ def start_servers(binary: str, together: bool = False) -> Iterator[Servers]:
         yield Servers(ours, _prepared(theirs, PREAMBLE))
 
 
+def all_trials(bench: Bench) -> list[Trial]:
+    """Returns the trials in an order that mixes their kinds."""
+    listed = [*call_trials(bench.servers), *pair_trials(), *dump_trials()]
+    return sorted(listed, key=lambda trial: zlib.crc32(trial.name.encode()))
+
+
+def _run_script(servers: Servers, seed: int, without: str, tally: Counter[str]) -> None:
+    case = cases.draw(seed, frozenset(without.split(",")))
+    if found := compare(servers, cases.script(case)[1], tally):
+        tally["differences"] += 1
+        try:
+            found = shrink(servers, case, found)
+        finally:  # If the node has crashed, the whole script is all there is.
+            print(report(seed, found) + _note(seed), flush=True)
+
+
+def _note(seed: int) -> str:
+    return "-- The node has --tiny-files.\n" if lies_in_files(seed) else ""
+
+
 def run_seeds(flags: argparse.Namespace, seeds: range, deadline: float) -> None:
     """Goes on past differences, and then exits with status 1."""
     tally: Counter[str] = Counter()
-    without = frozenset(flags.without.split(","))
-    with (
-        start_servers(flags.binary, flags.together) as usual,
-        start_node(flags.binary, flags.together, "--tiny-files") as with_files,
-    ):
+    with contextlib.ExitStack() as running:
+        usual = running.enter_context(start_servers(flags.binary, flags.together))
+        node = running.enter_context(start_node(flags.binary, flags.together, "--tiny-files"))
+        servers = [usual, usual._replace(ours=node)]
+        benches = [
+            running.enter_context(contextlib.closing(Bench(pair, f"trials{number}")))
+            for number, pair in enumerate(servers)
+        ]
+        trials = [one for one in all_trials(benches[0]) if re.search(flags.sweep or "", one.name)]
+        if flags.sweep is not None:
+            seeds = seeds[: len(range(seeds[0] - flags.seeds[0], len(trials), seeds.step))]
+        share = TRIALS_PER_SEED if flags.sweep is None else 1
         for seed in seeds:
-            servers = usual._replace(ours=with_files) if lies_in_files(seed) else usual
-            case = cases.draw(seed, without)
-            if found := compare(servers, cases.script(case)[1], tally):
-                tally["differences"] += 1
-                try:
-                    found = shrink(servers, case, found)
-                finally:  # If the node has crashed, the whole script is all there is.
-                    note = "-- The node has --tiny-files.\n" if lies_in_files(seed) else ""
-                    print(report(seed, found) + note, flush=True)
+            if flags.sweep is None:
+                _run_script(servers[lies_in_files(seed)], seed, flags.without, tally)
+            bench = benches[lies_in_files(seed)]
+            for position in range(seed * share, (seed + 1) * share):
+                for found in bench.run(trials[position % len(trials)], tally):
+                    tally["differences"] += 1
+                    print(report_trial(seed, found) + _note(seed), flush=True)
             tally["seeds"] += 1
             if time.monotonic() > deadline:
                 break
+    last = (tally["seeds"] - 1) * seeds.step
     print(
-        f"{tally['seeds']} seeds from {seeds[0]} to {seed}: {tally['statements']} statements, "
-        f"{tally['errors']} expected errors, {tally['explained']} explained differences, "
-        f"{tally['differences']} other differences"
+        f"{tally['seeds']} seeds from {seeds.start} to {seeds.start + last}, "
+        f"with {tally['trials']} of {len(trials)} trials: "
+        f"{tally['statements']} statements, {tally['errors']} expected errors, "
+        f"{tally['explained']} explained differences, {tally['differences']} other differences"
     )
-    sys.exit(1 if tally["differences"] else 0)
+    sys.exit(1 if tally["differences"] or not trials else 0)
 
 
 def seed_range(text: str) -> range:
@@ -84,6 +117,8 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=1, help="the number of pairs of servers")
     parser.add_argument("--without", default="", help="draw no entry with these marks or facts")
     parser.add_argument("--together", action="store_true", help="put all tables into one shard")
+    parser.add_argument("--sweep", metavar="PATTERN", help="run no scripts, and once each trial "
+                        "whose name has this regular expression, with one seed for each")
     flags = parser.parse_args()
     if not databases.HAS_POSTGRESQL:
         print("PostgreSQL 15 is not installed, so there is nothing to compare with.")

@@ -9,10 +9,12 @@ from unittest import mock
 import cases
 import databases
 import table_entries
+import trial_outcomes
 from comparison import Session, compare, for_isochron, report, shrink
-from crossings import SKIPPED, start_servers
+from crossings import SKIPPED, all_trials, start_servers
 from grammar import Pick
 from outcomes import Outcome, Pair, agree, explanation
+from trials import Bench, Check, Trial
 
 
 def all_picks(picks):
@@ -65,11 +67,44 @@ class OutcomesTest(unittest.TestCase):
         self.assertFalse(explained("bigint[] && text[]"))
         self.assertFalse(explained("numeric & integer"))
 
+    def test_a_trial_explains_no_value_and_no_internal_error(self):
+        def explained(ours, theirs):
+            pair = Pair("SELECT \"avg\"('infinity')", frozenset(), ours, theirs)
+            return trial_outcomes.explanation(pair) is not None
+
+        self.assertTrue(explained(Outcome("22003"), Outcome("22P02")))
+        self.assertFalse(explained(Outcome(rows=("1",)), Outcome(rows=("2",))))
+        self.assertFalse(explained(Outcome("XX000"), Outcome("22P02")))
+        self.assertFalse(explained(Outcome("0A000"), Outcome()))
+        self.assertFalse(explained(Outcome("42883", "function avg(date) does not"), Outcome()))
+        self.assertFalse(explained(Outcome(), Outcome("22012", "division by zero")))
+
 
 class GeneratorTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.servers = cls.enterClassContext(start_servers(BINARY))
+        cls.bench = cls.enterClassContext(contextlib.closing(Bench(cls.servers, "trials")))
+        cls.trials = {trial.name: trial for trial in all_trials(cls.bench)}
+
+    def test_the_catalogs_give_each_form_of_call(self):
+        for name in [
+            "metaphone(text, int4)", "lower(bytes)", "(int2) << (int4)", "CAST(inet AS text)",
+            "sum(float4)", "unnest(_text)", "lag(text, int4)", "percentile_cont(float8, interval)",
+        ]:
+            self.assertIn(f"call {name}", self.trials)
+
+    def test_no_construct_fails_for_texts(self):
+        for name in ["pair text varchar", "dump varchar", "move text"]:
+            tally = Counter()
+            self.assertEqual([], self.bench.run(self.trials[name], tally))
+            self.assertEqual((0, 0), (tally["errors"], tally["explained"]), name)
+
+    def test_an_error_for_one_value_hides_no_other_value(self):
+        parts = ["SELECT 1 / 0", "SELECT 1 /*isochron + 1*/"]
+        trial = Trial("planted", lambda: [Check(" UNION ALL ".join(parts), parts)])
+        found = self.bench.run(trial, Counter())
+        self.assertEqual(parts[1:], [one.pair.statement for one in found])
 
     def test_every_entry_is_drawn(self):
         missing = {(name, n) for name, table in cases.TABLES.items() for n in range(len(table))}

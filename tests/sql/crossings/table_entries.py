@@ -8,6 +8,7 @@ Every shape has the columns id, k, v and s. No two rows have the same id. The fa
     large        t has more rows than a batch; `small` is a dozen
     unique       s has a unique index or an exclusion constraint
     rival        s has a unique index that is deferrable, or has another collation
+    listed       s has a unique index with a predicate from LISTED
     picky        a write may skip or refuse some rows, so it matters which rows it meets
     sequential   the order in which rows are inserted shows in the table
     deferred     checks or triggers may be pending until the commit
@@ -16,6 +17,10 @@ Every shape has the columns id, k, v and s. No two rows have the same id. The fa
 """
 
 from grammar import Entries, Entry, Tables
+
+# These stand for replacing the session's schema with its dump, from the same server or the other.
+RELOAD = "\\! pg_dump --clean | psql -q"
+RELOAD_FROM_POSTGRESQL = "\\! pg_dump --clean $POSTGRESQL_URL | psql -q"
 
 _COLUMNS = "k int, v {v_type}, s {s_type}"
 _KEYED = f"t (id int PRIMARY KEY, {_COLUMNS})"
@@ -158,6 +163,8 @@ INDEXES = [
     _index("(s DESC NULLS LAST)", f"s {_ANY_TEXT}"),
     Entry("CREATE INDEX ON t (k) INCLUDE (v)", probe=f"SELECT k, v FROM t WHERE k {_ANY_NUMBER}"),
     _index("(k) WHERE v > 2", f"k {_ANY_NUMBER} AND v > 2"),
+    _index("(v) WHERE k IN (1, 2, 4)", f"v {_ANY_NUMBER} AND k IN (1, 2)"),
+    _index("(k) WHERE s NOT IN ('Ab1', '3')", f"k {_ANY_NUMBER} AND s NOT IN ('Ab1', '3')"),
     _index("((v::bigint::sized)) WHERE k::parity = 1::bigint",
            "v::bigint::sized = 'high' AND k::parity = 1::bigint"),
     _index("((v + k))", f"v + k {_ANY_NUMBER}"),
@@ -205,6 +212,9 @@ INDEXES = [
     ),
 ]
 
+# pg_dump writes these predicates in other words.
+LISTED = ["s IN ('Ab1', 'Ab6', 'b c2')", "s NOT IN ('Ab1', '3')", "s IS NOT DISTINCT FROM 'Ab1'"]
+
 CONSTRAINTS: Entries = [
     Entry("ALTER TABLE t ADD CHECK ({v < 12 | v + k < 14}) { | NOT VALID}", gives="picky"),
     Entry(
@@ -222,6 +232,13 @@ CONSTRAINTS: Entries = [
     Entry(
         "ALTER TABLE t ADD UNIQUE (s) DEFERRABLE { | INITIALLY DEFERRED}",
         unless="partitioned", gives="unique picky deferred postponed rival", probe=_ALL_TEXTS,
+    ),
+    *(
+        Entry(
+            f"CREATE UNIQUE INDEX ON t (s) WHERE {predicate}", 0.7, unless="partitioned listed",
+            gives=f"unique picky listed listed{number}", probe=_ALL_TEXTS,
+        )
+        for number, predicate in enumerate(LISTED)
     ),
     Entry("CREATE UNIQUE INDEX ON t2 (s)", needs="partitioned", gives="unique picky"),
     Entry(
@@ -344,6 +361,12 @@ TABLES: Tables = {
     "columns": COLUMNS,
     "size": SIZES,
     "front": FRONTS,
+    "reload": [
+        Entry("", 6),
+        Entry(RELOAD, unless="temporary", gives="reloaded"),
+        Entry(RELOAD, 8, needs="listed", unless="temporary", gives="reloaded"),
+    ],
+    "listed_rows": [Entry(text, needs=f"listed{number}") for number, text in enumerate(LISTED)],
     "statistics": ["", Entry("ANALYZE t, u", 2)],
     "settings": [
         Entry("", 5),

@@ -262,6 +262,8 @@ TABLES: Tables = {
         Entry("(id) DO UPDATE SET {on_conflict} WHERE {{plain} | x.v < excluded.v}",
               marks="conflict_condition"),
         Entry("(s) DO {NOTHING | UPDATE SET {on_conflict}}", 2, needs="arbiter", unless="rival"),
+        Entry("(s) WHERE {listed_rows} DO {NOTHING | UPDATE SET {on_conflict}}", 12,
+              needs="listed", unless="rival arbiter"),
     ],
     "on_conflict": [
         Entry("v = x.v + excluded.v", 2),
