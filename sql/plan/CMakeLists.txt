@@ -7,7 +7,7 @@ add_floor(
           logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
           date_bounds.cc partition_pruning.cc
-          partition_tree.cc
+          partition_tree.cc spellings.cc
           bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/comparison_binder.cc
           bind/expression_binder.cc

@@ -4,6 +4,7 @@
 
 #include "sql/expression/literals.h"
 #include "sql/expression/shared_operands.h"
+#include "sql/plan/spellings.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/text/collation.h"
 
@@ -54,6 +55,28 @@ struct SameNode {
     return true;
   }
 };
+
+bool AreSameTrees(const Expression& a, const Expression& b) {
+  if (a.node.index() != b.node.index()) return false;
+  if (!std::visit(SameNode{a, b}, a.node)) return false;
+  const std::vector<ExpressionPtr> parts = PartsOf(a);
+  std::vector<ExpressionPtr> others = PartsOf(b);
+  if (const auto* let = std::get_if<LetExpression>(&b.node)) {
+    // The bodies are compared with one name for both operands.
+    const OperandRef same{std::get<LetExpression>(a.node).id};
+    others.back() = WithOperandCopied(
+        {.id = let->id, .operand = MakeExpression(kUnknownType, same), .body = let->body});
+  }
+  return std::equal(parts.begin(), parts.end(), others.begin(), others.end(),
+                    [](const auto& part, const auto& other) { return Alike(*part, *other); });
+}
+
+size_t CountTerms(const Expression& expression) {
+  if (const auto* const all = std::get_if<AndExpression>(&expression.node))
+    return all->terms.size();
+  const auto* const any = std::get_if<OrExpression>(&expression.node);
+  return any != nullptr ? any->terms.size() : 0;
+}
 
 }  // namespace
 
@@ -128,18 +151,8 @@ bool AlikeButForType(const Expression& a, const Expression& b) {
         return a.type == b.type && literals->AreSame(a, b);
     }
   }
-  if (a.node.index() != b.node.index()) return false;
-  if (!std::visit(SameNode{a, b}, a.node)) return false;
-  const std::vector<ExpressionPtr> parts = PartsOf(a);
-  std::vector<ExpressionPtr> others = PartsOf(b);
-  if (const auto* let = std::get_if<LetExpression>(&b.node)) {
-    // The bodies are compared with one name for both operands.
-    const OperandRef same{std::get<LetExpression>(a.node).id};
-    others.back() = WithOperandCopied(
-        {.id = let->id, .operand = MakeExpression(kUnknownType, same), .body = let->body});
-  }
-  return std::equal(parts.begin(), parts.end(), others.begin(), others.end(),
-                    [](const auto& part, const auto& other) { return Alike(*part, *other); });
+  const bool same_shape = a.node.index() == b.node.index() && CountTerms(a) == CountTerms(b);
+  return same_shape ? AreSameTrees(a, b) : SpellOneCondition(a, b, AreSameTrees);
 }
 
 bool EqualValuesMayDiffer(const Type& type) {

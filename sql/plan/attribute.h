@@ -60,8 +60,8 @@ AttributeSet AttributesOf(const std::vector<ExpressionPtr>& expressions);
 // Returns the attributes of those expressions that are a column and nothing more.
 AttributeSet PlainColumnsAmong(const std::vector<ExpressionPtr>& expressions);
 
-// Whether the expressions are structurally equal. Unless volatile, they then have the same value on
-// the same row.
+// Whether the expressions are structurally equal, or spell one condition (spellings.h). Unless
+// volatile, they then have the same value on the same row.
 bool Alike(const Expression& a, const Expression& b);
 
 // Like Alike(), but ignores a change of type by Relabelled().

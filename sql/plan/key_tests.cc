@@ -11,6 +11,7 @@
 #include "sql/plan/date_bounds.h"
 #include "sql/plan/estimates.h"
 #include "sql/plan/partition_tree.h"
+#include "sql/plan/spellings.h"
 #include "sql/plan/system_view.h"
 #include "sql/rows/extent.h"
 
@@ -139,17 +140,6 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
 }
 
 // The elements of a constant array, which an index can look up one by one.
-std::optional<std::vector<ExpressionPtr>> ElementsOf(const ExpressionPtr& array) {
-  if (const auto* const written = As<ArrayExpression>(array)) return written->elements;
-  const Constant* const constant = As<Constant>(array);
-  if (constant == nullptr || constant->value.is_null()) return std::nullopt;
-  const Type type = ElementTypeOf(array->type);
-  std::vector<ExpressionPtr> elements;
-  for (const Datum& element : constant->value.array().elements)
-    elements.push_back(MakeConstant(type, element));
-  return elements;
-}
-
 void AddMembershipTest(const TableColumns& table, const ExpressionPtr& operand,
                        const std::vector<ExpressionPtr>& values, size_t number,
                        std::vector<KeyTest>* tests) {

@@ -11,6 +11,7 @@
 #include "sql/expression/function.h"
 #include "sql/plan/attribute.h"
 #include "sql/plan/date_bounds.h"
+#include "sql/plan/spellings.h"
 
 namespace sql {
 
@@ -60,17 +61,6 @@ struct KeyFacts {
     return false;
   }
 };
-
-Comparison OppositeOf(Comparison comparison) {
-  constexpr std::pair<Comparison, Comparison> kOpposites[] = {
-      {Comparison::kEqual, Comparison::kNotEqual},
-      {Comparison::kLess, Comparison::kGreaterEqual},
-      {Comparison::kGreater, Comparison::kLessEqual}};
-  for (const auto& [one, other] : kOpposites) {
-    if (comparison == one || comparison == other) return comparison == one ? other : one;
-  }
-  return comparison;
-}
 
 // Returns the value if it is the same for all rows, and can be computed now.
 std::optional<Datum> ValueForPruning(const ExpressionPtr& value, size_t width,

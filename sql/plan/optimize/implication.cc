@@ -4,7 +4,9 @@
 #include <optional>
 #include <vector>
 
+#include "sql/plan/conditions.h"
 #include "sql/plan/key_tests.h"
+#include "sql/plan/spellings.h"
 
 namespace sql {
 
@@ -34,6 +36,16 @@ std::optional<ConstantTest> TestAgainst(ConstantTest test,
 std::optional<ConstantTest> AsConstantTest(const ExpressionPtr& condition) {
   if (const auto* in = As<InExpression>(condition))
     return TestAgainst({.operand = in->operand, .type = in->equal->arguments[0]}, in->values);
+  if (const auto* any = As<ArrayComparisonExpression>(condition)) {
+    const Comparison comparison = any->function->comparison;
+    const auto elements =
+        any->all || comparison == Comparison::kNone ? std::nullopt : ElementsOf(any->array);
+    if (elements && !elements->empty()) {
+      return TestAgainst(
+          {.operand = any->operand, .comparison = comparison, .type = any->function->arguments[0]},
+          *elements);
+    }
+  }
   const Call* const call = As<Call>(condition);
   if (call != nullptr && call->function->comparison != Comparison::kNone) {
     const size_t side = IsConstantOrParameter(call->arguments[0]) ? 1 : 0;
@@ -87,6 +99,11 @@ bool TestImplies(const ConstantTest& known, const ConstantTest& wanted, Premises
 bool IsStrictIn(const ExpressionPtr& expression, const Expression& operand) {
   if (AlikeButForType(*expression, operand)) return true;
   if (const auto* in = As<InExpression>(expression)) return IsStrictIn(in->operand, operand);
+  if (const auto* any = As<ArrayComparisonExpression>(expression)) {
+    if (!any->function->strict || !IsStrictIn(any->operand, operand)) return false;
+    const auto elements = ElementsOf(any->array);
+    return elements && !elements->empty();
+  }
   const Call* const call = As<Call>(expression);
   return call != nullptr && call->function->strict &&
          std::ranges::any_of(call->arguments, [&](const ExpressionPtr& argument) {
@@ -104,8 +121,12 @@ bool Implies(const ExpressionPtr& condition, const ExpressionPtr& predicate, Pre
   const auto suffices = [&](const ExpressionPtr& term) {
     return Implies(term, predicate, premises);
   };
-  if (const auto* all = As<AndExpression>(predicate))
-    return std::ranges::all_of(all->terms, follows);
+  if (const auto* all = As<AndExpression>(predicate)) {
+    // One term, such as a NOT IN, may spell the whole predicate.
+    const auto is_it = [&](const ExpressionPtr& term) { return Alike(*term, *predicate); };
+    return std::ranges::all_of(all->terms, follows) ||
+           std::ranges::any_of(TermsOf(condition), is_it);
+  }
   if (const auto* any = As<OrExpression>(condition))
     return std::ranges::all_of(any->terms, suffices);
   if (const auto* all = As<AndExpression>(condition))

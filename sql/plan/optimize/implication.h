@@ -1,7 +1,7 @@
 // Proves that a query's conditions imply the predicate of a partial index.
 //
-// The proof knows equal terms, AND, OR, IS NOT NULL, and comparisons and IN lists with constants
-// or parameters. It may miss an implication, but never claims a false one.
+// The proof knows equal terms, AND, OR, IS NOT NULL, and comparisons, IN and ANY with constants or
+// parameters. It may miss an implication, but never claims a false one.
 #ifndef SQL_PLAN_OPTIMIZE_IMPLICATION_H_
 #define SQL_PLAN_OPTIMIZE_IMPLICATION_H_
 
