@@ -88,7 +88,8 @@ class Session:
 
     def dump(self) -> str:
         """Returns a script that replaces the schema with what pg_dump writes of it."""
-        script = self.database.run(f"{POSTGRESQL}/pg_dump", "--schema", self.schema)
+        # With --schema, the dump would lack the casts.
+        script = self.database.run(f"{POSTGRESQL}/pg_dump", "--exclude-schema", "public")
         return f"DROP SCHEMA {self.schema} CASCADE;\n{script}"
 
     def load(self, script: str) -> Outcome:
@@ -116,7 +117,9 @@ def run_on_both(ours: Session, theirs: Session, statement: str, marks: frozenset
     if statement in (RELOAD, RELOAD_FROM_POSTGRESQL):
         script = theirs.dump()
         mine = ours.load(ours.dump() if statement == RELOAD else script)
-        return Pair(statement, marks, mine, theirs.load(script))
+        loaded = theirs.load(script)
+        assert loaded.state == SUCCESS, f"PostgreSQL cannot load its own dump: {loaded.tag}"
+        return Pair(statement, marks, mine, loaded)
     mine = ours.run(for_isochron(statement))
     if not _ONLY_OURS.fullmatch(statement):
         return Pair(statement, marks, mine, theirs.run(statement))

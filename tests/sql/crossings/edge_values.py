@@ -221,6 +221,7 @@ WORDS = {
         r"(digest/2|hmac/3)": "md5 | sha1 | sha224 | SHA512",
         r"(en|de)crypt/3|(en|de)crypt_iv/4": "aes | aes-ecb/pad:none | 3des",
         r"crypt/2": "ab | $1$salt | $2a$04$abcdefghijklmnopqrstuu",
+        r"crosstab\d/1": "VALUES ('a', 'b', 'c'), ('a', 'd', NULL), (NULL, 'e', 'f') | SELECT 1",
         r"format/1": "%s | %I %L | %2$s %1$5s | %-*s. | %% | %",
         r"(is_)?normalized?/2": "NFC | NFD | NFKC | NFKD",
         r"(xpath|xpath_exists|xmlexists)/1": "/a | //text() | count(//*) | /a/@b | string(/) | 1=1",

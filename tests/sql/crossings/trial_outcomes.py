@@ -21,7 +21,7 @@ AVOIDED = {
     r"\"(num)?multirange\".*2\.00": "equal bounds",
     r"::box\) \* \('\(0,0\)'": "the corner that has a negative zero",
     r"\"cube(_enlarge)?\".*'(NaN|-?Infinity)'": "whether a cube with a NaN is written as a point",
-    r"CAST\('unaccent'::regdictionary AS (int|oid)": "the OID of an extension's object",
+    r"(CAST|send\")\('unaccent'::regdictionary( AS (int|oid)|\))": "the OID of an extension's object",
     r"\"age\"\([^,]*\)$": "the present time",
     # In PostgreSQL an integer overflows without an error, or a float rounds past a bound.
     rf"\"(levenshtein\w*|make_interval|subarray)\".*{_HUGE}": "sums of huge integers",
@@ -33,8 +33,13 @@ AVOIDED = {
     r"\"width_bucket\".*'(5e-324|1.7e308|9{20}.995)'": "a value next to a bound",
     # PostgreSQL's shortcuts assume that no cost is negative.
     r"\"levenshtein_less_equal\".*'-\d+'::int4": "negative costs",
+    # The manual says that citext knows all of Unicode's letters under every collation.
+    r"\"(translate|replace|split_part)\".*[Éé]'::citext.*COLLATE \"C\"": "citext in bytes",
+    # PostgreSQL forgets to pad the result.
+    r"CAST\(''::\"char\" AS char\(": "an empty character",
     # These would take seconds.
     r"\"(lpad|rpad|repeat|polygon|format)\".*'1677721[67]'": "results of many megabytes",
+    r"\"repeat\"\(''.*'2147483647'": "billions of empty texts",
 }
 
 # Of these results, only a part is defined. Each key matches the name of a function.
@@ -105,6 +110,12 @@ EXPLAINED = [
     _refused("sql", "@? and @@ report a variable of the path.", r"\) @[?@] \(.*\$a", "42704"),
     _refused("sql", "An ltxtquery does not end at a character that it cannot read.",
              r"😀.* AS ltxtquery", "42601"),
+    _refused("sql", "A zone is less than 16 hours from UTC.",
+             r"\"timezone\"\('24:00'::interval, .*timetz", "22009"),
+    _refused("sql", "A date is no MAC address.", "of_macaddr b",
+             r'22P02 invalid input syntax for type macaddr: "\d{4}-\d\d-\d\d'),
+    _accepted("sql", "A literal takes the composite type that it is compared with.", "of_couple",
+              "0A000 input of anonymous composite types"),
     _accepted("sql", "A step that overflows in PostgreSQL does not here.",
               r"\"(to_char|sum|avg|degrees|radians|ll_to_earth|date_trunc|date_part|subpath)\"|"
               r"::inet\) - ",
@@ -115,6 +126,8 @@ EXPLAINED = [
     _accepted("sql", "The keys to remove may have two dimensions.", r"::jsonb\) - \('{{", "2202E"),
     _accepted("sql", "A literal that is compared several times takes each type in turn.",
               r"CASE '", "42883 operator does not exist: text = "),
+    _accepted("queries", "A condition matches more of its spellings.", r"(INTO|FROM) dumped",
+              "42803|42P10"),
     _accepted("contrib", "The operators of intarray accept nulls.", r"NULL}'::int4\[\]",
               "22004 array must not contain nulls"),
     _accepted("types", "A name yields to the collation of a column.", r"::name|of_name",

@@ -155,6 +155,8 @@ def _pair_checks(left: str, right: str) -> Iterator[Check]:
 
 def _dump_checks(name: str, reload: str) -> Iterator[Check]:
     kind = COLUMNS[name]
+    if name == "timestamptz":  # The manual says that a literal without a zone matches no index.
+        kind = kind._replace(values=["2000-01-01 00:00+00", "2024-11-03 01:30-04"])
     predicates = [_filled(predicate, kind, kind)[0] for predicate in PREDICATES]
     keys = [f"k{n}" for n in range(len(predicates))]
     columns = ", ".join(f"{key} int DEFAULT 1" for key in keys)
