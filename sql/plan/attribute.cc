@@ -59,6 +59,8 @@ struct SameNode {
 bool AreSameTrees(const Expression& a, const Expression& b) {
   if (a.node.index() != b.node.index()) return false;
   if (!std::visit(SameNode{a, b}, a.node)) return false;
+  if (const auto* const test = std::get_if<IsNullExpression>(&a.node))
+    return AlikeButForType(*test->operand, *std::get<IsNullExpression>(b.node).operand);
   const std::vector<ExpressionPtr> parts = PartsOf(a);
   std::vector<ExpressionPtr> others = PartsOf(b);
   if (const auto* let = std::get_if<LetExpression>(&b.node)) {

@@ -68,7 +68,9 @@ SpelledTerm AsSpelledTerm(const ExpressionPtr& test, bool negated) {
   if (const auto* const in = As<InExpression>(test))
     return list(*in->equal, false, in->operand, in->values);
   if (const auto* const quantified = As<ArrayComparisonExpression>(test)) {
-    if (auto elements = ElementsOf(quantified->array); elements && !elements->empty())
+    auto elements = ElementsOf(quantified->array);
+    if (!elements) elements = ElementsOf(Fold(quantified->array));  // It may have a cast.
+    if (elements && !elements->empty())
       return list(*quantified->function, quantified->all, quantified->operand,
                   *std::move(elements));
   }
@@ -136,12 +138,7 @@ bool AreSameTerms(const SpelledTerm& a, const SpelledTerm& b,
     const SpelledTerm &x = left[0], &y = right[0];
     if (x.IsJunction() || y.IsJunction()) continue;
     if (x.compares() || y.compares()) return x.compares() && y.compares() && same(x, y);
-    if (x.negated != y.negated) return false;
-    // A comparison with NULL may have relabelled its operand.
-    const auto* const x_is_null = As<IsNullExpression>(x.operand);
-    const auto* const y_is_null = As<IsNullExpression>(y.operand);
-    return x_is_null && y_is_null ? AlikeButForType(*x_is_null->operand, *y_is_null->operand)
-                                  : same_tests(*x.operand, *y.operand);
+    return x.negated == y.negated && same_tests(*x.operand, *y.operand);
   }
   return false;
 }
