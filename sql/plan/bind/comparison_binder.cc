@@ -47,10 +47,13 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
     return name == "=" ? MakeAnd(std::move(terms))
                        : MakeExpression(kBooleanType, OrExpression{std::move(terms)});
   }
-  if (name != "<" && name != "<=" && name != ">" && name != ">=")
+  // A dump names the schema of an extension's operator.
+  const std::string schema = name.substr(0, name.rfind('.') + 1);
+  const std::string sign = name.substr(schema.size());
+  if (sign != "<" && sign != "<=" && sign != ">" && sign != ">=")
     return NotSupported(absl::StrCat("operator ", name, " between rows"), position);
   // Rows compare lexicographically: the first unequal pair of columns decides.
-  const std::string strict = name.substr(0, 1);
+  const std::string strict = schema + sign.front();
   ASSIGN_OR_RETURN(ExpressionPtr decided,
                    resolver.MakeOperator(name, {left.back(), right.back()}, position));
   for (size_t i = left.size() - 1; i-- > 0;) {
@@ -58,7 +61,7 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
     const std::vector<ExpressionPtr> pair = {shared.ShareUnlessSmall(left[i]),
                                              shared.ShareUnlessSmall(right[i])};
     ASSIGN_OR_RETURN(ExpressionPtr here, resolver.MakeOperator(strict, pair, position));
-    ASSIGN_OR_RETURN(ExpressionPtr equal, resolver.MakeOperator("=", pair, position));
+    ASSIGN_OR_RETURN(ExpressionPtr equal, resolver.MakeOperator(schema + "=", pair, position));
     decided = MakeExpression(
         kBooleanType,
         OrExpression{{std::move(here), MakeAnd({std::move(equal), std::move(decided)})}});
