@@ -510,7 +510,14 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeOperator(absl::string_view name,
     AddExtensionFunctions(*catalog_, "pg_catalog", name, &extended);
     candidates = extended;
   }
-  const Choice choice = ChooseFunction(candidates, arguments, types, true, user_casts_);
+  // As a name, a varchar or a char(n) would be cut. Beside a name, it is compared as a text.
+  std::vector<Type> compared = types;
+  for (size_t i = 0; i < 2 && types.size() == 2 && IsComparison(candidates); ++i) {
+    if (SameKind(types[1 - i], {TypeId::kName}) &&
+        (SameKind(types[i], {TypeId::kVarchar}) || SameKind(types[i], {TypeId::kBpchar})))
+      compared[i] = kTextType;
+  }
+  const Choice choice = ChooseFunction(candidates, arguments, compared, true, user_casts_);
   if (choice.result != Choice::Result::kFound) {
     return OperatorError(choice.result, name, types, position);
   }
