@@ -26,7 +26,7 @@ long double TangentOfDegrees(long double angle) {
   return SineOfDegrees(angle) / CosineOfDegrees(angle);
 }
 long double CotangentOfDegrees(long double angle) {
-  if (angle < 0) return -CotangentOfDegrees(-angle);
+  if (std::signbit(angle)) return -CotangentOfDegrees(-angle);
   return CosineOfDegrees(angle) / SineOfDegrees(angle);
 }
 
@@ -34,7 +34,8 @@ template <long double (*kFunction)(long double)>
 absl::StatusOr<double> OfDegrees(double angle) {
   if (std::isinf(angle)) return SqlError(sqlstate::kNumberOutOfRange, "input is out of range");
   const auto result = static_cast<double>(kFunction(angle));
-  return result == 0 ? 0 : result;  // No result is a negative zero.
+  if (kFunction == SineOfDegrees && angle == 0) return angle;
+  return result == 0 ? 0 : result;  // No other result is a negative zero.
 }
 
 template <long double (*kFunction)(long double)>

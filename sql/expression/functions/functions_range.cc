@@ -87,7 +87,10 @@ double Distance(int64_t a, int64_t b) {
   return (static_cast<double>(a) - static_cast<double>(b)) / kPerUnit;
 }
 
-double NumericDistance(const Decimal& a, const Decimal& b) { return a.ToDouble() - b.ToDouble(); }
+absl::StatusOr<double> NumericDistance(const Decimal& a, const Decimal& b) {
+  ASSIGN_OR_RETURN(const Decimal distance, Decimal::Subtract(a, b));
+  return distance.ToDouble();
+}
 
 // --- Checks of domains ---
 

@@ -247,6 +247,8 @@ absl::StatusOr<std::string> Unaccent(const Evaluation& in, Arguments arguments) 
   const std::string& text = arguments[arguments.size() - 1].text();
   const int64_t oid = arguments.size() > 1 ? arguments[0].integer() : kUnaccentDictionaryOid;
   ASSIGN_OR_RETURN(std::optional<std::string> plain, LexizeByOid(in, oid, text));
+  // Another kind of dictionary gives no lexeme for a stop word, which then stays.
+  if (plain == "" && !UsesUnaccent(*FindSearchObject(in.catalog(), oid))) return text;
   RETURN_IF_ERROR(CheckValueBytes(plain ? plain->size() : 0));
   return std::move(plain).value_or(text);
 }
