@@ -55,6 +55,10 @@ absl::StatusOr<Datum> ReadChar(const Type& type, BinaryReader* in) {
   return Datum(std::string(byte == '\0' ? 0 : 1, byte));
 }
 
+void SendChar(const Type& /*type*/, const Datum& value, std::string* out) {
+  out->push_back(value.text().empty() ? '\0' : value.text()[0]);
+}
+
 absl::StatusOr<Datum> ReadBytea(const Type& /*type*/, BinaryReader* in) {
   return Datum(std::string(in->ReadRest()));
 }
@@ -132,7 +136,7 @@ constexpr TypeRecord kStringTypeRecords[] = {
      .display_name = "\"char\"",
      .text = {StringFromText,
               [](auto&, auto& value, auto&, auto* out) { out->append(CharText(value.text())); }},
-     .binary = {ReadChar, SendHeldBytes},
+     .binary = {ReadChar, SendChar},
      .order = kByteOrder},
     {.id = TypeId::kCitext,
      .listing = {"citext", 14'900, 14'901, 46, -1, 'i', TypeCategory::kString},

@@ -32,6 +32,7 @@ TEST(BinaryFormatTest, MatchesPostgresql) {
       {"numeric", "-inf", "00000000f0000020"},
       {"text", "hä", "68c3a4"},
       {"char", "\\303", "c3"},
+      {"char", "", "00"},
       {"bytea", "\\x00ff", "00ff"},
       {"uuid", "a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11", "a0eebc999c0b4ef8bb6d6bb9bd380a11"},
       {"date", "2024-01-02", "0000223f"},
