@@ -21,7 +21,7 @@ AVOIDED = {
     r"\"(num)?multirange\".*2\.00": "equal bounds",
     r"::box\) \* \('\(0,0\)'": "the corner that has a negative zero",
     r"\"cube(_enlarge)?\".*'(NaN|-?Infinity)'": "whether a cube with a NaN is written as a point",
-    r"(CAST|send\")\('unaccent'::regdictionary( AS (int|oid)|\))": "the OID of an extension's object",
+    r"(CAST|send\")\('unaccent'::regdictionary( AS (int|oid)|\))": "an extension's OID",
     r"\"age\"\([^,]*\)$": "the present time",
     # In PostgreSQL an integer overflows without an error, or a float rounds past a bound.
     rf"\"(levenshtein\w*|make_interval|subarray)\".*{_HUGE}": "sums of huge integers",
@@ -42,7 +42,7 @@ AVOIDED = {
     r"\"repeat\"\(''.*'2147483647'": "billions of empty texts",
 }
 
-# Of these results, only a part is defined. Each key matches the name of a function.
+# Only a part of these results is defined. Each key matches the name of a function.
 COMPARED_AS = {
     r"(citext|ltree)_cmp": "sign({call})",
     r"a?(sin|cos|tan|cot)d|atan2d": "round({call}::numeric, 10)",

@@ -6,7 +6,7 @@ A trial is the same in every run, so a sweep of all trials sees whatever a seed 
 from collections import Counter
 from typing import Callable, Iterable, Iterator, NamedTuple, Sequence
 
-import psycopg2
+from psycopg2.extensions import new_type, register_type, string_types
 
 import edge_values
 from comparison import Servers, Session, describe, run_on_both
@@ -20,8 +20,8 @@ EXTENSIONS = """SELECT name FROM pg_available_extensions WHERE name IN (
   'ltree', 'pg_trgm', 'pgcrypto', 'tablefunc', 'unaccent', 'uuid-ossp') ORDER BY name"""
 
 # Values are compared as the servers write them.
-_AS_TEXT = psycopg2.extensions.new_type(
-    tuple(psycopg2.extensions.string_types), "AS_TEXT", lambda value, _: value
+_AS_TEXT = new_type(  # type: ignore[no-untyped-call]
+    tuple(string_types), "AS_TEXT", lambda value, _: value
 )
 
 
@@ -62,7 +62,7 @@ class Bench:
         self.ours, self.theirs = (Session(database, "trial") for database in self.servers)
         self.tables: set[str] = set()
         for session in self.ours, self.theirs:
-            psycopg2.extensions.register_type(_AS_TEXT, session.cursor)
+            register_type(_AS_TEXT, session.cursor)  # type: ignore[no-untyped-call]
             session.cursor.execute(SETTINGS)
 
     def close(self) -> None:
