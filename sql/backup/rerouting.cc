@@ -64,7 +64,7 @@ runtime::Task<absl::StatusOr<ReroutedRows>> RerouteRows(const RowJobContext* con
     for (size_t i = 0; i < row.size(); ++i) {
       if (source.columns[i] != PartitionTree::Leaf::kAbsent) row[i] = (*own)[source.columns[i]];
     }
-    const absl::StatusOr<size_t> target = tree->Route(row, *context->session);
+    const absl::StatusOr<size_t> target = co_await tree->AwaitRoute(&row, context->session.get());
     if (HasState(target.status(), sqlstate::kCheckViolation)) continue;
     CO_RETURN_IF_ERROR(target.status());
     if (&tree->leaves()[*target] == &source) continue;
