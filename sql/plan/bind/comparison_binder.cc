@@ -37,19 +37,19 @@ absl::StatusOr<ExpressionPtr> ExpressionBinder::Compare(const std::string& name,
          .hint = "Rows can be compared only with built-in operators.",
          .position = position});
   }
-  if (name == "=" || name == "<>") {
+  // A dump names the schema of an extension's operator.
+  const std::string schema = name.substr(0, name.rfind('.') + 1);
+  const std::string sign = name.substr(schema.size());
+  if (sign == "=" || sign == "<>") {
     std::vector<ExpressionPtr> terms;
     for (size_t i = 0; i < left.size(); ++i) {
       ASSIGN_OR_RETURN(ExpressionPtr term,
                        resolver.MakeOperator(name, {left[i], right[i]}, position));
       terms.push_back(std::move(term));
     }
-    return name == "=" ? MakeAnd(std::move(terms))
+    return sign == "=" ? MakeAnd(std::move(terms))
                        : MakeExpression(kBooleanType, OrExpression{std::move(terms)});
   }
-  // A dump names the schema of an extension's operator.
-  const std::string schema = name.substr(0, name.rfind('.') + 1);
-  const std::string sign = name.substr(schema.size());
   if (sign != "<" && sign != "<=" && sign != ">" && sign != ">=")
     return NotSupported(absl::StrCat("operator ", name, " between rows"), position);
   // Rows compare lexicographically: the first unequal pair of columns decides.
