@@ -139,7 +139,6 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
   }
 }
 
-// The elements of a constant array, which an index can look up one by one.
 void AddMembershipTest(const TableColumns& table, const ExpressionPtr& operand,
                        const std::vector<ExpressionPtr>& values, size_t number,
                        std::vector<KeyTest>* tests) {
