@@ -55,7 +55,9 @@ double Sign(double value) { return (value > 0) - (value < 0); }
 double Atan2(double y, double x) { return std::atan2(y, x); }
 double Cot(double value) { return 1 / std::tan(value); }
 constexpr double kDegree = M_PI / 180;
-double Degrees(double radians) { return radians / kDegree; }
+absl::StatusOr<double> Degrees(double radians) {
+  return CheckReal<double>(radians / kDegree, std::isinf(radians), radians == 0);
+}
 double Radians(double degrees) { return degrees * kDegree; }
 double Pi() { return M_PI; }
 absl::StatusOr<Datum> Random(const Evaluation& in) { return in.session->DrawFraction(); }

@@ -300,7 +300,11 @@ absl::StatusOr<Datum> Truncate(absl::string_view unit, const Type& type, const D
   }
   const int64_t timestamp = value.integer();
   if (IsInfinite(timestamp)) return value;
-  if (type.id == TypeId::kTimestamp) return Datum(TruncateTimestamp(*found, timestamp));
+  if (type.id == TypeId::kTimestamp) {
+    const int64_t start = TruncateTimestamp(*found, timestamp);
+    if (!IsTimestamp(start)) return SqlError(sqlstate::kDatetimeOverflow, "timestamp out of range");
+    return Datum(start);
+  }
   const int64_t offset = zone.OffsetAt(timestamp) * kPerSecond;
   const int64_t truncated = TruncateTimestamp(*found, timestamp + offset);
   // Units below a day keep the UTC offset, because a local time can be ambiguous. Larger units look

@@ -117,7 +117,7 @@ EXPLAINED = [
     _accepted("sql", "A literal takes the composite type that it is compared with.", "of_couple",
               "0A000 input of anonymous composite types"),
     _accepted("sql", "A step that overflows in PostgreSQL does not here.",
-              r"\"(to_char|sum|avg|degrees|radians|ll_to_earth|date_trunc|date_part|subpath)\"|"
+              r"\"(to_char|sum|avg|radians|ll_to_earth|date_trunc|date_part|subpath)\"|"
               r"::inet\) - ",
               r"2200[38] .*out of range|22023 invalid positions"),
     _accepted("sql", "A null start gives null.", r"\"array_position\".*NULL::int4", "22004|0A000"),
