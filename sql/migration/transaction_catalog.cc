@@ -77,18 +77,23 @@ absl::Status WriteMarkOfTakeover(txn::Transaction* transaction, Announcement* ch
   return transaction->Put(DefinitionKey(kBuiltInOwner), record);
 }
 
-// Stores the records that the catalog of version 0 has (DatabasesOfNewCluster()), unless the change
-// writes them anyway. The lock on the version row protects them too.
-absl::Status WriteFirstRecords(const Catalog& first, txn::Transaction* transaction,
-                               Announcement* change) {
-  if (first.version() != 0) return absl::OkStatus();
-  for (const DatabaseDefinition* const database : first.databases()) {
-    if (ResultsOf(*database).former || change->definitions.contains(database->id)) continue;
-    const std::string record = EncodeObject(*database);
-    change->definitions[database->id] = record;
-    RETURN_IF_ERROR(transaction->Put(DefinitionKey(database->id), record));
+// Returns the records that only the catalog of version 0 has (DatabasesOfNewCluster()). The first
+// change stores them, unless it writes them anyway.
+ChangedRecords FirstRecordsOf(const Catalog& committed, const ChangedRecords& written) {
+  ChangedRecords records;
+  if (committed.version() != 0) return records;
+  for (const DatabaseDefinition* const database : committed.databases()) {
+    if (!ResultsOf(*database).former && !written.contains(database->id))
+      records[database->id] = EncodeObject(*database);
   }
-  return absl::OkStatus();
+  return records;
+}
+
+bool HasRecords(const Catalog& catalog, const ChangedRecords& records) {
+  return std::ranges::all_of(records, [&catalog](const auto& record) {
+    const Object* const object = catalog.Find(record.first);
+    return object != nullptr && EncodeObject(*object) == record.second;
+  });
 }
 
 // The next read then takes the locks of a small change too, which saves a round trip.
@@ -476,6 +481,11 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   const bool uses_legacy_rows = !may_take_over && !committed_->holds_roles();
   Announcement change;
   CO_RETURN_IF_ERROR(WriteRecords(transaction, build_claim, uses_legacy_rows, &change));
+  const ChangedRecords first = FirstRecordsOf(*committed_, change.definitions);
+  for (const auto& [id, record] : first) {
+    change.definitions[id] = record;
+    CO_RETURN_IF_ERROR(transaction->Put(DefinitionKey(id), *record));
+  }
   if (!current()->is_standby()) {  // The first cluster deletes the expired rows of a standby.
     CO_RETURN_IF_ERROR(co_await WriteExpirySchedules(
         committed_, changes(), catalogs_.truetime().Now().middle(), transaction));
@@ -501,7 +511,7 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
     CO_RETURN_IF_ERROR(co_await Refresh());
     CO_RETURN_IF_ERROR(CheckStandby());
     if (last.version != committed_->version() || (uses_legacy_rows && committed_->holds_roles()) ||
-        !fence.Covers(*committed_, *current())) {
+        !fence.Covers(*committed_, *current()) || !HasRecords(*committed_, first)) {
       co_return absl::AbortedError("the catalog changed during the commit");
     }
     // SC-COMMENT: the records now have the comments that others have committed meanwhile.
@@ -509,7 +519,6 @@ Task<absl::Status> TransactionCatalog::WriteChanges(txn::Transaction* transactio
   }
   if (may_take_over && !committed_->holds_roles()) {
     CO_RETURN_IF_ERROR(WriteMarkOfTakeover(transaction, &change));
-    CO_RETURN_IF_ERROR(WriteFirstRecords(*committed_, transaction, &change));
   }
   CO_RETURN_IF_ERROR(co_await truetime.WaitUntilAfter(last.frozen_through));  // SC-SHORT-LEASE
   change.version = last.version + 1;
