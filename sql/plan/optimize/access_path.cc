@@ -95,6 +95,7 @@ void AddBound(KeyTest test, const KeyTest* other, std::optional<KeySpan::Bound> 
   for (KeySpan& span : match->spans)
     span.*end = {value, /*inclusive=*/Satisfies(test.comparison, 0), is_tested};
   test.exact &= !is_tested;
+  match->range = true;
   Imply(match, test);
 }
 
@@ -105,17 +106,15 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
   const KeyTest* const high = FindTest(tests, column, [](Comparison comparison) {
     return comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
   });
-  if (low == nullptr && high == nullptr) {
-    const KeyTest* const present = FindTest(
-        tests, column, [](Comparison comparison) { return comparison == Comparison::kNotEqual; });
-    if (present == nullptr) return;
-    match->range = true;
-    for (KeySpan& span : match->spans) span.not_null = true;
-    return Imply(match, *present);
-  }
-  match->range = true;
   if (low != nullptr) AddBound(*low, high, &KeySpan::low, match);
   if (high != nullptr) AddBound(*high, low, &KeySpan::high, match);
+  if (low != nullptr || high != nullptr) return;
+  const KeyTest* const present = FindTest(
+      tests, column, [](Comparison comparison) { return comparison == Comparison::kNotEqual; });
+  if (present == nullptr) return;
+  match->range = true;
+  for (KeySpan& span : match->spans) span.not_null = true;
+  Imply(match, *present);
 }
 
 void AddOverlap(const std::vector<KeyTest>& tests, size_t column, Match* match) {
