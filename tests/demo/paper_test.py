@@ -80,14 +80,15 @@ class QuickTest(PaperTest):
             self.assertEqual(list(self.folder.iterdir()), [])
 
     def test_an_interrupt_removes_the_data_and_keeps_the_old_page(self):
-        self.page.write_text("old")
+        old = "<title>The Spanner paper, repeated with Isochron</title>"  # Any other is refused.
+        self.page.write_text(old)
         process = self.start("--quick")
         until("a node", lambda: list(self.folder.glob("*/node1/isochron.log")))
         process.send_signal(signal.SIGTERM)
         process.communicate(timeout=LIMIT)  # A node that lived on would keep the pipe open.
         self.assertEqual(process.returncode, 1)
         self.assertEqual(list(self.folder.iterdir()), [self.page])
-        self.assertEqual(self.page.read_text(), "old")
+        self.assertEqual(self.page.read_text(), old)
 
 
 class LongTest(PaperTest):
