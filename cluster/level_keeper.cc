@@ -11,6 +11,7 @@
 #include "cluster/records.h"
 #include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
+#include "runtime/deadline.h"
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/log.h"
@@ -42,6 +43,8 @@ Task<absl::Status> ReadOrAbortFinalize(txn::Transaction* transaction, Levels own
   row.set_withdrawn_promises(row.withdrawn_promises() + 1);
   co_return PutLevelRow(transaction, row);
 }
+
+Task<absl::Status> AwaitPromise(runtime::Event* promised) { co_return co_await promised->Wait(); }
 
 }  // namespace
 
@@ -139,9 +142,12 @@ Task<void> LevelKeeper::SettleForgottenPromises() {
   while ((co_await promised_.Wait()).ok()) {
     promised_.Reset();
     while (levels_.promised > levels_.current) {
-      const uint64_t promises = promises_;
-      if (!(co_await runtime::SleepFor(kSettleAfter)).ok()) co_return;
-      if (promises == promises_) (co_await Settle()).IgnoreError();
+      // Each promise starts the pause again.
+      const absl::Status again =
+          co_await runtime::WithTimeout(kSettleAfter, AwaitPromise(&promised_));
+      if (!again.ok() && !absl::IsDeadlineExceeded(again)) co_return;
+      promised_.Reset();
+      if (!again.ok()) (co_await Settle()).IgnoreError();
     }
   }
 }
