@@ -370,6 +370,7 @@ TEST_F(PastRights, ThePrivilegeIsShownAndWaitsForItsLevel) {
   const std::string has = "SELECT has_parameter_privilege('isochron.read_timestamp', 'SET')";
   const std::string acl = "SELECT paracl FROM pg_parameter_acl";
   EXPECT_EQ(Ask("ann", has), "t");
+  Do("admin", "ALTER DATABASE isochron SET isochron.former_results = on");  // As below level 4.
   set_level(runtime::Level::k2);
   Do("admin", "GRANT SET ON PARAMETER isochron.read_timestamp TO dev");
   EXPECT_FALSE(cluster_.Run("admin", kWithhold).status().ok());

@@ -63,6 +63,8 @@ TEST_F(IdsAsValues, NewFormsWaitForLevel3) {
       "CREATE TABLE c (x text COLLATE \"en_US.utf8\")",
       "CREATE FUNCTION d() RETURNS float8 RETURN sind(30)",
       "CREATE PROCEDURE e(l int[]) BEGIN ATOMIC INSERT INTO t VALUES (unnest(l), 0); END"};
+  // The database is then as below level 4.
+  EXPECT_EQ(Ada("ALTER DATABASE isochron SET isochron.former_results = on"), "ALTER DATABASE");
   SetLevel(runtime::Level::k2);
   for (const char* const text : kTexts)
     EXPECT_THAT(Ada(text), testing::StartsWith("55000")) << text;
