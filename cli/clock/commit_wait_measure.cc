@@ -161,7 +161,7 @@ absl::Status Measuring::FindShards() {
 absl::StatusOr<std::string> Measuring::ChooseLeader(const std::string& shard,
                                                     const std::string& preferred) {
   ASSIGN_OR_RETURN(
-      const std::string node,
+      std::string node,
       AskValue(absl::StrCat(
           "SELECT node FROM isochron.nodes, isochron.shards WHERE shard = ", shard,
           " AND live AND NOT drained AND node = ANY (nodes) AND node <> ALL (witnesses || "
@@ -173,7 +173,7 @@ absl::StatusOr<std::string> Measuring::ChooseLeader(const std::string& shard,
 
 absl::Status Measuring::PlaceLeader(const CommitWaitShard& shard) {
   for (const Stopwatch watch;;) {
-    const absl::Status moved =
+    absl::Status moved =
         Run(absl::StrCat("SELECT isochron.transfer_leader(", shard.id, ", ", shard.leader, ")"));
     if (moved.ok() || absl::EndsWith(moved.message(), "leads shard " + shard.id + " already"))
       return absl::OkStatus();

@@ -111,33 +111,33 @@ struct Correction {
   // The types of the first two arguments. kUnknown fits any or none, and text any string.
   TypeId first;
   TypeId second;
+  bool of_letters;  // It applies only under a collation whose letters are those of ASCII.
   PlainBody body;
-  bool of_letters = false;  // It applies only under a collation whose letters are those of ASCII.
 };
 
 constexpr Correction kCorrections[] = {
-    {"hashtext", TypeId::kText, TypeId::kUnknown, Wrap<HashLikePostgresql>},
-    {"hashtextextended", TypeId::kText, TypeId::kUnknown, Wrap<HashLikePostgresql>},
-    {"metaphone", TypeId::kText, TypeId::kUnknown, Wrap<metaphone::Encode>},
-    {"<<", TypeId::kSmallint, TypeId::kUnknown, Wrap<ShiftSmallintLeft>},
-    {">>", TypeId::kSmallint, TypeId::kUnknown, Wrap<ShiftSmallintRight>},
-    {"||", TypeId::kInet, TypeId::kText, Wrap<ConcatenateWithMask>},
-    {"||", TypeId::kText, TypeId::kInet, Wrap<ConcatenateWithMask>},
-    {"quote_literal", TypeId::kInet, TypeId::kUnknown, Wrap<QuoteWithMask>},
-    {"quote_nullable", TypeId::kInet, TypeId::kUnknown, Wrap<QuoteWithMask>},
-    {"lower", TypeId::kText, TypeId::kUnknown, Wrap<LowerOfAscii>, true},
-    {"upper", TypeId::kText, TypeId::kUnknown, Wrap<UpperOfAscii>, true},
-    {"initcap", TypeId::kText, TypeId::kUnknown, Wrap<TitleOfAscii>, true},
-    {"~~*", TypeId::kText, TypeId::kText, Wrap<LikeInAnyAsciiCase<true>>, true},
-    {"!~~*", TypeId::kText, TypeId::kText, Wrap<LikeInAnyAsciiCase<false>>, true},
-    {"~~", TypeId::kCitext, TypeId::kText, Wrap<LikeInAnyAsciiCase<true>>, true},
-    {"!~~", TypeId::kCitext, TypeId::kText, Wrap<LikeInAnyAsciiCase<false>>, true},
-    {"~", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
-    {"!~", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
-    {"~*", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
-    {"!~*", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
-    {"regexp_", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
-    {"substring", TypeId::kText, TypeId::kText, MatchWithAsciiLetters, true},
+    {"hashtext", TypeId::kText, TypeId::kUnknown, false, Wrap<HashLikePostgresql>},
+    {"hashtextextended", TypeId::kText, TypeId::kUnknown, false, Wrap<HashLikePostgresql>},
+    {"metaphone", TypeId::kText, TypeId::kUnknown, false, Wrap<metaphone::Encode>},
+    {"<<", TypeId::kSmallint, TypeId::kUnknown, false, Wrap<ShiftSmallintLeft>},
+    {">>", TypeId::kSmallint, TypeId::kUnknown, false, Wrap<ShiftSmallintRight>},
+    {"||", TypeId::kInet, TypeId::kText, false, Wrap<ConcatenateWithMask>},
+    {"||", TypeId::kText, TypeId::kInet, false, Wrap<ConcatenateWithMask>},
+    {"quote_literal", TypeId::kInet, TypeId::kUnknown, false, Wrap<QuoteWithMask>},
+    {"quote_nullable", TypeId::kInet, TypeId::kUnknown, false, Wrap<QuoteWithMask>},
+    {"lower", TypeId::kText, TypeId::kUnknown, true, Wrap<LowerOfAscii>},
+    {"upper", TypeId::kText, TypeId::kUnknown, true, Wrap<UpperOfAscii>},
+    {"initcap", TypeId::kText, TypeId::kUnknown, true, Wrap<TitleOfAscii>},
+    {"~~*", TypeId::kText, TypeId::kText, true, Wrap<LikeInAnyAsciiCase<true>>},
+    {"!~~*", TypeId::kText, TypeId::kText, true, Wrap<LikeInAnyAsciiCase<false>>},
+    {"~~", TypeId::kCitext, TypeId::kText, true, Wrap<LikeInAnyAsciiCase<true>>},
+    {"!~~", TypeId::kCitext, TypeId::kText, true, Wrap<LikeInAnyAsciiCase<false>>},
+    {"~", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
+    {"!~", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
+    {"~*", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
+    {"!~*", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
+    {"regexp_", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
+    {"substring", TypeId::kText, TypeId::kText, true, MatchWithAsciiLetters},
 };
 
 // Returns null if the function has the same results in all databases.

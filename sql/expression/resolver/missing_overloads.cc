@@ -140,7 +140,8 @@ bool StandsForMissingFunction(const Routine& routine) {
   size_t next = 0;
   for (const absl::string_view name : absl::StrSplit(missing->types, ' ')) {
     const std::optional<TypeId> id = FindType(name);
-    if (!id || next == types.size() || types[next++] != OidOf(Type{*id})) return false;
+    if (!id || next == types.size() || types[next] != OidOf(Type{*id})) return false;
+    ++next;
   }
   return true;
 }

@@ -108,7 +108,7 @@ absl::Status Grouping::TakeCalls(std::vector<logical::Aggregation::Call> calls) 
       mask.keys.push_back(grouped_.keys[place].attribute);
     }
   }
-  // Regroup() may add calls too.
+  // NOLINTNEXTLINE(modernize-loop-convert): Regroup() may add calls too.
   for (size_t call = 0, count = grouped_.calls.size(); call < count; ++call) {
     for (size_t i = 0; i < grouped_.calls[call].plan.direct; ++i) {
       ExpressionPtr on_keys = grouped_.calls[call].plan.arguments[i];

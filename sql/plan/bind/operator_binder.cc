@@ -78,8 +78,8 @@ ExpressionPtr WithoutOrigin(const ExpressionPtr& expression) {
 bool IsRepeatedInList(const ExpressionPtr& operand) {
   constexpr int kNodesMax = 32;
   int nodes = 0;
-  return !AnyPart(*operand, [&nodes](const Expression&) { return ++nodes > kNodesMax; }) &&
-         IsVolatile(operand) && !HasSubquery(operand);
+  const auto is_beyond_limit = [&nodes](const Expression&) { return ++nodes > kNodesMax; };
+  return !AnyPart(*operand, is_beyond_limit) && IsVolatile(operand) && !HasSubquery(operand);
 }
 
 // Whether one common type serves an IN list, however its items are grouped.
