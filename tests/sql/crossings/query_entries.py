@@ -186,7 +186,11 @@ ROWS: Entries = [
         0.4,
     ),
     Entry(f"SELECT {_X} FROM t x TABLESAMPLE system_rows ({{99999 | 0}}) WHERE {{condition}}", 0.3),
-    Entry("SELECT * FROM crosstab('SELECT k, 0, id FROM t ORDER BY 1, 3') c (k int, a int)", 0.3),
+    Entry(
+        "SELECT a AS id, k, a - k AS v, a::text AS s "
+        "FROM crosstab('SELECT k, 0, id FROM t ORDER BY 1, 3') c (k int, a int)",
+        0.3,
+    ),
     Entry(f"SELECT {_X} FROM t x TABLESAMPLE bernoulli ({{100 | 0}}) WHERE {{condition}}", 0.4),
     Entry("SELECT x.id, x.k, generate_series(1, x.k % 3) AS v, x.s FROM {source} x", 0.4),
     f"SELECT {_X} FROM ({{view}}) x ORDER BY {{order}} LIMIT {{id}}",
