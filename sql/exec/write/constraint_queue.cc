@@ -9,6 +9,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/step.h"
 #include "sql/exec/trigger_call.h"
@@ -66,8 +67,8 @@ bool IsCopyOf(const Catalog& catalog, const BoundReference& reference,
   return key == original.definition;
 }
 
-absl::StatusOr<PlanPtr> PlanActionOnLoop(const Catalog& catalog, const BoundReference& reference,
-                                         bool on_update) {
+absl::StatusOr<ReferencePlanPtr> PlanActionOnLoop(const Catalog& catalog,
+                                                  const BoundReference& reference, bool on_update) {
   const runtime::OnLoop on_loop;
   return PlanReferentialAction(catalog, reference, on_update);
 }
@@ -341,12 +342,13 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
   CO_ASSIGN_OR_RETURN(const Catalog* const catalog,
                       UsePresentPartitions(context_, &reference, &rebound));
   CO_ASSIGN_OR_RETURN(
-      const PlanPtr plan,
+      const ReferencePlanPtr plan,
       PlanActionOnLoop(*catalog, *reference, work->subject.kind == Kind::kUpdateAction));
   // An action is like a new statement: it sees all writes so far, but not those of its triggers.
   statement_rows_->DropReadPoint();
   ExecutionContext run{.rows = statement_rows_,
                        .session = context_.session,
+                       .variables = Row(plan->variables),
                        .catalog = catalog,
                        .memory = context_.memory,
                        .writes = context_.rows,
@@ -354,6 +356,8 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
                        .is_referential_action = true,
                        .partitions = context_.partitions};
   run.working_tables.push_back(work->keys.get());
+  KeptRows kept;
+  run.kept = &kept;
   const CursorPtr action = OpenPlan(*plan, &run);
   CO_RETURN_IF_ERROR(context_.session->BeginAction(*work->subject.reference->child));
   const absl::Status status = (co_await action->Next()).status();

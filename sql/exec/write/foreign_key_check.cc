@@ -12,6 +12,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/recycled.h"
 #include "runtime/status_macros.h"
+#include "sql/exec/kept_rows.h"
 #include "sql/exec/spill/row_store.h"
 #include "sql/exec/step.h"
 #include "sql/exec/write/constraints.h"
@@ -48,7 +49,8 @@ absl::Status ReferenceError(const BoundReference& reference, ChangedSide side, s
        .schema = reference.child->schema});
 }
 
-absl::StatusOr<PlanPtr> PlanSearchOnLoop(const Catalog& catalog, const BoundReference& reference) {
+absl::StatusOr<ReferencePlanPtr> PlanSearchOnLoop(const Catalog& catalog,
+                                                  const BoundReference& reference) {
   const runtime::OnLoop on_loop;
   return PlanChildSearch(catalog, reference);
 }
@@ -149,12 +151,15 @@ Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundR
 Task<absl::Status> FindChildren(CheckContext context, const BoundReference* reference,
                                 const RowStore* keys, KeySink found) {
   if (keys->empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const PlanPtr plan, PlanSearchOnLoop(*context.catalog, *reference));
+  CO_ASSIGN_OR_RETURN(const ReferencePlanPtr plan, PlanSearchOnLoop(*context.catalog, *reference));
   ExecutionContext run{.rows = context.rows,
                        .session = context.session,
+                       .variables = Row(plan->variables),
                        .catalog = context.catalog,
                        .memory = context.memory};
   run.working_tables.push_back(keys);
+  KeptRows kept;
+  run.kept = &kept;
   const CursorPtr search = OpenPlan(*plan, &run);
   for (;;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await search->Next());

@@ -1,5 +1,6 @@
 #include "sql/plan/write/reference_planner.h"
 
+#include <memory>
 #include <utility>
 
 #include "runtime/interrupt.h"
@@ -48,6 +49,8 @@ class ReferencePlanner {
     return planner_.MakeStep(std::move(update), {}, 1).plan;
   }
 
+  size_t variables() const { return binding_.variables(); }
+
  private:
   void AddKeyColumns() {
     for (const ExpressionPtr& part : reference_.child_key)
@@ -91,15 +94,18 @@ class ReferencePlanner {
 
 // Returns the plan in `kept`, a field of `reference`. `make` gets a planner if there is none yet.
 template <typename Make>
-absl::StatusOr<PlanPtr> KeptReferencePlan(const Catalog& catalog, const BoundReference& reference,
-                                          PlanPtr* kept, const Make& make) {
+absl::StatusOr<ReferencePlanPtr> KeptReferencePlan(const Catalog& catalog,
+                                                   const BoundReference& reference, PlanPtr* kept,
+                                                   const Make& make) {
   // A plan points into its catalog, so the reference keeps only those of its own.
   const bool is_own = &catalog.unrecorded() == reference.catalog;
-  if (is_own && *kept != nullptr) return *kept;
-  ASSIGN_OR_RETURN(PlanPtr plan, Guarded([&] {
-                     ReferencePlanner planner(catalog.unrecorded(), reference);
-                     return make(planner);
-                   }));
+  if (is_own && *kept != nullptr) return std::static_pointer_cast<const ReferencePlan>(*kept);
+  const auto make_plan = [&]() -> absl::StatusOr<ReferencePlanPtr> {
+    ReferencePlanner planner(catalog.unrecorded(), reference);
+    ASSIGN_OR_RETURN(const PlanPtr root, make(planner));
+    return std::make_shared<const ReferencePlan>(ReferencePlan{*root, planner.variables()});
+  };
+  ASSIGN_OR_RETURN(ReferencePlanPtr plan, Guarded(make_plan));
   // An interrupted planner may have stopped early.
   RETURN_IF_ERROR(runtime::CheckInterrupt());
   if (is_own) *kept = plan;
@@ -108,13 +114,15 @@ absl::StatusOr<PlanPtr> KeptReferencePlan(const Catalog& catalog, const BoundRef
 
 }  // namespace
 
-absl::StatusOr<PlanPtr> PlanChildSearch(const Catalog& catalog, const BoundReference& reference) {
+absl::StatusOr<ReferencePlanPtr> PlanChildSearch(const Catalog& catalog,
+                                                 const BoundReference& reference) {
   return KeptReferencePlan(catalog, reference, &reference.search,
                            [](ReferencePlanner& planner) { return planner.Search(); });
 }
 
-absl::StatusOr<PlanPtr> PlanReferentialAction(const Catalog& catalog,
-                                              const BoundReference& reference, bool on_update) {
+absl::StatusOr<ReferencePlanPtr> PlanReferentialAction(const Catalog& catalog,
+                                                       const BoundReference& reference,
+                                                       bool on_update) {
   return KeptReferencePlan(
       catalog, reference, on_update ? &reference.on_update : &reference.on_delete,
       [on_update](ReferencePlanner& planner) { return planner.Act(on_update); });

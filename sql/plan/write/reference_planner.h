@@ -7,6 +7,9 @@
 #ifndef SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
 #define SQL_PLAN_WRITE_REFERENCE_PLANNER_H_
 
+#include <cstddef>
+#include <memory>
+
 #include "absl/status/statusor.h"
 #include "sql/catalog/catalog.h"
 #include "sql/plan/plan.h"
@@ -14,12 +17,19 @@
 
 namespace sql {
 
+struct ReferencePlan : Plan {
+  size_t variables = 0;  // A run needs this many, as for a lateral join into partitions.
+};
+using ReferencePlanPtr = std::shared_ptr<const ReferencePlan>;
+
 // The plan returns each of the keys that a child row references.
-absl::StatusOr<PlanPtr> PlanChildSearch(const Catalog& catalog, const BoundReference& reference);
+absl::StatusOr<ReferencePlanPtr> PlanChildSearch(const Catalog& catalog,
+                                                 const BoundReference& reference);
 
 // Plans CASCADE, SET NULL or SET DEFAULT. With `on_update`, each key is followed by its new value.
-absl::StatusOr<PlanPtr> PlanReferentialAction(const Catalog& catalog,
-                                              const BoundReference& reference, bool on_update);
+absl::StatusOr<ReferencePlanPtr> PlanReferentialAction(const Catalog& catalog,
+                                                       const BoundReference& reference,
+                                                       bool on_update);
 
 }  // namespace sql
 
