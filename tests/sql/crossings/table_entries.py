@@ -308,7 +308,7 @@ TRIGGERS: Entries = [
     Entry(
         _TRIGGER + " BEFORE UPDATE ON t FOR EACH ROW "
         "EXECUTE FUNCTION suppress_redundant_updates_trigger()",
-        0.3, gives="picky",
+        0.3, gives="picky bytewise",
     ),
     Entry(
         _TRIGGER + " BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION copy_serial()",

@@ -204,7 +204,10 @@ DEFINITIONS: Entries = [
     Entry("ALTER TABLE t ADD c{n} int GENERATED ALWAYS AS (k + id % 3) STORED", 0.7),
     Entry("{ANALYZE t | {reindex} TABLE t}", 0.7),
     Entry("TRUNCATE {leaf} CASCADE", 0.3),
-    "ALTER TABLE t ADD c{n} {int DEFAULT 3 | text | int NOT NULL DEFAULT twice(2)}",
+    Entry(
+        "ALTER TABLE t ADD c{n} {int DEFAULT 3 | text | int NOT NULL DEFAULT twice(2)}",
+        unless="bytewise",
+    ),
     # In PostgreSQL, a trigger that has run in this session keeps the old types.
     Entry(
         "ALTER TABLE t ALTER {v TYPE bigint | k TYPE bigint USING 4 - k | s TYPE varchar(150)}",
