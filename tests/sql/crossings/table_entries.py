@@ -195,7 +195,8 @@ INDEXES = [
     _index("(g)", f"g {_ANY_NUMBER}", needs="generated"),
     Entry(
         "CREATE INDEX ON member (id, w) /*isochron WITH (interleave_in = 't')*/",
-        8, needs="members", probe="SELECT id, w FROM member WHERE id = 3 ORDER BY w",
+        8, needs="members", unless="reloaded",  # A dump omits interleaving.
+        probe="SELECT id, w FROM member WHERE id = 3 ORDER BY w",
     ),
     Entry(
         "CREATE INDEX ON t2 (v)",
