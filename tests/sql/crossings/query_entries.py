@@ -65,7 +65,8 @@ PLAIN: Entries = [
     Entry("x.k = coalesce({optional}, x.k)", 0.3),
     Entry("CASE WHEN {optional} > 2 THEN x.k = {number} ELSE x.id < {id} END", 0.3),
     Entry("x.s {LIKE | ~} concat({'Ab' | '^Ab'}, {optional}, {'%' | '?'})", 0.3),
-    Entry("(x.k = {same({optional}) | (SELECT {number})} OR x.id = same({id}))", 0.5),
+    Entry("(x.k = {same({optional}) | (SELECT {number})} OR x.id = same({id}))", 0.5,
+          unless="before_call"),
     Entry("{number} IN (x.id, x.k, x.v)", 0.3),
 ]
 
@@ -233,7 +234,7 @@ _SERIES = "FROM generate_series(1, {5 | 40}) x (id)"
 CALLS: Entries = [
     Entry(f"SELECT {{call}} {_PICKED}", marks="unordered"),
     Entry(f"SELECT count(*) FROM (SELECT {{call}} {_PICKED}) q", 2, marks="unordered"),
-    Entry(f"SELECT x.id {_PICKED} AND {{call}} > 2", marks="unordered"),
+    Entry(f"SELECT x.id {_PICKED} AND {{call}} > 2", marks="unordered before_call"),
     Entry("SELECT CASE WHEN {plain} THEN {call} END FROM {target} x", marks="unordered"),
     Entry("SELECT sum({call}) FILTER (WHERE {plain}) FROM {target} x", marks="unordered"),
     Entry(
