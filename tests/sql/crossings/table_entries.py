@@ -14,6 +14,9 @@ Every shape has the columns id, k, v and s. No two rows have the same id. The fa
     deferred     checks or triggers may be pending until the commit
     postponed    a foreign key or a unique constraint may be among those
     dropping     a trigger may skip a row that has left its partition
+    skipping     a trigger may skip an update or a delete of t
+    late_key     t has a deferred foreign key
+    captured     t is partitioned, and a trigger sees the new rows of its updates as a table
 """
 
 from grammar import Entries, Entry, Tables
@@ -255,7 +258,7 @@ CONSTRAINTS: Entries = [
     ),
     Entry(
         "ALTER TABLE t ADD FOREIGN KEY (k) REFERENCES kinds {referential_actions}",
-        2, unless="kinds", gives="kinds picky",
+        2, unless="kinds", gives="kinds picky", marks="key_of_t",
     ),
     Entry(
         "INSERT INTO member SELECT id, m FROM t, generate_series(1, 2) m WHERE id < 9 "
@@ -266,6 +269,7 @@ CONSTRAINTS: Entries = [
 
 _ROW_TRIGGER = "CREATE TRIGGER {a | z}{n} {timing} {events} ON {t | t | {leaf}} FOR EACH ROW"
 _TRIGGER = "CREATE TRIGGER {a | z}{n}"
+_CHANGED = "TABLE AS changed EXECUTE FUNCTION log_changed()"
 _SKIP = "EXECUTE FUNCTION skip_some()"
 
 TRIGGERS: Entries = [
@@ -275,11 +279,13 @@ TRIGGERS: Entries = [
     _TRIGGER + " {timing} UPDATE { | OF v | OF k, s} ON t FOR EACH ROW "
     "WHEN ({OLD.v IS DISTINCT FROM NEW.v | NEW.k > 1 | OLD.id % 2 = 0}) EXECUTE FUNCTION log_row()",
     Entry(
-        _TRIGGER + " AFTER {INSERT ON t REFERENCING NEW | UPDATE ON t REFERENCING NEW"
-        " | UPDATE ON t REFERENCING OLD | DELETE ON t REFERENCING OLD} TABLE AS changed "
-        "EXECUTE FUNCTION log_changed()",
-        2,
+        _TRIGGER + " AFTER {INSERT ON t REFERENCING NEW | UPDATE ON t REFERENCING OLD"
+        " | DELETE ON t REFERENCING OLD} " + _CHANGED,
+        1.5,
     ),
+    Entry(f"{_TRIGGER} AFTER UPDATE ON t REFERENCING NEW {_CHANGED}", 0.5, unless="partitioned"),
+    Entry(f"{_TRIGGER} AFTER UPDATE ON t REFERENCING NEW {_CHANGED}", 0.5, needs="partitioned",
+          gives="captured"),
     Entry(
         "CREATE CONSTRAINT TRIGGER c{n} AFTER {events} ON t INITIALLY DEFERRED FOR EACH ROW "
         "EXECUTE FUNCTION log_row()",
@@ -300,11 +306,12 @@ TRIGGERS: Entries = [
     ),
     Entry(_TRIGGER + " {timing} {events} ON front EXECUTE FUNCTION log_statement()", needs="front"),
     Entry(f"{_ROW_TRIGGER} EXECUTE FUNCTION refuse_some()", 0.7, gives="picky"),
-    Entry(f"{_ROW_TRIGGER} {_SKIP}", 0.7, unless="partitioned", gives="picky"),
-    Entry(f"{_ROW_TRIGGER} {_SKIP}", needs="partitioned", unless="child", gives="picky dropping"),
+    Entry(f"{_ROW_TRIGGER} {_SKIP}", 0.7, unless="partitioned late_key", gives="picky skipping"),
+    Entry(f"{_ROW_TRIGGER} {_SKIP}", needs="partitioned", unless="child late_key",
+          gives="picky dropping skipping"),
     Entry(
         _TRIGGER + " BEFORE {UPDATE | DELETE} ON {t | {leaf}} FOR EACH ROW " + _SKIP,
-        0.7, needs="partitioned", gives="picky",
+        0.7, needs="partitioned", unless="late_key", gives="picky skipping",
     ),
     Entry(
         _TRIGGER + " BEFORE UPDATE ON t FOR EACH ROW "
@@ -409,7 +416,9 @@ TABLES: Tables = {
     ],
     "deferral": [
         Entry("", 2),
-        Entry("INITIALLY DEFERRED", unless="defaulted", gives="deferred postponed"),
+        Entry("INITIALLY DEFERRED", unless="defaulted key_of_t", gives="deferred postponed"),
+        Entry("INITIALLY DEFERRED", needs="key_of_t", unless="defaulted skipping",
+              gives="deferred postponed late_key"),
     ],
     "visible": ["k > 1", "k < 3 OR k IS NULL", "v < 4", "k IN (SELECT y.k FROM u y)"],
 }

@@ -122,12 +122,12 @@ WRITES: Entries = [
     Entry(
         "MERGE INTO t x USING (VALUES ({{id} | {fresh}}, {kind}::int, {number})) y (id, k, v) "
         f"ON x.id = y.id {_MERGE_ACTIONS}{_MERGE_INSERT}",
-        needs="keyed", marks="merge",
+        needs="keyed", unless="captured", marks="merge",
     ),
     Entry(
         "MERGE INTO t x USING {u | (SELECT id * 3 AS id, k, v FROM u)} y ON x.id = y.id "
         + _MERGE_ACTIONS + _MERGE_INSERT,
-        needs="keyed", unless="sequential", marks=f"merge {_OPEN}",
+        needs="keyed", unless="sequential captured", marks=f"merge {_OPEN}",
     ),
     Entry(
         f"MERGE INTO t x USING u y ON x.k = y.id AND {{plain}} {_MERGE_ACTIONS}",
