@@ -23,17 +23,14 @@
 #include "storage/files/file_limits.h"
 #include "storage/files/row_block.h"
 #include "storage/files/row_cutter.h"
+#include "storage/files/builder_options.h"
 #include "storage/key_range.h"
 
 namespace storage {
 
 class RowFileBuilder {
  public:
-  struct Options {
-    // It must outlive the builder. Without one, each value is one field.
-    const RowCutter* cutter = nullptr;
-    size_t block_rows = kBlockRowsMax;  // Tests make smaller blocks.
-  };
+  using Options = BuilderOptions;
 
   explicit RowFileBuilder(Options options);
 

@@ -28,7 +28,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "runtime/time.h"
-#include "storage/files/row_file_builder.h"
+#include "storage/files/builder_options.h"
 #include "storage/ids.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"
@@ -101,7 +101,7 @@ struct GatewayOptions {
   size_t file_bytes_min = 64 << 10;
   // A file takes the rows of up to this number of parts. It must fit into the log's window.
   size_t parts_per_file = 8;
-  storage::RowFileBuilder::Options files = {};
+  storage::BuilderOptions files = {};
 };
 
 // What a gateway fixes about an attempt that another one runs for it, so that it can Conclude() the

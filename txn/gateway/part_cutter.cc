@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "storage/files/file_limits.h"
+#include "storage/files/row_cutter.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/kernel/stamp.h"
 

@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "storage/files/file_index.h"
 #include "storage/files/row_file.h"
+#include "storage/files/row_file_builder.h"
 #include "storage/files/row_file_iterator.h"
 #include "txn/kernel/stamp.h"
 
@@ -80,7 +81,7 @@ absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part) {
 }
 
 absl::StatusOr<std::string> MakeFilePart(absl::string_view records,
-                                         storage::RowFileBuilder::Options options) {
+                                         storage::BuilderOptions options) {
   storage::RowFileBuilder builder(options);
   for (storage::Decoder decoder(records); !decoder.at_end();) {
     const PartRecord record = TakePartRecord(&decoder);

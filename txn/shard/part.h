@@ -16,7 +16,7 @@
 #include "absl/types/span.h"
 #include "runtime/time.h"
 #include "storage/coding.h"
-#include "storage/files/row_file_builder.h"
+#include "storage/files/builder_options.h"
 #include "storage/key_range.h"
 #include "storage/store/apply_batch.h"
 #include "txn/kernel/prepared_table.h"
@@ -53,7 +53,7 @@ absl::StatusOr<std::vector<PartRecord>> DecodePart(absl::string_view part);
 
 // Returns the part that is a file of these records, which must be rows in ascending order.
 absl::StatusOr<std::string> MakeFilePart(absl::string_view records,
-                                         storage::RowFileBuilder::Options options);
+                                         storage::BuilderOptions options);
 // Returns nullopt if the part is a list of records.
 std::optional<absl::string_view> FileOfPart(absl::string_view part);
 // Calls `visit` with the key and the value of each row of such a file.
