@@ -9,7 +9,8 @@ RUN /opt/isochron/scripts/setup --add less procps
 
 # The development container (.devcontainer) has all tools, and mounts the checkout.
 FROM packages AS development
-RUN /opt/isochron/scripts/setup \
+RUN /opt/isochron/scripts/setup --add chrony prometheus \
+    && /opt/isochron/scripts/setup \
     && /opt/isochron/scripts/setup --add ca-certificates curl iproute2 netbase sudo xz-utils \
     && useradd --create-home --shell /bin/bash developer \
     && echo 'developer ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/developer

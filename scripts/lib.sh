@@ -3,6 +3,8 @@
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 PRESETS=(release tuned profile debug quick asan tsan fuzz)
+# The programs that scripts/setup takes out of a package, instead of installing the package.
+UNPACKED=$ROOT/build/programs
 # How the script was started, so that it can start again in a Debian 12 root.
 STARTED_IN=$PWD
 STARTED_WITH=("$@")
@@ -105,6 +107,39 @@ check_sudo() {
     fail "$1 needs root, and sudo asks for a password; $2 as root or on a terminal."
 }
 
+# A person can be asked. Without a terminal, as in CI, the scripts go on without a question.
+at_terminal() { [[ -t 0 && -t 2 ]]; }
+
+# agrees LINE...: at a terminal, shows the lines and asks whether to go on. Enter means yes.
+agrees() {
+  local answer
+  at_terminal || return 0
+  printf '%s\n' "$@" | fold --spaces --width=80 >&2
+  while read -r -p 'Go on? [Y/n] ' answer; do
+    case ${answer,,} in
+      '' | y | yes) return 0 ;;
+      n | no) return 1 ;;
+    esac
+  done
+  echo >&2
+  return 1
+}
+
+# ask_to_install LINE...: exits unless the user agrees.
+ask_to_install() { agrees "$@" || fail "stopped, because it cannot work without that."; }
+
+# Debian's ESLint is too old to parse the console, so this installs one with npm, once.
+install_eslint() {
+  local folder=$ROOT/build/eslint own=$ROOT/tests/house_rules/eslint
+  mkdir -p "$folder"
+  cp "$own"/* "$folder"
+  cmp --silent "$folder"/{package-lock.json,installed.json} && return
+  ask_to_install "The linters need ESLint. npm will download it into build/eslint (15 MB)."
+  npm ci --prefix "$folder" --ignore-scripts --prefer-offline --no-audit --no-fund \
+    --loglevel=error >/dev/null || fail "npm could not install ESLint; its output above says why."
+  cp "$folder"/{package-lock.json,installed.json}
+}
+
 # Prints this shell's environment as commands, without what points to this system's tools.
 environment_for_root() (
   unset "${!LC_@}" "${!LD_@}" "${!CMAKE_@}" "${!PKG_CONFIG_@}" PYTHONHOME PYTHONPATH CPATH \
@@ -178,6 +213,7 @@ move_to_debian_12() {
 set_up() {
   move_to_debian_12 "$@"
   "$ROOT/scripts/setup" "$@"
+  PATH=$PATH:$UNPACKED
 }
 
 # configure PRESET: runs CMake unless the preset is configured. Ninja detects later changes itself.

@@ -27,7 +27,7 @@ bootstrap() {
   debootstrap --force-check-gpg --variant=minbase --arch="$(architecture)" \
     bookworm "$TOP" ${1:+"$1"}
   rm -rf --one-file-system "${folder:?}"/{dev,proc}
-  mkdir -p "$folder"/{dev,proc,etc/postgresql-common/createcluster.d}
+  mkdir -p "$folder"/{dev,proc,etc/chrony,etc/postgresql-common/createcluster.d}
   touch "$folder"/etc/{hosts,resolv.conf}
   # Packages start no service, and make no database.
   printf '#!/bin/sh\nexit 101\n' >"$folder/usr/sbin/policy-rc.d"
@@ -58,8 +58,10 @@ install() {
   umask 022
   [[ -f $folder/installed ]] || rm -rf --one-file-system "$folder"
   mkdir -p "$folder"
+  # Only new files get their owner: the build would take any other header for changed, by its ctime.
   # shellcheck disable=SC2064 # The owner is known now.
-  [[ $owner == 0:* ]] || trap "chown -hR $owner \"\$folder\"" EXIT
+  [[ $owner == 0:* ]] ||
+    trap "find \"\$folder\" ! -uid ${owner%:*} -exec chown -h $owner {} +" EXIT
   mount -n --bind --make-private "$folder" "$TOP"
   mount -n -o remount,bind,dev "$TOP" || true # Home folders are often mounted with nodev.
   [[ -f $folder/installed ]] || bootstrap "$mirror"

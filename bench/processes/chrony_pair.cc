@@ -1,6 +1,7 @@
 #include "bench/processes/chrony_pair.h"
 
 #include <arpa/inet.h>
+#include <pwd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -69,9 +70,10 @@ absl::StatusOr<ChildProcess> ChronyPair::StartDaemon(const std::string& name,
                                 << ".sock\npidfile " << path << ".pid\n";
   std::vector<std::string> arguments = {FindProgram("chronyd"), "-x", "-d", "-U", "-f",
                                         path + ".conf"};
-  if (geteuid() == 0) {
-    arguments.push_back("-u");
-    arguments.push_back("root");
+  // chronyd's default user exists only where its package is installed.
+  if (const passwd* user = getpwuid(geteuid()); user != nullptr) {
+    arguments.emplace_back("-u");
+    arguments.emplace_back(user->pw_name);
   }
   return ChildProcess::Start(arguments, path + ".log");
 }

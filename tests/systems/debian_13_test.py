@@ -56,7 +56,10 @@ def type_into(command, lines):
             break
         sys.stdout.buffer.write(more)
         sys.stdout.flush()
-        if lines and re.search(rb"\n[^\n]*isochron=> [^\n]*\Z", shown[seen:]):
+        if shown[seen:].endswith(b"[Y/n] "):
+            os.write(terminal, b"y\n")
+            seen = len(shown)
+        elif lines and re.search(rb"\n[^\n]*isochron=> [^\n]*\Z", shown[seen:]):
             os.write(terminal, lines.pop(0).encode() + b"\n")
             seen = len(shown)
     os.close(terminal)
