@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/data_directory.h"
+#include "cluster/features.h"
 #include "cluster/group_record.h"
 #include "paxos/group.h"
 #include "paxos/message_batcher.h"

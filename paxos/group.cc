@@ -7,6 +7,7 @@
 
 #include "paxos/catch_up.h"
 #include "paxos/errors.h"
+#include "paxos/features.h"
 #include "paxos/instruments.h"
 #include "runtime/check.h"
 #include "runtime/cluster_level.h"

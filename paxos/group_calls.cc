@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "paxos/errors.h"
+#include "paxos/features.h"
 #include "paxos/group.h"
 #include "paxos/instruments.h"
 #include "paxos/store_rescue.h"

@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "paxos/features.h"
 #include "paxos/host_core.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"

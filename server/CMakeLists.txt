@@ -12,6 +12,7 @@ add_floor(
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
           monitor/statement_views.cc placement_builtins.cc readiness.cc
           debug/node_reports.cc debug/redaction.cc disk_space.cc disk_wait.cc
+          feature_list.cc
   PROTOS debug/debug.proto experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http

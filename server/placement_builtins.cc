@@ -10,6 +10,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
+#include "server/features.h"
 #include "server/node_services.h"
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/define/placements/placement_request.h"

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "cluster/calls.h"
+#include "cluster/features.h"
 #include "cluster/group_record.h"
 #include "cluster/records.h"
 #include "paxos/codec.h"

@@ -7,6 +7,7 @@
 #include "cluster/calls.h"
 #include "cluster/records.h"
 #include "cluster/shard_numbers.h"
+#include "paxos/features.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
@@ -25,6 +26,7 @@
 #include "shardmaster/node_gauge.h"
 #include "shardmaster/wants.h"
 #include "sql/catalog/key_space.h"
+#include "txn/features.h"
 
 namespace shardmaster {
 

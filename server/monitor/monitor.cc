@@ -16,6 +16,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
+#include "server/features.h"
 #include "server/monitor/history.h"
 #include "server/off_loop.h"
 #include "sql/exec/spill/workspace.h"

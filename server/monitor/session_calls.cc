@@ -19,6 +19,7 @@
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
+#include "server/features.h"
 #include "server/monitor/statements_reply.h"
 #include "server/off_loop.h"
 #include "sql/frame/shared/loop_shared.h"

@@ -20,6 +20,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/audit/audit_rows.h"
+#include "sql/catalog/features.h"
 #include "sql/types/error.h"
 #include "txn/gateway/range_reader.h"
 

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/backup/features.h"
 #include "sql/backup/inspection.h"
 #include "sql/backup/selection.h"
 #include "sql/catalog/leases/versioned_catalog.h"

@@ -7,12 +7,12 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/features.h"
 #include "runtime/release.h"
 #include "runtime/status_macros.h"
 #include "sql/backup/chain.h"
 #include "sql/catalog/key_space.h"
 #include "storage/store/version_scan.h"
+#include "txn/features.h"
 
 namespace sql::backup {
 

@@ -5,6 +5,7 @@
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/placement_uses.h"
 #include "sql/types/error.h"

@@ -9,8 +9,8 @@
 
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "runtime/features.h"
 #include "sql/catalog/catalog.h"
+#include "sql/catalog/features.h"
 
 namespace sql {
 

@@ -5,6 +5,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/define/features.h"
 
 namespace sql::changes {
 

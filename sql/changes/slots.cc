@@ -15,6 +15,7 @@
 #include "sql/changes/slot_keeper.h"
 #include "sql/changes/standby_feed.h"
 #include "sql/changes/standby_keys.h"
+#include "sql/define/features.h"
 #include "sql/frame/settings/exact_time.h"
 
 namespace sql::changes {

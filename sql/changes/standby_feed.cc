@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/rights.h"

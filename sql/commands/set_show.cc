@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/transaction_control.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/features.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"

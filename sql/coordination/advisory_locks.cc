@@ -21,6 +21,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
 #include "sql/coordination/advisory.pb.h"
+#include "sql/coordination/features.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"

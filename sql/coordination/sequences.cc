@@ -17,6 +17,7 @@
 #include "runtime/tear_down.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/coordination/features.h"
 #include "sql/coordination/sequences.pb.h"
 #include "sql/types/error.h"
 #include "truetime/truetime.h"

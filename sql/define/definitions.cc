@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/define/dependencies.h"
 #include "sql/define/errors.h"
+#include "sql/define/features.h"
 #include "sql/define/names.h"
 #include "sql/define/user_types.h"
 #include "sql/expression/function.h"

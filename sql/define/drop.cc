@@ -16,6 +16,7 @@
 #include "sql/define/dependencies.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
+#include "sql/define/features.h"
 #include "sql/define/names.h"
 #include "sql/define/namespaces.h"
 #include "sql/define/owners.h"

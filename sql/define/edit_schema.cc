@@ -18,6 +18,7 @@
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
+#include "sql/define/features.h"
 #include "sql/define/publications.h"
 #include "sql/define/rights/grants.h"
 #include "sql/define/tables/composite_order.h"

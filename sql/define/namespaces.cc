@@ -12,6 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/define/collations.h"

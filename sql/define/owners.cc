@@ -11,6 +11,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/drop.h"
 #include "sql/define/errors.h"
+#include "sql/define/features.h"
 #include "sql/define/publications.h"
 #include "sql/define/rights/acl_changes.h"
 #include "sql/define/subscriptions.h"

@@ -16,6 +16,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/definitions.h"
 #include "sql/define/errors.h"
+#include "sql/define/features.h"
 #include "sql/define/names.h"
 
 namespace sql::define {

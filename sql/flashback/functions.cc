@@ -13,6 +13,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/flashback/features.h"
 #include "sql/flashback/recover_tables.h"
 #include "sql/frame/auditing.h"
 #include "sql/system/time_values.h"

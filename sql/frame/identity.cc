@@ -14,6 +14,7 @@
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot_rights.h"
+#include "sql/define/features.h"
 #include "sql/frame/auditing.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/interrupt.h"
 #include "runtime/pacer.h"
 #include "runtime/status_macros.h"
@@ -16,6 +15,7 @@
 #include "sql/catalog/local_reads.h"
 #include "sql/exec/scan/batch_pass.h"
 #include "sql/exec/step.h"
+#include "sql/frame/features.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/passing_rows.h"
 #include "sql/frame/transaction/route.h"

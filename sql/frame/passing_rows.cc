@@ -14,7 +14,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
@@ -23,6 +22,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/stream_events.h"
 #include "sql/expression/evaluate.h"
+#include "sql/frame/features.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/migration.h"
 #include "sql/migration/new_row_notes.h"

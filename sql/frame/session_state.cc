@@ -8,6 +8,7 @@
 #include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/features.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"

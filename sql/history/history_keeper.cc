@@ -12,6 +12,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/history/features.h"
 
 namespace sql {
 

@@ -8,6 +8,7 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/jobs/features.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/jobs/job_run.h"
 #include "sql/liveness/node_lease.h"

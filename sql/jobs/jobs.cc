@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/system_scan.h"
+#include "sql/jobs/features.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/types/error.h"
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "paxos/features.h"
 #include "runtime/backoff.h"
 #include "runtime/check.h"
 #include "runtime/cluster_level.h"

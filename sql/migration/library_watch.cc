@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/log.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/catalog/features.h"
 #include "sql/exec/row_access.h"
 #include "sql/expression/library_versions.h"
 #include "sql/migration/commits.h"

@@ -15,6 +15,7 @@
 #include "sql/catalog/records/removals.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/commits.h"
+#include "sql/migration/features.h"
 #include "txn/gateway/range_reader.h"
 
 namespace sql {

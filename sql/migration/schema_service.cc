@@ -6,6 +6,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/define/features.h"
 #include "sql/migration/claims.h"
 #include "sql/migration/commits.h"
 #include "sql/migration/library_watch.h"

@@ -18,6 +18,7 @@
 #include "sql/catalog/standby_errors.h"
 #include "sql/catalog/standby_id.h"
 #include "sql/define/dependencies.h"
+#include "sql/define/features.h"
 #include "sql/migration/expiry_schedules.h"
 #include "txn/gateway/write_buffer.h"
 

@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/slot_keeper.h"
+#include "sql/define/features.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/settings/exact_time.h"

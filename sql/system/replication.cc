@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/records/catalog_rows.h"
@@ -16,8 +15,10 @@
 #include "sql/changes/change_stream.h"
 #include "sql/changes/slot_keeper.h"
 #include "sql/changes/slots.h"
+#include "sql/define/features.h"
 #include "sql/exec/stream_events.h"
 #include "sql/expression/wrap.h"
+#include "sql/frame/features.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/migration/commits.h"
 #include "sql/system/system_tables.h"

@@ -1,11 +1,11 @@
 #include "sql/system/schema_job.h"
 
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/job_login.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/frame.h"
+#include "sql/system/features.h"
 #include "storage/coding.h"
 
 namespace sql {

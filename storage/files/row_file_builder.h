@@ -19,11 +19,11 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/files/block_builder.h"
+#include "storage/files/builder_options.h"
 #include "storage/files/file_index.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/row_block.h"
 #include "storage/files/row_cutter.h"
-#include "storage/files/builder_options.h"
 #include "storage/key_range.h"
 
 namespace storage {

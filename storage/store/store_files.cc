@@ -11,6 +11,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "storage/features.h"
 #include "storage/store/database.h"
 #include "storage/store/file_rows.h"
 #include "storage/store/fold.h"

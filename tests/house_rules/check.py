@@ -86,6 +86,7 @@ def check_tree(root: Path) -> Iterator[Violation]:
         yield from words.check_protocol_names(source, stated)
     yield from floors.check_circles(list(sources.values()))
     yield from includes.check_headers(sources)
+    yield from includes.check_features(sources)
     for path, text in texts.items():
         yield from prose.check_prose(path, text)
         if path.endswith(".md"):

@@ -88,3 +88,19 @@ def check_headers(sources: Dict[str, Source]) -> Iterator[Violation]:
                     "missing-include",
                     f"{used.group()} is used, and <{sorted(headers)[0]}> is not included",
                 )
+
+
+def check_features(sources: Dict[str, Source]) -> Iterator[Violation]:
+    """The user of a feature includes the header that declares it. The list of all is such a user,
+    and names every feature."""
+    homes = {name: path for path, source in sources.items() if path.endswith("/features.h")
+             for name in re.findall(r"constexpr Feature (k\w+)", source.code)}
+    for path, source in sources.items():
+        included = {include.path for include in source.includes}
+        used = {use[1]: use.start() for use in re.finditer(r"\bfeature::(k\w+)", source.code)}
+        for name, home in homes.items() if used else ():
+            if name in used and home not in included:
+                yield Violation(path, source.line_of(used[name]), "features",
+                                f"{name} is used, and {home} is not included.")
+            elif name not in used and path.endswith("/feature_list.cc"):
+                yield Violation(path, 1, "features", f"the list lacks {name} of {home}.")

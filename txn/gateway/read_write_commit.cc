@@ -10,6 +10,7 @@
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "txn/features.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"

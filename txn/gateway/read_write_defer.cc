@@ -12,6 +12,7 @@
 
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
+#include "txn/features.h"
 #include "txn/gateway/read_write.h"
 #include "txn/kernel/row_cache.h"
 

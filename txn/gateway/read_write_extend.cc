@@ -12,6 +12,7 @@
 #include "runtime/network.h"
 #include "runtime/status_macros.h"
 #include "storage/store/version_scan.h"
+#include "txn/features.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"

@@ -9,6 +9,7 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/features.h"
 #include "txn/gateway/enclosure.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"

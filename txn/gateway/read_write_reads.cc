@@ -14,6 +14,7 @@
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/program_page.h"
+#include "txn/features.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/read_write.h"

@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/program_page.h"
+#include "txn/features.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
 #include "txn/gateway/session_errors.h"

@@ -12,6 +12,7 @@
 #include "runtime/random.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
+#include "txn/features.h"
 
 namespace txn {
 

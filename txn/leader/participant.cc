@@ -13,6 +13,7 @@
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
+#include "txn/features.h"
 #include "txn/leader/local_reads.h"
 #include "txn/shard/errors.h"
 

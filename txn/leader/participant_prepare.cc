@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "txn/calls/call_parts.h"
+#include "txn/features.h"
 #include "txn/leader/local_reads.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"

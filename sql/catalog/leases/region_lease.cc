@@ -13,6 +13,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/records/catalog_rows.h"
 #include "truetime/truetime.h"

@@ -18,6 +18,7 @@
 #include "runtime/task_scope.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/leases/lease_calls.h"
 #include "sql/catalog/leases/loop_lease.h"
 #include "sql/catalog/leases/region_lease.h"

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "runtime/world.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/former_results.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/leases/change_announcer.h"

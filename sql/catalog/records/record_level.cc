@@ -11,6 +11,7 @@
 #include "google/protobuf/message.h"
 #include "sql/catalog/catalog.pb.h"
 #include "sql/catalog/cluster_privileges.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/former_results.h"
 #include "sql/catalog/object_kinds.h"
 

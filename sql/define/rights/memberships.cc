@@ -9,6 +9,7 @@
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
 #include "sql/define/extension_members.h"
+#include "sql/define/features.h"
 #include "sql/define/rights/roles.h"
 #include "sql/expression/functions/object_lookup.h"
 

@@ -13,6 +13,7 @@
 #include "sql/catalog/placement_uses.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/features.h"
 #include "sql/define/names.h"
 #include "sql/define/owners.h"
 #include "sql/define/placements/placements.h"

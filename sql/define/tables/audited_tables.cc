@@ -4,8 +4,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/features.h"
 #include "sql/define/errors.h"
 #include "sql/define/tables/partitions.h"
 #include "sql/types/error.h"

@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/oids.h"
 #include "sql/define/errors.h"
 #include "sql/define/tables/indexes.h"

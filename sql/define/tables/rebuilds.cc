@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "sql/catalog/features.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"

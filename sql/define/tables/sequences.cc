@@ -12,6 +12,7 @@
 #include "sql/define/columns.h"
 #include "sql/define/commands.h"
 #include "sql/define/errors.h"
+#include "sql/define/features.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/plan/bind/type_name.h"

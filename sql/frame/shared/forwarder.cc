@@ -8,6 +8,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/executor.h"
 #include "runtime/random.h"
+#include "sql/frame/features.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql {

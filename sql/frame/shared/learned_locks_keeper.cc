@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
+#include "sql/frame/features.h"
 #include "storage/coding.h"
 
 namespace sql {

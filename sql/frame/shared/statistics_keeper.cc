@@ -7,6 +7,7 @@
 #include "runtime/admission/account.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/features.h"
 #include "sql/frame/shared/table_sampler.h"
 #include "sql/plan/estimates.h"
 #include "sql/rows/row_codec.h"

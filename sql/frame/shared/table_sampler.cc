@@ -14,6 +14,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/exec/scan/scan_program.h"
+#include "sql/frame/features.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/rows/column_coding.h"
 #include "sql/types/internal_error.h"

@@ -8,11 +8,11 @@
 #include "absl/status/status.h"
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
+#include "sql/frame/features.h"
 #include "sql/migration/build_keys.h"
 #include "txn/gateway/range_reader.h"
 

@@ -6,10 +6,10 @@
 
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
+#include "sql/frame/features.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/transaction/lock_marks.h"
 #include "txn/gateway/transaction.h"

@@ -10,12 +10,12 @@
 
 #include "absl/strings/string_view.h"
 #include "runtime/cluster_level.h"
-#include "runtime/features.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/catalog.h"
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/local_reads.h"
 #include "sql/exec/moved_rows.h"
+#include "sql/frame/features.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/step_inputs.h"
 #include "sql/frame/transaction/table_markers.h"

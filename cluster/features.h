@@ -1,0 +1,15 @@
+// The features of this floor that wait for a level of the cluster (runtime/features.h).
+#ifndef CLUSTER_FEATURES_H_
+#define CLUSTER_FEATURES_H_
+
+#include "runtime/features.h"
+#include "runtime/release.h"
+
+namespace runtime::feature {
+
+// Release 0.2.0.
+inline constexpr Feature kShardLoops{Level::k2, "a further shard loop"};
+
+}  // namespace runtime::feature
+
+#endif  // CLUSTER_FEATURES_H_

@@ -1,0 +1,20 @@
+// The features of this floor that wait for a level of the cluster (runtime/features.h).
+#ifndef PAXOS_FEATURES_H_
+#define PAXOS_FEATURES_H_
+
+#include "runtime/features.h"
+#include "runtime/release.h"
+
+namespace runtime::feature {
+
+// Release 0.2.0.
+inline constexpr Feature kMemberRoles{Level::k2, "a witness or a read-only replica"};
+inline constexpr Feature kJointConfigurations{Level::k2, "a joint configuration"};
+
+// Release 0.3.0.
+inline constexpr Feature kNodeLiveness{Level::k3, "the liveness record of a node"};
+inline constexpr Feature kLaggingFollowers{Level::k3, "a follower that gets its entries late"};
+
+}  // namespace runtime::feature
+
+#endif  // PAXOS_FEATURES_H_

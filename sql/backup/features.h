@@ -1,0 +1,18 @@
+// The features of this floor that wait for a level of the cluster (runtime/features.h).
+#ifndef SQL_BACKUP_FEATURES_H_
+#define SQL_BACKUP_FEATURES_H_
+
+#include "runtime/features.h"
+#include "runtime/release.h"
+
+namespace runtime::feature {
+
+// Release 0.3.0.
+inline constexpr Feature kBackupScopes{Level::k3, "a backup's scope by identity"};
+
+// Release 0.4.0.
+inline constexpr Feature kOidRebuilds{Level::k4, "a rebuild for the new OIDs of a restore"};
+
+}  // namespace runtime::feature
+
+#endif  // SQL_BACKUP_FEATURES_H_

@@ -1,0 +1,16 @@
+// The features of this floor that wait for a level of the cluster (runtime/features.h).
+#ifndef SQL_SYSTEM_FEATURES_H_
+#define SQL_SYSTEM_FEATURES_H_
+
+#include "runtime/features.h"
+#include "runtime/release.h"
+
+namespace runtime::feature {
+
+// Release 0.3.0.
+inline constexpr Feature kCheckJob{Level::k3, "a check of indexes and replicas"};
+inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
+
+}  // namespace runtime::feature
+
+#endif  // SQL_SYSTEM_FEATURES_H_

@@ -1,0 +1,15 @@
+// The features of this floor that wait for a level of the cluster (runtime/features.h).
+#ifndef STORAGE_FEATURES_H_
+#define STORAGE_FEATURES_H_
+
+#include "runtime/features.h"
+#include "runtime/release.h"
+
+namespace runtime::feature {
+
+// Release 0.3.0.
+inline constexpr Feature kRowFiles{Level::k3, "a row file"};
+
+}  // namespace runtime::feature
+
+#endif  // STORAGE_FEATURES_H_
