@@ -5,6 +5,8 @@
 # upward dependency fails the configuration, and tests/house_rules checks #include lines likewise.
 # EXCEPTIONS is for the command line, because CLI11 throws.
 
+include(Units)
+
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
@@ -16,7 +18,7 @@ set(ISOCHRON_FLOORS
     simulation/playground simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
-# optimise them. The folders and files in ISOCHRON_HOT_SOURCES are optimised even within a cold
+# optimise them. The files that match ISOCHRON_HOT_SOURCES are optimised even within a cold
 # floor. The test bench.hot_sources fails if a source in which a node spends its time is left out.
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
@@ -24,26 +26,72 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
       sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
       server/http server workload simulation/playground simulation cli)
+  list(APPEND ISOCHRON_COLD_FLOORS
+       sql/check sql/coordination sql/changes sql/system sql/subscriptions/apply sql/standby/apply)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
-         sql/catalog sql/plan sql/migration sql/check sql/coordination sql/frame sql/changes
-         sql/system sql/session sql/wire sql/expression sql/exec)
+         sql/catalog sql/plan sql/migration sql/frame sql/session sql/wire sql/expression sql/exec)
   endif()
 endif()
+# A pattern also matches in the subfolders of its folder.
 set(ISOCHRON_HOT_SOURCES
-    import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
-    shard_table.cc gauge.cc
-    # These handle each row of a backup, a restore or a subscription.
-    worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc
+    cli/import/*.cc
+    sql/commands/copy/*.cc
+    sql/commands/cursors/*.cc
+    sql/commands/interpreter/*.cc
+    sql/commands/commands.cc
+    sql/commands/transaction_control.cc
+    cluster/shard_map_copy.cc
+    cluster/shard_table.cc
+    shardmaster/gauge.cc
+    # nextval() runs for each inserted row.
+    sql/coordination/sequences.cc
+    sql/system/sequences.cc
+    # These handle each row of a backup, a restore, a check, a stream or a subscription.
+    sql/backup/file_format.cc
+    sql/backup/pieces.cc
+    sql/backup/row_translator.cc
+    sql/backup/worker.cc
+    sql/check/index_check.cc
+    sql/changes/change_reader.cc
+    sql/changes/change_sorter.cc
+    sql/changes/change_stream.cc
+    sql/changes/json_output.cc
+    sql/changes/pgoutput.cc
+    sql/changes/standby_feed.cc
+    sql/subscriptions/stream_reader.cc
+    sql/subscriptions/apply/row_changes.cc
+    sql/subscriptions/apply/table_applier.cc
+    sql/standby/apply/key_writer.cc
     # The simulator's watchers run at every event.
-    ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc)
+    simulation/*_watcher.cc
+    simulation/*_watchers.cc
+    simulation/lock_sights.cc
+    simulation/pending_work.cc
+    simulation/replica_contents.cc)
+
+# An entry that names nothing would silently leave code slow, or the build long.
+set(ISOCHRON_HOT_FILES)
+foreach(pattern ${ISOCHRON_HOT_SOURCES})
+  file(GLOB_RECURSE found ${CMAKE_SOURCE_DIR}/${pattern})
+  if(NOT found)
+    message(FATAL_ERROR "ISOCHRON_HOT_SOURCES has ${pattern}, which matches no file")
+  endif()
+  list(APPEND ISOCHRON_HOT_FILES ${found})
+endforeach()
+foreach(folder ${ISOCHRON_COLD_FLOORS})
+  if(NOT folder IN_LIST ISOCHRON_FLOORS)
+    message(FATAL_ERROR "ISOCHRON_COLD_FLOORS has ${folder}, which is not a floor")
+  endif()
+endforeach()
 
 # gather_sources(<out> <target> <source> ...)
 #
 # Groups a target's sources into unity files, because parsing their shared headers dominates the
 # compile time. Two sources in a group cannot define the same name in their anonymous namespaces.
 # Unlike CMake's UNITY_BUILD, this uses relative paths, so that clones share ccache entries.
+# The files are numbered from ISOCHRON_FIRST_UNIT, if the caller sets that.
 function(gather_sources out target)
   if(ISOCHRON_GATHERED LESS_EQUAL 1)
     set(${out} ${ARGN} PARENT_SCOPE)
@@ -54,6 +102,7 @@ function(gather_sources out target)
   set(gathered)
   while(sources)
     list(LENGTH gathered number)
+    math(EXPR number "${ISOCHRON_FIRST_UNIT} + ${number}")
     # A small remainder joins the last group instead of parsing the headers once more.
     list(LENGTH sources size)
     math(EXPR size_max "${ISOCHRON_GATHERED} + (${ISOCHRON_GATHERED} - 3) / 4")
@@ -71,17 +120,39 @@ function(gather_sources out target)
   set(${out} ${gathered} PARENT_SCOPE)
 endfunction()
 
+# Gathers a floor's sources into units (cmake/Units.cmake), and picks their precompiled headers.
+function(gather_floor out target optimised precompiled)
+  divide_into_units(parts ${optimised} ${ARGN})
+  set(units)
+  foreach(part ${parts})
+    list(LENGTH units ISOCHRON_FIRST_UNIT)
+    gather_sources(gathered ${target} ${${part}})
+    list(APPEND units ${gathered})
+  endforeach()
+  if(precompiled AND ISOCHRON_GATHERED GREATER 1)
+    precompile_frame_where_read(${precompiled} ${units})
+  endif()
+  set(${out} ${units} PARENT_SCOPE)
+endfunction()
+
 # Moves the ISOCHRON_HOT_SOURCES out of the list <sources>, into optimised unity files.
-function(take_hot_sources out sources target)
-  list(JOIN ISOCHRON_HOT_SOURCES "|" names)
-  set(hot ${${sources}})
-  list(FILTER hot INCLUDE REGEX "^(${names})")
-  list(FILTER ${sources} EXCLUDE REGEX "^(${names})")
-  gather_sources(gathered ${target}_hot ${hot})
-  # The floor's precompiled header fits only unoptimised code.
-  set(options -O2 -g1 ${ISOCHRON_HOT_OPTIONS})
-  set_source_files_properties(${gathered} PROPERTIES COMPILE_OPTIONS "${options}"
-                                                     SKIP_PRECOMPILE_HEADERS ON)
+function(take_hot_sources out sources target precompiled)
+  set(hot)
+  foreach(source ${${sources}})
+    if(${CMAKE_CURRENT_SOURCE_DIR}/${source} IN_LIST ISOCHRON_HOT_FILES)
+      list(APPEND hot ${source})
+      list(REMOVE_ITEM ${sources} ${source})
+    endif()
+  endforeach()
+  gather_floor(gathered ${target}_hot TRUE "${precompiled}" ${hot})
+  foreach(unit ${gathered})
+    set_property(SOURCE ${unit} APPEND PROPERTY COMPILE_OPTIONS -O2 -g1 ${ISOCHRON_HOT_OPTIONS})
+    # The floor's precompiled header fits only unoptimised code.
+    get_property(has_own SOURCE ${unit} PROPERTY SKIP_PRECOMPILE_HEADERS)
+    if(NOT has_own)
+      use_precompiled(${unit} "${precompiled}")
+    endif()
+  endforeach()
   set(${out} ${gathered} PARENT_SCOPE)
   set(${sources} ${${sources}} PARENT_SCOPE)
 endfunction()
@@ -97,10 +168,19 @@ function(add_floor folder)
   endif()
   string(REPLACE "/" "_" target ${folder})
   set(hot_sources)
-  if(folder IN_LIST ISOCHRON_COLD_FLOORS AND ISOCHRON_COLD_OPTIONS)
-    take_hot_sources(hot_sources FLOOR_SOURCES ${target})
+  set(precompiled isochron_precompiled)
+  if(FLOOR_EXCEPTIONS)
+    set(precompiled "")
   endif()
-  gather_sources(sources ${target} ${FLOOR_SOURCES})
+  set(optimised TRUE)
+  if(folder IN_LIST ISOCHRON_COLD_FLOORS AND ISOCHRON_COLD_OPTIONS)
+    take_hot_sources(hot_sources FLOOR_SOURCES ${target} "${precompiled}")
+    list(TRANSFORM precompiled REPLACE ".+" ${ISOCHRON_COLD_PRECOMPILED})
+    set(optimised FALSE)
+  elseif(NOT "${CMAKE_CXX_FLAGS_DEBUG}" MATCHES "-O[1-3]" AND CMAKE_BUILD_TYPE STREQUAL "Debug")
+    set(optimised FALSE)
+  endif()
+  gather_floor(sources ${target} ${optimised} "${precompiled}" ${FLOOR_SOURCES})
   add_library(${target} STATIC ${sources} ${hot_sources})
   target_link_libraries(${target} PUBLIC isochron_compile PRIVATE isochron_warnings)
   target_link_libraries(${target} PUBLIC ${FLOOR_PACKAGES})
@@ -166,7 +246,7 @@ function(add_proto_library target)
     list(APPEND outputs ${generated}/${stem}.pb.cc ${generated}/${stem}.pb.h)
   endforeach()
   add_custom_target(${target}_sources DEPENDS ${outputs})
-  add_dependencies(generated_headers ${target}_sources)
+  add_dependencies(generated_messages ${target}_sources)
   add_library(${target} STATIC ${outputs})
   add_dependencies(${target} ${target}_sources)
   target_link_libraries(${target} PUBLIC isochron_compile protobuf::libprotobuf)

@@ -15,6 +15,9 @@ import sys
 import time
 from pathlib import Path
 
+from jobs import count_compilers
+from stale_objects import remove_stale_objects
+
 ROOT = Path(__file__).resolve().parent.parent
 STEP = "step: "  # Marks Ninja's own lines, as opposed to the compiler's.
 
@@ -55,7 +58,8 @@ def weigh(steps: list[str]) -> dict[str, float]:
 
 
 class Progress:
-    def __init__(self, weights: dict[str, float]) -> None:
+    def __init__(self, weights: dict[str, float], jobs: int) -> None:
+        self.cores = min(jobs, len(os.sched_getaffinity(0)))
         self.left = dict(weights)
         self.total = max(sum(weights.values()), 1.0)
         self.started = time.monotonic()
@@ -69,24 +73,29 @@ class Progress:
         # Until much is done, the expected speed outweighs the measured one.
         expected = self.total / 5
         elapsed = time.monotonic() - self.started
-        seconds = left * (elapsed + expected / len(os.sched_getaffinity(0))) / (done + expected)
+        seconds = left * (elapsed + expected / self.cores) / (done + expected)
         rest = f"about {round(seconds / 60)} min" if seconds >= 60 else "under a minute"
         return f"{100 * done / self.total:.0f} %, {rest} left"
 
 
 def main(preset: str, targets: list[str]) -> int:
     os.environ["NINJA_STATUS"] = STEP
+    jobs = count_compilers()
+    remove_stale_objects()
     # Let CMake run first if it must, because it may change the steps.
     prepared = subprocess.run(["ninja", "build.ninja"], check=False, capture_output=True, text=True)
     if prepared.returncode != 0:
         print(prepared.stdout + prepared.stderr, end="")
         return prepared.returncode
-    progress = Progress(weigh(planned_steps(targets)))
+    steps = planned_steps(targets)
+    if jobs < min(len(steps), len(os.sched_getaffinity(0))) and not os.environ.get("ISOCHRON_JOBS"):
+        print(f"The free memory allows {jobs} of the cores to compile. ISOCHRON_JOBS changes that.",
+              flush=True)
+    progress = Progress(weigh(steps), jobs)
     # On a terminal, each step's line replaces the one before.
     terminal = sys.stdout.isatty()
     erase = "\r\x1b[K" if terminal else ""
-    jobs = str(len(os.sched_getaffinity(0)))
-    with subprocess.Popen(["ninja", "-j", jobs, *targets], stdout=subprocess.PIPE, text=True,
+    with subprocess.Popen(["ninja", "-j", str(jobs), *targets], stdout=subprocess.PIPE, text=True,
                           errors="replace") as ninja:
         for line in ninja.stdout or []:
             step = line.removeprefix(STEP).rstrip("\n")

@@ -18,6 +18,9 @@ from pathlib import Path
 
 from new_code import LAST_RELEASE, ROOT, Lines, all_lines, new_lines
 
+sys.path.append(str(ROOT / "cmake"))
+from jobs import count_compilers as count_compilers  # noqa: E402
+
 Flags = tuple[str, ...]
 FINDING = re.compile(r"^(\S+?):(\d+):(\d+): (error|warning|note): (.*)", re.MULTILINE)
 # The static analyzer explores fewer paths of each function, and inlines only small functions.
@@ -51,7 +54,8 @@ def compile_flags(root: Path, build: Path) -> dict[str, tuple[str, Flags]]:
     """The object file and the compiler's flags for each source of the repository."""
     found: dict[str, tuple[str, Flags]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
-        words = shlex.split(entry["command"])
+        # A precompiled header with the project's headers would hide them from the checks.
+        words = shlex.split(entry["command"].replace("precompiled_frame.dir/", "precompiled.dir/"))
         output = words.index("-o")
         source = Path(entry["file"])
         paths = [os.path.relpath(source, root)]
@@ -123,7 +127,7 @@ def find(root: Path, build: Path, wanted: Lines, options: Flags) -> list[str]:
     batches = make_batches(list(wanted), compile_flags(root, build))
     # The longest batches start first, so that the cores finish together.
     batches.sort(key=lambda batch: -sum((root / path).stat().st_size for path in batch.paths))
-    with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with ThreadPoolExecutor(count_compilers()) as pool:
         results = pool.map(lambda batch: check(root, build, batch, wanted, options), batches)
         return sorted({finding for findings in results for finding in findings})
 
