@@ -8,9 +8,11 @@ add_test(NAME house_rules.format COMMAND ${CMAKE_SOURCE_DIR}/scripts/format --ch
 add_test(NAME house_rules.lint COMMAND ${CMAKE_SOURCE_DIR}/scripts/lint)
 add_test(NAME house_rules.patches COMMAND ${Python3_EXECUTABLE} -B ${here}/patches_test.py)
 add_test(NAME house_rules.sources.itself COMMAND ${Python3_EXECUTABLE} -B ${here}/alone_test.py)
+add_test(NAME house_rules.features COMMAND ${Python3_EXECUTABLE} -B ${here}/features_test.py)
+add_test(NAME house_rules.new_code COMMAND ${Python3_EXECUTABLE} -B ${here}/new_code_test.py)
 set_tests_properties(
   house_rules.tree house_rules.rules house_rules.scripts house_rules.format house_rules.lint
-  house_rules.patches house_rules.sources.itself
+  house_rules.patches house_rules.sources.itself house_rules.features house_rules.new_code
   PROPERTIES LABELS house_rules TIMEOUT 3600)
 
 # Sources compile alone: those that changed last, and with --long all sources and headers.

@@ -1,15 +1,14 @@
 """Checks that files compile by themselves, because a unity file can hide a missing include.
 
 Since the last release, a source can have lost an include in two ways: it has changed, or a header
-no longer brings it another header. Only these sources are checked. --all checks every source and
-every header.
+no longer brings it another header. Only these sources are checked. A move of a source or of its
+headers is no change. --all checks every source and every header.
 
 The compiler spends most of its time on headers. So files share a precompiled header that holds only
 what each of them includes anyway, and that can therefore hide nothing.
 """
 
 import argparse
-import os
 import re
 import subprocess
 import sys
@@ -21,8 +20,8 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
-from new_code import LAST_RELEASE, ROOT, git
-from tidy import Flags, compile_flags, nearest_source
+from new_code import LAST_RELEASE, ROOT, git, moves, new_lines
+from tidy import Flags, compile_flags, count_compilers, nearest_source, with_code
 
 Includes = dict[str, set[str]]  # The project's headers that each file names.
 WORTH_SHARING = 400_000  # The bytes of headers that a precompiled header must save.
@@ -51,10 +50,15 @@ def suspects(root: Path, since: str, sources: list[str]) -> list[str]:
     changed = (git(root, "ls-files", "--others", "--exclude-standard")
                + git(root, "diff", "--name-only", "HEAD")
                + git(root, "log", "--name-only", "--format=", f"{since}..HEAD")).splitlines()
-    before, now = read_includes(root, since), read_includes(root, "--untracked")
+    moved = moves(root, since, ["*.cc", "*.h", "*.proto"])
+    moved |= {old.replace(".proto", ".pb.h"): new.replace(".proto", ".pb.h")
+              for old, new in moved.items() if old.endswith(".proto")}
+    before = {moved.get(path, path): {moved.get(header, header) for header in included}
+              for path, included in read_includes(root, since).items()}
+    now = read_includes(root, "--untracked")
     deprived = [path for path in sources if reached(path, before) - reached(path, now)]
-    known = set(sources)
-    return list(dict.fromkeys(deprived + [path for path in changed if path in known]))
+    edited = set(sources) & set(with_code(root, new_lines(root, since, ["*.cc"])))
+    return list(dict.fromkeys(deprived + [path for path in changed if path in edited]))
 
 
 @dataclass(frozen=True, eq=False)
@@ -119,7 +123,7 @@ def check(steps: list[Step], root: Path, build: Path) -> list[str]:
     """Runs the steps, and returns their errors. A step fails with the one that it needs."""
     told: dict[Step, Future[str]] = {}
     with (tempfile.TemporaryDirectory() as scratch,
-          ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool):
+          ThreadPoolExecutor(count_compilers()) as pool):
         def run(step: Step) -> str:
             earlier = told[step.after].result() if step.after else ""
             return earlier or errors_of(step, root, build, Path(scratch))
