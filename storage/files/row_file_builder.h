@@ -19,6 +19,7 @@
 #include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/files/block_builder.h"
+#include "storage/files/builder_options.h"
 #include "storage/files/file_index.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/row_block.h"
@@ -29,11 +30,7 @@ namespace storage {
 
 class RowFileBuilder {
  public:
-  struct Options {
-    // It must outlive the builder. Without one, each value is one field.
-    const RowCutter* cutter = nullptr;
-    size_t block_rows = kBlockRowsMax;  // Tests make smaller blocks.
-  };
+  using Options = BuilderOptions;
 
   explicit RowFileBuilder(Options options);
 
