@@ -1,26 +1,32 @@
 add_floor(
   cluster
   SOURCES
-    arrival.cc
     data_directory.cc
-    directory.cc directory_journal.cc neighbours.cc shard_table.cc
-    enrolment.cc
-    founder.cc
-    founding.cc
-    group_record.cc
-    records.cc
-    row_numbers.cc
-    shard_directory.cc
-    shard_loop.cc shard_loops.cc shard_map_copy.cc shard_numbers.cc
-    survivor.cc
-    recovery.cc
-    recovery_plan.cc
-    finalize.cc
-    level_keeper.cc
-    level_report.cc
-    level_row.cc
+    directory/directory.cc
+    directory/directory_journal.cc
+    directory/group_record.cc
+    directory/neighbours.cc
+    directory/records.cc
+    directory/shard_directory.cc
+    directory/shard_table.cc
+    loops/shard_loop.cc
+    loops/shard_loops.cc
+    loops/shard_map_copy.cc
+    levels/finalize.cc
+    levels/level_keeper.cc
+    levels/level_report.cc
+    levels/level_row.cc
+    founding/arrival.cc
+    founding/enrolment.cc
+    founding/founder.cc
+    founding/founding.cc
+    founding/row_numbers.cc
+    founding/shard_numbers.cc
+    recovery/recovery.cc
+    recovery/recovery_plan.cc
+    recovery/survivor.cc
   PROTOS master.proto records.proto service.proto
-  FLOORS runtime truetime storage paxos txn sql/catalog sql/rows
-  PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
+  FLOORS runtime truetime storage paxos txn
+  PACKAGES absl::status absl::statusor absl::strings absl::str_format nlohmann_json::nlohmann_json)
 # records.proto uses messages of paxos.
 target_link_libraries(cluster_proto PUBLIC paxos_proto)

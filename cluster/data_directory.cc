@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cluster/records.h"
+#include "cluster/directory/records.h"
 #include "runtime/host_table.h"
 #include "runtime/status_macros.h"
 #include "storage/coding.h"

@@ -20,7 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/directory.h"
+#include "cluster/directory/directory.h"
 #include "runtime/release.h"
 #include "storage/store/whole_file.h"
 

@@ -6,13 +6,14 @@
 # EXCEPTIONS is for the command line, because CLI11 throws.
 
 set(ISOCHRON_FLOORS
-    runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
+    runtime runtime/real runtime/simulated truetime storage paxos txn cluster shardmaster
+    sql/types sql/syntax
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
     sql/backup sql/flashback
-    cluster shardmaster server/http server workload/checker workload simulation/explorer
+    server/http server workload/checker workload simulation/explorer
     simulation/playground simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
@@ -32,8 +33,8 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   endif()
 endif()
 set(ISOCHRON_HOT_SOURCES
-    import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
-    shard_table.cc gauge.cc
+    import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc loops/shard_map_copy.cc
+    directory/shard_table.cc gauge.cc
     # These handle each row of a backup, a restore or a subscription.
     worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc
     # The simulator's watchers run at every event.

@@ -11,7 +11,7 @@
 //              level at different times. For the same reason, applying a log entry must not depend
 //              on the present level: replicas would diverge. If the rules of applying change, the
 //              entry itself says which apply.
-// Default:     the newest level, until a node sets its own (cluster/level_keeper.h).
+// Default:     the newest level, until a node sets its own (cluster/levels/level_keeper.h).
 // Concurrency: any thread. SetRaiser() and SetFinder() are called only while no task here runs.
 #ifndef RUNTIME_CLUSTER_LEVEL_H_
 #define RUNTIME_CLUSTER_LEVEL_H_

@@ -10,8 +10,10 @@ add_floor(
           session_loops.cc probation.cc closed_front.cc backup_builtins.cc
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
-          monitor/statement_views.cc placement_builtins.cc readiness.cc
+          monitor/statement_views.cc sharding/placement_builtins.cc readiness.cc
           debug/node_reports.cc debug/redaction.cc disk_space.cc disk_wait.cc
+          sharding/recovered_tables.cc sharding/shard_functions.cc sharding/shards_of_tables.cc
+          sharding/table_wishes.cc
   PROTOS debug/debug.proto experiments/faults.proto monitor/monitor.proto regions.proto
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/network.h"
 #include "server/node_views.h"
 #include "server/shard_views.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/directory.h"
+#include "cluster/directory/directory.h"
 #include "txn/gateway/timeline.h"
 
 namespace server {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/byte_stream.h"
 #include "runtime/task.h"
 #include "server/console/console.h"

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/founding.h"
+#include "cluster/founding/founding.h"
 #include "runtime/blocking.h"
 #include "runtime/random.h"
 #include "runtime/real/sockets/listen_address.h"

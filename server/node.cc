@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/neighbours.h"
-#include "cluster/records.h"
+#include "cluster/directory/neighbours.h"
+#include "cluster/directory/records.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/executor.h"
@@ -16,6 +16,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "server/region_view.h"
+#include "server/sharding/table_wishes.h"
 #include "sql/catalog/key_space.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -77,6 +78,16 @@ FrontOptions FrontOptionsWith(sql::TableShards* shards, sql::RowCounter* counter
   return options;
 }
 
+std::vector<shardmaster::ClientGateway> GatewaysOfSessions(
+    const std::vector<sql::Database*>& databases) {
+  std::vector<shardmaster::ClientGateway> gateways;
+  gateways.reserve(databases.size());
+  for (sql::Database* const database : databases) {
+    gateways.push_back({database->loop(), &database->core().gateway()});
+  }
+  return gateways;
+}
+
 }  // namespace
 
 void UseTinyFiles(NodeOptions* options) {
@@ -112,7 +123,7 @@ Node::Node(runtime::World* world, std::unique_ptr<truetime::TimeSource> source,
       master_(&world_, &directory_, &gateway_, options_.master),
       new_shards_(&world_, &directory_, &gateway_, &master_, &founder_),
       row_counts_(&world_, &directory_),
-      front_(Base(), FrontOptionsWith(&new_shards_, &row_counts_, options_.front)),
+      front_(Base(), FrontOptionsWith(&table_shards_, &row_counts_, options_.front)),
       enrolment_(&world_, &directory_, &gateway_),
       scope_(runtime::Executor::Current()) {}
 
@@ -180,8 +191,11 @@ Task<absl::Status> Node::Open() {
   enrolment_.Start();
   level_keeper_.Start();
   shard_agent_.Start();
-  master_.Start(
-      &loops_, [this] { return front_.backups().CatalogInUse(); }, front_.session_databases());
+  const auto wishes = [this](const isochron::server::ShardWishes* stored,
+                             shardmaster::Rules defaults) {
+    return ReadTableWishes(front_.backups().CatalogInUse(), stored, std::move(defaults));
+  };
+  master_.Start(&loops_, wishes, GatewaysOfSessions(front_.session_databases()));
   new_shards_.Start(host());
   row_counts_.Start(&loops_);
   co_return absl::OkStatus();

@@ -19,11 +19,11 @@
 
 #include "absl/status/status.h"
 #include "cluster/data_directory.h"
-#include "cluster/enrolment.h"
-#include "cluster/founder.h"
-#include "cluster/level_keeper.h"
-#include "cluster/shard_directory.h"
-#include "cluster/shard_loops.h"
+#include "cluster/directory/shard_directory.h"
+#include "cluster/founding/enrolment.h"
+#include "cluster/founding/founder.h"
+#include "cluster/levels/level_keeper.h"
+#include "cluster/loops/shard_loops.h"
 #include "paxos/host.h"
 #include "runtime/relay/relay_network.h"
 #include "runtime/task.h"
@@ -32,6 +32,7 @@
 #include "server/front.h"
 #include "server/readiness.h"
 #include "server/row_counts.h"
+#include "server/sharding/shards_of_tables.h"
 #include "shardmaster/agent.h"
 #include "shardmaster/master.h"
 #include "shardmaster/new_shards.h"
@@ -130,6 +131,7 @@ class Node {
   shardmaster::ShardAgent shard_agent_;
   shardmaster::ShardMaster master_;
   shardmaster::NewShards new_shards_;
+  ShardsOfTables table_shards_{&master_, &new_shards_};
   RowCounts row_counts_;
   ReadinessGauge readiness_{&world_.metrics()};
   Front front_;

@@ -6,14 +6,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/finalize.h"
+#include "cluster/levels/finalize.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "server/backup_builtins.h"
 #include "server/crossings.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
-#include "server/placement_builtins.h"
+#include "server/sharding/placement_builtins.h"
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/leases/homes.h"
 #include "sql/flashback/functions.h"
@@ -24,7 +24,6 @@
 namespace server {
 
 using runtime::Task;
-using shardmaster::ShardFunctions;
 using sql::Datum;
 
 namespace {

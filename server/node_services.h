@@ -15,7 +15,7 @@
 #include "server/monitor/monitor.h"
 #include "server/monitor/session_calls.h"
 #include "server/node_builtins.h"
-#include "shardmaster/functions.h"
+#include "server/sharding/shard_functions.h"
 #include "sql/backup/backup_service.h"
 #include "sql/frame/shared/database_options.h"
 
@@ -54,7 +54,7 @@ struct NodeServices final : sql::ClusterServices {
   Monitor monitor;
   SessionCalls sessions;
   NodeReports reports;
-  shardmaster::ShardFunctions shards;
+  ShardFunctions shards;
   const sql::backup::BackupService* backups = nullptr;  // Set before any session starts.
 };
 

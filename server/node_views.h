@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/shard_loops.h"
+#include "cluster/loops/shard_loops.h"
 #include "runtime/world.h"
 #include "server/regions.h"
 #include "server/slow_statements.h"

@@ -10,8 +10,8 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "cluster/directory.h"
-#include "cluster/shard_table.h"
+#include "cluster/directory/directory.h"
+#include "cluster/directory/shard_table.h"
 #include "runtime/metrics.h"
 #include "sql/catalog/catalog.h"
 

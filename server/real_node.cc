@@ -5,7 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "cluster/arrival.h"
+#include "cluster/founding/arrival.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/deadline.h"

@@ -4,8 +4,8 @@
 
 #include <string>
 
-#include "cluster/shard_directory.h"
-#include "cluster/shard_loops.h"
+#include "cluster/directory/shard_directory.h"
+#include "cluster/loops/shard_loops.h"
 #include "runtime/task.h"
 #include "sql/catalog/leases/region_lease.h"
 #include "sql/catalog/leases/versioned_catalog.h"

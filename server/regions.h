@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/geography.h"
 #include "runtime/rpc.h"
 #include "runtime/task_scope.h"

@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/shard_loops.h"
+#include "cluster/loops/shard_loops.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "sql/frame/shared/counted_tables.h"

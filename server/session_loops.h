@@ -12,9 +12,9 @@
 #include <memory>
 #include <vector>
 
-#include "cluster/shard_directory.h"
-#include "cluster/shard_loops.h"
-#include "cluster/shard_map_copy.h"
+#include "cluster/directory/shard_directory.h"
+#include "cluster/loops/shard_loops.h"
+#include "cluster/loops/shard_map_copy.h"
 #include "runtime/task.h"
 #include "sql/session/database.h"
 #include "txn/gateway/gateway.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
-#include "cluster/level_report.h"
+#include "cluster/levels/level_report.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/task.h"
 #include "shardmaster/master.h"
 #include "sql/catalog/catalog.h"

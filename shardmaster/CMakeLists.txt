@@ -2,7 +2,6 @@ add_floor(
   shardmaster
   SOURCES
     agent.cc
-    functions.cc
     gauge.cc
     kernel/by_hand.cc
     kernel/decide.cc
@@ -14,8 +13,10 @@ add_floor(
     kernel/ledger.cc
     kernel/loops.cc
     kernel/members.cc
+    kernel/named_placement.cc
     kernel/order.cc
     kernel/picture.cc
+    kernel/placement_request.cc
     kernel/placements.cc
     kernel/relief.cc
     kernel/sizes.cc
@@ -30,6 +31,5 @@ add_floor(
     reshape.cc
     wants.cc
     keys_in_use.cc
-  FLOORS runtime storage paxos txn sql/catalog sql/define sql/migration sql/frame sql/session
-         cluster
+  FLOORS runtime storage paxos txn cluster
   PACKAGES absl::flat_hash_map absl::status absl::statusor absl::strings absl::span)

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "cluster/calls.h"
-#include "cluster/group_record.h"
-#include "cluster/records.h"
+#include "cluster/directory/group_record.h"
+#include "cluster/directory/records.h"
 #include "paxos/codec.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"

@@ -1,18 +1,14 @@
 #include "shardmaster/keys_in_use.h"
 
 #include <algorithm>
+#include <utility>
 
-#include "sql/catalog/key_space.h"
-#include "storage/key_encoding.h"
+#include "storage/key_space.h"
 
 namespace shardmaster {
 
-KeysInUse::KeysInUse(const sql::Catalog& catalog) : ranges_{sql::TableRange(sql::TableId(0))} {
-  for (const auto* table : catalog.tables()) {
-    for (const sql::Index& index : table->indexes) {
-      ranges_.push_back(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
-    }
-  }
+KeysInUse::KeysInUse(std::vector<storage::KeyRange> used) : ranges_(std::move(used)) {
+  ranges_.push_back(storage::SystemRange());
   std::ranges::sort(ranges_, {}, &storage::KeyRange::start);
 }
 

@@ -1,19 +1,18 @@
-// KeysInUse: the keys that belong to the system or to an index in the catalog. All other keys
-// belong to dropped tables, dropped indexes or the old contents of truncated tables. Ids are never
-// reused.
+// KeysInUse: the system rows, and the keys that the floor above uses (RangeWishes::used). All other
+// keys are garbage, such as the rows of a dropped table.
 #ifndef SHARDMASTER_KEYS_IN_USE_H_
 #define SHARDMASTER_KEYS_IN_USE_H_
 
 #include <vector>
 
-#include "sql/catalog/catalog.h"
 #include "storage/key_range.h"
 
 namespace shardmaster {
 
 class KeysInUse {
  public:
-  explicit KeysInUse(const sql::Catalog& catalog);
+  // `used` are finite ranges without overlaps.
+  explicit KeysInUse(std::vector<storage::KeyRange> used);
 
   bool Overlaps(const storage::KeyRange& range) const;
   bool Contains(const storage::Key& key) const { return Overlaps({key, storage::KeyAfter(key)}); }

@@ -4,7 +4,7 @@
 #include <set>
 #include <tuple>
 
-#include "cluster/records.h"
+#include "cluster/directory/records.h"
 #include "shardmaster/master_records.h"
 
 namespace shardmaster {

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/directory/shard_table.h"
 #include "cluster/service.pb.h"
-#include "cluster/shard_table.h"
 #include "shardmaster/kernel/picture.h"
 
 namespace shardmaster {

@@ -12,7 +12,7 @@
 #include <optional>
 
 #include "absl/status/status.h"
-#include "cluster/shard_loops.h"
+#include "cluster/loops/shard_loops.h"
 #include "runtime/event.h"
 #include "runtime/network.h"
 #include "runtime/task.h"

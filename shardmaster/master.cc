@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "cluster/calls.h"
-#include "cluster/records.h"
-#include "cluster/shard_numbers.h"
+#include "cluster/directory/records.h"
+#include "cluster/founding/shard_numbers.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
@@ -22,9 +22,8 @@
 #include "shardmaster/kernel/decide.h"
 #include "shardmaster/led_shards.h"
 #include "shardmaster/master_records.h"
-#include "shardmaster/node_gauge.h"
 #include "shardmaster/wants.h"
-#include "sql/catalog/key_space.h"
+#include "storage/key_space.h"
 
 namespace shardmaster {
 
@@ -107,14 +106,14 @@ ShardMaster::ShardMaster(runtime::World* world, cluster::ShardDirectory* directo
       replace_after_(options_.replace_after),
       scope_(runtime::Executor::Current()) {}
 
-void ShardMaster::Start(const cluster::ShardLoops* loops, CatalogSource catalog,
-                        std::vector<sql::Database*> sessions) {
+void ShardMaster::Start(const cluster::ShardLoops* loops, WishSource wishes,
+                        std::vector<ClientGateway> clients) {
   loops_ = loops;
-  catalog_ = std::move(catalog);
+  wish_source_ = std::move(wishes);
   answering_ = runtime::Serve<wire::HealthRequest, wire::HealthReply>(
       &world_.network(), cluster::kHealth, &runtime::Executor::Current(),
       [this](NodeId, const wire::HealthRequest& request) { return Answer(request.with_load()); });
-  scope_.Spawn(GaugeNode(&meter_, std::move(sessions), options_.processor_time));
+  scope_.Spawn(GaugeNode(&meter_, std::move(clients), options_.processor_time));
   scope_.Spawn(Work());
   scope_.Spawn(Beat());
 }
@@ -269,9 +268,8 @@ Task<absl::Status> ShardMaster::ForgetCuts(std::vector<storage::Key> cuts) {
 }
 
 Task<absl::Status> ShardMaster::BridgeGap(const Picture* picture) {
-  constexpr uint64_t kPartStart = uint64_t{sql::kOwnShardsPart} * sql::kIdsPerPart;
-  const storage::KeyRange gap{sql::TableRange(sql::TableId(kPartStart)).start,
-                              sql::TableRange(sql::TableId(kPartStart + sql::kFirstTableId)).start};
+  const storage::KeyRange gap{storage::IdPrefix(storage::kOwnShardsId),
+                              storage::IdPrefix(storage::kOwnShardsId + storage::kFirstIdInPart)};
   const auto any = [picture](auto holds) { return std::ranges::any_of(picture->shards, holds); };
   const auto ends_before = [&gap](const Picture::Shard& shard) {
     return shard.keys.span().end == gap.start;
@@ -426,8 +424,9 @@ Task<void> ShardMaster::AddNodeLoads(Picture* picture) {
 
 Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   CO_ASSIGN_OR_RETURN(const wire::ShardWishes wishes, co_await rows_.ReadWishes());
-  // The catalog is read second, so a cut whose table it lacks belongs to a dropped table.
-  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog, co_await catalog_());
+  // These are read second, so a cut among keys that they do not use belongs to dropped data.
+  CO_ASSIGN_OR_RETURN(RangeWishes ranges,
+                      co_await wish_source_(&wishes, DefaultRules(wishes, options_.rules)));
   if (wire::Shard bridge; !wishes.bridge().empty() && bridge.ParseFromString(wishes.bridge())) {
     CO_ASSIGN_OR_RETURN(const cluster::ShardRecord record, cluster::Decode(bridge));
     // Publishing the bridge shard makes its nodes create their replicas. Skip that once any shard
@@ -444,7 +443,7 @@ Task<absl::StatusOr<Picture>> ShardMaster::TakeWholePicture() {
   picture.roles = world_.level().Allows(runtime::feature::kMemberRoles);
   picture.range_sets = world_.level().Allows(runtime::feature::kRangeSets);
   co_await AddNodeLoads(&picture);
-  AddWants(wishes, *catalog, world_.clocks().Realtime(), &picture);
+  AddWants(wishes, std::move(ranges), world_.clocks().Realtime(), &picture);
   co_return picture;
 }
 

@@ -1,5 +1,6 @@
 // ShardMaster: collects a picture of the cluster, runs Decide() on it and sends the resulting
-// orders (SH-MASTER).
+// orders (SH-MASTER). It is the paper's placement driver and zonemaster in one. It knows the data
+// only as ranges of keys, for which the floor above has wishes (range_wishes.h).
 //
 // Place:       one per node, on its loop. Only the one on the first shard's leader is active. The
 //              others can take pictures and send an operator's manual orders.
@@ -23,8 +24,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
-#include "cluster/shard_loops.h"
+#include "cluster/directory/shard_directory.h"
+#include "cluster/loops/shard_loops.h"
 #include "runtime/event.h"
 #include "runtime/network.h"
 #include "runtime/processor_time.h"
@@ -35,16 +36,14 @@
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
 #include "shardmaster/master_rows.h"
+#include "shardmaster/node_gauge.h"
 #include "shardmaster/node_meter.h"
-#include "sql/catalog/catalog.h"
+#include "shardmaster/range_wishes.h"
 
 namespace isochron::server {
 class HealthReply;
 class LeadsReply;
 }  // namespace isochron::server
-namespace sql {
-class Database;
-}
 
 namespace shardmaster {
 
@@ -72,23 +71,20 @@ struct ShardMasterOptions {
 class ShardMaster {
  public:
   using Picture = Picture;
-  // Returns the latest catalog.
-  using CatalogSource =
-      std::function<runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>>()>;
 
   // All pointer arguments must outlive this object.
   ShardMaster(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
               ShardMasterOptions options);
 
-  // Starts the background work and serves requests. `loops` and the databases of the
-  // node's sessions must stay alive until Close() completes.
-  void Start(const cluster::ShardLoops* loops, CatalogSource catalog,
-             std::vector<sql::Database*> sessions);
+  // Starts the background work and serves requests. `loops`, the gateways and whatever `wishes`
+  // uses must stay alive until Close() completes.
+  void Start(const cluster::ShardLoops* loops, WishSource wishes,
+             std::vector<ClientGateway> clients);
   runtime::Task<void> Close();
 
   // Asks all nodes in parallel for the shards that they lead.
   runtime::Task<Picture> TakePicture();
-  // Like TakePicture(), but adds the nodes' loads, and the operators' settings and requests.
+  // Like TakePicture(), but adds the nodes' loads, the operators' requests and the RangeWishes.
   runtime::Task<absl::StatusOr<Picture>> TakeWholePicture();
   // Sends the order to the shard's leader and records its completion, or returns the leader's
   // error.
@@ -152,7 +148,7 @@ class ShardMaster {
   const ShardMasterOptions options_;
   MasterRows rows_;
   const cluster::ShardLoops* loops_ = nullptr;
-  CatalogSource catalog_;
+  WishSource wish_source_;
   std::map<OrderKey, UnderWay> under_way_;
   KnownLoads loads_;
   NodeMeter meter_;

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
+#include "storage/key_space.h"
 #include "txn/gateway/range_reader.h"
 
 namespace shardmaster {
@@ -18,12 +18,12 @@ namespace {
 
 constexpr uint64_t kOperationsMax = 1000;
 
-txn::Key WishesKey() { return sql::SystemPrefix(sql::SystemRows::kShardWishes); }
+txn::Key WishesKey() { return storage::SystemPrefix(storage::SystemRows::kShardWishes); }
 txn::Key OperationKey(uint64_t number) {
-  return sql::SystemKey(sql::SystemRows::kOperations, number);
+  return storage::SystemKey(storage::SystemRows::kOperations, number);
 }
 storage::KeyRange OperationRange() {
-  return storage::PrefixRange(sql::SystemPrefix(sql::SystemRows::kOperations));
+  return storage::PrefixRange(storage::SystemPrefix(storage::SystemRows::kOperations));
 }
 
 template <typename Message>
@@ -63,7 +63,7 @@ Task<absl::Status> Append(txn::Transaction* transaction, std::vector<Operation> 
     }
     CO_RETURN_IF_ERROR(transaction->Put(OperationKey(number++), operation.SerializeAsString()));
   }
-  co_return transaction->Put(sql::SystemPrefix(sql::SystemRows::kLast), "");
+  co_return transaction->Put(storage::SystemPrefix(storage::SystemRows::kLast), "");
 }
 
 }  // namespace

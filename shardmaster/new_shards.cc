@@ -6,19 +6,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
-#include "cluster/records.h"
-#include "cluster/shard_numbers.h"
+#include "cluster/directory/records.h"
+#include "cluster/founding/shard_numbers.h"
 #include "runtime/executor.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
-#include "shardmaster/wants.h"
-#include "sql/catalog/key_space.h"
-#include "sql/types/error.h"
 #include "storage/key_encoding.h"
+#include "storage/key_space.h"
 #include "txn/gateway/range_reader.h"
 
 namespace shardmaster {
@@ -41,7 +38,7 @@ constexpr size_t kToldMax = 256;
 // Replaces the one shard in `shards` by the recorded one of the same range, or else records it.
 Task<absl::Status> RecordOnce(txn::Transaction* transaction, GroupId used,
                               std::vector<cluster::ShardRecord>* shards) {
-  const storage::Key prefix = sql::SystemPrefix(sql::SystemRows::kShards);
+  const storage::Key prefix = storage::SystemPrefix(storage::SystemRows::kShards);
   txn::RangeReader rows(transaction, {.range = storage::PrefixRange(prefix)},
                         txn::LockMode::kExclusive);
   while (!rows.done()) {
@@ -141,16 +138,6 @@ Task<absl::Status> NewShards::TellAll(std::vector<cluster::ShardRecord> shards) 
         absl::StrCat("too few nodes answer for shard ", shard.group.value(), " to begin", errors));
   }
   co_return absl::OkStatus();
-}
-
-Task<absl::Status> NewShards::Place(sql::TableId table, sql::TablePlacement placement) {
-  CO_ASSIGN_OR_RETURN(const Picture picture, co_await master_.TakeWholePicture());
-  co_return co_await master_.rows().ChangeWishes([&](MasterRows::Wishes* wishes) -> absl::Status {
-    const wire::ShardWishes::Table wish = ChangeTable(table, placement, wishes);
-    absl::Status possible = CheckRules(picture, RulesOf(wish, picture.rules));
-    if (possible.ok()) return possible;
-    return sql::SqlError(sql::sqlstate::kInvalidParameter, possible.message());
-  });
 }
 
 Task<absl::Status> NewShards::Tell(NodeId node, std::vector<cluster::ShardRecord> shards) {

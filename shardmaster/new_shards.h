@@ -1,5 +1,4 @@
-// NewShards: creates dedicated shards for tables, and passes the tables' placement settings to the
-// shard master (sql/migration/table_shards.h).
+// NewShards: creates shards for keys that no shard has yet: those of storage::kOwnShardsPart.
 //
 // One transaction allocates the shard numbers and writes their rows. All nodes are then notified
 // and create their replicas. A node that is down does so when gossip reaches it.
@@ -12,13 +11,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/founder.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
+#include "cluster/founding/founder.h"
 #include "paxos/host.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "shardmaster/master.h"
-#include "sql/migration/table_shards.h"
+#include "storage/key_range.h"
 #include "txn/gateway/gateway.h"
 
 namespace isochron::server {
@@ -28,7 +27,7 @@ class FoundRequest;
 
 namespace shardmaster {
 
-class NewShards final : public sql::TableShards {
+class NewShards {
  public:
   NewShards(runtime::World* world, cluster::ShardDirectory* directory, txn::Gateway* gateway,
             ShardMaster* master, cluster::Founder* founder);
@@ -37,9 +36,11 @@ class NewShards final : public sql::TableShards {
   void Start(paxos::Host* host);
   void Close() { answering_ = {}; }
 
-  runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges) override;
-  runtime::Task<absl::Status> FoundOnce(storage::KeyRange range) override;
-  runtime::Task<absl::Status> Place(sql::TableId table, sql::TablePlacement placement) override;
+  // Creates one shard per range. The ranges must be adjacent, ascending and without rows. When this
+  // returns, every node can find the new shards.
+  runtime::Task<absl::Status> Found(std::vector<storage::KeyRange> ranges);
+  // Like Found() for one range, but it may be repeated: it completes the shard of an earlier call.
+  runtime::Task<absl::Status> FoundOnce(storage::KeyRange range);
 
  private:
   // With `once`, there is one range, and a shard that was recorded for it is used again.

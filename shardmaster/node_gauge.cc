@@ -8,8 +8,7 @@
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/when.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/session/database.h"
+#include "txn/gateway/gateway.h"
 #include "txn/gateway/gateway_core.h"
 
 namespace shardmaster {
@@ -19,8 +18,8 @@ using runtime::Task;
 
 namespace {
 
-Task<txn::ShardUses> TakeUses(sql::Database* database) {
-  co_return std::exchange(database->core().gateway().core().uses(), {});
+Task<txn::ShardUses> TakeUses(txn::Gateway* gateway) {
+  co_return std::exchange(gateway->core().uses(), {});
 }
 
 void EndTick(NodeMeter* meter, const ProcessorTime& before, const ProcessorTime& after,
@@ -39,15 +38,15 @@ void EndTick(NodeMeter* meter, const ProcessorTime& before, const ProcessorTime&
 
 }  // namespace
 
-Task<void> GaugeNode(NodeMeter* meter, std::vector<sql::Database*> databases,
+Task<void> GaugeNode(NodeMeter* meter, std::vector<ClientGateway> clients,
                      std::function<ProcessorTime()> read_processor_time) {
   ProcessorTime before = read_processor_time();
   runtime::MonotonicTime began = runtime::Now();
   while ((co_await runtime::SleepFor(NodeMeter::kTick)).ok()) {
     std::vector<Task<txn::ShardUses>> taking;
-    taking.reserve(databases.size());
-    for (sql::Database* const database : databases) {
-      taking.push_back(runtime::RunOn(database->loop(), TakeUses(database)));
+    taking.reserve(clients.size());
+    for (const ClientGateway& one : clients) {
+      taking.push_back(runtime::RunOn(one.loop, TakeUses(one.gateway)));
     }
     const std::vector<txn::ShardUses> taken = co_await runtime::WhenAll(std::move(taking));
     for (const txn::ShardUses& uses : taken) meter->Add(uses);

@@ -1,7 +1,7 @@
-// Feeds a node's NodeMeter with the counts of its session loops and with its processor time.
+// Feeds a node's NodeMeter with the counts of its clients' gateways and with its processor time.
 //
-// The gateway of loop 0 is left out if there are session loops. Its transactions, such as those of
-// the shard master, are no reason to move a leader.
+// Other gateways are left out. Their transactions, such as those of the shard master, are no reason
+// to move a leader.
 #ifndef SHARDMASTER_NODE_GAUGE_H_
 #define SHARDMASTER_NODE_GAUGE_H_
 
@@ -12,14 +12,23 @@
 #include "runtime/task.h"
 #include "shardmaster/node_meter.h"
 
-namespace sql {
-class Database;
+namespace runtime {
+class Executor;
+}
+namespace txn {
+class Gateway;
 }
 
 namespace shardmaster {
 
-// Runs until it is cancelled. The meter and the sessions' databases must live that long.
-runtime::Task<void> GaugeNode(NodeMeter* meter, std::vector<sql::Database*> databases,
+// A gateway that runs the transactions of clients, and the loop that it belongs to.
+struct ClientGateway {
+  runtime::Executor* loop;
+  txn::Gateway* gateway;
+};
+
+// Runs until it is cancelled. The meter and the gateways must live that long.
+runtime::Task<void> GaugeNode(NodeMeter* meter, std::vector<ClientGateway> clients,
                               std::function<runtime::ProcessorTime()> read_processor_time);
 
 }  // namespace shardmaster

@@ -1,6 +1,6 @@
 add_floor(
   storage
-  SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc key_set.cc
+  SOURCES coding.cc crc32c.cc file_names.cc key_encoding.cc key_set.cc key_space.cc
           files/block_builder.cc files/block_bytes.cc files/block_outline.cc files/field.cc
           files/file_index.cc files/key_filter.cc files/packed_integers.cc files/packed_keys.cc
           files/packed_strings.cc files/row_block.cc files/row_file.cc files/row_file_builder.cc

@@ -8,7 +8,7 @@
 #include "bench/bench_main.h"
 #include "bench/loops/loop_load.h"
 #include "bench/paxos/folder.h"
-#include "cluster/arrival.h"
+#include "cluster/founding/arrival.h"
 #include "runtime/check.h"
 #include "runtime/real/real_world.h"
 #include "runtime/status_macros.h"

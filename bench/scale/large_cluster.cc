@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cluster/calls.h"
-#include "cluster/founding.h"
+#include "cluster/founding/founding.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/simulated/universe.h"

@@ -11,8 +11,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
 #include "cli/command.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "server/real_node.h"
+#include "server/sharding/recovered_tables.h"
 
 namespace cli {
 namespace {
@@ -34,7 +35,7 @@ std::string DescribeLosses(const cluster::RecoveryReport& report) {
   }
   for (const cluster::RecoveryReport::Shard& shard : report.shards) {
     absl::StrAppend(&text, "shard ", shard.group.value(), ": ",
-                    absl::Utf8SafeCHexEscape(absl::StrJoin(shard.tables, ", ")), "\n  ",
+                    absl::Utf8SafeCHexEscape(absl::StrJoin(shard.contents, ", ")), "\n  ",
                     shard.voters_left, " of ", shard.voters, " replicas left; commits after ",
                     FormatLogTime(shard.through), " may be missing\n");
     if (!shard.checked) {
@@ -83,7 +84,8 @@ class RecoverCommand final : public Command {
     umask(S_IRWXG | S_IRWXO);  // The new directory gets a copy of the join secret.
     const auto world = server::MakeNobody({});
     if (!world.ok()) return Refuse(world.status());
-    const auto report = (*world)->RunUntilDone(cluster::Recover(world->get(), options_));
+    const auto report = (*world)->RunUntilDone(
+        cluster::Recover(world->get(), options_, server::ReadRecoveredTables));
     if (!report.ok()) return Refuse(report.status());
     std::printf("%s\n", DescribeLosses(*report).c_str());
     if (options_.to.empty()) {

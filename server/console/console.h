@@ -16,7 +16,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "server/console/logins.h"
 #include "server/experiments/faults.h"
 #include "server/http/http_server.h"

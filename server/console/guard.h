@@ -10,7 +10,7 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
-#include "cluster/directory.h"
+#include "cluster/directory/directory.h"
 #include "server/http/http_messages.h"
 #include "sql/wire/access_rules.h"
 

@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "server/experiments/network_switch.h"
 #include "server/regions.h"
 #include "truetime/truetime.h"

@@ -6,7 +6,7 @@
 #include <set>
 #include <utility>
 
-#include "cluster/neighbours.h"
+#include "cluster/directory/neighbours.h"
 #include "runtime/blocking.h"
 #include "runtime/clocks.h"
 #include "runtime/cluster_level.h"

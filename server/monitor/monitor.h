@@ -18,7 +18,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "paxos/permits.h"
 #include "runtime/task.h"
 #include "runtime/task_scope.h"

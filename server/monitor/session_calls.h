@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/network.h"
 #include "runtime/task.h"
 #include "runtime/world.h"

@@ -141,7 +141,7 @@ absl::Status CheckMoveLasts(const Picture& picture, size_t shard, const Picture:
 // The number of nodes that are not drained, by region and zone.
 using NodeCounts = std::map<std::string, std::map<std::string, size_t>>;
 
-absl::Status CheckRegion(const NodeCounts& nodes, const sql::NamedPlacement& placement,
+absl::Status CheckRegion(const NodeCounts& nodes, const NamedPlacement& placement,
                          const std::string& region) {
   const auto zones = nodes.find(region);
   if (zones == nodes.end()) {
@@ -162,8 +162,7 @@ absl::Status CheckRegion(const NodeCounts& nodes, const sql::NamedPlacement& pla
                                " for ", placement.MembersIn(region),
                                " replicas: add nodes there, or put replicas in other regions"));
   }
-  if (placement.survive < sql::NamedPlacement::Survive::kZone ||
-      spread >= placement.VotesIn(region)) {
+  if (placement.survive < NamedPlacement::Survive::kZone || spread >= placement.VotesIn(region)) {
     return absl::OkStatus();
   }
   return Refuse(absl::StrCat("one zone of region \"", region, "\" would have a majority of the ",
@@ -176,7 +175,7 @@ absl::Status CheckPlacementsCanSpare(const Picture& picture, NodeId id) {
   Picture without{.nodes = picture.nodes};
   std::ranges::find(without.nodes, id, &Picture::Node::node)->drained = true;
   for (const Picture::Place& place : picture.places) {
-    const std::optional<sql::NamedPlacement>& placement = place.rules.placement;
+    const std::optional<NamedPlacement>& placement = place.rules.placement;
     if (!placement || CheckPlacement(without, *placement).ok() ||
         !CheckPlacement(picture, *placement).ok()) {
       continue;
@@ -358,7 +357,7 @@ absl::Status CheckRemoveNode(const Picture& picture, NodeId id) {
                              ") has given its replicas away"));
 }
 
-absl::Status CheckPlacement(const Picture& picture, const sql::NamedPlacement& placement) {
+absl::Status CheckPlacement(const Picture& picture, const NamedPlacement& placement) {
   NodeCounts nodes;
   for (const Picture::Node& node : picture.nodes) {
     if (!node.region.empty()) nodes[node.region][node.zone] += node.drained ? 0 : 1;

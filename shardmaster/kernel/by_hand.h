@@ -30,7 +30,7 @@ absl::Status CheckRemoveNode(const Picture& picture, runtime::NodeId node);
 // Checks that the cluster has the nodes and zones that `rules` require.
 absl::Status CheckRules(const Picture& picture, const Rules& rules);
 // The same for a named placement. Nodes that do not answer count, and drained ones do not.
-absl::Status CheckPlacement(const Picture& picture, const sql::NamedPlacement& placement);
+absl::Status CheckPlacement(const Picture& picture, const NamedPlacement& placement);
 
 }  // namespace shardmaster
 

@@ -163,7 +163,7 @@ void Ledger::WantReplicas(const Rules& rules, Wants* wants) const {
   wants->quotas.push_back(std::move(quota));
 }
 
-void Ledger::WantPlacement(const sql::NamedPlacement& placement, Wants* wants) const {
+void Ledger::WantPlacement(const NamedPlacement& placement, Wants* wants) const {
   for (const auto& [role, counts] : {std::pair(MemberRole::kFull, &placement.voters),
                                      std::pair(MemberRole::kWitness, &placement.witnesses),
                                      std::pair(MemberRole::kReadOnly, &placement.read_only)}) {

@@ -171,7 +171,7 @@ class Ledger {
   void AddMeanLoads();
   Wants MakeWants(const Rules& rules) const;
   void WantReplicas(const Rules& rules, Wants* wants) const;
-  void WantPlacement(const sql::NamedPlacement& placement, Wants* wants) const;
+  void WantPlacement(const NamedPlacement& placement, Wants* wants) const;
   void WantInRegion(paxos::MemberRole role, const std::string& region, size_t count,
                     Wants* wants) const;
   Wants WantsOfFirstShard(const Shard& shard) const;

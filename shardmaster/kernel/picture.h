@@ -14,15 +14,15 @@
 
 #include "paxos/kernel/configuration.h"
 #include "runtime/strong_id.h"
+#include "shardmaster/kernel/named_placement.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"
-#include "sql/catalog/named_placement.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 
 namespace shardmaster {
 
-// The placement rules for one table's shards, or the cluster's defaults.
+// The placement rules for the shards of a key range, or the cluster's defaults.
 struct Rules {
   // An even count is rounded down, because the extra replica would tolerate no more failures.
   size_t replicas = 3;
@@ -34,7 +34,7 @@ struct Rules {
   uint64_t bytes_max = uint64_t{256} << 20;
   uint64_t bytes_min = uint64_t{32} << 20;
   // If set, it alone decides the members and the leader. `replicas` is then its number of votes.
-  std::optional<sql::NamedPlacement> placement = {};
+  std::optional<NamedPlacement> placement = {};
 
   friend bool operator==(const Rules&, const Rules&) = default;
 };
@@ -72,7 +72,7 @@ struct Picture {
     std::vector<runtime::NodeId> outrun = {};
     // Live nodes whose read-only replica is still receiving its copy of the rows.
     std::vector<runtime::NodeId> filling = {};
-    // None of its keys belongs to an existing table or index.
+    // None of its keys is in use.
     bool unused = false;
     // An operator has just moved its leader or a replica, so its load does not move it.
     bool held = false;
@@ -103,11 +103,11 @@ struct Picture {
   std::vector<Move> moves = {};
   // Requested shard boundaries, sorted. Automatic merges never remove them.
   std::vector<storage::Key> cuts = {};
-  // On a standby, the sorted split_at keys of its tables. The master splits the shards there.
+  // Sorted keys at which the master splits the shards.
   std::vector<storage::Key> due_cuts = {};
-  // Sorted keys that no shard may span, because the table on one side has local_reads.
+  // Sorted keys that no shard may span: the start and the end of each range that is kept apart.
   std::vector<storage::Key> edges = {};
-  // Requested cuts whose table was dropped or truncated.
+  // Requested cuts among keys that are no longer in use.
   std::vector<storage::Key> obsolete_cuts = {};
   // Where the system's rows end, if the first shard also has tables. Otherwise it is empty.
   storage::Key system_end = {};

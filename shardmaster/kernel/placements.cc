@@ -33,11 +33,11 @@ std::string FindShortQuota(const Ledger& ledger, size_t shard) {
 
 // The conditions that only a named placement has.
 std::string FindUnmetOfPlacement(const Ledger& ledger, size_t shard) {
-  const sql::NamedPlacement& placement = *ledger.wants(shard).rules->placement;
+  const NamedPlacement& placement = *ledger.wants(shard).rules->placement;
   if (!ledger.IsSettled(shard)) return "it still has a replica that the placement does not ask for";
   for (const Ledger::Seat& seat : ledger.seats(shard)) {
     const size_t zone = ledger.node(seat.node).zone;
-    if (placement.survive >= sql::NamedPlacement::Survive::kZone &&
+    if (placement.survive >= NamedPlacement::Survive::kZone &&
         ledger.CrowdAt(shard, zone).second > placement.Votes() / 2) {
       return absl::StrCat("zone ", ledger.zone(zone).name, " has a majority of its votes");
     }

@@ -15,7 +15,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "simulation/frame/nemesis.h"
 #include "simulation/scenarios/scenario_list.h"
 

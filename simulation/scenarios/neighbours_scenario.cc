@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/neighbours.h"
+#include "cluster/directory/neighbours.h"
 #include "simulation/frame/simulated_source.h"
 #include "simulation/scenarios/scenario_list.h"
 #include "truetime/clock_exchange.h"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/enrolment.h"
+#include "cluster/founding/enrolment.h"
 #include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"

@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/recovery.h"
+#include "cluster/recovery/recovery.h"
 #include "paxos/group.h"
 #include "runtime/blocking.h"
 #include "runtime/experiments.h"
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "server/sharding/recovered_tables.h"
 #include "simulation/frame/pending_work.h"
 #include "simulation/frame/simulated_source.h"
 #include "txn/shard/shard_machine.h"
@@ -105,7 +106,8 @@ Task<absl::Status> ServerNode::Open() {
   const char* const path = founding_.recovered ? kRecoveredData : kData;
   if (founding_.recovered) {
     CO_ASSIGN_OR_RETURN(const cluster::RecoveryReport report,
-                        co_await cluster::Recover(&world_, {.from = {kData}, .to = path}));
+                        co_await cluster::Recover(&world_, {.from = {kData}, .to = path},
+                                                  server::ReadRecoveredTables));
     if (report.cut) world_.experiments().Probe("simulation.recovered_to_earlier_time");
     if (report.in_doubt > 0) world_.experiments().Probe("simulation.recovered_in_doubt");
   }

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/founding.h"
+#include "cluster/founding/founding.h"
 #include "runtime/simulated/memory_scratch.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/task_scope.h"

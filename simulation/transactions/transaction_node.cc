@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/group_record.h"
+#include "cluster/directory/group_record.h"
 #include "paxos/group.h"
 #include "runtime/clocks.h"
 #include "runtime/sleep.h"

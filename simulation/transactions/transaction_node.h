@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "cluster/shard_directory.h"
+#include "cluster/directory/shard_directory.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/frame/host_node.h"
 #include "simulation/transactions/shard_operator.h"

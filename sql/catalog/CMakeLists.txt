@@ -12,7 +12,6 @@ add_floor(
     inheritance.cc
     key_space.cc
     local_reads.cc
-    named_placement.cc
     newer_names.cc
     object.cc
     object_kinds.cc
@@ -56,5 +55,5 @@ add_floor(
     records/search_records.cc
     records/trigger_records.cc
   PROTOS catalog.proto schema_lease.proto
-  FLOORS runtime truetime storage txn sql/types
+  FLOORS runtime truetime storage txn shardmaster sql/types
   PACKAGES absl::function_ref absl::inlined_vector absl::status absl::statusor absl::strings)

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "runtime/strong_id.h"
-#include "sql/catalog/named_placement.h"
+#include "shardmaster/kernel/named_placement.h"
 #include "sql/types/type.h"
 
 namespace sql {
@@ -22,6 +22,8 @@ namespace sql {
 // The lower 32 bits of an object's id are its PostgreSQL OID.
 using ObjectId = runtime::StrongId<struct ObjectIdTag, uint64_t>;
 using TableId = ObjectId;
+
+using shardmaster::NamedPlacement;
 
 // The two databases that a cluster starts with. Neither can be dropped.
 inline constexpr ObjectId kInitialDatabase = ObjectId(5);  // Named isochron.

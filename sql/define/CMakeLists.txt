@@ -20,7 +20,6 @@ add_floor(
     subscriptions.cc
     user_types.cc
     placements/local_reads.cc
-    placements/placement_request.cc
     placements/placements.cc
     placements/split_points.cc
     placements/table_placement.cc

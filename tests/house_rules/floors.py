@@ -13,6 +13,7 @@ ROOMS = {
     "runtime/real": ["threads", "process", "files", "tls", "sockets", "network", "objects"],
     "storage": ["log", "files", "store", "repair"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
+    "cluster": ["directory", "loops", "levels", "founding", "recovery"],
     "sql/types": ["text", "numbers", "vectors", "time", "json", "search", "geometry", "modules",
                   "containers"],
     "sql/catalog": ["records", "leases"],

@@ -2,7 +2,6 @@ add_isochron_test(
   server_test
   SOURCES
     audited_functions_test.cc
-    directory_test.cc
     local_cluster_test.cc
     monitor_test.cc
     simulated_node.cc

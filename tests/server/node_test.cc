@@ -7,11 +7,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cluster/calls.h"
-#include "cluster/finalize.h"
+#include "cluster/levels/finalize.h"
 #include "paxos/group.h"
 #include "runtime/cluster_level.h"
 #include "runtime/status_macros.h"
-#include "shardmaster/functions.h"
+#include "server/sharding/shard_functions.h"
 #include "sql/session/session.h"
 #include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"
@@ -226,8 +226,6 @@ TEST(NodeTest, AllNodesFindBothHalvesOfAnOrderedSplit) {
 }
 
 // --- The shard master ---
-
-using shardmaster::ShardFunctions;
 
 Task<void> Ask(Node* node, ShardFunctions::Method function, std::vector<std::string> arguments,
                std::string* answer) {

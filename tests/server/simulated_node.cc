@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "cluster/arrival.h"
+#include "cluster/founding/arrival.h"
 #include "runtime/addressee.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"

@@ -15,7 +15,7 @@
 #include "runtime/random.h"
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
-#include "sql/define/placements/placement_request.h"
+#include "shardmaster/kernel/placement_request.h"
 #include "tests/shardmaster/followed_picture.h"
 #include "tests/walk_seeds.h"
 
@@ -43,14 +43,14 @@ Picture InRegions(const std::vector<std::string>& regions, int nodes, uint64_t s
 }
 
 // Gives the placement to all shards but the first.
-void PlaceAll(const sql::NamedPlacement& placement, Picture* picture) {
+void PlaceAll(const NamedPlacement& placement, Picture* picture) {
   picture->places = {{{KeyOf(1), "z"}, {.replicas = placement.Votes(), .placement = placement}}};
   picture->shards.back().keys = picture->shards.back().keys.Within({"", "z"});
 }
 
-sql::NamedPlacement Derived(sql::PlacementRequest request) {
+NamedPlacement Derived(PlacementRequest request) {
   request.name = "p";
-  return sql::DerivePlacement(request).value();
+  return DerivePlacement(request).value();
 }
 
 Picture::Node& NodeAt(Picture* picture, NodeId id) { return picture->nodes[id.value() - 1]; }
@@ -108,7 +108,7 @@ TEST(NamedPlacementTest, TheFirstShardIsInEveryRegionFromLevel2) {
 
 TEST(NamedPlacementTest, RolesChangeEvenWithOneNodeInEachRegion) {
   Picture picture = InRegions({"us", "eu", "asia"}, 1);
-  for (const auto& [request, members] : std::vector<std::pair<sql::PlacementRequest, std::string>>{
+  for (const auto& [request, members] : std::vector<std::pair<PlacementRequest, std::string>>{
            {{.regions = "us, eu", .witnesses = "asia"}, "asia:witness eu us"},
            {{.regions = "asia, us", .witnesses = "eu"}, "asia eu:witness us"},
            {{.regions = "eu, us, asia", .survive = "nothing"}, "asia:read-only eu us:read-only"},
@@ -257,12 +257,12 @@ TEST(ReadOnlyPlacementTest, ReplicasSpreadToNewNodesAndServeUntilTheyAreReplaced
 }
 
 // Returns the placement's voters, witnesses, read-only replicas and leaders, or its refusal.
-std::string Judged(sql::PlacementRequest request) {
+std::string Judged(PlacementRequest request) {
   Picture picture = InRegions({"us", "eu", "asia", "sa"}, 3);
   AddRegion("au", 3, &picture, /*zones=*/2);
   AddRegion("af", 1, &picture);
   request.name = "p";
-  const absl::StatusOr<sql::NamedPlacement> made = sql::DerivePlacement(request);
+  const absl::StatusOr<NamedPlacement> made = DerivePlacement(request);
   const absl::Status status = made.ok() ? CheckPlacement(picture, *made) : made.status();
   if (!status.ok()) return std::string(status.message());
   return absl::StrCat(CountsText(made->voters), "|", CountsText(made->witnesses), "|",
@@ -283,7 +283,7 @@ TEST(NamedPlacementTest, ShortRequestsAreCompleted) {
 }
 
 TEST(NamedPlacementTest, RefusalsSayWhatWouldWork) {
-  for (const auto& [request, advice] : std::vector<std::pair<sql::PlacementRequest, std::string>>{
+  for (const auto& [request, advice] : std::vector<std::pair<PlacementRequest, std::string>>{
            {{}, "give either regions"},
            {{.regions = "us", .voters = "us=3"}, "give either regions"},
            {{.regions = "us=3"}, "such as 'us, eu'"},
@@ -308,7 +308,7 @@ TEST(NamedPlacementTest, RefusalsSayWhatWouldWork) {
 // --- Random clusters ---
 
 // Draws placements until the cluster can give one.
-sql::NamedPlacement DrawPlacement(runtime::Random* random, const Picture& picture) {
+NamedPlacement DrawPlacement(runtime::Random* random, const Picture& picture) {
   const auto draw = [random](double chance, int64_t most) {
     std::vector<std::string> items;
     for (const char* region : {"a", "b", "c", "d", "e"}) {
@@ -319,13 +319,13 @@ sql::NamedPlacement DrawPlacement(runtime::Random* random, const Picture& pictur
     return absl::StrJoin(items, ",");
   };
   for (;;) {
-    const absl::StatusOr<sql::NamedPlacement> made =
-        sql::DerivePlacement({.name = "p",
-                              .survive = random->Chance(0.3) ? "zone" : "",
-                              .voters = draw(0.5, 3),
-                              .witnesses = draw(0.2, 1),
-                              .read_only = draw(0.3, 2),
-                              .leaders = random->Chance(0.2) ? "*" : ""});
+    const absl::StatusOr<NamedPlacement> made =
+        DerivePlacement({.name = "p",
+                         .survive = random->Chance(0.3) ? "zone" : "",
+                         .voters = draw(0.5, 3),
+                         .witnesses = draw(0.2, 1),
+                         .read_only = draw(0.3, 2),
+                         .leaders = random->Chance(0.2) ? "*" : ""});
     if (made.ok() && CheckPlacement(picture, *made).ok()) return *made;
   }
 }
@@ -333,13 +333,13 @@ sql::NamedPlacement DrawPlacement(runtime::Random* random, const Picture& pictur
 // Returns what is wrong with an order for a placed shard, or "".
 std::string JudgeOrder(const Picture& picture, const Order& order) {
   if (order.group == GroupId(1) || order.kind != Order::Kind::kAddLearner) return "";
-  const sql::NamedPlacement& placement = *picture.places[0].rules.placement;
-  const sql::NamedPlacement::Counts& allowed = order.role == MemberRole::kFull ? placement.voters
-                                               : order.role == MemberRole::kWitness
-                                                   ? placement.witnesses
-                                                   : placement.read_only;
+  const NamedPlacement& placement = *picture.places[0].rules.placement;
+  const NamedPlacement::Counts& allowed = order.role == MemberRole::kFull ? placement.voters
+                                          : order.role == MemberRole::kWitness
+                                              ? placement.witnesses
+                                              : placement.read_only;
   const std::string& region = RegionAt(picture, order.node);
-  if (std::ranges::count(allowed, region, &sql::NamedPlacement::InRegion::region) > 0) return "";
+  if (std::ranges::count(allowed, region, &NamedPlacement::InRegion::region) > 0) return "";
   return absl::StrCat("SH-PLACE: a replica leaves its placement: ", ToText(order));
 }
 
@@ -374,12 +374,12 @@ std::string SettlePlaced(Picture* picture) {
 
 // Checks a cluster at rest whose nodes are all alive, without the kernel's own report.
 std::string JudgeAtRest(const Picture& picture) {
-  const sql::NamedPlacement& placement = *picture.places[0].rules.placement;
+  const NamedPlacement& placement = *picture.places[0].rules.placement;
   for (size_t shard = 1; shard < picture.shards.size(); ++shard) {
     std::map<MemberRole, std::map<std::string, uint32_t>> counts;
     for (const paxos::Member& member : picture.shards[shard].configuration.members())
       ++counts[member.role][RegionAt(picture, member.node)];
-    const auto has = [&counts](MemberRole role, const sql::NamedPlacement::Counts& wanted) {
+    const auto has = [&counts](MemberRole role, const NamedPlacement::Counts& wanted) {
       return counts[role].size() == wanted.size() &&
              std::ranges::all_of(
                  wanted, [&](const auto& in) { return counts[role][in.region] == in.count; });
@@ -431,7 +431,7 @@ TEST(NamedPlacementWalkTest, ShardsSurviveARegionWhileTheyMoveAndMerge) {
   tests::WalkSeeds(20, [](uint64_t seed) -> std::string {
     runtime::Random random(seed);
     const std::vector<std::string> regions = {"a", "b", "c"};
-    const std::vector<sql::PlacementRequest> requests = {
+    const std::vector<PlacementRequest> requests = {
         {.voters = "a, b, c"},
         {.voters = "a, b", .witnesses = "c", .read_only = "c"},
         {.voters = "a=2, b=2", .witnesses = "c"}};

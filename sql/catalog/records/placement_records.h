@@ -3,7 +3,7 @@
 #define SQL_CATALOG_RECORDS_PLACEMENT_RECORDS_H_
 
 #include "sql/catalog/catalog.pb.h"
-#include "sql/catalog/named_placement.h"
+#include "sql/catalog/object.h"
 
 namespace sql {
 

@@ -1,0 +1,101 @@
+#include "server/sharding/recovered_tables.h"
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/status_macros.h"
+#include "sql/catalog/catalog.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/records/catalog_records.h"
+#include "sql/rows/key_names.h"
+#include "storage/coding.h"
+#include "txn/kernel/lock.h"
+
+namespace server {
+
+using storage::KeyRange;
+
+namespace {
+
+// The recovered catalog may be older than other shards. It will assign the ids of later tables and
+// indexes again, so their keys are not copied.
+KeyRange AssignedKeys(const sql::Table& table) {
+  return {sql::TableRange(table.id).start, sql::IndexPrefix(table.id, table.next_index)};
+}
+
+class RecoveredTables {
+ public:
+  explicit RecoveredTables(std::vector<std::shared_ptr<const sql::Table>> tables)
+      : tables_(std::move(tables)), catalog_(1, tables_) {}
+
+  std::vector<std::string> Describe(const KeyRange& range) const {
+    std::vector<std::string> names;
+    if (range.start.empty()) names.emplace_back("(schema and roles)");
+    for (const auto& table : tables_) {
+      if (!KeysWithin(*table, range).empty()) names.push_back(table->name);
+    }
+    return names;
+  }
+
+  std::vector<std::string> DescribeLoss(const KeyRange& range) const {
+    std::vector<std::string> lines;
+    for (const auto& table : tables_) {
+      const KeyRange keys = KeysWithin(*table, range);
+      if (keys.empty()) continue;
+      const bool all = keys == RangeOfRoot(*table);
+      lines.push_back(
+          absl::StrCat(table->name, ": ", all ? "all rows" : sql::NameKeys(catalog_, keys)));
+    }
+    return lines;
+  }
+
+ private:
+  // The rows of an interleaved table lie among the keys of its topmost ancestor.
+  KeyRange RangeOfRoot(const sql::Table& table) const {
+    const sql::Table* root = &table;
+    while (root->interleave_in) root = catalog_.FindTable(*root->interleave_in);
+    return sql::TableRange(root->id);
+  }
+
+  // Returns the part of `range` that has the table's rows, or else the part with its other indexes.
+  KeyRange KeysWithin(const sql::Table& table, const KeyRange& range) const {
+    KeyRange rows = txn::Intersection(range, RangeOfRoot(table));
+    if (!rows.empty() || table.indexes.size() <= 1) return rows;
+    return txn::Intersection(range, sql::TableRange(table.id));
+  }
+
+  const std::vector<std::shared_ptr<const sql::Table>> tables_;
+  const sql::Catalog catalog_;
+};
+
+}  // namespace
+
+absl::StatusOr<cluster::RecoveredContents> ReadRecoveredTables(
+    const std::vector<storage::Row>& system_rows) {
+  cluster::RecoveredContents contents;
+  contents.end = sql::FoundingRanges(1).back().end;
+  std::vector<std::shared_ptr<const sql::Table>> tables;
+  for (const storage::Row& row : system_rows) {
+    if (absl::StartsWith(row.key, sql::SystemPrefix(sql::SystemRows::kTables))) {
+      ASSIGN_OR_RETURN(const std::shared_ptr<sql::Object> object, sql::DecodeObject(row.value));
+      if (const auto* const table = object->As<sql::Table>()) {
+        tables.emplace_back(object, table);
+        contents.keys.push_back(AssignedKeys(*table));
+      }
+    } else if (row.key == sql::SystemKey(sql::SystemRows::kTableIds, sql::kOwnShardsPart)) {
+      storage::Decoder last(row.value);
+      contents.end = sql::TableRange(sql::TableId(last.TakeVarint())).end;
+      RETURN_IF_ERROR(last.Finish("the last id of a table"));
+    }
+  }
+  const auto recovered = std::make_shared<const RecoveredTables>(std::move(tables));
+  contents.describe = std::bind_front(&RecoveredTables::Describe, recovered);
+  contents.describe_loss = std::bind_front(&RecoveredTables::DescribeLoss, recovered);
+  return contents;
+}
+
+}  // namespace server

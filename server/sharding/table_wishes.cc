@@ -1,0 +1,123 @@
+#include "server/sharding/table_wishes.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "runtime/status_macros.h"
+#include "sql/catalog/key_space.h"
+#include "sql/catalog/local_reads.h"
+#include "sql/catalog/placement_uses.h"
+#include "sql/define/placements/storage_parameters.h"
+#include "sql/rows/row_family.h"
+#include "storage/key_encoding.h"
+
+namespace server {
+
+namespace wire = ::isochron::server;
+
+using shardmaster::Picture;
+using shardmaster::Rules;
+
+namespace {
+
+// All other keys belong to dropped tables, dropped indexes or the old contents of truncated tables.
+// Ids are never reused.
+std::vector<storage::KeyRange> RangesOfIndexes(const sql::Catalog& catalog) {
+  std::vector<storage::KeyRange> ranges;
+  for (const sql::Table* table : catalog.tables()) {
+    for (const sql::Index& index : table->indexes) {
+      ranges.push_back(storage::PrefixRange(sql::IndexPrefix(table->id, index.id)));
+    }
+  }
+  return ranges;
+}
+
+std::vector<storage::Key> CutsOfTables(const sql::Catalog& catalog) {
+  std::vector<storage::Key> cuts;
+  for (const sql::Table* table : catalog.tables()) {
+    const absl::StatusOr<std::vector<storage::KeyRange>> ranges = sql::SplitRanges(catalog, *table);
+    // Split points that no longer parse were written for an earlier set of columns.
+    if (!ranges.ok()) continue;
+    // The table's end is not pinned: the next keys belong to another such table or a dropped one.
+    for (const storage::KeyRange& range : *ranges) cuts.push_back(range.start);
+  }
+  return cuts;
+}
+
+// A named placement overrides all of a table's settings except the sizes. Neighbours with the same
+// rules share their shards, so that their rows can commit together.
+std::vector<Picture::Place> PlacesOfTables(const wire::ShardWishes& wishes,
+                                           const sql::Catalog& catalog, const Rules& defaults) {
+  std::map<sql::TableId, Rules> own;
+  for (const wire::ShardWishes::Table& wish : wishes.tables()) {
+    const Rules rules = RulesOfTable(wish, defaults);
+    // Skip a table that was dropped or whose rules equal the defaults.
+    if (catalog.FindTable(sql::TableId(wish.table())) != nullptr && rules != defaults)
+      own.emplace(wish.table(), rules);
+  }
+  std::vector<Picture::Place> places;
+  for (const sql::PlacedRange& keys : sql::PlacedRanges(catalog)) {
+    const auto found = own.find(keys.object);
+    const Rules& sizes = found == own.end() ? defaults : found->second;
+    Rules rules{.replicas = keys.placement->Votes(),
+                .bytes_max = sizes.bytes_max,
+                .bytes_min = sizes.bytes_min,
+                .placement = *keys.placement};
+    if (keys.adjoins && places.back().rules == rules) {
+      places.back().range.end = keys.range.end;
+    } else {
+      places.push_back({keys.range, std::move(rules)});
+    }
+  }
+  const auto by_start = [](const Picture::Place& place) { return place.range.start; };
+  // A table's own settings hold for the keys that no placement of an index has taken.
+  std::vector<Picture::Place> rests;
+  for (const auto& [table, rules] : own) {
+    storage::KeyRange rest = sql::TableRange(table);
+    auto place = std::ranges::partition_point(
+        places, [&rest](const Picture::Place& one) { return one.range.end <= rest.start; });
+    for (; place != places.end() && place->range.start < rest.end; ++place) {
+      if (rest.start < place->range.start)
+        rests.push_back({{rest.start, place->range.start}, rules});
+      rest.start = place->range.end;
+    }
+    if (rest.start < rest.end) rests.push_back({rest, rules});
+  }
+  places.insert(places.end(), rests.begin(), rests.end());
+  std::ranges::sort(places, {}, by_start);
+  return places;
+}
+
+}  // namespace
+
+Rules RulesOfTable(const wire::ShardWishes::Table& wish, Rules all) {
+  if (wish.replicas() != 0) all.replicas = wish.replicas();
+  if (wish.zones_size() > 0) all.zones = {wish.zones().begin(), wish.zones().end()};
+  if (!wish.leader_zone().empty()) all.leader_zone = wish.leader_zone();
+  if (wish.max_shard_size() != 0) all.bytes_max = wish.max_shard_size();
+  if (wish.min_shard_size() != 0) all.bytes_min = wish.min_shard_size();
+  // A higher minimum would merge the halves of a split again.
+  all.bytes_min = std::min(all.bytes_min, all.bytes_max / 2);
+  return all;
+}
+
+runtime::Task<absl::StatusOr<shardmaster::RangeWishes>> ReadTableWishes(
+    runtime::Task<absl::StatusOr<std::shared_ptr<const sql::Catalog>>> reading,
+    const wire::ShardWishes* stored, Rules defaults) {
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> catalog,
+                      co_await std::move(reading));
+  shardmaster::RangeWishes wishes{.used = RangesOfIndexes(*catalog),
+                                  .places = PlacesOfTables(*stored, *catalog, defaults),
+                                  .apart = sql::RangesWithLocalReads(*catalog),
+                                  .cuts = CutsOfTables(*catalog),
+                                  .family_start = [catalog](const storage::Key& key) {
+                                    return sql::FamilyStart(*catalog, key);
+                                  }};
+  // A standby creates a single shard for a table with split_at, so the master must split it.
+  if (catalog->is_standby()) wishes.due_cuts = wishes.cuts;
+  co_return wishes;
+}
+
+}  // namespace server
