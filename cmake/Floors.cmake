@@ -8,13 +8,14 @@
 include(Units)
 
 set(ISOCHRON_FLOORS
-    runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
+    runtime runtime/real runtime/simulated truetime storage paxos txn cluster shardmaster
+    sql/types sql/syntax
     sql/catalog sql/liveness sql/history sql/jobs sql/audit
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
     sql/backup sql/flashback
-    cluster shardmaster server/http server workload/checker workload simulation/explorer
+    server/http server workload/checker workload simulation/explorer
     simulation/playground simulation cli)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
@@ -42,8 +43,8 @@ set(ISOCHRON_HOT_SOURCES
     sql/commands/interpreter/*.cc
     sql/commands/commands.cc
     sql/commands/transaction_control.cc
-    cluster/shard_map_copy.cc
-    cluster/shard_table.cc
+    cluster/loops/shard_map_copy.cc
+    cluster/directory/shard_table.cc
     shardmaster/gauge.cc
     # nextval() runs for each inserted row.
     sql/coordination/sequences.cc

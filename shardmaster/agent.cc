@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "cluster/calls.h"
+#include "cluster/directory/group_record.h"
+#include "cluster/directory/records.h"
 #include "cluster/features.h"
-#include "cluster/group_record.h"
-#include "cluster/records.h"
 #include "paxos/codec.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
