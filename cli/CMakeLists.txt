@@ -11,28 +11,28 @@ add_floor(
     commands/backup_commands.cc
     commands/bank_command.cc
     commands/changes_command.cc
-    commands/check_command.cc
+    common/check_command.cc
     commands/commit_wait_command.cc
     commands/demo_command.cc
     commands/finalize_command.cc
-    commands/generate_command.cc
+    reference/generate_command.cc
     commands/import_command.cc
     commands/migrate_command.cc
-    commands/paper_command.cc
-    commands/playground_command.cc
+    paper/paper_command.cc
+    simulator/playground_command.cc
     commands/recover_command.cc
     commands/repair_command.cc
     commands/shards_command.cc
-    commands/sim_command.cc
-    story_flags.cc
+    simulator/sim_command.cc
+    simulator/story_flags.cc
     commands/sql_command.cc
     commands/start_command.cc
     commands/tpcc_command.cc
     commands/truetime_command.cc
-    shape_flags.cc
+    simulator/shape_flags.cc
     connection_flags.cc
-    command.cc
-    parse.cc
+    common/command.cc
+    common/parse.cc
     result_file.cc
     client/postgres_connection.cc
     client/sql_client.cc
@@ -71,10 +71,10 @@ add_floor(
     shell/statement_splitter.cc
     shell/user_programs.cc
     terminal/chart.cc
-    terminal/printable.cc
+    common/printable.cc
     terminal/result_table.cc
     terminal/shard_chart.cc
-    terminal/terminal.cc
+    common/terminal.cc
     terminal/timeline_chart.cc
     terminal/timeline_summary.cc
     client/server_progress.cc
@@ -92,7 +92,7 @@ add_floor(
     shell/sql_help.cc
     shell/variables.cc
     terminal/keyboard.cc
-    explore_flags.cc
+    simulator/explore_flags.cc
     application/application_files.cc
     application/application_flags.cc
     application/application_report.cc

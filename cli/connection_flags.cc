@@ -7,9 +7,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "cli/command.h"
-#include "cli/parse.h"
-#include "cli/terminal/printable.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
+#include "cli/common/printable.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

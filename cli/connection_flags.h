@@ -13,7 +13,7 @@
 #include "cli/client/server_identity.h"
 #include "cli/client/sql_client.h"
 #include "cli/client/sql_target.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cli {
 

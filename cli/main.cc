@@ -13,7 +13,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "runtime/release.h"
 #include "sql/types/text/edit_distance.h"
 

@@ -3,55 +3,54 @@ add_subdirectory(playground)
 
 add_floor(
   simulation
-  SOURCES rules.cc
-          application/application_run.cc application/episode.cc application/invariants.cc
-          application/breach_film.cc application/script_client.cc application/user_session.cc
-          frame/region_harms.cc
-          frame/cluster_frame.cc frame/drawn_options.cc frame/group_truth.cc frame/harms.cc
-          frame/host_node.cc frame/nemesis.cc frame/pending_work.cc frame/register_command.cc
-          frame/replica_contents.cc frame/sent_messages.cc frame/simulated_source.cc
-          frame/steering.cc frame/time_cluster.cc frame/time_node.cc frame/time_watchers.cc
-          paxos/membership_operator.cc paxos/paxos_cluster.cc paxos/paxos_harms.cc
-          paxos/paxos_node.cc paxos/paxos_watchers.cc paxos/register_client.cc
-          paxos/register_machine.cc paxos/register_protocol.cc paxos/register_service.cc
-          scenarios/broken_link_scenario.cc scenarios/campaign.cc scenarios/deadlock_scenarios.cc
-          scenarios/isolation_scenarios.cc scenarios/last_copy_scenario.cc
-          scenarios/leap_scenario.cc scenarios/passing_faults_scenario.cc
-          scenarios/load_scenario.cc
-          scenarios/cut_off_scenario.cc scenarios/local_reads_scenario.cc servers/node_client.cc
-          scenarios/gossip_scenario.cc scenarios/neighbours_scenario.cc
-          scenarios/paxos_liar_scenario.cc scenarios/paxos_reconfig_scenario.cc
-          scenarios/history_scenario.cc scenarios/jobs_scenario.cc scenarios/forward_scenario.cc
-          scenarios/bulk_scenario.cc
-          scenarios/paxos_scenario.cc scenarios/replay_scenario.cc scenarios/runtime_scenario.cc
-          scenarios/regions_scenario.cc
-          scenarios/scenarios.cc scenarios/sql_scenarios.cc scenarios/storage_scenario.cc
-          scenarios/stream_scenario.cc servers/stream_subscriber.cc
-         
-          scenarios/transaction_scenarios.cc scenarios/truetime_liar_scenario.cc
-          scenarios/truetime_scenario.cc scenarios/upgrade_scenario.cc scenarios/backup_scenario.cc
-          servers/schema_leftovers.cc servers/server_node.cc
-          servers/loop_shuffler.cc servers/session_connection.cc
-          steered/aimed_harms.cc steered/lease_watcher.cc steered/schema_moments.cc
-          steered/server_moments.cc steered/transaction_moments.cc
-          story/camera.cc story/captions.cc story/clock_plays.cc story/group_stage.cc
-          story/layout.cc story/narrator.cc story/paxos_plays.cc story/plays.cc
-          story/scripted_plays.cc story/sql_plays.cc story/stage.cc story/story_html.cc
-          story/story_svg.cc story/story_text.cc story/testimony.cc
-          transactions/deadlock_watcher.cc transactions/guard_truth.cc transactions/ledger_node.cc
-          transactions/lock_sights.cc transactions/lock_watcher.cc transactions/server_cluster.cc
-          transactions/shard_operator.cc transactions/shard_watcher.cc
-          transactions/transaction_client.cc transactions/transaction_cluster.cc
-          transactions/transaction_node.cc
-          scenarios/paxos_slow_scenario.cc
-          scenarios/liveness_scenario.cc
-          scenarios/ids_scenario.cc transactions/standstill_watcher.cc
-          overload/overload_scenario.cc overload/queue_history.cc overload/watched_session.cc
-          serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
-          serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc
-          backup/harmed_place.cc backup/schedule_scenario.cc backup/scope_model.cc
-          scenarios/subscription_scenario.cc servers/simulated_dialer.cc
-          scenarios/standby_scenario.cc scenarios/across_scenario.cc
+  SOURCES protocol/rules.cc
+          nodes/application/application_run.cc nodes/application/episode.cc nodes/application/invariants.cc
+          nodes/application/breach_film.cc nodes/application/script_client.cc nodes/application/user_session.cc
+          protocol/frame/region_harms.cc
+          protocol/frame/cluster_frame.cc protocol/frame/drawn_options.cc protocol/frame/group_truth.cc protocol/frame/harms.cc
+          protocol/frame/host_node.cc protocol/frame/nemesis.cc protocol/frame/pending_work.cc protocol/frame/register_command.cc
+          protocol/frame/replica_contents.cc protocol/frame/sent_messages.cc protocol/frame/simulated_source.cc
+          protocol/frame/steering.cc protocol/frame/time_cluster.cc protocol/frame/time_node.cc protocol/frame/time_watchers.cc
+          protocol/paxos/membership_operator.cc protocol/paxos/paxos_cluster.cc protocol/paxos/paxos_harms.cc
+          protocol/paxos/paxos_node.cc protocol/paxos/paxos_watchers.cc protocol/paxos/register_client.cc
+          protocol/paxos/register_machine.cc protocol/paxos/register_protocol.cc protocol/paxos/register_service.cc
+          nodes/scenarios/broken_link_scenario.cc protocol/scenarios/campaign.cc protocol/scenarios/deadlock_scenarios.cc
+          nodes/scenarios/isolation_scenarios.cc protocol/scenarios/last_copy_scenario.cc
+          protocol/scenarios/leap_scenario.cc nodes/scenarios/passing_faults_scenario.cc
+          nodes/scenarios/load_scenario.cc
+          nodes/scenarios/cut_off_scenario.cc nodes/scenarios/local_reads_scenario.cc nodes/servers/node_client.cc
+          protocol/scenarios/gossip_scenario.cc protocol/scenarios/neighbours_scenario.cc
+          protocol/scenarios/paxos_liar_scenario.cc protocol/scenarios/paxos_reconfig_scenario.cc
+          nodes/scenarios/history_scenario.cc nodes/scenarios/jobs_scenario.cc nodes/scenarios/forward_scenario.cc
+          nodes/scenarios/bulk_scenario.cc
+          protocol/scenarios/paxos_scenario.cc nodes/scenarios/replay_scenario.cc protocol/scenarios/runtime_scenario.cc
+          nodes/scenarios/regions_scenario.cc
+          protocol/scenarios/scenarios.cc nodes/scenarios/sql_scenarios.cc protocol/scenarios/storage_scenario.cc
+          nodes/scenarios/stream_scenario.cc nodes/servers/stream_subscriber.cc
+          protocol/scenarios/transaction_scenarios.cc protocol/scenarios/truetime_liar_scenario.cc
+          protocol/scenarios/truetime_scenario.cc nodes/scenarios/upgrade_scenario.cc nodes/scenarios/backup_scenario.cc
+          nodes/servers/schema_leftovers.cc nodes/servers/server_node.cc
+          nodes/servers/loop_shuffler.cc nodes/servers/session_connection.cc
+          protocol/steered/aimed_harms.cc protocol/steered/lease_watcher.cc nodes/steered/schema_moments.cc
+          nodes/steered/server_moments.cc protocol/steered/transaction_moments.cc
+          protocol/story/camera.cc protocol/story/captions.cc protocol/story/clock_plays.cc protocol/story/group_stage.cc
+          protocol/story/layout.cc protocol/story/narrator.cc protocol/story/paxos_plays.cc protocol/story/plays.cc
+          nodes/story/scripted_plays.cc nodes/story/sql_plays.cc nodes/story/stage.cc protocol/story/story_html.cc
+          protocol/story/story_svg.cc protocol/story/story_text.cc protocol/story/testimony.cc
+          protocol/transactions/deadlock_watcher.cc protocol/transactions/guard_truth.cc protocol/transactions/ledger_node.cc
+          protocol/transactions/lock_sights.cc protocol/transactions/lock_watcher.cc nodes/servers/server_cluster.cc
+          protocol/transactions/shard_operator.cc protocol/transactions/shard_watcher.cc
+          protocol/transactions/transaction_client.cc protocol/transactions/transaction_cluster.cc
+          protocol/transactions/transaction_node.cc
+          protocol/scenarios/paxos_slow_scenario.cc
+          nodes/scenarios/liveness_scenario.cc
+          nodes/scenarios/ids_scenario.cc nodes/servers/standstill_watcher.cc
+          nodes/overload/overload_scenario.cc nodes/overload/queue_history.cc nodes/overload/watched_session.cc
+          nodes/serial/author.cc nodes/serial/client.cc nodes/serial/evidence.cc nodes/serial/history.cc nodes/serial/promises.cc
+          nodes/serial/repertoire.cc nodes/serial/rerun.cc nodes/serial/serial_scenario.cc
+          nodes/backup/harmed_place.cc nodes/backup/schedule_scenario.cc nodes/backup/scope_model.cc
+          nodes/scenarios/subscription_scenario.cc nodes/servers/simulated_dialer.cc
+          nodes/scenarios/standby_scenario.cc nodes/scenarios/across_scenario.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/types sql/catalog sql/exec
          sql/liveness sql/coordination sql/session sql/subscriptions server workload
   PACKAGES leveldb::leveldb nlohmann_json::nlohmann_json)

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "bench/paxos/folder.h"
-#include "cli/terminal/terminal.h"
+#include "cli/common/terminal.h"
 
 namespace bench {
 

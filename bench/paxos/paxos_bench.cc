@@ -10,8 +10,8 @@
 #include "bench/paxos/interrupt_watch.h"
 #include "bench/paxos/parts.h"
 #include "bench/report.h"
-#include "cli/command.h"
 #include "cli/commands/bench_command.h"
+#include "cli/common/command.h"
 
 namespace bench {
 namespace {

@@ -20,7 +20,7 @@
 #include "runtime/simulated/universe.h"
 #include "runtime/status_macros.h"
 #include "server/node.h"
-#include "simulation/frame/simulated_source.h"
+#include "simulation/protocol/frame/simulated_source.h"
 #include "sql/catalog/key_space.h"
 
 namespace bench {

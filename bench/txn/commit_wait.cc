@@ -12,8 +12,8 @@
 #include "bench/paxos/interrupt_watch.h"
 #include "bench/txn/shard_tenant.h"
 #include "bench/txn/workloads.h"
-#include "cli/command.h"
 #include "cli/commands/bench_command.h"
+#include "cli/common/command.h"
 #include "runtime/json_text.h"
 #include "runtime/status_macros.h"
 

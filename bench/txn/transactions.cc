@@ -13,8 +13,8 @@
 #include "bench/report.h"
 #include "bench/txn/shard_tenant.h"
 #include "bench/txn/workloads.h"
-#include "cli/command.h"
 #include "cli/commands/bench_command.h"
+#include "cli/common/command.h"
 #include "runtime/status_macros.h"
 
 namespace bench {

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/shell/variables.h"
-#include "simulation/application/application.h"
+#include "simulation/nodes/application/application.h"
 
 namespace cli {
 

@@ -10,10 +10,10 @@
 #include "absl/strings/str_replace.h"
 #include "cli/application/application_files.h"
 #include "cli/application/recorded_scripts.h"
-#include "cli/parse.h"
+#include "cli/common/parse.h"
 #include "cli/shell/user_programs.h"
 #include "runtime/status_macros.h"
-#include "simulation/application/application_run.h"
+#include "simulation/nodes/application/application_run.h"
 
 namespace cli {
 namespace {

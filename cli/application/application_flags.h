@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "cli/command.h"
-#include "simulation/application/application.h"
-#include "simulation/scenario.h"
+#include "cli/common/command.h"
+#include "simulation/nodes/application/application.h"
+#include "simulation/protocol/scenario.h"
 
 namespace cli {
 

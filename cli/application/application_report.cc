@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/parse.h"
+#include "cli/common/parse.h"
 #include "cli/terminal/result_table.h"
-#include "simulation/application/user_session.h"
+#include "simulation/nodes/application/user_session.h"
 
 namespace cli {
 namespace {

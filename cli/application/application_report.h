@@ -5,7 +5,7 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "simulation/application/application.h"
+#include "simulation/nodes/application/application.h"
 
 namespace cli {
 

@@ -14,7 +14,7 @@
 #include "sql/syntax/expression.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/statement.h"
-#include "workload/script/script.h"
+#include "workload/sql/script/script.h"
 
 namespace cli {
 namespace boolean_invariants {

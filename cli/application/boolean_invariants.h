@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "simulation/application/application.h"
-#include "simulation/application/application_run.h"
+#include "simulation/nodes/application/application.h"
+#include "simulation/nodes/application/application_run.h"
 
 namespace cli {
 

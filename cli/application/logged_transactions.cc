@@ -21,7 +21,7 @@
 #include "sql/syntax/lexeme.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/statement.h"
-#include "workload/script/script.h"
+#include "workload/sql/script/script.h"
 
 namespace cli {
 namespace logged {

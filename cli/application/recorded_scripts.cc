@@ -22,13 +22,13 @@
 #include "absl/strings/strip.h"
 #include "cli/application/logged_transactions.h"
 #include "cli/client/sql_client.h"
+#include "cli/common/printable.h"
 #include "cli/shell/user_programs.h"
-#include "cli/terminal/printable.h"
 #include "cli/terminal/result_table.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
-#include "simulation/application/user_session.h"
-#include "workload/script/value.h"
+#include "simulation/nodes/application/user_session.h"
+#include "workload/sql/script/value.h"
 
 namespace cli {
 namespace recorded {

@@ -8,11 +8,11 @@
 #include "absl/strings/str_join.h"
 #include "cli/application/application_report.h"
 #include "cli/application/boolean_invariants.h"
-#include "cli/shape_flags.h"
-#include "cli/terminal/printable.h"
-#include "cli/terminal/terminal.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
+#include "cli/simulator/shape_flags.h"
 #include "runtime/status_macros.h"
-#include "simulation/application/breach_film.h"
+#include "simulation/nodes/application/breach_film.h"
 
 namespace cli {
 namespace {

@@ -5,8 +5,8 @@
 #include <optional>
 
 #include "cli/application/application_flags.h"
-#include "cli/parse.h"
-#include "simulation/application/application_run.h"
+#include "cli/common/parse.h"
+#include "simulation/nodes/application/application_run.h"
 
 namespace cli {
 

@@ -10,7 +10,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/terminal/terminal.h"
+#include "cli/common/terminal.h"
 #include "cli/terminal/timeline_chart.h"
 #include "cli/terminal/timeline_summary.h"
 #include "runtime/status_macros.h"

@@ -16,7 +16,7 @@
 #include "absl/status/statusor.h"
 #include "cli/client/sql_target.h"
 #include "runtime/time.h"
-#include "workload/sql_connection.h"
+#include "workload/sql/sql_connection.h"
 
 struct pg_result;  // libpq's PGresult.
 

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/client/sql_target.h"
-#include "cli/terminal/printable.h"
+#include "cli/common/printable.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

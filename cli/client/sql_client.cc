@@ -17,8 +17,8 @@
 #include "absl/strings/str_replace.h"
 #include "cli/client/postgres_connection.h"
 #include "cli/client/server_progress.h"
+#include "cli/common/terminal.h"
 #include "cli/terminal/keyboard.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

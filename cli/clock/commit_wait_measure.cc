@@ -8,11 +8,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "cli/common/terminal.h"
 #include "cli/plot/samples.h"
 #include "cli/terminal/stopwatch.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
-#include "workload/own_tables.h"
+#include "workload/sql/own_tables.h"
 
 namespace cli {
 namespace {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "cli/parse.h"
+#include "cli/common/parse.h"
 #include "cli/terminal/chart.h"
 #include "runtime/format.h"
 #include "runtime/json_text.h"

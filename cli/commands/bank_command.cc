@@ -14,12 +14,12 @@
 #include "cli/client/postgres_connection.h"
 #include "cli/client/server_identity.h"
 #include "cli/client/sql_target.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
-#include "cli/parse.h"
 #include "cli/result_file.h"
-#include "cli/terminal/printable.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/clocks.h"
 #include "runtime/executor.h"
 #include "runtime/json_text.h"
@@ -28,8 +28,8 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "workload/checker/history_format.h"
-#include "workload/sql_bank.h"
-#include "workload/sql_trouble.h"
+#include "workload/sql/sql_trouble.h"
+#include "workload/sql/transactions/sql_bank.h"
 
 namespace cli {
 namespace {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "cli/command.h"
-#include "cli/parse.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cli {
 namespace {

@@ -10,11 +10,11 @@
 #include "absl/strings/str_format.h"
 #include "cli/client/server_identity.h"
 #include "cli/clock/commit_wait_measure.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
+#include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
-#include "cli/parse.h"
 #include "cli/result_file.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/json_text.h"
 
 namespace cli {

@@ -8,11 +8,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
 #include "cli/client/sql_client.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
+#include "cli/common/printable.h"
 #include "cli/connection_flags.h"
 #include "cli/debug/gather_debug.h"
-#include "cli/parse.h"
-#include "cli/terminal/printable.h"
 #include "runtime/time.h"
 
 namespace cli {

@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/client/sql_client.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/printable.h"
 #include "cli/connection_flags.h"
-#include "cli/terminal/printable.h"
 #include "sql/types/error.h"
 
 namespace cli {

@@ -6,7 +6,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/numbers.h"
 #include "cli/client/sql_client.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/connection_flags.h"
 #include "cli/import/run_import.h"
 

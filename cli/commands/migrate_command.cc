@@ -8,11 +8,11 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_format.h"
 #include "cli/client/sql_target.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/printable.h"
 #include "cli/connection_flags.h"
 #include "cli/migrate/database_move.h"
 #include "cli/migrate/side.h"
-#include "cli/terminal/printable.h"
 
 namespace cli {
 namespace {

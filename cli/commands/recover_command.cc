@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/time.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cluster/recovery.h"
 #include "server/real_node.h"
 

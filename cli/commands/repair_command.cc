@@ -7,8 +7,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "cli/command.h"
-#include "cli/terminal/printable.h"
+#include "cli/common/command.h"
+#include "cli/common/printable.h"
 #include "server/real_node.h"
 #include "server/repair.h"
 

@@ -6,11 +6,11 @@
 
 #include "cli/client/cluster_pictures.h"
 #include "cli/client/sql_client.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
-#include "cli/terminal/printable.h"
 #include "cli/terminal/shard_chart.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "cli/client/sql_target.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 #include "cli/connection_flags.h"
 #include "cli/shell/run_shell.h"
 #include "cli/shell/shell_output.h"

@@ -13,10 +13,10 @@
 #include "cli/client/postgres_connection.h"
 #include "cli/client/server_identity.h"
 #include "cli/client/sql_target.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/parse.h"
+#include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
-#include "cli/parse.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/executor.h"
 #include "runtime/json_text.h"
 #include "runtime/real/real_world.h"
@@ -24,9 +24,9 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "sql/types/error.h"
-#include "workload/tpcc/conditions.h"
-#include "workload/tpcc/mix.h"
-#include "workload/tpcc/population.h"
+#include "workload/sql/tpcc/conditions.h"
+#include "workload/sql/tpcc/mix.h"
+#include "workload/sql/tpcc/population.h"
 
 namespace cli {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "cli/clock/truetime_run.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
 
 namespace cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/strings/substitute.h"
-#include "cli/parse.h"
+#include "cli/common/parse.h"
 #include "runtime/geography.h"
 #include "runtime/status_macros.h"
 #include "server/experiments/supervisor.h"

@@ -13,7 +13,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "cli/terminal/terminal.h"
+#include "cli/common/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

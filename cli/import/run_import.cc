@@ -14,11 +14,11 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "cli/client/sql_client.h"
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
 #include "cli/import/text_file.h"
-#include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

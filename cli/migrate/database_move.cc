@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "cli/common/printable.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/differences.h"
 #include "cli/migrate/inventory.h"
@@ -19,7 +20,6 @@
 #include "cli/migrate/schema_copy.h"
 #include "cli/migrate/source_check.h"
 #include "cli/migrate/write_guard.h"
-#include "cli/terminal/printable.h"
 #include "cli/terminal/progress_line.h"
 #include "runtime/status_macros.h"
 

@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/client/postgres_connection.h"
+#include "cli/common/terminal.h"
 #include "cli/paper/step.h"
 #include "cli/plot/samples.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"

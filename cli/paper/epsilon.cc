@@ -2,12 +2,12 @@
 #include <memory>
 
 #include "absl/strings/str_format.h"
+#include "cli/common/terminal.h"
 #include "cli/paper/experiments.h"
 #include "cli/paper/step.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/status_macros.h"
-#include "simulation/frame/simulated_source.h"
+#include "simulation/protocol/frame/simulated_source.h"
 #include "truetime/truetime.h"
 
 namespace cli {

@@ -8,9 +8,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/common/terminal.h"
 #include "cli/paper/step.h"
 #include "cli/terminal/stopwatch.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/random.h"
 #include "runtime/status_macros.h"
 

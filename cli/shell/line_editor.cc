@@ -19,7 +19,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "cli/terminal/terminal.h"
+#include "cli/common/terminal.h"
 
 namespace cli {
 namespace {

@@ -3,10 +3,10 @@
 #include <cstdio>
 #include <iostream>
 
-#include "cli/command.h"
+#include "cli/common/command.h"
+#include "cli/common/terminal.h"
 #include "cli/shell/shell.h"
 #include "cli/shell/user_programs.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "cli/common/printable.h"
 #include "cli/shell/shell_commands.h"
 #include "cli/shell/user_programs.h"
-#include "cli/terminal/printable.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

@@ -7,10 +7,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/client/cluster_pictures.h"
+#include "cli/common/terminal.h"
 #include "cli/demo/demo_control.h"
 #include "cli/shell/describe.h"
 #include "cli/shell/shell_commands.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

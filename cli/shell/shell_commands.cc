@@ -15,13 +15,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
 #include "cli/shell/command_arguments.h"
 #include "cli/shell/describe.h"
 #include "cli/shell/sql_help.h"
 #include "cli/shell/user_programs.h"
 #include "cli/terminal/keyboard.h"
-#include "cli/terminal/printable.h"
-#include "cli/terminal/terminal.h"
 #include "runtime/status_macros.h"
 
 namespace cli {

@@ -9,9 +9,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "cli/common/printable.h"
+#include "cli/common/terminal.h"
 #include "cli/shell/user_programs.h"
-#include "cli/terminal/printable.h"
-#include "cli/terminal/terminal.h"
 
 namespace cli {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "cli/common/terminal.h"
 #include "cli/terminal/stopwatch.h"
-#include "cli/terminal/terminal.h"
 
 namespace cli {
 

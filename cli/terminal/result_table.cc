@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "cli/terminal/printable.h"
+#include "cli/common/printable.h"
 #include "cli/terminal/result_json.h"
 
 namespace cli {

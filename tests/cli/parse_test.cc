@@ -1,5 +1,5 @@
 // Tests the parsing of command-line values, and its error messages.
-#include "cli/parse.h"
+#include "cli/common/parse.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

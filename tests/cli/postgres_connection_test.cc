@@ -14,7 +14,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "tests/runtime/real/test_world.h"
-#include "workload/sql_trouble.h"
+#include "workload/sql/sql_trouble.h"
 
 namespace cli {
 namespace {

@@ -11,7 +11,7 @@ import xml.etree.ElementTree
 
 ISOCHRON = sys.argv.pop(1)
 ROOT = pathlib.Path(__file__).parents[2]
-MOMENTS = (ROOT / "simulation/story/moments.txt").read_text()
+MOMENTS = (ROOT / "simulation/protocol/story/moments.txt").read_text()
 
 # For each play: its rule, and what a client sees without and with the rule.
 PLAYS = {

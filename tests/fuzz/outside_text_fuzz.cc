@@ -10,9 +10,9 @@
 #include "absl/strings/match.h"
 #include "cli/config_file.h"
 #include "cli/migrate/dump_dialect.h"
-#include "cli/shape_flags.h"
 #include "cli/shell/command_arguments.h"
 #include "cli/shell/statement_splitter.h"
+#include "cli/simulator/shape_flags.h"
 #include "runtime/check.h"
 #include "runtime/real/objects/bucket_address.h"
 #include "runtime/real/objects/bucket_replies.h"
@@ -22,7 +22,7 @@
 #include "sql/subscriptions/connection_string.h"
 #include "sql/syntax/secret_text.h"
 #include "tests/fuzz/fuzz_target.h"
-#include "workload/script/expression.h"
+#include "workload/sql/script/expression.h"
 
 namespace {
 

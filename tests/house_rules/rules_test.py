@@ -116,7 +116,7 @@ class FloorsTest(RuleTest):
 
     def test_strangers_do_not_know_each_other(self):
         self.assertEqual(["floors"], self.check("runtime/simulated/world.h", "runtime/real/loop.h"))
-        self.assertEqual(["floors"], self.check("workload/bank.h", "server/node.h"))
+        self.assertEqual(["floors"], self.check("workload/keys/transactions/bank.h", "server/node.h"))
 
     def test_a_world_is_known_only_to_who_builds_it(self):
         self.assertEqual(["floors"], self.check("truetime/clock.h", "runtime/real/loop.h"))

@@ -6,22 +6,22 @@ add_subdirectory(playground)
 add_isochron_test(
   simulation_test
   SOURCES
-    campaign_test.cc
-    clock_exchange_test.cc
+    protocol/campaign_test.cc
+    protocol/clock_exchange_test.cc
     cut_off_test.cc
     forwarding_test.cc
-    group_truth_test.cc
+    protocol/group_truth_test.cc
     joins_test.cc
     leaders_test.cc
     local_reads_test.cc
     placements_test.cc
-    replica_contents_test.cc
+    protocol/replica_contents_test.cc
     reports_test.cc
     round_trips_test.cc
-    sent_messages_test.cc
+    protocol/sent_messages_test.cc
     serial_test.cc
     shop_test.cc
-    steering_test.cc
+    protocol/steering_test.cc
     true_reads_test.cc
     zoned_cluster.cc
     far_rows_test.cc

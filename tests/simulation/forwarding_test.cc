@@ -18,8 +18,8 @@
 #include "runtime/run_on.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "simulation/frame/cluster_frame.h"
-#include "simulation/servers/server_node.h"
+#include "simulation/nodes/servers/server_node.h"
+#include "simulation/protocol/frame/cluster_frame.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/session/session.h"
 

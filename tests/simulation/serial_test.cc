@@ -7,10 +7,10 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
-#include "simulation/rules.h"
-#include "simulation/scenario.h"
-#include "simulation/scenarios/campaign.h"
-#include "simulation/story/plays.h"
+#include "simulation/protocol/rules.h"
+#include "simulation/protocol/scenario.h"
+#include "simulation/protocol/scenarios/campaign.h"
+#include "simulation/protocol/story/plays.h"
 
 namespace simulation {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "simulation/story/stage.h"
+#include "simulation/nodes/story/stage.h"
 
 namespace simulation {
 namespace {

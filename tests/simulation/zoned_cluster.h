@@ -12,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "runtime/simulated/universe.h"
-#include "simulation/frame/cluster_frame.h"
-#include "simulation/servers/server_node.h"
+#include "simulation/nodes/servers/server_node.h"
+#include "simulation/protocol/frame/cluster_frame.h"
 
 namespace simulation {
 

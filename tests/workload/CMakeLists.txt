@@ -1,7 +1,7 @@
 add_isochron_test(
   workload_test
-  SOURCES linearizability_test.cc script/expression_test.cc sql_bank_test.cc
-          transaction_journal_test.cc answer_log_test.cc
+  SOURCES keys/linearizability_test.cc sql/script/expression_test.cc sql/sql_bank_test.cc
+          keys/transaction_journal_test.cc keys/answer_log_test.cc
   LINK workload)
 
 add_subdirectory(checker)

@@ -17,8 +17,8 @@
 #include "sql/plan/explain.h"
 #include "sql/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
-#include "workload/tpcc/population.h"
-#include "workload/tpcc/terminal.h"
+#include "workload/sql/tpcc/population.h"
+#include "workload/sql/tpcc/terminal.h"
 
 namespace sql {
 namespace {

@@ -1,0 +1,46 @@
+// The flags that say how large a cluster is, and how far apart its nodes are.
+#ifndef CLI_SIMULATOR_SHAPE_FLAGS_H_
+#define CLI_SIMULATOR_SHAPE_FLAGS_H_
+
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/common/command.h"
+#include "runtime/geography.h"
+#include "simulation/protocol/scenario.h"
+
+namespace cli {
+
+// Parses "us:eu=80ms,us:asia=150ms". The text may be empty.
+absl::StatusOr<runtime::RoundTrips> ParseRoundTrips(const std::string& text);
+
+// --regions and --round-trips, of `isochron demo` and `isochron sim`.
+class RegionFlags {
+ public:
+  void Describe(CLI::App* command);
+  absl::StatusOr<runtime::Geography> Parse() const;
+
+ private:
+  std::string regions_;
+  std::string round_trips_;
+};
+
+// Those, with --nodes and --delay, of `isochron sim`.
+class ShapeFlags {
+ public:
+  void Describe(CLI::App* command);
+  // A shape with regions always has its number of nodes.
+  absl::StatusOr<simulation::ClusterShape> Parse() const;
+
+ private:
+  int nodes_ = 0;
+  std::string delay_;
+  RegionFlags regions_;
+};
+
+// Returns the flags that give this shape, each after a space.
+std::string FlagsOf(const simulation::ClusterShape& shape);
+
+}  // namespace cli
+
+#endif  // CLI_SIMULATOR_SHAPE_FLAGS_H_

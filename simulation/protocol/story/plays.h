@@ -1,0 +1,48 @@
+// Plays: short scripted scenarios, each of which shows what one or a few rules are for.
+//
+// A play arranges clocks, leaders and delays so that its anomaly appears whenever its rule is off.
+// The seed varies only small delays. A play does not know which rules are on: its sentences report
+// the answers that the clients got.
+#ifndef SIMULATION_PROTOCOL_STORY_PLAYS_H_
+#define SIMULATION_PROTOCOL_STORY_PLAYS_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/strings/string_view.h"
+#include "simulation/protocol/scenario.h"
+
+namespace simulation {
+
+struct Play {
+  Scenario scenario;
+  std::vector<std::string> rules;  // The rules that it shows.
+};
+
+const std::vector<Play>& Plays();
+// The parts of Plays(). Each has a file of its name.
+std::vector<Play> ClockPlays();
+std::vector<Play> PaxosPlays();
+std::vector<Play> SqlPlays();
+std::vector<Play> ScriptedPlays();
+
+// Like FindScenario(), but also knows the plays.
+const Scenario* FindScenarioOrPlay(absl::string_view name);
+
+// A rule of docs/internals/protocol.md, and where to see it.
+struct ShownRule {
+  std::string name;
+  std::string wording;
+  // Its play, or else its scenario in moments.txt, or else that of its switch, or else null.
+  const Scenario* scenario = nullptr;
+  std::string cue = {};  // From moments.txt; see Focus in narrator.h.
+};
+
+const std::vector<ShownRule>& ShownRules();
+// These two return null for an unknown rule.
+const ShownRule* FindShownRule(absl::string_view rule);
+const Scenario* ScenarioThatShows(absl::string_view rule);
+
+}  // namespace simulation
+
+#endif  // SIMULATION_PROTOCOL_STORY_PLAYS_H_

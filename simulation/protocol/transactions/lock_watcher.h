@@ -1,0 +1,45 @@
+// LockWatcher: checks the rules of locks, guards and hand-overs after every event. A lost lock
+// fails the run even if no other transaction uses the gap.
+//
+// - TX-LOCKS: no two transactions hold conflicting locks at leaders that may serve, in any shards.
+// - TX-EPOCH: if a leader would accept the ballot and generation that a gateway has for its locks,
+//   then it owns their keys and has them in its table.
+// - TX-2PC: the writes of a prepared transaction are locked at every leader of their shard.
+// - TX-READ-GUARD: a transaction keeps its locks while its guard lasts. See also guard_truth.h.
+// - TX-BEQUEST, in runs without faults: the owner of a key has each lock that a gateway got on it.
+//   Only a conflict, a commit or a release may end that, never a hand-over, split or merge.
+//
+// Cost:        an event changes only its own node. A fingerprint of each leader and ledger there
+//              shows which have changed, and only those are examined.
+#ifndef SIMULATION_PROTOCOL_TRANSACTIONS_LOCK_WATCHER_H_
+#define SIMULATION_PROTOCOL_TRANSACTIONS_LOCK_WATCHER_H_
+
+#include <cstdint>
+#include <memory>
+
+#include "runtime/simulated/universe.h"
+
+namespace simulation {
+
+class LockWatcher {
+ public:
+  enum class Faults : uint8_t {
+    kNone,
+    kTolerated,
+    kLyingClocks,  // Leases may overlap, so each leader is checked only by itself.
+  };
+
+  // `universe` must outlive the watcher and run no event after its destruction.
+  LockWatcher(simulated::Universe* universe, Faults faults);
+  ~LockWatcher();
+  LockWatcher(const LockWatcher&) = delete;
+  LockWatcher& operator=(const LockWatcher&) = delete;
+
+ private:
+  class Core;
+  const std::unique_ptr<Core> core_;
+};
+
+}  // namespace simulation
+
+#endif  // SIMULATION_PROTOCOL_TRANSACTIONS_LOCK_WATCHER_H_

@@ -1,0 +1,352 @@
+#include "workload/keys/recorded.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "runtime/executor.h"
+#include "runtime/experiments.h"
+#include "runtime/format.h"
+#include "runtime/sleep.h"
+#include "runtime/status_macros.h"
+#include "txn/gateway/range_reader.h"
+
+namespace workload {
+namespace {
+
+using runtime::Duration;
+using namespace std::chrono_literals;
+
+constexpr int kAttemptsMax = 6;
+constexpr Duration kPauseBetweenAttempts = 10ms;
+
+// Returns true if a commit that returned `status` may still have taken effect.
+bool MayHaveCommitted(const absl::Status& status) {
+  return absl::IsUnknown(status) || absl::IsCancelled(status);
+}
+
+txn::ScanQuery SomeScan(KeyRange range, runtime::Random* random) {
+  txn::ScanQuery query{.range = std::move(range), .backward = random->Chance(0.3)};
+  if (random->Chance(0.6)) query.rows_max = static_cast<size_t>(random->Uniform(1, 5));
+  if (random->Chance(0.2)) query.bytes_max = static_cast<size_t>(random->Uniform(1, 60));
+  return query;
+}
+
+txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<txn::Age> age,
+                                   bool spares_locks) {
+  txn::TransactionOptions options{
+      .age = age, .spares_locks = spares_locks, .defers_locks = spares_locks};
+  if (client.timing.patient) options.patient_owner = [] { return std::string(); };
+  return options;
+}
+
+// Returns all rows of the query, in ascending order.
+template <typename Source, typename... Mode>
+runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAscending(Source* source,
+                                                                          txn::ScanQuery query,
+                                                                          Mode... mode) {
+  txn::RangeReader reader(source, query, mode...);
+  CO_ASSIGN_OR_RETURN(std::vector<txn::ScannedRow> rows, co_await reader.All());
+  if (query.backward) std::ranges::reverse(rows);
+  co_return rows;
+}
+
+}  // namespace
+
+RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<txn::Age> age,
+                                         bool spares_locks)
+    : client_(*client),
+      journal_(*client->journal),
+      answers_(journal_.answers()),
+      transaction_(client->gateway->Begin(OptionsFor(*client, age, spares_locks))),
+      entry_(journal_.Begin(client->process)),
+      attempt_(answers_.Begin(client->process, journal_.TrueTime())) {}
+
+runtime::Task<void> RecordedTransaction::Think() {
+  if (!client_.random->Chance(0.1)) co_return;
+  const Duration thought =
+      client_.random->Chance(0.05) ? client_.timing.long_pause : client_.random->Exponential(20ms);
+  (co_await runtime::SleepFor(thought)).IgnoreError();
+}
+
+std::vector<Answer> RecordedTransaction::AnswersTo(const txn::ReadQuery& query,
+                                                   const txn::ReadResult& result) {
+  if (query.at_conflict == txn::AtConflict::kSkip) return {};
+  std::vector<Answer> answers = answers_.OfKeys(query.keys, result.values, writes_);
+  for (size_t i = 0; i < query.scans.size(); ++i) {
+    answers.push_back(answers_.OfPage(query.scans[i], result.pages.at(i), writes_));
+  }
+  return answers;
+}
+
+void RecordedTransaction::Answered(std::vector<Answer> answers) {
+  for (Answer& answer : answers) answers_.Answered(attempt_, std::move(answer));
+  if (!speculates_) answers_.Confirmed(attempt_, journal_.TrueTime());
+}
+
+runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::ReadQuery query) {
+  co_await Think();
+  const runtime::Timestamp begun = journal_.TrueTime();
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction_->Read(query));
+  if (query.lock) {
+    Answered(AnswersTo(query, result));
+    co_return result;
+  }
+  // A read without a lock need not fit the others.
+  const AnswerLog::AttemptId alone = answers_.Begin(client_.process, begun);
+  for (Answer& answer : AnswersTo(query, result)) answers_.Answered(alone, std::move(answer));
+  answers_.Confirmed(alone, journal_.TrueTime());
+  co_return result;
+}
+
+runtime::Task<absl::StatusOr<txn::Values>> RecordedTransaction::Get(std::vector<Key> keys,
+                                                                    txn::LockMode mode) {
+  txn::ReadQuery query{.keys = std::move(keys), .lock = mode};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Read(std::move(query)));
+  co_return std::move(result.values);
+}
+
+runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedTransaction::Scan(txn::ScanQuery query,
+                                                                       txn::LockMode mode) {
+  txn::ReadQuery one{.scans = {std::move(query)}, .lock = mode};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Read(std::move(one)));
+  co_return std::move(result.pages.front());
+}
+
+runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExistence(
+    std::vector<Key> keys, bool lock_is_optional) {
+  co_await Think();
+  CO_ASSIGN_OR_RETURN(std::vector<bool> exist,
+                      co_await txn::LockExistence(transaction_.get(), keys, lock_is_optional));
+  txn::Values values(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    if (exist.at(i)) values[i].emplace();
+  }
+  Answered(answers_.OfKeys(keys, values, writes_, /*only_existence=*/true));
+  co_return exist;
+}
+
+runtime::Task<absl::Status> RecordedTransaction::LockUnchanged(std::vector<Key> keys,
+                                                               txn::LockMode mode) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = transaction_->Snapshot(txn::ReadBound::Strong());
+  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await snapshot->Get(keys));
+  std::vector<Answer> seen = answers_.OfKeys(keys, values, writes_);
+  const std::optional<runtime::Timestamp> at = snapshot->timestamp();
+  if (!at) co_return absl::OkStatus();  // The transaction has written all the keys.
+  for (const Answer& answer : seen) answers_.AnsweredAt(answer, *at);
+  CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(*at));
+  answers_.HoldsThrough(attempt_, *at);
+
+  co_await Think();
+  txn::ReadQuery query{.keys = std::move(keys), .lock = mode, .changed_since = at};
+  CO_ASSIGN_OR_RETURN(const txn::ReadResult result, co_await transaction_->Read(std::move(query)));
+  const bool only_existence = mode == txn::LockMode::kExistence;
+  if (result.changed) {
+    client_.gateway->experiments().Probe("workload.changed_since_snapshot");
+    answers_.FoundChange(*result.changed, *at, /*deletion=*/only_existence);
+    co_return absl::AbortedError("a row has changed since the snapshot");
+  }
+  for (Answer& answer : seen) {
+    if (only_existence && answer.rows.empty()) continue;  // An existence lock admits an insert.
+    answer.only_existence = only_existence;
+    answers_.ReliesOn(attempt_, std::move(answer));
+  }
+  co_return absl::OkStatus();
+}
+
+void RecordedTransaction::Speculate(txn::Speculation speculation) {
+  speculates_ = true;
+  transaction_->Speculate(speculation);
+}
+
+runtime::Task<absl::Status> RecordedTransaction::ConfirmReads() {
+  CO_RETURN_IF_ERROR(co_await transaction_->ConfirmReads());
+  if (std::exchange(speculates_, false)) answers_.Confirmed(attempt_, journal_.TrueTime());
+  co_return absl::OkStatus();
+}
+
+absl::Status RecordedTransaction::Put(Key key, std::string value, checker::EventOperation write) {
+  RETURN_IF_ERROR(Put(std::move(key), std::move(value)));
+  journal_.Did(entry_, std::move(write));
+  return absl::OkStatus();
+}
+
+absl::Status RecordedTransaction::Put(Key key, std::string value) {
+  RETURN_IF_ERROR(transaction_->Put(key, value));
+  writes_[std::move(key)] = std::move(value);
+  return absl::OkStatus();
+}
+
+absl::Status RecordedTransaction::Delete(Key key) {
+  RETURN_IF_ERROR(transaction_->Delete(key));
+  writes_[std::move(key)] = std::nullopt;
+  return absl::OkStatus();
+}
+
+void RecordedTransaction::RollBackTo(const Savepoint& savepoint) {
+  transaction_->RollBackTo(savepoint.number);
+  writes_ = savepoint.writes;
+}
+
+runtime::Task<absl::StatusOr<runtime::Timestamp>> RecordedTransaction::RequestCommit() {
+  answers_.Commits(attempt_, transaction_->id(), writes_);
+  return transaction_->Commit();
+}
+
+runtime::Task<absl::Status> RecordedTransaction::Commit() {
+  journal_.Commits(entry_, /*writes=*/!writes_.empty());
+  absl::StatusOr<runtime::Timestamp> committed = co_await RequestCommit();
+  while (absl::IsAborted(committed.status())) {
+    if (!co_await transaction_->Reopen()) break;
+    client_.gateway->experiments().Probe("workload.reopened");
+    committed = co_await RequestCommit();
+  }
+  answers_.Refused(committed.status());
+  if (committed.ok()) {
+    timestamp_ = *committed;
+    answers_.Committed(transaction_->id(), *committed);
+    journal_.Committed(entry_, *committed);
+    co_return absl::OkStatus();
+  }
+  if (!MayHaveCommitted(committed.status())) {
+    answers_.Failed(attempt_);
+    journal_.Failed(entry_, committed.status());
+    co_return committed.status();
+  }
+  std::optional<TransactionJournal::Doubt> doubt;
+  if (const auto coordinator = transaction_->coordinator(); coordinator.has_value()) {
+    doubt = {.entry = entry_, .id = transaction_->id(), .coordinator = *coordinator};
+  }
+  journal_.Unknown(entry_, doubt, committed.status());
+  co_return committed.status();
+}
+
+runtime::Task<void> RecordedTransaction::GiveUp(absl::Status why) {
+  answers_.Refused(why);
+  journal_.Failed(entry_, why);
+  // Sometimes skip the rollback, like a client that has disappeared.
+  if (client_.random->Chance(0.7)) co_await transaction_->Rollback();
+}
+
+runtime::Task<absl::StatusOr<runtime::Timestamp>> RunRecorded(WorkloadClient* client,
+                                                              RecordedBody body,
+                                                              bool spares_locks) {
+  std::optional<txn::Age> age;
+  absl::Status ended;
+  for (int attempt = 0; attempt < kAttemptsMax; ++attempt) {
+    RecordedTransaction transaction(client, age, spares_locks);
+    age = transaction.age();
+    ended = co_await body(&transaction);
+    if (ended.ok() && client->random->Chance(0.02)) {
+      ended = absl::CancelledError("the client has vanished");
+    }
+    if (ended.ok()) {
+      ended = co_await transaction.Commit();
+    } else {
+      co_await transaction.GiveUp(ended);
+    }
+    if (ended.ok()) co_return transaction.timestamp();
+    if (!absl::IsAborted(ended)) co_return ended;
+    CO_RETURN_IF_ERROR(
+        co_await runtime::SleepFor(client->random->Exponential(kPauseBetweenAttempts)));
+  }
+  co_return ended;
+}
+
+RecordedSnapshot::RecordedSnapshot(WorkloadClient* client, txn::ReadBound bound)
+    : journal_(*client->journal),
+      read_max_(client->timing.read_max),
+      bound_(bound),
+      reads_(client->gateway->BeginReadOnly(bound)),
+      entry_(client->journal->Begin(client->process)) {
+  if (bound.kind != txn::ReadBound::Kind::kStrong) journal_.ReadsThePast(entry_);
+}
+
+runtime::Task<absl::StatusOr<txn::Values>> RecordedSnapshot::Get(std::vector<Key> keys) {
+  const runtime::MonotonicTime begin = runtime::Now();
+  absl::StatusOr<txn::Values> values = co_await reads_->Get(keys);
+  CheckEnd(begin, values.status());
+  if (!values.ok()) co_return values;
+  for (Answer& answer : journal_.answers().OfKeys(keys, *values, {})) Answered(std::move(answer));
+  co_return values;
+}
+
+runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::Scan(txn::ScanQuery query) {
+  const runtime::MonotonicTime begin = runtime::Now();
+  absl::StatusOr<txn::ScanPage> page = co_await reads_->Scan(query);
+  CheckEnd(begin, page.status());
+  if (page.ok()) Answered(journal_.answers().OfPage(query, *page, {}));
+  co_return page;
+}
+
+runtime::Task<absl::Status> RecordedSnapshot::ListVersions(storage::VersionQuery query,
+                                                           const txn::ShardMap* map) {
+  std::vector<storage::KeyVersion> versions;
+  txn::VersionReader reader = map != nullptr ? txn::ReadShardsAtOnce(reads_.get(), *map, query)
+                                             : txn::VersionReader(reads_.get(), query);
+  while (!reader.done()) {
+    const runtime::MonotonicTime begin = runtime::Now();
+    absl::StatusOr<std::vector<storage::KeyVersion>> page = co_await reader.Next();
+    CheckEnd(begin, page.status());
+    CO_RETURN_IF_ERROR(page.status());
+    std::ranges::move(*page, std::back_inserter(versions));
+  }
+  const auto precedes = [](const storage::KeyVersion& one, const storage::KeyVersion& other) {
+    return std::tie(one.key, other.timestamp) < std::tie(other.key, one.timestamp);
+  };
+  if (map != nullptr) std::ranges::sort(versions, precedes);
+  journal_.answers().FoundVersions(query.ranges.front(), query.after, timestamp(),
+                                   std::move(versions));
+  co_return absl::OkStatus();
+}
+
+void RecordedSnapshot::Answered(Answer answer) {
+  // End() reports a snapshot without a timestamp.
+  if (reads_->timestamp()) journal_.answers().AnsweredAt(std::move(answer), timestamp());
+}
+
+void RecordedSnapshot::CheckEnd(runtime::MonotonicTime begin, const absl::Status& result) {
+  journal_.answers().Refused(result);
+  const Duration took = runtime::Now() - begin;
+  if (!read_max_ || (result.ok() && took <= *read_max_)) return;
+  journal_.Wrong(absl::StrCat("LIVENESS: without any fault, a snapshot read took ",
+                              runtime::FormatDuration(took), ": ", result.ToString()));
+}
+
+void RecordedSnapshot::End() {
+  const std::optional<runtime::Timestamp> timestamp = reads_->timestamp();
+  if (!timestamp.has_value()) {
+    journal_.Wrong("TX-READ-ONLY: a read-only transaction has read, and has no timestamp");
+    return;
+  }
+  journal_.Read(entry_, *timestamp, bound_);
+}
+
+void RecordedSnapshot::GiveUp(const absl::Status& why) { journal_.Failed(entry_, why); }
+
+txn::ReadBound SomeBound(WorkloadClient* client, bool single) {
+  runtime::Random& random = *client->random;
+  const double kind = random.Fraction();
+  if (kind < 0.2) return txn::ReadBound::Stale(1ms + random.Exponential(500ms));
+  if (kind < 0.4) return txn::ReadBound::Bounded(random.Exponential(1s));
+  const std::optional<runtime::Timestamp> last = client->journal->LastCommit();
+  if (kind < 0.5 && last.has_value()) return txn::ReadBound::At(*last);
+  txn::ReadBound strong = txn::ReadBound::Strong();
+  strong.single = single && random.Chance(0.7);
+  return strong;
+}
+
+runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(
+    RecordedTransaction* transaction, KeyRange range, txn::LockMode mode, runtime::Random* random) {
+  return ScanAscending(transaction, SomeScan(std::move(range), random), mode);
+}
+
+runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAll(RecordedSnapshot* snapshot,
+                                                                    KeyRange range,
+                                                                    runtime::Random* random) {
+  return ScanAscending(snapshot, SomeScan(std::move(range), random));
+}
+
+}  // namespace workload
