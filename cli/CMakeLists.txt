@@ -11,28 +11,19 @@ add_floor(
     commands/backup_commands.cc
     commands/bank_command.cc
     commands/changes_command.cc
-    common/check_command.cc
     commands/commit_wait_command.cc
     commands/demo_command.cc
     commands/finalize_command.cc
-    reference/generate_command.cc
     commands/import_command.cc
     commands/migrate_command.cc
-    paper/paper_command.cc
-    simulator/playground_command.cc
     commands/recover_command.cc
     commands/repair_command.cc
     commands/shards_command.cc
-    simulator/sim_command.cc
-    simulator/story_flags.cc
     commands/sql_command.cc
     commands/start_command.cc
     commands/tpcc_command.cc
     commands/truetime_command.cc
-    simulator/shape_flags.cc
     connection_flags.cc
-    common/command.cc
-    common/parse.cc
     result_file.cc
     client/postgres_connection.cc
     client/sql_client.cc
@@ -71,18 +62,12 @@ add_floor(
     shell/statement_splitter.cc
     shell/user_programs.cc
     terminal/chart.cc
-    common/printable.cc
     terminal/result_table.cc
     terminal/shard_chart.cc
-    common/terminal.cc
     terminal/timeline_chart.cc
     terminal/timeline_summary.cc
     client/server_progress.cc
     client/server_identity.cc
-    reference/functions_page.cc
-    reference/metrics_page.cc
-    reference/settings_page.cc
-    reference/views_page.cc
     config_file.cc
     client/cluster_pictures.cc
     shell/command_arguments.cc
@@ -92,27 +77,9 @@ add_floor(
     shell/sql_help.cc
     shell/variables.cc
     terminal/keyboard.cc
-    simulator/explore_flags.cc
-    application/application_files.cc
-    application/application_flags.cc
-    application/application_report.cc
-    application/boolean_invariants.cc
-    application/logged_transactions.cc
-    application/recorded_scripts.cc
-    application/simulate_application.cc
     terminal/result_json.cc
     terminal/workbook.cc
     plot/plot.cc
-    paper/client_load.cc
-    paper/continent.cc
-    paper/epsilon.cc
-    paper/finding.cc
-    paper/participants.cc
-    paper/replicas.cc
-    paper/report.cc
-    paper/step.cc
-    paper/testbed.cc
-    paper/zone_loss.cc
     migrate/contents.cc
     migrate/database_move.cc
     migrate/moved_results.cc
@@ -124,14 +91,15 @@ add_floor(
     debug/gather_debug.cc
     debug/tar_file.cc
     commands/standby_command.cc
+    commands/launcher.cc
     migrate/dump_dialect.cc
     migrate/source_check.cc
     migrate/write_guard.cc
     migrate/late_writes.cc
     migrate/differences.cc
     migrate/inventory.cc
-  FLOORS runtime runtime/real runtime/simulated truetime sql/types sql/backup server
-         workload/checker workload simulation simulation/explorer simulation/playground
+  FLOORS runtime runtime/real truetime sql/types sql/backup server workload/checker workload/sql
+         cli/common
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})
@@ -139,34 +107,36 @@ if(TARGET cli_headers)
   target_include_directories(cli_headers INTERFACE ${LIBPQ_INCLUDE})
 endif()
 
+add_subdirectory(application)
+add_subdirectory(paper)
+add_subdirectory(reference)
+
 add_library(cli_main OBJECT main.cc)
 target_link_libraries(cli_main PUBLIC cli PRIVATE isochron_warnings)
 use_exceptions(cli_main)
 
-# add_isochron_executable(<target> <source>): <source> defines the command `isochron bench`.
-function(add_isochron_executable target source)
-  add_executable(${target} ${source})
-  target_link_libraries(${target} PRIVATE cli_main isochron_warnings)
-  use_exceptions(${target})
-  link_hot_floors_first(${target})
-  set(exports ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/exports.map)
-  target_link_options(${target} PRIVATE -Wl,--version-script=${exports})
-  set_property(TARGET ${target} APPEND PROPERTY LINK_DEPENDS ${exports})
-  # Use jemalloc, because memory is often freed by another thread. glibc's malloc then fragments
-  # across its arenas (twice the memory after a million proposals) and uses a quarter more CPU
-  # time. Sanitizers have their own allocator.
-  if(NOT ISOCHRON_SANITIZE)
-    # --no-as-needed keeps jemalloc linked although no code refers to it by name.
-    target_link_options(
-      ${target} PRIVATE -Wl,--push-state,--no-as-needed ${JEMALLOC} -Wl,--pop-state)
-  endif()
-endfunction()
+# Three programs have the same commands. For a command whose code it lacks, a program starts a
+# larger one (commands/launcher.h). So the demo's shell opens before the simulator is built.
 
-# cli/isochron leaves the benchmarks out, so that the first build is short. For `isochron bench` it
-# starts bench/isochron, which has everything and goes into the packages.
-add_isochron_executable(isochron commands/bench_launcher.cc)
-add_isochron_executable(isochron_with_benchmarks commands/bench_command.cc)
-target_link_libraries(isochron_with_benchmarks PRIVATE paxos_bench transactions_bench)
-set_target_properties(
-  isochron_with_benchmarks
-  PROPERTIES OUTPUT_NAME isochron RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
+# Ninja gives the name `isochron` to the first program with that file name, so this one is first.
+set(with_simulator cli_main cli_application cli_paper cli_reference)
+add_isochron_executable(isochron simulation commands/bench_launcher.cc)
+target_link_libraries(isochron PRIVATE ${with_simulator})
+link_hot_floors_first(isochron)
+
+add_isochron_executable(isochron_without_simulator cli commands/bench_launcher.cc
+                        commands/simulator_launchers.cc)
+target_link_libraries(isochron_without_simulator PRIVATE cli_main)
+link_hot_floors_first(isochron_without_simulator "^(runtime_simulated|workload_keys|simulation_)")
+
+# This one goes into the packages.
+add_isochron_executable(isochron_with_benchmarks bench commands/bench_command.cc)
+target_link_libraries(isochron_with_benchmarks PRIVATE ${with_simulator} paxos_bench
+                                                       transactions_bench)
+link_hot_floors_first(isochron_with_benchmarks)
+
+# The target `isochron` builds the first two. A new cli/isochron removes the simulator's program,
+# which is linked after it. So it never starts a simulator with older code than its own.
+add_custom_command(TARGET isochron_without_simulator PRE_LINK
+                   COMMAND ${CMAKE_COMMAND} -E rm -f ${CMAKE_BINARY_DIR}/simulation/isochron)
+set_property(TARGET isochron APPEND PROPERTY LINK_DEPENDS ${CMAKE_CURRENT_BINARY_DIR}/isochron)

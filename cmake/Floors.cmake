@@ -12,8 +12,9 @@ set(ISOCHRON_FLOORS
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
     sql/backup sql/flashback
-    cluster shardmaster server/http server workload/checker workload simulation/explorer
-    simulation/playground simulation cli)
+    cluster shardmaster server/http server workload/checker workload/keys workload/sql
+    simulation/explorer simulation/playground simulation/protocol simulation/nodes
+    cli/common cli/simulator cli cli/paper cli/reference cli/application)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The folders and files in ISOCHRON_HOT_SOURCES are optimised even within a cold
@@ -23,7 +24,8 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
       sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
-      server/http server workload simulation/playground simulation cli)
+      server/http server workload/keys workload/sql simulation/playground simulation/protocol
+      simulation/nodes cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
@@ -37,7 +39,8 @@ set(ISOCHRON_HOT_SOURCES
     # These handle each row of a backup, a restore or a subscription.
     worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc
     # The simulator's watchers run at every event.
-    ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc)
+    ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc
+    servers/server_sight.cc)
 
 # gather_sources(<out> <target> <source> ...)
 #
@@ -140,10 +143,14 @@ function(use_exceptions target)
 endfunction()
 
 # The linker keeps the first copy of an inline function or template that it meets. This puts the
-# optimised floors first, so that they never call a cold floor's copy.
+# optimised floors first, so that they never call a cold floor's copy. A second argument is a
+# pattern for the floors that the program lacks.
 function(link_hot_floors_first target)
   if(ISOCHRON_COLD_OPTIONS)
     get_property(hot GLOBAL PROPERTY ISOCHRON_HOT_LIBRARIES)
+    if(ARGN)
+      list(FILTER hot EXCLUDE REGEX "${ARGN}")
+    endif()
     list(TRANSFORM hot REPLACE ".+" "$<TARGET_FILE:\\0>")
     target_link_options(${target} PRIVATE -Wl,--whole-archive ${hot} -Wl,--no-whole-archive)
   endif()

@@ -196,8 +196,18 @@ configure() {
 # build PRESET [TARGET ...]: builds these targets, or everything, and shows the progress.
 build() {
   configure "$1"
-  (cd "$ROOT/build/$1" && python3 -B "$ROOT/cmake/progress.py" "$@") ||
+  flock --nonblock "$ROOT/build/$1/build.lock" true ||
+    echo "Waiting for the build that already runs in build/$1."
+  (cd "$ROOT/build/$1" && flock build.lock python3 -B "$ROOT/cmake/progress.py" "$@") ||
     fail "the build failed (preset $1); its output above says why."
+}
+
+# build_in_background PRESET TARGET ...: builds at the lowest priority, with a log in the build's
+# folder. The build ends with this process, also if another program has replaced the script.
+build_in_background() {
+  # timeout makes a process group, and passes the signal on to all of it.
+  setpriv --pdeathsig TERM timeout 2h nice -n 19 "$ROOT/scripts/build" "$@" \
+    </dev/null &>"$ROOT/build/$1/background.log" &
 }
 
 warn_of_stale_profile() { python3 -B "$ROOT/bench/profile/hot_sources.py" check; }

@@ -2,26 +2,20 @@
 #ifndef CLI_APPLICATION_SIMULATE_APPLICATION_H_
 #define CLI_APPLICATION_SIMULATE_APPLICATION_H_
 
-#include <optional>
-
 #include "cli/application/application_flags.h"
 #include "cli/common/parse.h"
+#include "cli/simulator/sim_command.h"
 #include "simulation/nodes/application/application_run.h"
 
 namespace cli {
 
-// The flags that an application shares with the scenarios.
+// The runs of an application.
 struct ApplicationCampaign {
   SeedRange seeds;
   simulation::ApplicationSeed each;  // The campaign sets its `seed`.
   bool twice = false;
   bool verbose = false;
   bool json = false;
-};
-
-struct ApplicationVerdict {
-  int exit = kExitOk;
-  std::optional<simulation::Story> story = {};  // Set if an invariant broke.
 };
 
 // With --scripts-from, it only writes the scripts.

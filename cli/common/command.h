@@ -3,6 +3,7 @@
 #define CLI_COMMON_COMMAND_H_
 
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -27,10 +28,17 @@ class Command {
   // Registers the subcommand and its flags with `app`, and returns the subcommand's parser.
   virtual CLI::App* Describe(CLI::App* app) = 0;
 
+  // A command that needs no parser runs here instead, and returns the process's exit status.
+  // `arguments` are all that follow the program's name.
+  virtual std::optional<int> RunUnparsed(const std::vector<std::string>& /*arguments*/) {
+    return std::nullopt;
+  }
+
   // Runs the command after its flags are parsed. Returns the process's exit status.
   virtual int Run() = 0;
 };
 
+// A program that lacks one of these commands links a launcher (cli/commands/launcher.h) for it.
 std::unique_ptr<Command> MakeBackupCommand();
 std::unique_ptr<Command> MakeRestoreCommand();
 std::unique_ptr<Command> MakeStandbyCommand();

@@ -6,26 +6,12 @@
 
 #include "absl/status/statusor.h"
 #include "cli/common/command.h"
-#include "runtime/geography.h"
+#include "cli/common/region_flags.h"
 #include "simulation/protocol/scenario.h"
 
 namespace cli {
 
-// Parses "us:eu=80ms,us:asia=150ms". The text may be empty.
-absl::StatusOr<runtime::RoundTrips> ParseRoundTrips(const std::string& text);
-
-// --regions and --round-trips, of `isochron demo` and `isochron sim`.
-class RegionFlags {
- public:
-  void Describe(CLI::App* command);
-  absl::StatusOr<runtime::Geography> Parse() const;
-
- private:
-  std::string regions_;
-  std::string round_trips_;
-};
-
-// Those, with --nodes and --delay, of `isochron sim`.
+// The flags of regions, with --nodes and --delay, of `isochron sim`.
 class ShapeFlags {
  public:
   void Describe(CLI::App* command);

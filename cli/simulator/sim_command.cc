@@ -1,5 +1,7 @@
 // isochron sim: runs scenarios of the simulator over ranges of seeds, and replays a seed with its
 // trace.
+#include "cli/simulator/sim_command.h"
+
 #include <CLI/CLI.hpp>
 #include <chrono>
 #include <cstdio>
@@ -10,12 +12,12 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "cli/application/simulate_application.h"
 #include "cli/common/command.h"
 #include "cli/common/parse.h"
 #include "cli/common/terminal.h"
@@ -126,11 +128,20 @@ void PrintWrappedNames(const char* title, const Items& items, NameOf name_of) {
   std::printf("\n\n");
 }
 
+// Leaves out the switches whose failure only a scenario of a higher floor shows.
+std::vector<simulation::RuleSwitch> ShownOf(std::vector<simulation::RuleSwitch> switches) {
+  std::erase_if(switches, [](const simulation::RuleSwitch& one) {
+    return simulation::ScenarioThatShows(one.name) == nullptr;
+  });
+  return switches;
+}
+
 // The list for a screen. Programs get the whole one.
 int ListBriefly() {
   const auto name = [](const auto& item) { return item.name; };
   PrintWrappedNames("scenarios (--scenario)", simulation::Scenarios(), name);
-  PrintWrappedNames("rules with a switch (--without, --show)", simulation::RuleSwitches(), name);
+  PrintWrappedNames("rules with a switch (--without, --show)", ShownOf(simulation::RuleSwitches()),
+                    name);
   PrintWrappedNames("plays, which are scripted scenarios (--scenario NAME --story)",
                     simulation::Plays(),
                     [](const simulation::Play& play) { return play.scenario.name; });
@@ -143,12 +154,13 @@ int List() {
     std::printf("%-16s %s\n", scenario.name, scenario.summary);
   }
   std::printf("\nrules with a switch (--without, --show):\n");
-  for (const simulation::RuleSwitch& rule : simulation::RuleSwitches()) {
+  for (const simulation::RuleSwitch& rule : ShownOf(simulation::RuleSwitches())) {
     std::printf("%-16s %s\n", rule.name, rule.lets_in);
   }
   ListStories();
-  std::printf("\nclauses of rules with a switch (--without, --show):\n");
-  for (const simulation::RuleSwitch& clause : simulation::ClauseSwitches()) {
+  const std::vector<simulation::RuleSwitch> clauses = ShownOf(simulation::ClauseSwitches());
+  if (!clauses.empty()) std::printf("\nclauses of rules with a switch (--without, --show):\n");
+  for (const simulation::RuleSwitch& clause : clauses) {
     std::printf("%-18s %s\n", clause.name, clause.lets_in);
   }
   return kExitOk;
@@ -196,6 +208,8 @@ nlohmann::json ToJson(const simulation::Scenario& scenario,
 
 class SimCommand final : public Command {
  public:
+  explicit SimCommand(std::unique_ptr<NodeSimulator> nodes) : nodes_(std::move(nodes)) {}
+
   CLI::App* Describe(CLI::App* app) override {
     CLI::App* const sim = sim_ = app->add_subcommand("sim", "Run scenarios in the simulated world");
     sim->add_option("--scenario", flags_.scenarios,
@@ -203,7 +217,7 @@ class SimCommand final : public Command {
     seeds_ = sim->add_option("--seeds", flags_.seeds, "One seed or a range: 7 or 1-200")
                  ->capture_default_str();
     sim->add_option("--without", flags_.without, "Protocol rules to switch off, comma-separated");
-    flags_.shape.Describe(sim);
+    if (nodes_) flags_.shape.Describe(sim);
     sim->add_option("--trace", flags_.trace,
                     "Write every event of one seed to this file (- is standard output)");
     sim->add_flag("--twice", flags_.twice,
@@ -216,18 +230,19 @@ class SimCommand final : public Command {
     sim->add_flag("--list", flags_.list,
                   "Name the scenarios and rules; --verbose or a pipe adds what they do");
     flags_.story.Describe(sim);
-    application_.Describe(sim);
+    if (nodes_) nodes_->Describe(sim);
     explore_.Describe(sim);
     return sim;
   }
 
   int Run() override {
     if (explore_.given()) return explore_.Run(flags_.without, flags_.json);
+    if (nodes_) nodes_->AddScenarios();
     if (flags_.list) {
       WarnOfOtherFlags(*sim_, {"--list", "--verbose"}, "with --list");
       return flags_.verbose || !HasScreen(stdout) ? List() : ListBriefly();
     }
-    if (application_.given()) {
+    if (nodes_ && nodes_->has_application()) {
       const absl::StatusOr<int> exit = RunWorkload();
       return exit.ok() ? *exit : Refuse(exit.status());
     }
@@ -339,14 +354,14 @@ class SimCommand final : public Command {
     if (!flags_.trace.empty() && flags_.trace != "-") file.open(flags_.trace);
     if (!file) return absl::InvalidArgumentError("cannot write " + flags_.trace);
     StreamTrace trace(file.is_open() ? &file : &std::cout);
-    const ApplicationCampaign campaign{.seeds = plan.seeds,
-                                       .each = {.shape = plan.shape,
-                                                .without = plan.without,
-                                                .trace = flags_.trace.empty() ? nullptr : &trace},
-                                       .twice = flags_.twice,
-                                       .verbose = flags_.verbose,
-                                       .json = flags_.json};
-    ASSIGN_OR_RETURN(const ApplicationVerdict verdict, SimulateApplication(application_, campaign));
+    const SharedSimFlags shared{.seeds = plan.seeds,
+                                .shape = plan.shape,
+                                .without = plan.without,
+                                .trace = flags_.trace.empty() ? nullptr : &trace,
+                                .twice = flags_.twice,
+                                .verbose = flags_.verbose,
+                                .json = flags_.json};
+    ASSIGN_OR_RETURN(const ApplicationVerdict verdict, nodes_->RunApplication(shared));
     if (verdict.story) {
       RETURN_IF_ERROR(flags_.story.Write({*verdict.story}));
     } else {
@@ -355,15 +370,17 @@ class SimCommand final : public Command {
     return verdict.exit;
   }
 
+  const std::unique_ptr<NodeSimulator> nodes_;
   CLI::App* sim_ = nullptr;
   SimFlags flags_;
-  ApplicationFlags application_;
   ExploreFlags explore_;
   const CLI::Option* seeds_ = nullptr;
 };
 
 }  // namespace
 
-std::unique_ptr<Command> MakeSimCommand() { return std::make_unique<SimCommand>(); }
+std::unique_ptr<Command> MakeSimCommandWith(std::unique_ptr<NodeSimulator> nodes) {
+  return std::make_unique<SimCommand>(std::move(nodes));
+}
 
 }  // namespace cli

@@ -44,11 +44,17 @@ std::vector<std::string> RuleNames(bool with_switch) {
   return names;
 }
 
+// Only the core lacks scenarios and plays.
+absl::Status NeedsCompleteNodes(const std::string& name) {
+  return absl::InvalidArgumentError(
+      name + " needs nodes with SQL, which the core lacks; scripts/demo builds the whole database");
+}
+
 // Tells the plays about Paxos, commit wait and two-phase commit. A play whose first rule has a
 // switch is told again without that rule.
 std::vector<simulation::Story> TellTour(uint64_t seed) {
   std::vector<simulation::Play> plays = simulation::PaxosPlays();
-  for (const simulation::Play& play : simulation::SqlPlays()) {
+  for (const simulation::Play& play : simulation::Plays()) {
     const std::string name = play.scenario.name;
     if (name == "phone-call" || name == "half-transfer") plays.push_back(play);
   }
@@ -88,6 +94,8 @@ absl::Status WriteStoryFile(const std::string& path, const std::string& text) {
 
 absl::StatusOr<const simulation::Scenario*> ScenarioNamed(const std::string& name) {
   if (const simulation::Scenario* const found = simulation::FindScenarioOrPlay(name)) return found;
+  if (name.starts_with("sql-") && simulation::FindScenario("sql-bank") == nullptr)
+    return NeedsCompleteNodes(name);
   std::vector<std::string> names;
   for (const simulation::Scenario& scenario : simulation::Scenarios())
     names.emplace_back(scenario.name);
@@ -97,7 +105,8 @@ absl::StatusOr<const simulation::Scenario*> ScenarioNamed(const std::string& nam
 }
 
 absl::Status CheckSwitchNamed(const std::string& rule) {
-  if (simulation::FindSwitch(rule) != nullptr) return absl::OkStatus();
+  if (simulation::FindSwitch(rule) != nullptr)
+    return simulation::ScenarioThatShows(rule) ? absl::OkStatus() : NeedsCompleteNodes(rule);
   return absl::InvalidArgumentError(absl::StrCat("there is no switch for a rule '", rule, "'",
                                                  NearestOf(RuleNames(/*with_switch=*/true), rule)));
 }
@@ -121,7 +130,9 @@ void StoryFlags::Describe(CLI::App* sim) {
 absl::Status StoryFlags::Imply(std::string* scenarios, std::string* without) {
   if (simulation::CheckRuleHasSwitch(show_).ok()) *without = show_;
   if (!show_.empty() && simulation::ScenarioThatShows(show_) == nullptr) {
-    if (simulation::FindShownRule(show_) != nullptr)
+    const simulation::ShownRule* const known = simulation::FindShownRule(show_);
+    if (known != nullptr && !known->outside_simulator) return NeedsCompleteNodes(show_);
+    if (known != nullptr)
       return absl::InvalidArgumentError(show_ + " acts outside the simulator, so it has no story");
     return absl::InvalidArgumentError(absl::StrCat(
         "there is no rule '", show_, "'", NearestOf(RuleNames(/*with_switch=*/false), show_)));

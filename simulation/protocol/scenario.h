@@ -35,8 +35,11 @@ struct Scenario {
   std::vector<std::string> regions = {};
 };
 
-// All scenarios, ordered from the lowest layer to the highest.
+// All scenarios of this program, ordered from the lowest layer to the highest.
 const std::vector<Scenario>& Scenarios();
+
+// Appends the scenarios of a higher floor. Call it before any scenario or rule is looked up.
+void AddScenarios(const std::vector<Scenario>& more);
 
 // Returns null for an unknown name.
 const Scenario* FindScenario(absl::string_view name);

@@ -5,7 +5,7 @@ add_isochron_test(
   SOURCES chart_test.cc parse_test.cc shard_chart_test.cc shell_test.cc truetime_view_test.cc
           import_plan_test.cc postgres_connection_test.cc
           finding_test.cc
-  LINK cli)
+  LINK cli cli_paper)
 
 add_test(
   NAME command_line
@@ -13,6 +13,7 @@ add_test(
           $<TARGET_FILE:isochron>)
 set_tests_properties(command_line PROPERTIES TIMEOUT 600 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
 
+add_node_test(cli.launcher launcher_test.py $<TARGET_FILE:isochron_without_simulator>)
 add_node_test(cli.shell_session shell_session_test.py)
 add_node_test(cli.application application_test.py)
 add_node_test(cli.config config_test.py)

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "cli/common/region_flags.h"
 #include "cli/config_file.h"
 #include "cli/migrate/dump_dialect.h"
 #include "cli/shell/command_arguments.h"
 #include "cli/shell/statement_splitter.h"
-#include "cli/simulator/shape_flags.h"
 #include "runtime/check.h"
 #include "runtime/real/objects/bucket_address.h"
 #include "runtime/real/objects/bucket_replies.h"

@@ -118,7 +118,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/reference/generate_command.cc", {"file"}, "writes the manual pages"),
     Exemption("sql/types/time/zone_list.cc", {"environment", "file"}, "lists the time zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
-    Exemption("cli/commands/bench_launcher.cc", {"file", "thread"}, "starts another executable"),
+    Exemption("cli/commands/launcher.cc", {"file", "thread"}, "builds and starts another program"),
     Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),
     Exemption("cli/main.cc", {"environment", "file"}, "finds the bundled time zones"),
     Exemption("cli/client/sql_target.cc", {"environment"}, "PGPORT sets the default port"),

@@ -6,7 +6,8 @@ from typing import Dict, Iterator, List, Optional, Sequence
 from source import Source, Violation
 
 # Pairs of floors that must not include each other, whatever their order.
-STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
+STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload/keys"),
+             ("server", "workload/sql"), ("workload/keys", "workload/sql")]
 
 # The subfolders (rooms) of each floor, lowest first.
 ROOMS = {
@@ -23,14 +24,20 @@ ROOMS = {
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
-    "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered",
-                   "serial", "backup", "overload", "application"],
+    "workload/keys": ["linearizability", "answers", "transactions"],
+    "workload/sql": ["transactions", "administration", "script", "tpcc"],
+    "simulation/protocol": ["frame", "paxos", "story", "transactions", "scenarios", "steered"],
+    "simulation/nodes": ["servers", "story", "scenarios", "steered", "serial", "backup",
+                         "overload", "application"],
 }
+
+COMMAND_LINE = {"cli/common", "cli/simulator", "cli", "cli/paper", "cli/reference",
+                "cli/application"}
 
 # Each key may be included only by the listed floors, and by tests.
 KNOWN_ONLY_TO = {
-    "runtime/real": {"server", "cli"},
-    "runtime/simulated": {"simulation", "cli"},
+    "runtime/real": {"server", *COMMAND_LINE},
+    "runtime/simulated": {"simulation/protocol", "simulation/nodes", "cli/simulator", "cli/paper"},
 }
 
 # Each library's include prefix, and the floors that may use it. Tests may use any library.
@@ -45,7 +52,7 @@ LIBRARY_HOMES = [
     ("libxml/", {"sql/types"}),
     ("toml++/", {"cli"}),
     ("prometheus/", {"runtime"}),
-    ("CLI/", {"cli"}),
+    ("CLI/", COMMAND_LINE),
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
     ("xlsxwriter.h", {"cli"}),

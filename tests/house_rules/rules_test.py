@@ -20,8 +20,8 @@ from exemptions import Exemption, without_exempt
 from source import Source, Violation, lambdas
 
 FLOORS = [
-    "runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "server", "workload",
-    "simulation", "cli",
+    "runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "server",
+    "workload/keys", "simulation/protocol", "cli",
 ]
 
 
@@ -116,12 +116,12 @@ class FloorsTest(RuleTest):
 
     def test_strangers_do_not_know_each_other(self):
         self.assertEqual(["floors"], self.check("runtime/simulated/world.h", "runtime/real/loop.h"))
-        self.assertEqual(["floors"], self.check("workload/keys/transactions/bank.h", "server/node.h"))
+        self.assertEqual(["floors"], self.check("workload/keys/recorded.h", "server/node.h"))
 
     def test_a_world_is_known_only_to_who_builds_it(self):
         self.assertEqual(["floors"], self.check("truetime/clock.h", "runtime/real/loop.h"))
         self.assertEqual(["floors"], self.check("server/node.h", "runtime/simulated/world.h"))
-        self.assertEqual([], self.check("simulation/cluster.h", "runtime/simulated/world.h"))
+        self.assertEqual([], self.check("simulation/protocol/a.h", "runtime/simulated/world.h"))
         self.assertEqual([], self.check("cli/main.cc", "runtime/real/world.h"))
 
     def test_an_include_needs_a_declared_floor(self):

@@ -2,31 +2,27 @@ find_package(Python3 REQUIRED COMPONENTS Interpreter)
 
 add_subdirectory(explorer)
 add_subdirectory(playground)
+add_subdirectory(protocol)
 
 add_isochron_test(
   simulation_test
   SOURCES
-    protocol/campaign_test.cc
-    protocol/clock_exchange_test.cc
     cut_off_test.cc
     forwarding_test.cc
-    protocol/group_truth_test.cc
     joins_test.cc
     leaders_test.cc
     local_reads_test.cc
     placements_test.cc
-    protocol/replica_contents_test.cc
     reports_test.cc
     round_trips_test.cc
-    protocol/sent_messages_test.cc
+    rule_switch_test.cc
     serial_test.cc
     shop_test.cc
-    protocol/steering_test.cc
     true_reads_test.cc
     zoned_cluster.cc
     far_rows_test.cc
     change_costs_test.cc
-  LINK simulation
+  LINK simulation_nodes
   LABELS simulation
   LONG "PX_LEASE$"
   TIMEOUT 1800)

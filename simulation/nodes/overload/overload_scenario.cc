@@ -26,10 +26,10 @@
 #include "runtime/status_macros.h"
 #include "simulation/nodes/overload/queue_history.h"
 #include "simulation/nodes/overload/watched_session.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/node_client.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "sql/session/database.h"
 
 namespace simulation {

@@ -13,9 +13,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/node_client.h"
 #include "simulation/nodes/servers/server_cluster.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 
 namespace simulation {
 namespace {

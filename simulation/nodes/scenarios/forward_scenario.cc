@@ -18,10 +18,10 @@
 #include "absl/strings/substitute.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "sql/types/error.h"
 
 namespace simulation {

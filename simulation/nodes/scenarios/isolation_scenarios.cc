@@ -7,12 +7,12 @@
 // checker gives each transaction of their history the guarantees of its own level.
 #include <optional>
 
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "simulation/protocol/story/testimony.h"
 #include "workload/sql/transactions/sql_appends.h"
 #include "workload/sql/transactions/sql_constraints.h"

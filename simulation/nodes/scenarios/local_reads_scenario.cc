@@ -13,12 +13,12 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/node_client.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 
 namespace simulation {
 namespace {

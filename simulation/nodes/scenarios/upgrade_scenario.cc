@@ -18,11 +18,11 @@
 #include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "workload/sql/sql_trouble.h"
 #include "workload/sql/transactions/sql_bank.h"
 

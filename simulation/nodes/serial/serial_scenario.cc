@@ -10,6 +10,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/serial/author.h"
 #include "simulation/nodes/serial/client.h"
 #include "simulation/nodes/serial/evidence.h"
@@ -22,7 +23,6 @@
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "truetime/truetime.h"
 #include "workload/sql/sql_trouble.h"
 

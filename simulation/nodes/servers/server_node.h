@@ -17,7 +17,7 @@
 #include "runtime/task_scope.h"
 #include "server/node.h"
 #include "simulation/nodes/servers/session_connection.h"
-#include "simulation/protocol/frame/host_program.h"
+#include "simulation/protocol/transactions/lock_sights.h"
 #include "sql/exec/spill/workspace.h"
 
 namespace simulation {
@@ -40,7 +40,7 @@ struct ServerFounding {
   std::map<runtime::NodeId, Releases> releases;
 };
 
-class ServerNode final : public HostProgram {
+class ServerNode final : public SightedProgram {
  public:
   // The pointer arguments must outlive this object.
   ServerNode(simulated::Universe* universe, simulated::NodeWorld* world, ServerFounding* founding,
@@ -48,6 +48,8 @@ class ServerNode final : public HostProgram {
   ~ServerNode() override = default;
 
   paxos::Host* host() const override { return open_ ? node_->host() : nullptr; }
+  truetime::TrueTime* FindTrueTime() override { return open_ ? &node_->truetime() : nullptr; }
+  NodeHosts Sight() const override;
   void Reopen() override { reopen_ = true; }
   void Spawn(runtime::Task<void> task) override { scope_.Spawn(std::move(task)); }
 
@@ -57,7 +59,7 @@ class ServerNode final : public HostProgram {
   // Starts a task that may use node(), which must not be null. It is cancelled when that closes.
   void SpawnWhileOpen(runtime::Task<void> task) { sessions_->Spawn(std::move(task)); }
   // The replicas of all shard loops.
-  std::vector<std::shared_ptr<paxos::Group>> groups() const;
+  std::vector<std::shared_ptr<paxos::Group>> groups() const override;
   bool healthy() const override;
   // Starts a session at the server's end of `line`. Returns false if the node is not serving.
   bool Connect(std::shared_ptr<SessionLine> line);

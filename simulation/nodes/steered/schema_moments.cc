@@ -4,12 +4,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "simulation/protocol/steered/aimed_harms.h"
 #include "simulation/protocol/steered/node_parts.h"
 #include "sql/catalog/key_space.h"

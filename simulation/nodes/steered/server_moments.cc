@@ -2,13 +2,13 @@
 #include <algorithm>
 #include <vector>
 
+#include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/frame/time_watchers.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "simulation/protocol/scenarios/scenario_list.h"
 #include "simulation/protocol/steered/aimed_harms.h"
 #include "simulation/protocol/steered/lease_watcher.h"
 #include "simulation/protocol/steered/node_parts.h"

@@ -11,9 +11,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "simulation/nodes/story/node_plays.h"
 #include "simulation/nodes/story/stage.h"
-#include "simulation/protocol/story/embedded.h"
-#include "simulation/protocol/story/plays.h"
 
 namespace simulation {
 namespace {

@@ -3,8 +3,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/format.h"
+#include "simulation/nodes/story/node_plays.h"
 #include "simulation/nodes/story/stage.h"
-#include "simulation/protocol/story/plays.h"
 
 namespace simulation {
 namespace {

@@ -49,6 +49,11 @@ paxos::Moment HostNode::Now() {
       .now = truetime_.Now(), .time_safe = truetime_.TimeSafe(), .monotonic = world_.loop(0).Now()};
 }
 
+std::vector<std::shared_ptr<paxos::Group>> HostNode::groups() const {
+  if (host_ == nullptr) return {};
+  return host_->groups();
+}
+
 bool HostNode::healthy() const {
   return truetime_.TimeSafe() && host_ != nullptr && host_->status().ok();
 }

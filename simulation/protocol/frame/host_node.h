@@ -46,6 +46,8 @@ class HostNode : public HostProgram {
   ~HostNode() override;
 
   paxos::Host* host() const override { return host_.get(); }
+  std::vector<std::shared_ptr<paxos::Group>> groups() const override;
+  truetime::TrueTime* FindTrueTime() override { return &truetime_; }
   truetime::TrueTime& truetime() { return truetime_; }
   // The current time, as the node's replicas see it.
   paxos::Moment Now();

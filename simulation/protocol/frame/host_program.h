@@ -3,11 +3,15 @@
 #ifndef SIMULATION_PROTOCOL_FRAME_HOST_PROGRAM_H_
 #define SIMULATION_PROTOCOL_FRAME_HOST_PROGRAM_H_
 
+#include <memory>
 #include <string>
+#include <vector>
 
+#include "paxos/group.h"
 #include "paxos/host.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/task.h"
+#include "truetime/truetime.h"
 
 namespace simulation {
 
@@ -15,6 +19,10 @@ class HostProgram : public simulated::NodeProgram {
  public:
   // Null unless the host is open.
   virtual paxos::Host* host() const = 0;
+  // The replicas of all hosts. A complete node has a host for each shard loop.
+  virtual std::vector<std::shared_ptr<paxos::Group>> groups() const = 0;
+  // Null while the node has no clock.
+  virtual truetime::TrueTime* FindTrueTime() = 0;
   // Whether the node's clock, log and store all work.
   virtual bool healthy() const = 0;
   // The state of the node and its replicas, for failure messages.

@@ -1,4 +1,4 @@
-// The entry points of the scenarios.
+// The entry points of the protocol's scenarios.
 #ifndef SIMULATION_PROTOCOL_SCENARIOS_SCENARIO_LIST_H_
 #define SIMULATION_PROTOCOL_SCENARIOS_SCENARIO_LIST_H_
 
@@ -36,41 +36,6 @@ void RunHandOverScenario(simulated::Universe* universe);
 void RunRebalanceScenario(simulated::Universe* universe);
 void RunWitnessesScenario(simulated::Universe* universe);
 void RunTransactionLiarScenario(simulated::Universe* universe);
-void RunBrokenLinkScenario(simulated::Universe* universe);
-void RunSqlBankScenario(simulated::Universe* universe);
-void RunSqlRebalanceScenario(simulated::Universe* universe);
-void RunSqlLoopsScenario(simulated::Universe* universe);
-Scenario SqlRegionsScenario();
-Scenario SqlAcrossScenario();
-void RunSqlReplaceScenario(simulated::Universe* universe);
-void RunSqlRecoverScenario(simulated::Universe* universe);
-void RunSqlPassingFaultsScenario(simulated::Universe* universe);
-void RunSqlAppendScenario(simulated::Universe* universe);
-Scenario SqlConstraintsScenario();
-Scenario SqlLevelsScenario();
-Scenario SqlLoadScenario();
-Scenario SqlForwardScenario();
-Scenario SqlSerialScenario();
-Scenario SqlOverloadScenario();
-void RunSqlMigrateScenario(simulated::Universe* universe);
-void RunSqlHistoryScenario(simulated::Universe* universe);
-void RunSqlJobsScenario(simulated::Universe* universe);
-void RunSqlLivenessScenario(simulated::Universe* universe);
-void RunSqlBulkScenario(simulated::Universe* universe);
-void RunSqlCoordinateScenario(simulated::Universe* universe);
-void RunSqlAuditScenario(simulated::Universe* universe);
-void RunSqlStreamScenario(simulated::Universe* universe);
-void RunSqlSubscriptionScenario(simulated::Universe* universe);
-void RunSqlRightsScenario(simulated::Universe* universe);
-void RunSqlReplayScenario(simulated::Universe* universe);
-void RunSqlSchemaScenario(simulated::Universe* universe);
-Scenario SqlBackupScenario();
-Scenario SqlStandbyScenario();
-Scenario SqlScheduleScenario();
-Scenario SqlCutOffScenario();
-Scenario SqlIdsScenario();
-Scenario SqlLocalReadsScenario();
-Scenario SqlUpgradeScenario();
 Scenario CyclesScenario();
 Scenario WoundWaitScenario();
 
@@ -80,9 +45,6 @@ Scenario ReshapeFaultsScenario();
 Scenario ForgetScenario();
 Scenario ClocksScenario();
 Scenario ReadsScenario();
-Scenario SqlClocksScenario();
-Scenario SqlLeaseScenario();
-Scenario SqlMasterScenario();
 
 }  // namespace simulation
 

@@ -129,110 +129,21 @@ std::vector<Scenario> TransactionScenarios() {
   };
 }
 
-std::vector<Scenario> SqlScenarios() {
-  return {
-      {"sql-broken-link", "single links stay cut: every node still writes and reads all shards",
-       RunBrokenLinkScenario},
-      {"sql-bank", "SQL transfers on complete nodes: totals are exact, no transfer runs twice",
-       RunSqlBankScenario},
-      {"sql-rebalance", "SQL transfers during automatic and manual splits, merges and moves",
-       RunSqlRebalanceScenario},
-      {"sql-loops",
-       "the same while replicas move between the shard loops of their nodes",
-       RunSqlLoopsScenario,
-       {"cluster.replica_changed_loop", "paxos.move_cut_by_crash"}},
-      SqlRegionsScenario(),
-      SqlAcrossScenario(),
-      {"sql-replace", "a node loses its disk and rejoins at its address: the cluster heals",
-       RunSqlReplaceScenario},
-      {"sql-recover", "two of three nodes are lost: recovery keeps every transfer whole",
-       RunSqlRecoverScenario},
-      {"sql-passing-faults",
-       "disk faults strike all nodes at once and pass: every row is served again",
-       RunSqlPassingFaultsScenario,
-       {"paxos.state_taken_back"}},
-      {"sql-append", "lists in SQL transactions of every form: strictly serializable",
-       RunSqlAppendScenario},
-      SqlConstraintsScenario(),
-      SqlLevelsScenario(),
-      SqlLocalReadsScenario(),
-      SqlCutOffScenario(),
-      {"sql-schema",
-       "an index and a column are added and dropped under writes: rows and index agree",
-       RunSqlSchemaScenario},
-      {"sql-migrate",
-       "transactions change the schema under writes: all or nothing, no write lost",
-       RunSqlMigrateScenario,
-       {"steered.sql.wait.schema_commit", "steered.sql.wait.build_step",
-        "steered.sql.wait.removal"}},
-      SqlLoadScenario(),
-      SqlIdsScenario(),
-      {"sql-replay",
-       "clients that never retry lose no block to kills, splits and schema changes",
-       RunSqlReplayScenario,
-       {"sql.replay.step_repeated", "sql.replay.result_changed", "txn.request_withdrawn"}},
-  };
-}
-
-std::vector<Scenario> SqlServiceScenarios() {
-  return {
-      {"sql-audit", "audit triggers record each committed change once, and nothing else",
-       RunSqlAuditScenario},
-      {"sql-stream",
-       "a subscriber gets every transaction whole and in order, from any node",
-       RunSqlStreamScenario,
-       {"simulation.journal_filled", "txn.file_installed"}},
-      {"sql-subscription",
-       "a subscription applies each transaction of its publisher exactly once",
-       RunSqlSubscriptionScenario,
-       {"sql.subscription_change_in_copy", "sql.subscription_copy_undone"}},
-      {"sql-rights", "no statement runs with a revoked right", RunSqlRightsScenario},
-      {"sql-history",
-       "readers hold old versions while shards collect, split and merge",
-       RunSqlHistoryScenario,
-       {"sql.history_collected", "sql.history_held"}},
-      {"sql-jobs",
-       "a job moves between nodes and commits no step twice",
-       RunSqlJobsScenario,
-       {"sql.job_taken_over"}},
-      {"sql-liveness",
-       "one record keeps a node's leases alive, and none outlasts its takeover",
-       RunSqlLivenessScenario,
-       {"sql.incarnation_expired", "sql.lease_lost"}},
-      SqlForwardScenario(),
-      SqlSerialScenario(),
-      SqlOverloadScenario(),
-      {"sql-bulk",
-       "commit timestamp columns, bulk DML and expiry stay exact under faults",
-       RunSqlBulkScenario,
-       {"sql.bulk_resumed"}},
-      {"sql-coordinate",
-       "sequences and advisory locks: no value twice, one holder at a time",
-       RunSqlCoordinateScenario,
-       {"sql.advisory_lease_revoked", "sql.advisory_release_learned", "sql.wait.sequence_blocks",
-        "steered.sql.wait.sequence_commit"}},
-      SqlBackupScenario(),
-      SqlScheduleScenario(),
-      SqlStandbyScenario(),
-      SqlUpgradeScenario(),
-      SqlClocksScenario(),
-      SqlLeaseScenario(),
-      SqlMasterScenario(),
-  };
+std::vector<Scenario>& KnownScenarios() {
+  static auto* const scenarios = [] {
+    auto* const all = new std::vector<Scenario>(LowerScenarios());
+    for (Scenario& scenario : TransactionScenarios()) all->push_back(std::move(scenario));
+    return all;
+  }();
+  return *scenarios;
 }
 
 }  // namespace
 
-const std::vector<Scenario>& Scenarios() {
-  static const auto* const scenarios = [] {
-    auto* const all = new std::vector<Scenario>;
-    for (const auto& some :
-         {LowerScenarios(), TransactionScenarios(), SqlScenarios(), SqlServiceScenarios()}) {
-      all->insert(all->end(), some.begin(), some.end());
-    }
-    return all;
-  }();
-  return *scenarios;
+const std::vector<Scenario>& Scenarios() { return KnownScenarios(); }
+
+void AddScenarios(const std::vector<Scenario>& more) {
+  KnownScenarios().insert(KnownScenarios().end(), more.begin(), more.end());
 }
 
 const Scenario* FindScenario(absl::string_view name) {

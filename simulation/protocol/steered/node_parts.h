@@ -6,17 +6,14 @@
 #include <vector>
 
 #include "paxos/group.h"
-#include "simulation/nodes/servers/server_node.h"
-#include "simulation/protocol/frame/host_node.h"
+#include "simulation/protocol/frame/host_program.h"
 
 namespace simulation {
 
 // Returns null while the node is down.
 inline truetime::TrueTime* TrueTimeOf(const simulated::NodeWorld& node) {
-  if (const ServerNode* const server = FindServerNode(node)) {
-    return server->node() == nullptr ? nullptr : &server->node()->truetime();
-  }
-  return node.program() == nullptr ? nullptr : &static_cast<HostNode*>(node.program())->truetime();
+  auto* const program = static_cast<HostProgram*>(node.program());
+  return program == nullptr ? nullptr : program->FindTrueTime();
 }
 
 inline std::vector<std::shared_ptr<paxos::Group>> GroupsOf(const simulated::NodeWorld& node) {

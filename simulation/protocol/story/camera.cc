@@ -7,8 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "paxos/message_batcher.h"
-#include "simulation/nodes/servers/server_node.h"
-#include "simulation/protocol/frame/host_node.h"
+#include "simulation/protocol/frame/host_program.h"
 #include "simulation/protocol/frame/time_node.h"
 #include "simulation/protocol/story/captions.h"
 
@@ -27,10 +26,8 @@ constexpr double kLastMoment = 0.005;  // In seconds.
 // Returns null unless the node has a clock with a reading.
 const truetime::TrueTime* RunningClockOf(const simulated::NodeWorld& node) {
   const truetime::TrueTime* clock = nullptr;
-  if (auto* const host = dynamic_cast<HostNode*>(node.program())) clock = &host->truetime();
+  if (HostProgram* const host = FindHostProgram(node)) clock = host->FindTrueTime();
   if (auto* const timer = dynamic_cast<TimeNode*>(node.program())) clock = &timer->truetime();
-  const ServerNode* const server = FindServerNode(node);
-  if (server != nullptr && server->node() != nullptr) clock = &server->node()->truetime();
   return clock != nullptr && clock->state() != truetime::ClockState::kWaiting ? clock : nullptr;
 }
 
@@ -148,8 +145,7 @@ void Camera::Look() {
     LookAtNode(*node);
     const HostProgram* const program = FindHostProgram(*node);
     if (program == nullptr || program->host() == nullptr) continue;
-    const ServerNode* const server = FindServerNode(*node);
-    for (const auto& group : server != nullptr ? server->groups() : program->host()->groups()) {
+    for (const auto& group : program->groups()) {
       const uint64_t shard = group->id().value();
       const auto known = replicas_.try_emplace({id, shard}, KnownReplica{id, shard}).first;
       // A replica leads because a slot is chosen, and proposes because it has won.

@@ -18,7 +18,6 @@
 #include "paxos/paxos.pb.h"
 #include "runtime/relay/envelope.h"
 #include "runtime/simulated/universe.h"
-#include "sql/catalog/key_space.h"
 #include "storage/key_encoding.h"
 #include "txn/service.pb.h"
 #include "txn/shard/commands.h"
@@ -51,11 +50,13 @@ std::string FirstItems(size_t count, Name name) {
 std::string KeyCaption(absl::string_view key) {
   if (key.empty()) return "the first key";
   if (std::ranges::all_of(key, absl::ascii_isprint)) return Excerpt(key);
-  if (key < sql::TableRange(sql::TableId(1)).start) return "a system row";
-  const size_t prefix = sql::IndexPrefix(sql::TableId(1), sql::IndexId(1)).size();
-  if (key.size() <= prefix) return "the first row";
-  const auto id = storage::KeyReader(key.substr(prefix)).ReadInt64({});
-  const char* const noun = key[prefix - 1] == 1 ? "row " : "index entry ";
+  // A SQL key begins with four bytes for its table, and one for its index (docs/formats.md).
+  constexpr absl::string_view kFirstTable("\0\0\0\1", 4);
+  constexpr size_t kPrefix = kFirstTable.size() + 1;
+  if (key < kFirstTable) return "a system row";
+  if (key.size() <= kPrefix) return "the first row";
+  const auto id = storage::KeyReader(key.substr(kPrefix)).ReadInt64({});
+  const char* const noun = key[kPrefix - 1] == 1 ? "row " : "index entry ";
   return id.ok() && id->has_value() ? StrCat(noun, **id) : "a row";
 }
 

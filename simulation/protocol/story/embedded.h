@@ -1,11 +1,10 @@
-// The files that stories need at run time. simulation/CMakeLists.txt compiles them in.
+// The files that stories need at run time. embed.cmake compiles them in.
 #ifndef SIMULATION_PROTOCOL_STORY_EMBEDDED_H_
 #define SIMULATION_PROTOCOL_STORY_EMBEDDED_H_
 
 namespace simulation::embedded {
 
 extern const char kProtocol[];  // docs/internals/protocol.md, and then protocol_sql.md.
-extern const char kScripts[];   // scripts.txt.
 extern const char kMoments[];   // moments.txt.
 extern const char kPage[];      // page/page.html.
 extern const char kStyle[];     // page/page.css.

@@ -1,6 +1,7 @@
 #include "simulation/protocol/story/plays.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -59,22 +60,28 @@ void FindScenarioOf(ShownRule* rule) {
     if (words[0] != rule->name) continue;
     rule->scenario = FindScenario(words[1]);
     rule->cue = words[2];
+    rule->outside_simulator = words[1] == "none";
   }
   for (const Play& play : Plays()) {
     if (std::ranges::count(play.rules, rule->name) > 0) rule->scenario = &play.scenario;
   }
 }
 
-}  // namespace
-
-const std::vector<Play>& Plays() {
-  static const auto* const plays = [] {
-    auto* const all = new std::vector<Play>;
-    for (const auto& some : {ClockPlays(), PaxosPlays(), SqlPlays(), ScriptedPlays()})
-      all->insert(all->end(), some.begin(), some.end());
+std::vector<Play>& KnownPlays() {
+  static auto* const plays = [] {
+    auto* const all = new std::vector<Play>(ClockPlays());
+    for (Play& play : PaxosPlays()) all->push_back(std::move(play));
     return all;
   }();
   return *plays;
+}
+
+}  // namespace
+
+const std::vector<Play>& Plays() { return KnownPlays(); }
+
+void AddPlays(const std::vector<Play>& more) {
+  KnownPlays().insert(KnownPlays().end(), more.begin(), more.end());
 }
 
 const Scenario* FindScenarioOrPlay(absl::string_view name) {

@@ -19,12 +19,13 @@ struct Play {
   std::vector<std::string> rules;  // The rules that it shows.
 };
 
+// All plays of this program.
 const std::vector<Play>& Plays();
-// The parts of Plays(). Each has a file of its name.
+// Appends the plays of a higher floor. Call it before any play or rule is looked up.
+void AddPlays(const std::vector<Play>& more);
+// The plays without SQL, with which Plays() begins. Each has a file of its name.
 std::vector<Play> ClockPlays();
 std::vector<Play> PaxosPlays();
-std::vector<Play> SqlPlays();
-std::vector<Play> ScriptedPlays();
 
 // Like FindScenario(), but also knows the plays.
 const Scenario* FindScenarioOrPlay(absl::string_view name);
@@ -36,6 +37,8 @@ struct ShownRule {
   // Its play, or else its scenario in moments.txt, or else that of its switch, or else null.
   const Scenario* scenario = nullptr;
   std::string cue = {};  // From moments.txt; see Focus in narrator.h.
+  // Whether no scenario of any floor exercises it. Other rules lack a scenario only in the core.
+  bool outside_simulator = false;
 };
 
 const std::vector<ShownRule>& ShownRules();

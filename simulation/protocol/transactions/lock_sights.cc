@@ -3,9 +3,7 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/transactions/transaction_node.h"
-#include "sql/frame/shared/loop_shared.h"
 #include "txn/leader/shard.h"
 
 namespace simulation {
@@ -27,18 +25,8 @@ NodeHosts LookAtNode(const simulated::NodeWorld& node) {
     if (program->host() != nullptr) sight.hosts.push_back({program->host(), &program->shards()});
     return sight;
   }
-  const ServerNode* const program = FindServerNode(node);
-  server::Node* const server = program == nullptr ? nullptr : program->node();
-  if (server == nullptr || program->founding().is_second) return {};
-  NodeHosts sight{.gateways = {&server->gateway().core()}};
-  for (cluster::ShardLoop* const loop : server->loops().all()) {
-    sight.hosts.push_back({loop->host(), &loop->shards()});
-  }
-  for (sql::Database* const database : server->front().session_databases()) {
-    const txn::GatewayCore* const gateway = &database->core().gateway().core();
-    if (gateway != sight.gateways.front()) sight.gateways.push_back(gateway);
-  }
-  return sight;
+  const auto* const program = dynamic_cast<const SightedProgram*>(node.program());
+  return program == nullptr ? NodeHosts() : program->Sight();
 }
 
 storage::KeySet LeaderSight::keys() const {

@@ -10,6 +10,7 @@
 #include "paxos/group.h"
 #include "paxos/host.h"
 #include "runtime/simulated/universe.h"
+#include "simulation/protocol/frame/host_program.h"
 #include "txn/gateway/gateway_core.h"
 #include "txn/leader/participant.h"
 #include "txn/leader/shard_server.h"
@@ -25,6 +26,12 @@ struct NodeHosts {
   absl::InlinedVector<const txn::GatewayCore*, 4> gateways = {};
 };
 NodeHosts LookAtNode(const simulated::NodeWorld& node);
+
+// A program of a higher floor that has shards and gateways. It shows them to LookAtNode() itself.
+class SightedProgram : public HostProgram {
+ public:
+  virtual NodeHosts Sight() const = 0;
+};
 
 // A replica that has a lock table.
 struct LeaderSight {

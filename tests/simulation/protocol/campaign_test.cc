@@ -8,7 +8,6 @@
 #include <memory>
 #include <vector>
 
-#include "absl/strings/str_replace.h"
 #include "runtime/simulated/universe.h"
 #include "runtime/sleep.h"
 #include "simulation/protocol/rules.h"
@@ -72,39 +71,13 @@ TEST(CampaignTest, RunsASeedTwiceAndComparesTheHashes) {
 }
 
 TEST(CampaignTest, FilmingDoesNotChangeARun) {
-  for (const char* name : {"election", "phone-call", "truetime", "paxos"}) {
+  for (const char* name : {"election", "truetime", "paxos"}) {
     const Scenario& scenario = *FindScenarioOrPlay(name);
     const Story story = TellStory(scenario, 1, {});
     EXPECT_FALSE(story.film.clocks.empty()) << name;
     EXPECT_EQ(story.hash, RunSeed(scenario, 1, {}, nullptr).hash) << name;
   }
 }
-
-class RuleSwitchTest : public ::testing::TestWithParam<RuleSwitch> {};
-
-// Disabling any switchable rule must cause a failure within 500 seeds, or the rule is untested.
-TEST_P(RuleSwitchTest, SwitchingOffARuleCausesAFailure) {
-#ifdef ISOCHRON_SANITIZED
-  GTEST_SKIP()
-      << "the ordinary build looks for the seed; the same code runs here in simulation.seeds";
-#endif
-  const RuleSwitch rule = GetParam();
-  CampaignOptions options;
-  options.last_seed = 500;
-  options.without = {rule.name};
-  const Scenario* const scenario = ScenarioThatShows(rule.name);
-  ASSERT_NE(FindScenario(rule.scenario), nullptr);
-  ASSERT_NE(scenario, nullptr);
-  const CampaignResult result = RunCampaign(*scenario, options);
-  ASSERT_TRUE(result.failure.has_value()) << "nobody misses " << rule.name;
-  std::printf("without %-18s seed %3d: %s\n", rule.name, static_cast<int>(result.failure->seed),
-              std::string(result.failure->violation.message()).c_str());
-}
-
-INSTANTIATE_TEST_SUITE_P(Campaign, RuleSwitchTest, ::testing::ValuesIn(RuleSwitches()),
-                         [](const auto& info) {
-                           return absl::StrReplaceAll(info.param.name, {{"-", "_"}});
-                         });
 
 TEST(RuleSwitchesTest, UnknownRulesAreRefused) {
   EXPECT_TRUE(CheckRuleHasSwitch("TT-BOUND").ok());

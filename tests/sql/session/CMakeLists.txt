@@ -64,7 +64,7 @@ add_isochron_test(
     stored_bytes_test.cc
     transaction_ids_test.cc
     standby_mark_test.cc
-  LINK sql_session runtime_simulated workload)
+  LINK sql_session runtime_simulated workload_sql)
 target_compile_definitions(
   sql_session_test
   PRIVATE "ISOCHRON_LOGIC=\"${logic}\""
