@@ -23,8 +23,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "runtime/edit_distance.h"
 #include "runtime/status_macros.h"
-#include "sql/types/text/edit_distance.h"
 #include "workload/checker/utf8.h"
 
 namespace cli {
@@ -267,7 +267,7 @@ class ConfigReader {
     std::string nearest;
     size_t least = plain.size() > 4 ? 3 : 2;
     for (const auto& [known, type] : keys_) {
-      size_t distance = sql::EditDistance(plain, known, least);
+      size_t distance = runtime::EditDistance(plain, known, least);
       if (absl::StartsWith(plain, known + "-")) distance = std::min<size_t>(distance, 2);
       if (distance >= least) continue;
       least = distance;

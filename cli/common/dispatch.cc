@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/edit_distance.h"
 #include "runtime/release.h"
-#include "sql/types/text/edit_distance.h"
 
 namespace cli {
 namespace {
@@ -19,7 +19,7 @@ std::string NearestCommand(const std::vector<CLI::App*>& commands, const std::st
   size_t least = 3;
   for (const CLI::App* const command : commands) {
     if (command->get_name() == "sql" && (typed == "shell" || typed == "psql")) return "sql";
-    const size_t distance = sql::EditDistance(typed, command->get_name(), least);
+    const size_t distance = runtime::EditDistance(typed, command->get_name(), least);
     if (distance >= std::min(least, typed.size())) continue;
     least = distance;
     nearest = command->get_name();

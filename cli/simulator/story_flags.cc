@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "cli/common/terminal.h"
+#include "runtime/edit_distance.h"
 #include "runtime/status_macros.h"
 #include "simulation/protocol/rules.h"
 #include "simulation/protocol/story/narrator.h"
 #include "simulation/protocol/story/plays.h"
-#include "sql/types/text/edit_distance.h"
 
 namespace cli {
 namespace {
@@ -28,7 +28,8 @@ std::string NearestOf(const std::vector<std::string>& names, const std::string& 
     const std::string known = absl::AsciiStrToLower(name);
     const std::string word = absl::AsciiStrToLower(typed);
     // A name without its first part, such as commit-wait, counts as one mistake.
-    const size_t distance = known.ends_with("-" + word) ? 1 : sql::EditDistance(word, known, least);
+    const size_t distance =
+        known.ends_with("-" + word) ? 1 : runtime::EditDistance(word, known, least);
     if (distance >= least) continue;
     least = distance;
     advice = absl::StrCat("; did you mean ", name, "?");

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/edit_distance.h"
 #include "runtime/status_macros.h"
 #include "sql/types/error.h"
-#include "sql/types/text/edit_distance.h"
 
 namespace sql {
 namespace {
@@ -258,7 +258,7 @@ absl::Status Scope::NoSuchColumn(std::string_view column, int position) const {
   for (const Scope* scope = this; scope != nullptr; scope = scope->outer_) {
     for (const Column& candidate : scope->columns_) {
       if (candidate.table == kNoTable || (!candidate.in_star && candidate.alone)) continue;
-      const size_t distance = EditDistance(column, candidate.name, most);
+      const size_t distance = runtime::EditDistance(column, candidate.name, most);
       if (distance > most || distance > nearest) continue;
       meant = distance == nearest ? nullptr : &candidate;
       nearest = distance;

@@ -1,6 +1,6 @@
 // EditDistance: how far a misspelt name is from a known one.
-#ifndef SQL_TYPES_TEXT_EDIT_DISTANCE_H_
-#define SQL_TYPES_TEXT_EDIT_DISTANCE_H_
+#ifndef RUNTIME_EDIT_DISTANCE_H_
+#define RUNTIME_EDIT_DISTANCE_H_
 
 #include <algorithm>
 #include <cstddef>
@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-namespace sql {
+namespace runtime {
 
 // Returns the Levenshtein distance. A result above `most` may be inexact.
 inline size_t EditDistance(std::string_view a, std::string_view b, size_t most) {
@@ -25,6 +25,6 @@ inline size_t EditDistance(std::string_view a, std::string_view b, size_t most) 
   return std::min(row.back(), most + 1);
 }
 
-}  // namespace sql
+}  // namespace runtime
 
-#endif  // SQL_TYPES_TEXT_EDIT_DISTANCE_H_
+#endif  // RUNTIME_EDIT_DISTANCE_H_
