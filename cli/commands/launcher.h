@@ -1,6 +1,6 @@
 // Launcher: a command that another program of the same build runs, with the same arguments.
 //
-// That program replaces this process, so its help, output, signals and exit status are the
+// The other program replaces this process, so its help, output, signals and exit status are the
 // command's. If it is missing, the launcher builds it first. The packages have no launchers.
 #ifndef CLI_COMMANDS_LAUNCHER_H_
 #define CLI_COMMANDS_LAUNCHER_H_

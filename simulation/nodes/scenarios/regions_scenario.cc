@@ -3,7 +3,8 @@
 //
 // Each region's partition has a placement of its own, with witnesses and read-only replicas among
 // its members. Accounts move between the partitions with their interleaved rows and index entries
-// (SC-FAMILY). The checks are those of sql-bank and of workload/sql/transactions/sql_moves.h, and these:
+// (SC-FAMILY). The checks are those of sql-bank and of workload/sql/transactions/sql_moves.h, and
+// these:
 //
 // - While a region stays lost, placements that should survive that go on serving.
 // - The placements are altered under faults. Once those have healed, all are met (SH-PLACE).
