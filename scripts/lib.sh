@@ -2,7 +2,7 @@
 # Helpers that every script sources. They expect `set -euo pipefail` and a function `usage`.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
-PRESETS=(release tuned profile debug quick asan tsan fuzz)
+PRESETS=(release core tuned profile debug quick asan tsan fuzz)
 # How the script was started, so that it can start again in a Debian 12 root.
 STARTED_IN=$PWD
 STARTED_WITH=("$@")

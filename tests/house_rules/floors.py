@@ -31,6 +31,12 @@ ROOMS = {
                          "overload", "application"],
 }
 
+# The floors of the preset `core`. They include only each other.
+CORE = {"runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "paxos", "txn",
+        "cluster", "shardmaster", "server/http", "workload/checker", "workload/keys",
+        "simulation/explorer", "simulation/playground", "simulation/protocol", "cli/common",
+        "cli/simulator"}
+
 COMMAND_LINE = {"cli/common", "cli/simulator", "cli", "cli/paper", "cli/reference",
                 "cli/application"}
 
@@ -115,6 +121,10 @@ def check_floors(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
                 include.line,
                 "floors",
                 f"{own} looks up to {other}; floors look only down.",
+            )
+        elif own in CORE and other not in CORE:
+            yield Violation(
+                source.path, include.line, "floors", f"{own} is in the core, and {other} is not."
             )
         elif (other, own) in STRANGERS or (own, other) in STRANGERS:
             yield Violation(

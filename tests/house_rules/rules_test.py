@@ -114,6 +114,10 @@ class FloorsTest(RuleTest):
         self.refuses(rule, text, "level", path="txn/shard/shard_machine.cc")
         self.accepts(rule, text, path="txn/leader/shard.cc")
 
+    def test_the_core_includes_only_itself(self):
+        self.assertEqual(["floors"], self.check("simulation/protocol/a.h", "server/node.h"))
+        self.assertEqual([], self.check("cli/main.cc", "server/node.h"))
+
     def test_strangers_do_not_know_each_other(self):
         self.assertEqual(["floors"], self.check("runtime/simulated/world.h", "runtime/real/loop.h"))
         self.assertEqual(["floors"], self.check("workload/keys/recorded.h", "server/node.h"))

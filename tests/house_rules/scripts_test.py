@@ -59,6 +59,7 @@ class ScriptsTest(unittest.TestCase):
         self.refuses("format", "--check", "more")
         self.refuses("bench", "no-such-benchmark")
         self.refuses("demo", "more")
+        self.refuses("demo", "--playground", "more")
         self.refuses("fuzz", "no_such_target")
         self.refuses("fuzz", "--seconds", "-1")
         self.refuses("planted", "--only", "no-such-bug")

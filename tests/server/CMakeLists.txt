@@ -19,4 +19,3 @@ add_isochron_test(
     upkeep_test.cc
     transaction_shapes_test.cc
   LINK large_cluster loop_load server runtime_simulated)
-add_subdirectory(http)

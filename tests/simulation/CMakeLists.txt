@@ -4,28 +4,31 @@ add_subdirectory(explorer)
 add_subdirectory(playground)
 add_subdirectory(protocol)
 
-add_isochron_test(
-  simulation_test
-  SOURCES
-    cut_off_test.cc
-    forwarding_test.cc
-    joins_test.cc
-    leaders_test.cc
-    local_reads_test.cc
-    placements_test.cc
-    reports_test.cc
-    round_trips_test.cc
-    rule_switch_test.cc
-    serial_test.cc
-    shop_test.cc
-    true_reads_test.cc
-    zoned_cluster.cc
-    far_rows_test.cc
-    change_costs_test.cc
-  LINK simulation_nodes
-  LABELS simulation
-  LONG "PX_LEASE$"
-  TIMEOUT 1800)
+# These tests need complete nodes.
+if(NOT ISOCHRON_CORE)
+  add_isochron_test(
+    simulation_test
+    SOURCES
+      cut_off_test.cc
+      forwarding_test.cc
+      joins_test.cc
+      leaders_test.cc
+      local_reads_test.cc
+      placements_test.cc
+      reports_test.cc
+      round_trips_test.cc
+      rule_switch_test.cc
+      serial_test.cc
+      shop_test.cc
+      true_reads_test.cc
+      zoned_cluster.cc
+      far_rows_test.cc
+      change_costs_test.cc
+    LINK simulation_nodes
+    LABELS simulation
+    LONG "PX_LEASE$"
+    TIMEOUT 1800)
+endif()
 
 # This test reads the real clock. So it lacks the label `simulation`, which scripts/test runs at the
 # lowest priority.
@@ -64,6 +67,9 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
         sql-subscription sql-standby
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
+  if(ISOCHRON_CORE AND scenario MATCHES "^sql-")
+    continue()
+  endif()
   if(ISOCHRON_SANITIZE)
     add_seeds(${scenario} ${scenario} 1-10 3 simulation)
     continue()

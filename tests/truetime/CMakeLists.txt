@@ -21,5 +21,7 @@ add_isochron_test(
   LINK truetime runtime_real
   LABELS threads)
 
-add_node_test(truetime.chronyd chronyd_test.py)
-set_property(TEST truetime.chronyd APPEND PROPERTY LABELS long)
+if(NOT ISOCHRON_CORE)
+  add_node_test(truetime.chronyd chronyd_test.py)
+  set_property(TEST truetime.chronyd APPEND PROPERTY LABELS long)
+endif()

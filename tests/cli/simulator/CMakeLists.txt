@@ -1,0 +1,6 @@
+if(ISOCHRON_CORE)
+  add_node_test(core.program core_test.py $<TARGET_FILE:isochron> ProgramTest)
+  add_node_test(core.lab_gaps ../../demo/labs_test.py GapsTest)
+elseif(NOT ISOCHRON_SANITIZE)
+  add_node_test(core.program core_test.py $<TARGET_FILE:isochron_core> ProgramTest BesideWholeTest)
+endif()

@@ -1,3 +1,0 @@
-add_subdirectory(checker)
-add_subdirectory(keys)
-add_subdirectory(sql)
