@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "cli/common/region_flags.h"
 #include "cli/config_file.h"
 #include "cli/migrate/dump_dialect.h"
-#include "cli/shape_flags.h"
 #include "cli/shell/command_arguments.h"
 #include "cli/shell/statement_splitter.h"
 #include "runtime/check.h"
@@ -22,7 +22,7 @@
 #include "sql/subscriptions/connection_string.h"
 #include "sql/syntax/secret_text.h"
 #include "tests/fuzz/fuzz_target.h"
-#include "workload/script/expression.h"
+#include "workload/sql/script/expression.h"
 
 namespace {
 

@@ -6,7 +6,8 @@ from typing import Dict, Iterator, List, Optional, Sequence
 from source import Source, Violation
 
 # Pairs of floors that must not include each other, whatever their order.
-STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload")]
+STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload/keys"),
+             ("server", "workload/sql"), ("workload/keys", "workload/sql")]
 
 # The subfolders (rooms) of each floor, lowest first.
 ROOMS = {
@@ -24,14 +25,26 @@ ROOMS = {
     "sql/exec": ["spill", "scan", "join", "group", "write"],
     "sql/frame": ["results", "settings", "shared", "transaction"],
     "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
-    "simulation": ["frame", "paxos", "servers", "story", "transactions", "scenarios", "steered",
-                   "serial", "backup", "overload", "application"],
+    "workload/keys": ["linearizability", "answers", "transactions"],
+    "workload/sql": ["transactions", "administration", "script", "tpcc"],
+    "simulation/protocol": ["frame", "paxos", "story", "transactions", "scenarios", "steered"],
+    "simulation/nodes": ["servers", "story", "scenarios", "steered", "serial", "backup",
+                         "overload", "application"],
 }
+
+# The floors of the preset `core`. They include only each other.
+CORE = {"runtime", "runtime/real", "runtime/simulated", "truetime", "storage", "paxos", "txn",
+        "cluster", "shardmaster", "server/http", "workload/checker", "workload/keys",
+        "simulation/explorer", "simulation/playground", "simulation/protocol", "cli/common",
+        "cli/simulator"}
+
+COMMAND_LINE = {"cli/common", "cli/simulator", "cli", "cli/paper", "cli/reference",
+                "cli/application"}
 
 # Each key may be included only by the listed floors, and by tests.
 KNOWN_ONLY_TO = {
-    "runtime/real": {"server", "cli"},
-    "runtime/simulated": {"simulation", "cli"},
+    "runtime/real": {"server", *COMMAND_LINE},
+    "runtime/simulated": {"simulation/protocol", "simulation/nodes", "cli/simulator", "cli/paper"},
 }
 
 # Each library's include prefix, and the floors that may use it. Tests may use any library.
@@ -46,7 +59,7 @@ LIBRARY_HOMES = [
     ("libxml/", {"sql/types"}),
     ("toml++/", {"cli"}),
     ("prometheus/", {"runtime"}),
-    ("CLI/", {"cli"}),
+    ("CLI/", COMMAND_LINE),
     ("libpq-fe.h", {"cli"}),
     ("editline/", {"cli"}),
     ("xlsxwriter.h", {"cli"}),
@@ -109,6 +122,10 @@ def check_floors(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
                 include.line,
                 "floors",
                 f"{own} looks up to {other}; floors look only down.",
+            )
+        elif own in CORE and other not in CORE:
+            yield Violation(
+                source.path, include.line, "floors", f"{own} is in the core, and {other} is not."
             )
         elif (other, own) in STRANGERS or (own, other) in STRANGERS:
             yield Violation(
