@@ -11,7 +11,7 @@ set(ISOCHRON_FLOORS
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
-    sql/backup sql/flashback
+    sql/backup sql/flashback sql/extensions
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation/playground simulation cli)
 
@@ -28,7 +28,7 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
          sql/catalog sql/plan sql/migration sql/check sql/coordination sql/frame sql/changes
-         sql/system sql/session sql/wire sql/expression sql/exec)
+         sql/system sql/session sql/wire sql/expression sql/exec sql/extensions)
   endif()
 endif()
 set(ISOCHRON_HOT_SOURCES

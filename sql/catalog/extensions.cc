@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <string_view>
 
-#include "sql/catalog/earthdistance_script.h"
+#include "sql/extensions/cube/earthdistance_script.h"
 #include "sql/types/type_definition.h"
 
 namespace sql {

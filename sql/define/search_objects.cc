@@ -16,7 +16,7 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/expression/search/word_lists.h"
+#include "sql/extensions/search/word_lists.h"
 #include "sql/types/numbers/number_text.h"
 
 namespace sql::define {

@@ -12,17 +12,13 @@ add_floor(
           functions/aggregates_ordered.cc
           functions/aggregates.cc functions/aggregates_statistic.cc functions/decimal_math.cc
           functions/functions_array.cc functions/functions_bits.cc functions/functions_catalog.cc
-          functions/functions_enum.cc functions/functions_extension.cc
-          search/fuzzy_functions.cc search/metaphone.cc search/double_metaphone.cc
-          terms/path_terms.cc
-          modules/intarray_functions.cc modules/ltree_functions.cc
+          functions/functions_enum.cc
           functions/functions_moment_reading.cc functions/functions_moment_text.cc
           functions/functions_network.cc functions/functions_number.cc
           functions/functions_number_text.cc functions/functions_privilege.cc
           functions/functions_range.cc functions/functions_regex.cc functions/functions_row_id.cc
           functions/commit_timestamp.cc
           functions/functions_macaddr.cc functions/functions_money.cc functions/functions_xid.cc
-          functions/functions_xml.cc
           functions/functions_send.cc functions/functions_set.cc
           functions/functions_system.cc functions/functions_text.cc
           functions/functions_text_format.cc functions/functions_time.cc
@@ -35,22 +31,17 @@ add_floor(
           functions/operators_comparison.cc functions/operators_number.cc
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
           functions/stored_tree.cc
-          geometry/cube_functions.cc geometry/plane.cc geometry/shape_functions.cc
           json/building.cc json/document.cc json/jsonb_edits.cc json/object_ids.cc
           json/path_item.cc json/path_query.cc
-          json/reading.cc json/hstore_functions.cc functions/functions_citext.cc
+          json/reading.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/collations.cc resolver/corrected_functions.cc
           resolver/missing_overloads.cc
           resolver/missing_functions.cc resolver/resolver.cc resolver/unknown_literals.cc
           resolver/resolver_common.cc resolver/subscripts.cc
-          search/analyzer.cc search/conversion.cc search/document_functions.cc search/headline.cc
-          search/matching.cc search/query_functions.cc search/ranking.cc search/rewrite.cc
-          search/tokenizer.cc
-          search/trigram_functions.cc search/vector_functions.cc search/word_lists.cc
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
-          terms/term_query.cc terms/trigrams.cc
-          functions/functions_embedding.cc vectors/clustering.cc vectors/distances.cc
+          terms/term_query.cc
+          vectors/clustering.cc vectors/distances.cc
           vectors/grown_leaves.cc
           vectors/vector_index.cc
           resolver/range_calls.cc

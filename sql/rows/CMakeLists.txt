@@ -6,7 +6,6 @@ add_floor(
     key_names.cc
     row_codec.cc
     row_family.cc
-    spatial_extent.cc
     sql_cutter.cc
     nested_key.cc
           inverted_codec.cc

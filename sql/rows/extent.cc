@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/extensions/spatial/spatial_extent.h"
 #include "sql/rows/key_datum.h"
-#include "sql/rows/spatial_extent.h"
 #include "sql/types/containers/range.h"
 #include "sql/types/network.h"
 #include "sql/types/numbers/decimal.h"

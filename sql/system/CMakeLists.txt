@@ -1,5 +1,3 @@
-find_package(ZLIB REQUIRED)
-
 add_floor(
   sql/system
   SOURCES
@@ -12,7 +10,6 @@ add_floor(
     history_holds.cc
     job_control.cc
     large_objects.cc
-    password_functions.cc
     replication.cc
     schema_job.cc
     sequences.cc
@@ -20,17 +17,8 @@ add_floor(
     session_facts.cc
     session_views.cc
     sizes.cc
-    xml_queries.cc
-    xml_schema.cc
     statistics_functions.cc
-    cipher_functions.cc
-    ciphers.cc
-    pgp_message.cc
     trigger_functions.cc
-    module_triggers.cc
-    table_functions.cc
-    relation_scans.cc
-    search_functions.cc
     check_functions.cc
     audit_views.cc
     subscription_views.cc
@@ -40,4 +28,4 @@ add_floor(
          sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
          sql/subscriptions sql/standby
          sql/migration
-  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt ZLIB::ZLIB)
+  PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -1,5 +1,4 @@
 find_package(ICU REQUIRED COMPONENTS uc i18n)
-find_package(LibXml2 REQUIRED)
 
 add_floor(
   sql/types
@@ -25,37 +24,26 @@ add_floor(
     containers/array_shape.cc
     containers/array_text.cc
     containers/container_types.cc
-    containers/hstore.cc
     containers/range.cc
     containers/range_algebra.cc
     containers/range_types.cc
     containers/tuple_text.cc
-    geometry/cube.cc
-    geometry/shape.cc
     json/json_text.cc
     json/json_types.cc
     json/jsonb.cc
     json/jsonpath.cc
-    modules/boolean_query.cc
-    modules/ltree.cc
-    modules/module_types.cc
     numbers/decimal.cc
     numbers/money.cc
     numbers/number_text.cc
     numbers/number_types.cc
     numbers/transaction_types.cc
     numbers/unsigned_value.cc
-    search/search_types.cc
-    search/tsquery.cc
-    search/tsvector.cc
     text/bytes_text.cc
     text/charset.cc
-    text/citext.cc
+    text/folded_text.cc
     text/collation.cc
     text/string_types.cc
     text/utf8.cc
-    text/xml.cc
-    text/xml_parser.cc
     time/calendar.cc
     time/datetime.cc
     time/datetime_input.cc
@@ -71,9 +59,7 @@ add_floor(
     time/time_zone.cc
     time/zone_list.cc
     time/zone_names.cc
-    vectors/embedding.cc
-    vectors/vector_types.cc
   FLOORS runtime storage
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::time absl::cord
            Boost::headers absl::stacktrace absl::symbolize absl::function_ref absl::span
-           absl::inlined_vector ICU::uc ICU::i18n LibXml2::LibXml2 gmp)
+           absl::inlined_vector ICU::uc ICU::i18n gmp)

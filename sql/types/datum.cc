@@ -12,8 +12,8 @@
 #include "sql/types/numbers/decimal.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/text/blanks.h"
-#include "sql/types/text/citext.h"
 #include "sql/types/text/collation.h"
+#include "sql/types/text/folded_text.h"
 #include "sql/types/type_record.h"
 
 namespace sql {

@@ -35,7 +35,7 @@ EXEMPTIONS: List[Exemption] = [
         "an engine that is all seed; the seed comes from the World",
     ),
     Exemption(
-        "sql/system/ciphers.cc",
+        "sql/extensions/pgcrypto/ciphers.cc",
         {"randomness"},
         "users ask for secrets, which no seed may predict; no scenario calls these functions",
     ),

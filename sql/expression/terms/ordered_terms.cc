@@ -5,9 +5,9 @@
 
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/terms/value_terms.h"
+#include "sql/extensions/search/tsquery.h"
+#include "sql/extensions/search/tsvector.h"
 #include "sql/rows/key_datum.h"
-#include "sql/types/search/tsquery.h"
-#include "sql/types/search/tsvector.h"
 
 namespace sql {
 namespace {

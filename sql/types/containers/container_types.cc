@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/extensions/hstore/hstore.h"
 #include "sql/types/binary_format.h"
-#include "sql/types/containers/hstore.h"
 #include "sql/types/containers/tuple_text.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/text/collation.h"

@@ -11,7 +11,7 @@
 #include "sql/types/plain_values.h"
 #include "sql/types/text/blanks.h"
 #include "sql/types/text/bytes_text.h"
-#include "sql/types/text/citext.h"
+#include "sql/types/text/folded_text.h"
 #include "sql/types/text/utf8.h"
 #include "sql/types/type_record.h"
 #include "sql/types/value_limit.h"

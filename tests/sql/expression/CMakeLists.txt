@@ -15,7 +15,6 @@ add_isochron_test(
     sql_reader.cc
     text_answers_test.cc
     time_answers_test.cc
-    vector_index_test.cc
     corner_answers_test.cc
     limits_test.cc
   LINK sql_expression sql_views)

@@ -1,3 +1,8 @@
+add_isochron_test(
+  sql_extensions_test
+  SOURCES spatial_extent_test.cc vector_index_test.cc
+  LINK sql_extensions)
+
 add_node_test(sql.extensions extensions_test.py)
 add_node_test(sql.contrib contrib_test.py)
 set_property(

@@ -1,0 +1,19 @@
+// How an inverted index on ltree or ltree[] finds paths.
+//
+// The term of a path is its key. So its descendants are one range of terms, and each ancestor is
+// one term.
+#ifndef SQL_EXTENSIONS_LTREE_PATH_TERMS_H_
+#define SQL_EXTENSIONS_LTREE_PATH_TERMS_H_
+
+#include "sql/expression/terms/term_query.h"
+
+namespace sql::ltree {
+
+// For @> and <@, with an index on either operand.
+extern const IndexSupport kAncestorSupport, kDescendantSupport;
+// For an lquery or an array of them, on either side of the paths.
+extern const IndexSupport kPatternSupport;
+
+}  // namespace sql::ltree
+
+#endif  // SQL_EXTENSIONS_LTREE_PATH_TERMS_H_

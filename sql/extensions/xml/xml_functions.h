@@ -1,0 +1,23 @@
+// The functions of the type xml. The parser turns XMLELEMENT and its relatives into calls of them
+// (sql/syntax/convert_xml.cc).
+#ifndef SQL_EXTENSIONS_XML_XML_FUNCTIONS_H_
+#define SQL_EXTENSIONS_XML_XML_FUNCTIONS_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "sql/expression/evaluate.h"
+#include "sql/types/datum.h"
+#include "sql/types/type.h"
+
+namespace sql {
+
+// Changes the text of a timestamp to the form of XML Schema: 2020-01-01T00:00:00+00:00.
+void ToSchemaTimestamp(std::string* text);
+// Appends a value as the content of an element, in the notation of XML Schema. A null adds nothing.
+absl::Status AppendAsXml(const Type& type, const Datum& value, const Evaluation& in,
+                         std::string* out);
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_XML_XML_FUNCTIONS_H_
