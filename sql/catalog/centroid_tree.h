@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "sql/extensions/vectors/embedding.h"
+#include "sql/types/numbers/quantized.h"
 
 namespace sql {
 

@@ -1,4 +1,5 @@
-// The built-in extensions. Those that are scripts come from sql/commands/extensions.
+// The built-in extensions, which sql/extensions registers. Those that are files of scripts come
+// from sql/commands/extensions.
 //
 // Their types, functions, operators and operator classes are built in, and each names its
 // extension. A database has them once it has the ExtensionDefinition, and in the schema of that.

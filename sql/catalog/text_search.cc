@@ -125,6 +125,11 @@ bool HasStemmer(std::string_view language) {
          std::ranges::count(kSearchLanguages, language, &SearchLanguage::name) > 0;
 }
 
+bool HasStopWords(std::string_view language) {
+  const auto* const found = std::ranges::find(kSearchLanguages, language, &SearchLanguage::name);
+  return found != std::end(kSearchLanguages) && found->has_stop_words;
+}
+
 std::vector<ObjectId> DictionariesUsedBy(const Object& object) {
   std::set<ObjectId> used;
   const auto* const configuration = object.As<SearchConfiguration>();

@@ -71,6 +71,7 @@ struct SearchConfiguration : Object {
 };
 
 bool HasStemmer(std::string_view language);
+bool HasStopWords(std::string_view language);
 inline bool IsSearchObject(const Object& object) {
   return SearchDictionary::HasKind(object.kind) || SearchConfiguration::HasKind(object.kind);
 }

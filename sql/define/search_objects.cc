@@ -16,7 +16,6 @@
 #include "sql/define/errors.h"
 #include "sql/define/names.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/extensions/search/word_lists.h"
 #include "sql/types/numbers/number_text.h"
 
 namespace sql::define {
@@ -66,7 +65,7 @@ absl::Status SetDictionaryOption(const SearchOption& option, SearchDictionary* d
   using enum SearchDictionary::Template;
   const std::string name = absl::AsciiStrToLower(option.name), value = TextOfOption(option);
   if (name == "stopwords" && dictionary->form != kUnaccent) {
-    if (!value.empty() && !search::HasStopWords(value))
+    if (!value.empty() && !HasStopWords(value))
       return NotSupported(absl::StrCat("the file of stop words ", Quoted(value)));
     dictionary->stop_words = value;
   } else if (name == "language" && dictionary->form == kSnowball) {

@@ -30,7 +30,7 @@ add_floor(
           functions/functions_partition.cc functions/partition_text.cc functions/trigger_text.cc
           functions/operators_comparison.cc functions/operators_number.cc
           functions/operators_text.cc functions/operators_time.cc functions/records.cc
-          functions/stored_tree.cc
+          functions/random_uuid.cc functions/stored_tree.cc
           json/building.cc json/document.cc json/jsonb_edits.cc json/object_ids.cc
           json/path_item.cc json/path_query.cc
           json/reading.cc
@@ -40,7 +40,7 @@ add_floor(
           resolver/missing_functions.cc resolver/resolver.cc resolver/unknown_literals.cc
           resolver/resolver_common.cc resolver/subscripts.cc
           terms/container_terms.cc terms/inverted_index.cc terms/ordered_terms.cc
-          terms/term_query.cc
+          terms/pattern_support.cc terms/term_query.cc
           vectors/clustering.cc vectors/distances.cc
           vectors/grown_leaves.cc
           vectors/vector_index.cc

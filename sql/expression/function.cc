@@ -147,7 +147,7 @@ std::vector<Function> FunctionsOf(const FunctionEntry& entry) {
   };
   const bool all = names('T'), no_text = names('V'), ranges = names('R') || names('M');
   for (const TypeId element : ElementTypes()) {
-    const bool is_string = IsText(element) || element == TypeId::kCitext;
+    const bool is_string = IsCollatable({element});
     if (all || (no_text && !is_string) || (ranges && IsRange(element))) add(element);
   }
   if (functions.empty()) add(TypeId::kUnknown);

@@ -10,6 +10,7 @@
 #include "sql/catalog/extensions.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/evaluate.h"
+#include "sql/types/extension_registrar.h"
 
 namespace sql {
 namespace {
@@ -44,30 +45,9 @@ std::vector<FunctionTable> TablesOfDataTypes() {
       {"Enums", EnumFunctions()},
       {"Ranges", RangeFunctions()},
       {"Network addresses", NetworkFunctions()},
-      {.subject = "Geometry", .entries = ShapeFunctions(), .since = runtime::Level::k3},
-      {.subject = "Extension cube", .entries = CubeFunctions(), .extension = "cube"},
-      {.subject = "Extension earthdistance",
-       .entries = EarthFunctions(),
-       .extension = "earthdistance"},
+      TablesOfExtensions(FunctionSlot::kAfterNetworks),
       {"Bits and bytes", BitFunctions()},
-      {.subject = "UUIDs and digests", .entries = UuidFunctions(), .extension = "uuid-ossp"},
-      {.subject = "UUIDs and digests", .entries = DigestFunctions(), .extension = "pgcrypto"},
-      {.subject = "Extension citext", .entries = CitextFunctions(), .extension = "citext"},
-      {.subject = "Extension citext", .entries = CitextAggregates(), .extension = "citext"},
-      {.subject = "Extension hstore", .entries = HstoreFunctions(), .extension = "hstore"},
-      {.subject = "Extension ltree", .entries = LtreeFunctions(), .extension = "ltree"},
-      {.subject = "Extension intarray", .entries = IntarrayFunctions(), .extension = "intarray"},
-      {.subject = "Extension intagg", .entries = IntaggFunctions(), .extension = "intagg"},
-      {.subject = "Text search", .entries = TsvectorFunctions(), .since = runtime::Level::k2},
-      {.subject = "Text search", .entries = TsqueryFunctions(), .since = runtime::Level::k2},
-      {.subject = "Text search", .entries = DocumentFunctions(), .since = runtime::Level::k2},
-      {.subject = "Text search", .entries = RankFunctions(), .since = runtime::Level::k2},
-      {.subject = "Extension pg_trgm", .entries = TrigramFunctions(), .extension = "pg_trgm"},
-      {.subject = "Extension unaccent", .entries = UnaccentFunctions(), .extension = "unaccent"},
-      {.subject = "Extension vector", .entries = EmbeddingFunctions(), .extension = "vector"},
-      {.subject = "Extension fuzzystrmatch",
-       .entries = FuzzyFunctions(),
-       .extension = "fuzzystrmatch"},
+      TablesOfExtensions(FunctionSlot::kAfterBits),
       {"Regular expressions", RegexFunctions()},
       {"Numbers", NumberFunctions()},
       {.subject = "Numbers", .entries = DegreeFunctions(), .since = runtime::Level::k3},
@@ -106,12 +86,27 @@ std::vector<FunctionTable> CoreTables() {
       {.subject = "Transaction ids",
        .entries = TransactionIdFunctions(),
        .since = runtime::Level::k3},
-      {.subject = "XML", .entries = XmlFunctions(), .since = runtime::Level::k3},
+      TablesOfExtensions(FunctionSlot::kAfterTransactionIds),
       {.subject = "Bits and bytes", .entries = SendFunctions(), .since = runtime::Level::k4},
   };
   std::vector<FunctionTable> tables = TablesOfDataTypes();
   tables.insert(tables.end(), others.begin(), others.end());
   return tables;
+}
+
+// Replaces each TablesOfExtensions() by the tables that it stands for.
+std::vector<FunctionTable> WithSlotsFilled(const std::vector<FunctionTable>& tables) {
+  std::vector<FunctionTable> filled;
+  for (const FunctionTable& table : tables) {
+    if (!table.entries.empty()) {
+      filled.push_back(table);
+      continue;
+    }
+    for (const FunctionTable& registered : RecordsOfExtensions<FunctionTable>()) {
+      if (registered.slot == table.slot) filled.push_back(registered);
+    }
+  }
+  return filled;
 }
 
 // PostgreSQL has a function for each operator. Aggregates are often built from these.
@@ -196,7 +191,7 @@ FunctionLibrary::FunctionLibrary(const FunctionLibrary* base,
     operators_ = base->operators_;
     by_name_ = base->by_name_;
   }
-  for (const FunctionTable& table : tables) {
+  for (const FunctionTable& table : WithSlotsFilled(tables)) {
     tables_.push_back(table);
     for (const FunctionEntry& entry : table.entries) {
       for (Function& function : FunctionsOf(entry)) {

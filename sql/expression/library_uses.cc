@@ -42,8 +42,6 @@ ExpressionPtr FixedArgument(const ExpressionPtr& argument) {
   return constant != nullptr && !constant->value.is_null() ? folded : nullptr;
 }
 
-bool IsStringType(const Type& type) { return IsCollatable(type) || type.id == TypeId::kCitext; }
-
 // TimeZone::Find() reads many other texts as POSIX rules.
 bool LooksLikeZone(absl::string_view text) {
   return std::ranges::all_of(text, [](char each) {
@@ -74,7 +72,7 @@ std::vector<std::string> TokensOfSource(absl::string_view source) {
 
 void LibraryUses::AddType(const Type& type) {
   if (!type.collation.compares_bytes()) Add(LibraryKind::kCollation, type.collation->spec().locale);
-  if (type.id == TypeId::kCitext) Add(LibraryKind::kUnicode);
+  if (IgnoresCase(type.id)) Add(LibraryKind::kUnicode);
   if (HasBounds(type.id)) AddType(SubtypeOf(type));
   for (const RecordField& field : FieldsOf(type)) AddType(field.type);
 }
@@ -112,13 +110,13 @@ void LibraryUses::AddCall(const Function& function, const std::vector<Expression
     if (HasBounds(argument->type.id)) AddType(argument->type);
   }
   const Type& first = arguments[0]->type;
-  if (first.id == TypeId::kCitext) AddType({first.id});
+  if (IgnoresCase(first.id)) AddType({first.id});
   if (function.extension == "pg_trgm" ||
       (function.extension == "citext" && !function.is_operator) ||
-      (function.name == "substring" && IsStringType(arguments.back()->type))) {
+      (function.name == "substring" && IsCollatable(arguments.back()->type))) {
     AddLetters();
   }
-  if (function.name == "timezone" && IsStringType(first)) {
+  if (function.name == "timezone" && IsCollatable(first)) {
     const ExpressionPtr zone = FixedArgument(arguments[0]);
     if (zone == nullptr || !AddTimeZone(As<Constant>(zone)->value.text()))
       Add(LibraryKind::kTimeZone);
@@ -129,7 +127,7 @@ void LibraryUses::AddCall(const Function& function, const std::vector<Expression
         !AddSearchObject(FindSearchObject(&catalog_, As<Constant>(oid)->value.integer()))) {
       Add(LibraryKind::kStemmer);
     }
-  } else if (IsStringType(first)) {
+  } else if (IsCollatable(first)) {
     AddTextFunction(function.name);
   }
 }

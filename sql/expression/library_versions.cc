@@ -67,7 +67,7 @@ void DigestCollation(const std::string& locale, LibraryDigest* digest) {
 // The version of Unicode decides the normal forms.
 void DigestUnicode(LibraryDigest* digest) {
   DigestIcuVersion(u_getUnicodeVersion, digest);
-  ForEachRunOfCharacters([digest](const std::string& text) { digest->Add(FoldCitext(text)); });
+  ForEachRunOfCharacters([digest](const std::string& text) { digest->Add(FoldedText(text)); });
 }
 
 void DigestCases(LibraryDigest* digest) {

@@ -19,6 +19,7 @@
 #ifndef SQL_EXPRESSION_REGISTRY_H_
 #define SQL_EXPRESSION_REGISTRY_H_
 
+#include <cstdint>
 #include <vector>
 
 #include "absl/strings/string_view.h"
@@ -38,6 +39,19 @@ struct FunctionEntry {
 };
 using FunctionEntries = absl::Span<const FunctionEntry>;
 
+// The place of an extension's table among those of the engine, which decides its functions' OIDs.
+enum class FunctionSlot : uint8_t {
+  // These are in CoreFunctions(), which has all operators and all that a shard can evaluate.
+  kAfterNetworks,
+  kAfterBits,
+  kAfterTransactionIds,
+  // These are in SessionBuiltins(), for the functions that need a Frame.
+  kAfterJobs,
+  kAfterStatistics,
+  kAfterTriggers,
+  kAfterSessionFacts,
+};
+
 struct FunctionTable {
   absl::string_view subject;  // A heading in the manual. Several tables may share one.
   FunctionEntries entries;
@@ -46,7 +60,13 @@ struct FunctionTable {
   absl::string_view extension = {};
   unsigned traits = 0;                           // All its functions have these.
   runtime::Level since = runtime::kOldestLevel;  // No function of it has a lower one.
+  FunctionSlot slot = FunctionSlot::kAfterBits;  // Only for the table of an extension.
 };
+
+// In a list of tables, this stands for those that extensions have registered for the slot.
+constexpr FunctionTable TablesOfExtensions(FunctionSlot slot) {
+  return {.subject = {}, .entries = {}, .slot = slot};
+}
 
 FunctionEntries TextFunctions();
 FunctionEntries TextFormatFunctions();
@@ -58,34 +78,14 @@ FunctionEntries JsonReadingFunctions();
 FunctionEntries JsonbFunctions();
 FunctionEntries JsonPathFunctions();
 FunctionEntries EnumFunctions();
-FunctionEntries EmbeddingFunctions();
-FunctionEntries TsvectorFunctions();
-FunctionEntries TsqueryFunctions();
-FunctionEntries DocumentFunctions();
-FunctionEntries RankFunctions();
-FunctionEntries TrigramFunctions();
-FunctionEntries UnaccentFunctions();
-FunctionEntries FuzzyFunctions();
 FunctionEntries RangeFunctions();
 FunctionEntries NetworkFunctions();
-FunctionEntries ShapeFunctions();
-FunctionEntries CubeFunctions();
-FunctionEntries EarthFunctions();
 FunctionEntries BitFunctions();
 FunctionEntries SendFunctions();
 FunctionEntries LsnFunctions();
 FunctionEntries MoneyFunctions();
 FunctionEntries MacaddrFunctions();
 FunctionEntries TransactionIdFunctions();
-FunctionEntries XmlFunctions();
-FunctionEntries UuidFunctions();
-FunctionEntries DigestFunctions();
-FunctionEntries CitextFunctions();
-FunctionEntries CitextAggregates();
-FunctionEntries HstoreFunctions();
-FunctionEntries LtreeFunctions();
-FunctionEntries IntarrayFunctions();
-FunctionEntries IntaggFunctions();
 FunctionEntries MomentTextFunctions();
 FunctionEntries MomentReadingFunctions();
 FunctionEntries NumberTextFunctions();

@@ -170,12 +170,11 @@ bool EqualValuesMayDiffer(const Type& type) {
     case TypeId::kInterval:
     case TypeId::kJsonb:
     case TypeId::kRecord:
-    case TypeId::kCitext:
       return true;
     default:
       break;
   }
-  return type.collation && !type.collation->spec().deterministic;
+  return IgnoresCase(type.id) || (type.collation && !type.collation->spec().deterministic);
 }
 
 }  // namespace sql

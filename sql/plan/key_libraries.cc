@@ -62,7 +62,7 @@ absl::Status OutdatedKeysError(const Table& table, const Index& index) {
 bool HasLibraryKeys(const Table& table, const Index& index) {
   return std::ranges::any_of(index.columns, [&table](const IndexColumn& key) {
     return AnyNestedType(table.columns[key.column].type, [](const Type& type) {
-      return !type.collation.compares_bytes() || type.id == TypeId::kCitext;
+      return !type.collation.compares_bytes() || IgnoresCase(type.id);
     });
   });
 }

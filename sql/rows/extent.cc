@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/extensions/spatial/spatial_extent.h"
 #include "sql/rows/key_datum.h"
 #include "sql/types/containers/range.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/network.h"
 #include "sql/types/numbers/decimal.h"
 #include "sql/types/type_record.h"
@@ -101,20 +101,23 @@ void AppendExtentToKey(const Type& type, const Datum& value, storage::KeyBuilder
     key->AppendInt64(std::nullopt, {});
     return;
   }
-  if (IsSpatial(type.id)) return AppendSpatialExtent(type.id, value, key);
+  if (const auto* const rules = FindRecordOfExtension<ExtentRules>(type.id))
+    return rules->append(type.id, value, key);
   const std::optional<KeyExtent> extent = ExtentOf(type, value);
   key->AppendInt64(LevelOf(extent), {}).AppendInt64(extent ? extent->first : 0, {});
 }
 
 absl::Status SkipExtentInKey(const Type& type, storage::KeyReader* key) {
   ASSIGN_OR_RETURN(const std::optional<int64_t> level, key->ReadInt64({}));
-  if (level && IsSpatial(type.id)) return key->ReadText({}).status();
+  if (level && FindRecordOfExtension<ExtentRules>(type.id) != nullptr)
+    return key->ReadText({}).status();
   return level ? key->ReadInt64({}).status() : absl::OkStatus();
 }
 
 std::vector<storage::KeyRange> OverlappingKeys(const storage::Key& prefix, const Type& column,
                                                const Type& type, const Datum& value) {
-  if (IsSpatial(column.id)) return KeysAround(prefix, column.id, type.id, value);
+  if (const auto* const rules = FindRecordOfExtension<ExtentRules>(column.id))
+    return rules->overlapping(prefix, column.id, type.id, value);
   const std::optional<KeyExtent> extent = SoughtExtent(column, type, value);
   std::vector<storage::KeyRange> ranges = {
       storage::PrefixRange(KeyAtLevel(prefix, kLevelOfEmpty, 0))};

@@ -6,7 +6,7 @@
 // An extent of level n is shorter than 8^n. So one that overlaps [a, b] starts in (a - 8^n, b], and
 // a search reads one range of keys for each level. The last level has all longer extents. Positions
 // are coarse and bounds count as inclusive, so the caller must test each value that it finds.
-// Shapes and cubes have several axes (spatial_extent.h).
+// An extension may register other extents for its types, such as those with several axes.
 // Format: docs/formats.md, "Rows".
 #ifndef SQL_ROWS_EXTENT_H_
 #define SQL_ROWS_EXTENT_H_
@@ -24,6 +24,16 @@ namespace sql {
 struct KeyExtent {
   int64_t first = 0;
   int64_t last = 0;
+};
+
+// The extents of an extension's type.
+struct ExtentRules {
+  TypeId type;
+  // Appends an integer and a text. `value` is not null.
+  void (*append)(TypeId type, const Datum& value, storage::KeyBuilder* key);
+  // Implements OverlappingKeys().
+  std::vector<storage::KeyRange> (*overlapping)(const storage::Key& prefix, TypeId column,
+                                                TypeId type, const Datum& value);
 };
 
 // Whether the type is a range, a multirange, inet or cidr.

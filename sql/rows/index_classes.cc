@@ -1,10 +1,10 @@
 #include "sql/rows/index_classes.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "sql/rows/key_datum.h"
+#include "sql/types/extension_registrar.h"
 
 namespace sql {
 namespace {
@@ -57,68 +57,18 @@ void AddScalarClasses(TypeId id, std::vector<IndexClass>* classes) {
   const bool is_default = type.id == id;
   const absl::string_view extension = ExtensionOf(id);
   for (const IndexMethod method : {kBtree, kHash}) {
-    const char* const prefix = id != TypeId::kHstore ? "" : method == kBtree ? "btree_" : "hash_";
-    classes->push_back({absl::StrCat(prefix, name, "_ops"), method, type, is_default, extension});
+    classes->push_back({name + "_ops", method, type, is_default, extension});
     // The pattern classes compare bytes, as the default collation does.
-    if (IsText(id) || id == TypeId::kCitext)
+    if (IsCollatable({id}))
       classes->push_back({name + "_pattern_ops", method, type, false, extension});
   }
-  if (!is_default || !extension.empty() || id == TypeId::kJsonb || id == TypeId::kTsvector) return;
+  if (!is_default || !extension.empty() || id == TypeId::kJsonb) return;
   classes->push_back({name + "_ops", kGin, type, true, "btree_gin", IndexClass::Entries::kByTerms});
   classes->push_back({absl::StrCat("gist_", name, "_ops"), kGist, type, true, "btree_gist"});
   if (id == TypeId::kBoolean || id == TypeId::kEnum) return;
   classes->push_back({name + "_minmax_ops", kBrin, type, id != TypeId::kInet});
   classes->push_back({name + "_minmax_multi_ops", kBrin, type, false});
   classes->push_back({name + "_bloom_ops", kBrin, type, false});
-}
-
-struct MetricName {
-  absl::string_view name;
-  absl::string_view symbol;
-  VectorMetric metric;
-  bool for_bits = false;
-  bool in_ivfflat = true;
-};
-constexpr MetricName kMetricNames[] = {
-    {"l2", "<->", VectorMetric::kL2},
-    {"ip", "<#>", VectorMetric::kInnerProduct},
-    {"cosine", "<=>", VectorMetric::kCosine},
-    {"l1", "<+>", VectorMetric::kL1, /*for_bits=*/false, /*in_ivfflat=*/false},
-    {"hamming", "<~>", VectorMetric::kHamming, /*for_bits=*/true},
-    {"jaccard", "<%>", VectorMetric::kJaccard, /*for_bits=*/true, /*in_ivfflat=*/false},
-};
-
-void AddVectorClasses(TypeId id, std::vector<IndexClass>* classes) {
-  for (const MetricName& each : kMetricNames) {
-    if (each.for_bits != (id == TypeId::kBit)) continue;
-    IndexClass added{.name = absl::StrCat(ShortTypeName(id), "_", each.name, "_ops"),
-                     .method = IndexMethod::kHnsw,
-                     .type = {id},
-                     .is_default = false,
-                     .extension = "vector",
-                     .entries = IndexClass::Entries::kByTerms,
-                     .terms = 0,
-                     .metric = each.metric};
-    classes->push_back(added);
-    added.method = IndexMethod::kIvfflat;
-    added.is_default = id == TypeId::kVector && each.metric == VectorMetric::kL2;
-    if (each.in_ivfflat && id != TypeId::kSparsevec) classes->push_back(std::move(added));
-  }
-}
-
-void AddModuleClasses(std::vector<IndexClass>* classes) {
-  using enum IndexMethod;
-  using enum IndexClass::Entries;
-  const Type paths{TypeId::kLtree, /*array=*/true}, integers{TypeId::kInteger, /*array=*/true};
-  classes->insert(
-      classes->end(),
-      {{"gist_ltree_ops", kGist, {TypeId::kLtree}, true, "ltree", kByTerms},
-       {"gist__ltree_ops", kGist, paths, true, "ltree", kByTerms, kPathTerms},
-       {"gist__int_ops", kGist, integers, true, "intarray", kByTerms, kElementTerms},
-       {"gist__intbig_ops", kGist, integers, false, "intarray", kByTerms, kElementTerms},
-       {"gin__int_ops", kGin, integers, false, "intarray", kByTerms, kElementTerms},
-       {"int4_ops", kBloom, kIntegerType, true, "bloom", kByTerms},
-       {"text_ops", kBloom, kTextType, true, "bloom", kByTerms}});
 }
 
 std::vector<IndexClass> ListIndexClasses() {
@@ -132,37 +82,8 @@ std::vector<IndexClass> ListIndexClasses() {
       {"array_ops", kGin, kAnyArrayClassType, true, "", kByTerms, kElementTerms},
       {"jsonb_ops", kGin, kJsonbType, true, "", kByTerms, kScalarTerms | kKeyTerms},
       {"jsonb_path_ops", kGin, kJsonbType, false, "", kByTerms, kScalarTerms},
-      {"tsvector_ops", kGin, {TypeId::kTsvector}, true, "", kByTerms, kLexemeTerms},
-      {"gin_trgm_ops", kGin, kTextType, false, "pg_trgm", kByTerms, kTrigramTerms},
-      {"gin_hstore_ops",
-       kGin,
-       {TypeId::kHstore},
-       true,
-       "hstore",
-       kByTerms,
-       kScalarTerms | kKeyTerms},
-      {"varchar_ops", kGin, kTextType, false, "btree_gin", kByTerms},
       {"range_ops", kGist, kAnyRangeClassType, true, "", kByExtent},
       {"inet_ops", kGist, {TypeId::kInet}, false, "", kByExtent},
-      {"tsvector_ops", kGist, {TypeId::kTsvector}, true, "", kByTerms, kLexemeTerms},
-      {"gist_trgm_ops", kGist, kTextType, false, "pg_trgm", kByTerms, kTrigramTerms},
-      {"gist_hstore_ops",
-       kGist,
-       {TypeId::kHstore},
-       true,
-       "hstore",
-       kByTerms,
-       kScalarTerms | kKeyTerms},
-      {"point_ops", kGist, {TypeId::kPoint}, true, "", kByExtent},
-      {"box_ops", kGist, {TypeId::kBox}, true, "", kByExtent},
-      {"poly_ops", kGist, {TypeId::kPolygon}, true, "", kByExtent},
-      {"circle_ops", kGist, {TypeId::kCircle}, true, "", kByExtent},
-      {"gist_cube_ops", kGist, {TypeId::kCube}, true, "cube", kByExtent},
-      {"quad_point_ops", kSpgist, {TypeId::kPoint}, true, "", kByExtent},
-      {"kd_point_ops", kSpgist, {TypeId::kPoint}, false, "", kByExtent},
-      {"box_ops", kSpgist, {TypeId::kBox}, true, "", kByExtent},
-      {"poly_ops", kSpgist, {TypeId::kPolygon}, true, "", kByExtent},
-      {"box_inclusion_ops", kBrin, {TypeId::kBox}, true, "", kByExtent},
       {"text_ops", kSpgist, kTextType},
       {"range_ops", kSpgist, kAnyRangeClassType, true, "", kByExtent},
       {"inet_ops", kSpgist, {TypeId::kInet}, true, "", kByExtent},
@@ -174,15 +95,21 @@ std::vector<IndexClass> ListIndexClasses() {
       {"record_ops", kHash, {TypeId::kRecord}},
       {"inet_inclusion_ops", kBrin, {TypeId::kInet}, true, "", kByExtent},
   };
+  const std::vector<IndexClass>& registered = RecordsOfExtensions<IndexClass>();
   for (int number = 0; number <= static_cast<int>(kLastTypeId); ++number) {
     const auto id = static_cast<TypeId>(number);
-    if (IsKeyType({id}) && !IsMultirange(id) && id != TypeId::kRange)
+    const bool has_own = std::ranges::any_of(registered, [id](const IndexClass& each) {
+      return each.method == kBtree && each.type == Type{id};
+    });
+    if (IsKeyType({id}) && !IsMultirange(id) && id != TypeId::kRange && !has_own)
       AddScalarClasses(id, &classes);
   }
-  for (const TypeId id : {TypeId::kVector, TypeId::kHalfvec, TypeId::kSparsevec, TypeId::kBit})
-    AddVectorClasses(id, &classes);
-  AddModuleClasses(&classes);
-  for (uint32_t oid = 10'000; IndexClass & each : classes) each.oid = oid++;
+  for (uint32_t oid = 10'000; IndexClass & each : classes) {
+    while (std::ranges::count(registered, oid, &IndexClass::oid) > 0) ++oid;
+    each.oid = oid++;
+  }
+  classes.insert(classes.end(), registered.begin(), registered.end());
+  std::ranges::sort(classes, {}, &IndexClass::oid);
   return classes;
 }
 
@@ -191,7 +118,8 @@ std::vector<IndexClass> ListIndexClasses() {
 absl::Span<const AccessMethod> AccessMethods() { return kAccessMethods; }
 
 absl::string_view OperatorOf(VectorMetric metric) {
-  return std::ranges::find(kMetricNames, metric, &MetricName::metric)->symbol;
+  constexpr absl::string_view kSymbols[] = {"<->", "<#>", "<=>", "<+>", "<~>", "<%>"};
+  return kSymbols[static_cast<size_t>(metric)];
 }
 
 const std::vector<IndexClass>& IndexClasses() {

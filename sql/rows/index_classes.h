@@ -38,7 +38,7 @@ enum TermKind : unsigned {
   kLexemeTerms = 1 << 3,
   kTrigramTerms = 1 << 4,
   kValueTerms = 1 << 5,  // The whole value.
-  kPathTerms = 1 << 6,   // The elements of an ltree[], not hashed.
+  kPathTerms = 1 << 6,   // The paths in an array, not hashed.
 };
 
 // The distance by which a vector index finds the nearest rows.
@@ -59,12 +59,14 @@ struct IndexClass {
   absl::string_view extension = {};
   Entries entries = Entries::kByValue;
   unsigned terms = kValueTerms;  // The set of TermKind that its column has in an inverted index.
-  uint32_t oid = 0;
+  uint32_t oid = 0;  // An extension chooses its own. The engine's classes take the others in turn.
   VectorMetric metric = VectorMetric::kL2;  // For hnsw and ivfflat.
 
   // Whether `type` is the ClassTypeOf() that column, or its very array type.
   bool Accepts(const Type& column) const;
 };
+// Sorted by OID. A type that keys can hold gets B-tree and hash classes that are named after it,
+// unless an extension has registered a B-tree class for it.
 const std::vector<IndexClass>& IndexClasses();
 
 // Returns the type that stands for all types with the same operator classes: text for varchar,

@@ -157,7 +157,7 @@ void AppendToKey(const Type& type, SortOrder order, const Datum& value, KeyBuild
       key->AppendText(WithoutBlanks(value.text()), ordering);
       return;
     case KeyForm::kFolded:
-      key->AppendText(FoldCitext(value.text()), ordering);
+      key->AppendText(FoldedText(value.text()), ordering);
       return;
     case KeyForm::kCollated:
       key->AppendText(type.collation->KeyOf(ComparedText(type.id, value.text())), ordering);
@@ -267,7 +267,7 @@ bool KeyHasAll(const Type& type, const Datum& value) {
                                           .microseconds = normal.microseconds};
     }
     case KeyForm::kFolded:
-      return FoldCitext(value.text()) == value.text();
+      return FoldedText(value.text()) == value.text();
     case KeyForm::kCollated:
       return type.collation->spec().deterministic && FormOf({type.id}) == KeyForm::kText;
     case KeyForm::kNested:

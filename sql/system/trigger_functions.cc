@@ -1,19 +1,12 @@
 // The built-in functions for triggers.
 #include <algorithm>
-#include <map>
-#include <string>
-#include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/wrap.h"
 #include "sql/frame/frame.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"
-#include "sql/types/type_definition.h"
 #include "sql/types/value_coding.h"
 
 namespace sql {
@@ -34,46 +27,6 @@ runtime::Task<absl::StatusOr<Datum>> SuppressRedundantUpdates(const Function* se
   co_return same ? Datum() : call->new_row;
 }
 
-// Returns NEW with a value in the column that is the trigger's argument. `values` has the value for
-// each type that the column may have.
-absl::StatusOr<Datum> WithColumnOfTrigger(const Function& self, const TriggerCall* call,
-                                          bool also_on_insert,
-                                          const std::map<TypeId, Datum>& values) {
-  if (call == nullptr || call->trigger->timing != Trigger::Timing::kBefore ||
-      call->new_row.is_null() || (call->event == Trigger::kInsert && !also_on_insert) ||
-      call->trigger->arguments.size() != 1) {
-    return SqlError("39P01", absl::StrCat(self.name, ": must be called before ",
-                                          also_on_insert ? "INSERT or " : "",
-                                          "UPDATE, for each row, with one argument"));
-  }
-  const std::string& name = call->trigger->arguments[0];
-  Record row = call->new_row.record();
-  const std::vector<RecordField>& fields = FieldsOf(row.type);
-  const auto field = std::ranges::find(fields, name, &RecordField::name);
-  if (field == fields.end() || field->type.array || IsDomain(field->type) ||
-      !values.contains(field->type.id)) {
-    const auto type_name = [](std::string* out, const auto& each) {
-      *out += TypeName({each.first});
-    };
-    return SqlError("09000", absl::StrCat("\"", call->table->name, "\" has no column \"", name,
-                                          "\" of type ", absl::StrJoin(values, " or ", type_name)));
-  }
-  row.fields[field - fields.begin()] = values.at(field->type.id);
-  return Datum(std::move(row));
-}
-
-runtime::Task<absl::StatusOr<Datum>> RecordTimeOfChange(const Function* self, Row, Frame* frame) {
-  CO_ASSIGN_OR_RETURN(const Datum local, FromText({TypeId::kTimestamp}, "now", frame->format()));
-  co_return WithColumnOfTrigger(
-      *self, frame->trigger(), /*also_on_insert=*/false,
-      {{TypeId::kTimestamp, local}, {TypeId::kTimestamptz, Datum(frame->transaction_start())}});
-}
-
-runtime::Task<absl::StatusOr<Datum>> RecordUserOfChange(const Function* self, Row, Frame* frame) {
-  co_return WithColumnOfTrigger(*self, frame->trigger(), /*also_on_insert=*/true,
-                                {{TypeId::kText, Datum(frame->user())}});
-}
-
 int64_t TriggerDepth(const Evaluation& in) { return in.session->trigger_depth(); }
 
 constexpr FunctionEntry kTriggerFunctions[] = {
@@ -81,15 +34,9 @@ constexpr FunctionEntry kTriggerFunctions[] = {
      runtime::Level::k2},
     {"pg_trigger_depth() int4", Wrap<TriggerDepth>, kStable, runtime::Level::k2},
 };
-constexpr FunctionEntry kModdatetimeFunctions[] = {
-    {"moddatetime() trigger", RecordTimeOfChange, kOnAnyNode}};
-constexpr FunctionEntry kUsernameFunctions[] = {
-    {"insert_username() trigger", RecordUserOfChange, kOnAnyNode}};
 
 }  // namespace
 
 FunctionEntries TriggerFunctions() { return kTriggerFunctions; }
-FunctionEntries ModdatetimeFunctions() { return kModdatetimeFunctions; }
-FunctionEntries UsernameFunctions() { return kUsernameFunctions; }
 
 }  // namespace sql

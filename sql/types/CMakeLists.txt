@@ -36,6 +36,7 @@ add_floor(
     numbers/money.cc
     numbers/number_text.cc
     numbers/number_types.cc
+    numbers/quantized.cc
     numbers/transaction_types.cc
     numbers/unsigned_value.cc
     text/bytes_text.cc

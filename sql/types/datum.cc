@@ -155,7 +155,7 @@ size_t Datum::OwnedBytes() const {
 }
 
 std::string ComparedText(TypeId type, const std::string& text) {
-  if (type == TypeId::kCitext) return FoldCitext(text);
+  if (IgnoresCase(type)) return FoldedText(text);
   return type == TypeId::kBpchar ? std::string(WithoutBlanks(text)) : text;
 }
 

@@ -12,7 +12,7 @@
 //   bit, varbit, jsonpath                   std::string, the text format
 //   jsonb, enums, inet, cidr, macaddr       std::string (jsonb.h, enum_value.h, network.h)
 //   tsvector, tsquery                       std::string (search/tsvector.h, search/tsquery.h)
-//   citext, hstore                          std::string (as written; hstore.h)
+//   citext, hstore                          std::string (as written; as jsonb)
 //   timetz                                  int64_t (zoned_time.h)
 //   pg_lsn, xid8                            int64_t (unsigned_value.h)
 //   records, composite types                Record

@@ -117,7 +117,7 @@ bool IsText(TypeId id) {
          id == TypeId::kName;
 }
 
-bool IsCollatable(const Type& type) { return IsText(type.id) || type.id == TypeId::kCitext; }
+bool IsCollatable(const Type& type) { return IsText(type.id) || IgnoresCase(type.id); }
 
 Type WithCollation(Type type, CollationPtr collation) {
   if (IsCollatable(type)) type.collation = collation;

@@ -259,6 +259,8 @@ bool IsInteger(TypeId id);     // True for smallint, integer and bigint.
 bool IsNumber(TypeId id);      // The integers, real, double precision and numeric.
 bool IsText(TypeId id);        // True for text, varchar, char(n) and name.
 bool IsRegistered(TypeId id);  // oid, regclass and the other OID alias types.
+// Whether it is a string type that compares in lower case (text/folded_text.h).
+constexpr bool IgnoresCase(TypeId id) { return id == TypeId::kCitext; }
 // Whether it is a geometric type or cube.
 constexpr bool IsSpatial(TypeId id) { return id >= TypeId::kPoint && id <= TypeId::kCube; }
 constexpr bool IsRange(TypeId id) {

@@ -1,16 +1,16 @@
 #include "sql/types/type_record.h"
 
 #include "runtime/check.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/plain_values.h"
 
 namespace sql {
 
 TypeRecords GatherTypeRecords() {
-  const absl::Span<const TypeRecord> families[] = {
-      NumberTypes(),    StringTypes(),  TimeTypes(),  JsonTypes(),        SearchTypes(),
-      ContainerTypes(), NetworkTypes(), MoneyTypes(), TransactionTypes(), XmlTypes(),
-      VectorTypes(),    ShapeTypes(),   CubeTypes(),  RangeTypes(),       ModuleTypes(),
-  };
+  auto families = RecordsOfExtensions<absl::Span<const TypeRecord>>();
+  families.insert(families.end(),
+                  {NumberTypes(), StringTypes(), TimeTypes(), JsonTypes(), ContainerTypes(),
+                   NetworkTypes(), MoneyTypes(), TransactionTypes(), RangeTypes()});
   TypeRecords records = {};
   for (const absl::Span<const TypeRecord> family : families) {
     for (const TypeRecord& record : family) records.at(static_cast<size_t>(record.id)) = &record;

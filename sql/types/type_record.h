@@ -100,7 +100,7 @@ struct TypeListing {
   TypeCategory category = TypeCategory::kUserDefined;
   bool preferred = false;
   char delimiter = ',';            // It parts the elements in the text of an array.
-  TypeId part = TypeId::kUnknown;  // What a subscript of a shape gives (geometry/shape.h).
+  TypeId part = TypeId::kUnknown;  // What a subscript gives, if that is part of the bytes.
 };
 
 // NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the fields are grouped by meaning.
@@ -117,21 +117,16 @@ struct TypeRecord {
   const ModifierRules* modifiers = nullptr;  // Null if the type takes none.
 };
 
-// The records, by family. Each list stands beside the code of its types.
+// The engine's records, by family. Each list stands beside the code of its types. Extensions
+// register theirs (extension_registrar.h).
 absl::Span<const TypeRecord> NumberTypes();
 absl::Span<const TypeRecord> MoneyTypes();
 absl::Span<const TypeRecord> TransactionTypes();
-absl::Span<const TypeRecord> XmlTypes();
 absl::Span<const TypeRecord> StringTypes();
 absl::Span<const TypeRecord> TimeTypes();
-absl::Span<const TypeRecord> VectorTypes();
 absl::Span<const TypeRecord> JsonTypes();
-absl::Span<const TypeRecord> SearchTypes();
-absl::Span<const TypeRecord> ShapeTypes();
-absl::Span<const TypeRecord> CubeTypes();
 absl::Span<const TypeRecord> ContainerTypes();
 absl::Span<const TypeRecord> RangeTypes();
-absl::Span<const TypeRecord> ModuleTypes();
 absl::Span<const TypeRecord> NetworkTypes();
 
 using TypeRecords = std::array<const TypeRecord*, static_cast<size_t>(kLastTypeId) + 1>;

@@ -80,8 +80,7 @@ absl::Status CheckCastWithoutFunction(const Editor& editor, const Type& source,
   if (source.array || target.array || source.definition || target.definition)
     return InvalidCast("arrays, domains, enums and composite types are not binary-compatible");
   for (const TypeId id : {source.id, target.id}) {
-    if (IsText(id) || id == TypeId::kCitext || id == TypeId::kJson || id == TypeId::kBytea)
-      continue;
+    if (IsCollatable({id}) || id == TypeId::kJson || id == TypeId::kBytea) continue;
     return NotSupported("a cast WITHOUT FUNCTION for the type " + TypeName({id}));
   }
   return absl::OkStatus();

@@ -14,7 +14,9 @@
 #include "sql/define/tables/indexes.h"
 #include "sql/define/tables/storage_hints.h"
 #include "sql/expression/function.h"
+#include "sql/expression/vectors/vector_index.h"
 #include "sql/rows/index_classes.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/text/collation.h"
 
 namespace sql::define {
@@ -32,16 +34,17 @@ absl::Status NoSuchClass(const Index& index, const std::string& name) {
 
 // citext is coercible to text, so it may name the classes of text that do not decide its order.
 bool ClassAccepts(const IndexClass& found, const Type& type) {
-  return found.Accepts(type) || (found.type == kTextType && found.extension == "pg_trgm" &&
-                                 ClassTypeOf(type) == Type{TypeId::kCitext});
+  return found.Accepts(type) || (found.terms == kTrigramTerms && IgnoresCase(ClassTypeOf(type).id));
 }
 
 // The limits are pgvector's, so that PostgreSQL can load a dump.
 absl::Status CheckVectorColumn(const Index& index, const Type& type) {
-  if (type.id == TypeId::kSparsevec) return NotSupported("an hnsw index on sparsevec");
+  const int most = type.id == TypeId::kBit
+                       ? 64'000
+                       : FindRecordOfExtension<PointSource>(type.id)->dimensions_max;
+  if (most == 0) return NotSupported(absl::StrCat("an hnsw index on ", ShortTypeName(type.id)));
   if (type.modifier < 0)
     return Error(sqlstate::kInvalidParameter, "column does not have dimensions");
-  const int most = type.id == TypeId::kBit ? 64'000 : type.id == TypeId::kHalfvec ? 4000 : 2000;
   if (type.modifier <= most) return absl::OkStatus();
   return Error(sqlstate::kLimitExceeded, "column cannot have more than ", most, " dimensions for ",
                AccessMethodOf(index.method).name, " index");

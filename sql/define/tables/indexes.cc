@@ -145,7 +145,7 @@ absl::StatusOr<size_t> AddIndexExpression(const Editor& editor, const Definition
 
 // With an operator class of text, an index tells upper from lower case in a citext.
 bool ComparesCitextAsText(const syntax::Name& operator_class, const Type& type) {
-  if (operator_class.empty() || ClassTypeOf(type) != Type{TypeId::kCitext}) return false;
+  if (operator_class.empty() || !IgnoresCase(ClassTypeOf(type).id)) return false;
   const IndexClass* const found = FindIndexClass(IndexMethod::kBtree, operator_class.back(), type);
   return found != nullptr && found->type == kTextType;
 }

@@ -33,7 +33,7 @@ bool Keeps(const Table& table, const std::vector<size_t>& columns, const Row* be
   return before != nullptr && after != nullptr && std::ranges::all_of(columns, [&](size_t i) {
            // A referenced column may tell apart spellings that are equal in this one.
            const Type& type = table.columns[i].type;
-           if (type.id == TypeId::kCitext || type.collation)
+           if (IgnoresCase(type.id) || type.collation)
              return AreIdentical((*before)[i], (*after)[i]);
            return CompareForSort(type, {}, (*before)[i], (*after)[i]) == 0;
          });

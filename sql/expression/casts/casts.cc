@@ -14,6 +14,7 @@
 #include "sql/expression/wrap.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/containers/range.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/format.h"
 #include "sql/types/value_limit.h"
 
@@ -132,8 +133,10 @@ class CastTable {
     }
     for (const auto& entries :
          {NumberCasts(), TextCasts(), TimeCasts(), JsonCasts(), NetworkCasts(), BitCasts(),
-          CitextCasts(), HstoreCasts(), FormerTypeCasts(), MoneyCasts(), MacaddrCasts(),
-          TransactionIdCasts(), XmlCasts(), ShapeCasts(), EmbeddingCasts(), RangeCasts()}) {
+          FormerTypeCasts(), MoneyCasts(), MacaddrCasts(), TransactionIdCasts(), RangeCasts()}) {
+      for (const CastEntry& entry : entries) Add(entry);
+    }
+    for (const auto& entries : RecordsOfExtensions<absl::Span<const CastEntry>>()) {
       for (const CastEntry& entry : entries) Add(entry);
     }
     for (const TypeId id : ElementTypes()) {
@@ -190,9 +193,8 @@ class CastTable {
                                     .result = kTextType,
                                     .body = Wrap<Output>,
                                     .volatility = TextVolatility(type)});
-    for (const TypeId text :
-         {TypeId::kText, TypeId::kVarchar, TypeId::kBpchar, TypeId::kName, TypeId::kCitext}) {
-      if (CategoryOf(type) == TypeCategory::kString) continue;
+    for (const TypeId text : ElementTypes()) {
+      if (!IsCollatable({text}) || CategoryOf(type) == TypeCategory::kString) continue;
       if (CastPath& to = At(type, {text}); to.kind == CastPath::Kind::kNone) {
         to = {CastPath::Kind::kFunction, kAssignment, outputs_[IndexOf(type)]};
       }

@@ -57,17 +57,12 @@ absl::Span<const CastEntry> NumberCasts();
 absl::Span<const CastEntry> MoneyCasts();
 absl::Span<const CastEntry> MacaddrCasts();
 absl::Span<const CastEntry> TransactionIdCasts();
-absl::Span<const CastEntry> XmlCasts();
 absl::Span<const CastEntry> TextCasts();
 absl::Span<const CastEntry> TimeCasts();
 absl::Span<const CastEntry> JsonCasts();
-absl::Span<const CastEntry> EmbeddingCasts();
 absl::Span<const CastEntry> NetworkCasts();
-absl::Span<const CastEntry> ShapeCasts();
 absl::Span<const CastEntry> RangeCasts();
 absl::Span<const CastEntry> BitCasts();
-absl::Span<const CastEntry> CitextCasts();
-absl::Span<const CastEntry> HstoreCasts();
 absl::Span<const CastEntry> FormerTypeCasts();
 
 // Casts an integer to bit(n). Unlike other casts it depends on the modifier: it keeps the last n

@@ -491,11 +491,6 @@ constexpr FunctionEntry kAggregates[] = {
     {"array_agg(T[]) T[]", Make<Collected>, kCollects},
 };
 
-constexpr FunctionEntry kCitextAggregates[] = {
-    {"min(citext) citext", Make<ExtremeOfValues<-1>>, kIgnoresOrder | kLeast},
-    {"max(citext) citext", Make<ExtremeOfValues<1>>, kIgnoresOrder | kGreatest},
-};
-
 template <typename... States>
 constexpr std::array<PackedStatesEntry, sizeof...(States)> kPackedStatesOf = {
     PackedStatesEntry{Make<States>, PackedStates<States>::Make}...};
@@ -509,7 +504,9 @@ absl::Span<const PackedStatesEntry> PackedAggregates() {
                          TruthOfValues<false>>;
 }
 
-FunctionEntries CitextAggregates() { return kCitextAggregates; }
+AggregateBody BodyOfMin() { return Make<ExtremeOfValues<-1>>; }
+AggregateBody BodyOfMax() { return Make<ExtremeOfValues<1>>; }
+
 FunctionEntries PlainAggregates() { return kAggregates; }
 
 }  // namespace sql

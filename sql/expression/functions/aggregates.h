@@ -18,6 +18,10 @@ std::unique_ptr<Accumulator> Make(const Function& aggregate) {
   return std::make_unique<T>(aggregate);
 }
 
+// These serve every type that has an order.
+AggregateBody BodyOfMin();
+AggregateBody BodyOfMax();
+
 // Returns the record of rank() or a similar function with WITHIN GROUP, or else nullopt.
 // Its arguments are three lists with one value for each of `keys`: the hypothetical row, the
 // group's row, and the result of OrderAsArgument(). dense_rank() must get distinct rows.

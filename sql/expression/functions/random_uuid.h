@@ -9,6 +9,9 @@
 
 namespace sql {
 
+// Sets the bits of the version and the variant.
+Uuid WithVersion(int version, Uuid uuid);
+
 // Returns a version 4 UUID. It is a hash of the process's secret and the session's random numbers.
 // So a replay draws it again, but nobody can predict it, even with those numbers.
 Uuid RandomUuid(const Evaluation& in);

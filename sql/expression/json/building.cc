@@ -17,10 +17,10 @@
 #include "sql/expression/functions/aggregates.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/extensions/xml/xml_functions.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
 #include "sql/types/json/json_text.h"
+#include "sql/types/time/datetime_text.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/value_limit.h"
 
@@ -47,7 +47,8 @@ class JsonWriter {
     if (value.is_null()) return AppendLimited(out_, {"null"});
     if (type.array) return WriteArray({type.id}, value.array(), separator);
     if (type.id == TypeId::kRecord) return WriteRecord(value.record(), separator);
-    if (type.id == TypeId::kHstore) return AppendLimited(out_, {JsonbText(Jsonb(value.text()))});
+    if (!ExtensionOf(type.id).empty() && HasSpecificCast(type, kJsonType))
+      return WriteByCast(*FindCast(type, kJsonType).function, value);
     std::string text = TextOf(type, value, in_);
     // JSON numbers cannot be NaN or infinite, so those values become strings.
     const bool is_number = IsNumber(type.id) && absl::ascii_isdigit(text.back());
@@ -60,6 +61,13 @@ class JsonWriter {
   }
 
  private:
+  absl::Status WriteByCast(const Function& cast, const Datum& value) {
+    const Datum* const argument = &value;
+    Datum json;
+    RETURN_IF_ERROR(cast.plain()(cast, Arguments({&argument, 1}), in_, &json));
+    return AppendLimited(out_, {json.text()});
+  }
+
   absl::Status WriteArray(const Type& element, const Array& array, const char* separator) {
     const size_t levels = std::max<size_t>(array.shape.size(), 1);
     out_->append(levels, '[');

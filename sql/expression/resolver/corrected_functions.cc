@@ -1,6 +1,5 @@
 #include "sql/expression/resolver/corrected_functions.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -16,7 +15,7 @@
 #include "sql/expression/patterns/regex_pattern.h"
 #include "sql/expression/resolver/collations.h"
 #include "sql/expression/wrap.h"
-#include "sql/extensions/fuzzystrmatch/metaphone.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/partition_hash.h"
 #include "sql/types/text/collation.h"
 #include "sql/types/text/growing_list.h"
@@ -106,19 +105,9 @@ absl::Status MatchWithAsciiLetters(const Function& self, Arguments arguments, co
   return former.plain()(former, Arguments(values, &arguments.result_type()), in, result);
 }
 
-struct Correction {
-  absl::string_view name;  // One that ends with an underscore is a prefix.
-  // The types of the first two arguments. kUnknown fits any or none, and text any string.
-  TypeId first;
-  TypeId second;
-  bool of_letters;  // It applies only under a collation whose letters are those of ASCII.
-  PlainBody body;
-};
-
 constexpr Correction kCorrections[] = {
     {"hashtext", TypeId::kText, TypeId::kUnknown, false, Wrap<HashLikePostgresql>},
     {"hashtextextended", TypeId::kText, TypeId::kUnknown, false, Wrap<HashLikePostgresql>},
-    {"metaphone", TypeId::kText, TypeId::kUnknown, false, Wrap<metaphone::Encode>},
     {"<<", TypeId::kSmallint, TypeId::kUnknown, false, Wrap<ShiftSmallintLeft>},
     {">>", TypeId::kSmallint, TypeId::kUnknown, false, Wrap<ShiftSmallintRight>},
     {"||", TypeId::kInet, TypeId::kText, false, Wrap<ConcatenateWithMask>},
@@ -148,14 +137,20 @@ const Correction* CorrectionOf(const Function& function) {
     if (place >= function.arguments.size() || function.arguments[place].array) return false;
     const TypeId taken = function.arguments[place].id;
     return taken == wanted ||
-           (wanted == TypeId::kText && (taken == TypeId::kBpchar || taken == TypeId::kCitext));
+           (wanted == TypeId::kText && (taken == TypeId::kBpchar || IgnoresCase(taken)));
   };
-  const auto* const found = std::ranges::find_if(kCorrections, [&](const Correction& one) {
+  const auto applies = [&](const Correction& one) {
     const bool is_named = one.name.back() == '_' ? absl::StartsWith(function.name, one.name)
                                                  : function.name == one.name;
     return is_named && takes(0, one.first) && takes(1, one.second);
-  });
-  return found == std::end(kCorrections) ? nullptr : found;
+  };
+  for (const Correction& one : kCorrections) {
+    if (applies(one)) return &one;
+  }
+  for (const Correction& one : RecordsOfExtensions<Correction>()) {
+    if (applies(one)) return &one;
+  }
+  return nullptr;
 }
 
 bool HasOnlyAsciiLetters(CollationPtr collation, DatabaseResults results) {

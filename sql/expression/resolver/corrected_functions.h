@@ -6,10 +6,21 @@
 #ifndef SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
 #define SQL_EXPRESSION_RESOLVER_CORRECTED_FUNCTIONS_H_
 
+#include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "sql/expression/function.h"
 
 namespace sql {
+
+// The body with PostgreSQL's results. An extension registers those of its own functions.
+struct Correction {
+  absl::string_view name;  // One that ends with an underscore is a prefix.
+  // The types of the first two arguments. kUnknown fits any or none, and text any string.
+  TypeId first;
+  TypeId second;
+  bool of_letters;  // It applies only under a collation whose letters are those of ASCII.
+  PlainBody body;
+};
 
 // Returns the record that the catalog's database calls for `function`. `arguments` have the types
 // that it takes. Equal calls get the same record, which lives as long as the process.

@@ -18,11 +18,9 @@
 #include "sql/expression/functions/records.h"
 #include "sql/expression/json/jsonb_edits.h"
 #include "sql/expression/type_category.h"
-#include "sql/extensions/geometry/shape.h"
-#include "sql/extensions/hstore/hstore_functions.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
-#include "sql/types/type_record.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/value_limit.h"
 
 namespace sql {
@@ -168,11 +166,6 @@ std::optional<std::string> ByteOfName(const std::string& name, int64_t index) {
 
 using Subscripts = std::vector<BoundSubscript>;
 
-bool HasSlice(const Subscripts& subscripts) {
-  return absl::c_any_of(subscripts,
-                        [](const BoundSubscript& subscript) { return subscript.slice; });
-}
-
 absl::Status NoSubscripts(const Type& type, int position) {
   return SqlError(sqlstate::kDatatypeMismatch,
                   absl::StrCat("cannot subscript type ", KindName(type),
@@ -201,35 +194,28 @@ absl::StatusOr<ExpressionPtr> JsonbPathOf(Resolver* resolver, const Subscripts& 
   return resolver->MakeArray(std::move(steps), position);
 }
 
-absl::StatusOr<ExpressionPtr> HstoreKeyOf(Resolver* resolver, const Subscripts& subscripts,
-                                          int position) {
-  if (subscripts.size() > 1 || HasSlice(subscripts))
-    return SqlError(sqlstate::kFeatureNotSupported, "hstore allows only one subscript", position);
-  return resolver->Cast(subscripts[0].upper, kTextType, CastContext::kAssignment, position);
-}
-
-// Returns kUnknown unless the type is a shape that takes subscripts.
-Type PartTypeOf(const Type& type) {
-  return {type.array ? TypeId::kUnknown : RecordOf(type.id).listing.part};
-}
-
-// The arguments are a shape and its subscripts.
-Datum ReadInShape(Arguments given) {
-  if (given.size() > 2) return {};
-  return geometry::PartOfShape(given[0], given.result_type().id, given[1].integer());
-}
-
-// The arguments are a shape, its new part and the subscripts. A null part changes nothing.
-absl::StatusOr<Datum> AssignInShape(Arguments given) {
-  if (given[2].is_null())
-    return SqlError(sqlstate::kNullNotAllowed, "array subscript in assignment must not be null");
-  if (given[0].is_null() || given[1].is_null()) return given[0];
-  if (given.size() > 3)
-    return SqlError(sqlstate::kArraySubscriptError, "wrong number of array subscripts");
-  return geometry::ShapeWithPart(given[0], given[2].integer(), given[1]);
+// Returns null unless an extension has registered subscripts for the type.
+const SubscriptRules* SubscriptRulesOf(const Type& type) {
+  return type.array ? nullptr : FindRecordOfExtension<SubscriptRules>(type.id);
 }
 
 }  // namespace
+
+bool HasSlice(const Subscripts& subscripts) {
+  return absl::c_any_of(subscripts,
+                        [](const BoundSubscript& subscript) { return subscript.slice; });
+}
+
+absl::StatusOr<ExpressionPtr> CastToPart(Resolver* resolver, ExpressionPtr value, const Type& part,
+                                         int position) {
+  if (!resolver->Converts(value->type, part, CastContext::kAssignment)) {
+    return SqlError(sqlstate::kDatatypeMismatch,
+                    absl::StrCat("subscripted assignment requires type ", KindName(part),
+                                 " but expression is of type ", KindName(value->type)),
+                    position);
+  }
+  return resolver->Cast(std::move(value), part, CastContext::kAssignment, position);
+}
 
 // Appends the arguments that BoxOf() reads.
 absl::Status AppendSubscriptBounds(Resolver* resolver, Subscripts subscripts, int position,
@@ -304,19 +290,12 @@ absl::StatusOr<ExpressionPtr> Resolver::MakeSubscripts(ExpressionPtr container,
     ASSIGN_OR_RETURN(const ExpressionPtr path, JsonbPathOf(this, subscripts, position));
     return MakeOperator("#>", {container, path}, position);
   }
-  if (type == Type{TypeId::kHstore}) {
-    ASSIGN_OR_RETURN(const ExpressionPtr key, HstoreKeyOf(this, subscripts, position));
-    return MakeOperator("->", {container, key}, position);
-  }
+  if (const SubscriptRules* const rules = SubscriptRulesOf(type))
+    return rules->read(this, std::move(container), subscripts, position);
   const bool slice = HasSlice(subscripts), single = !slice && subscripts.size() == 1;
-  const Type part = PartTypeOf(type);
-  const bool is_shape = !IsUnknown(part);
-  if (is_shape && slice) return NotSupported("a slice of a geometric value", position);
-  if (!type.array && !is_shape && (type.id != TypeId::kName || !single))
-    return NoSubscripts(type, position);
+  if (!type.array && (type.id != TypeId::kName || !single)) return NoSubscripts(type, position);
   std::vector<ExpressionPtr> arguments = {container};
   RETURN_IF_ERROR(AppendSubscriptBounds(this, std::move(subscripts), position, &arguments));
-  if (is_shape) return InternalCall<ReadInShape, true>("element", part, arguments);
   if (!type.array) return InternalCall<ByteOfName, true>("element", {TypeId::kChar}, arguments);
   if (slice) return InternalCall<SliceOf, true>("slice", type, arguments);
   if (!single) return InternalCall<ElementAt, true>("element", ElementTypeOf(type), arguments);
@@ -328,27 +307,13 @@ absl::StatusOr<ExpressionPtr> Resolver::AssignSubscripts(ExpressionPtr container
                                                          Subscripts subscripts, ExpressionPtr value,
                                                          int position) {
   const Type type = BaseTypeOf(container->type);
-  if (type == Type{TypeId::kHstore}) {
-    ASSIGN_OR_RETURN(const ExpressionPtr key, HstoreKeyOf(this, subscripts, position));
-    ASSIGN_OR_RETURN(value, Cast(std::move(value), kTextType, CastContext::kAssignment, position));
-    return InternalCall<AssignInHstore, false>("assign", type, {std::move(container), key, value});
+  if (const SubscriptRules* const rules = SubscriptRulesOf(type)) {
+    return rules->assign(this, std::move(container), subscripts, std::move(value), position);
   }
-  const bool is_shape = !IsUnknown(PartTypeOf(type)), slice = HasSlice(subscripts);
-  if (!type.array && !is_shape && type != kJsonbType) return NoSubscripts(type, position);
-  if (is_shape && slice) return NotSupported("a slice of a geometric value", position);
-  const Type wanted = is_shape ? PartTypeOf(type) : slice ? type : ElementTypeOf(type);
-  if (!Converts(value->type, wanted, CastContext::kAssignment)) {
-    return SqlError(sqlstate::kDatatypeMismatch,
-                    absl::StrCat("subscripted assignment requires type ", KindName(wanted),
-                                 " but expression is of type ", KindName(value->type)),
-                    position);
-  }
-  ASSIGN_OR_RETURN(value, Cast(std::move(value), wanted, CastContext::kAssignment, position));
-  if (is_shape) {
-    std::vector<ExpressionPtr> given = {std::move(container), value};
-    RETURN_IF_ERROR(AppendSubscriptBounds(this, std::move(subscripts), position, &given));
-    return InternalCall<AssignInShape, false>("assign", type, std::move(given));
-  }
+  if (!type.array && type != kJsonbType) return NoSubscripts(type, position);
+  const bool slice = HasSlice(subscripts);
+  const Type wanted = slice ? type : ElementTypeOf(type);
+  ASSIGN_OR_RETURN(value, CastToPart(this, std::move(value), wanted, position));
   if (!type.array) {
     ASSIGN_OR_RETURN(const ExpressionPtr path, JsonbPathOf(this, subscripts, position));
     const Datum numbered(IsInteger(subscripts[0].upper->type.id));

@@ -1,4 +1,5 @@
-// The assignment to an element or a slice, for a caller that may change its array in place.
+// The parts of subscripts that others use: extensions whose types take subscripts, and callers that
+// may change an array in place.
 #ifndef SQL_EXPRESSION_RESOLVER_SUBSCRIPTS_H_
 #define SQL_EXPRESSION_RESOLVER_SUBSCRIPTS_H_
 
@@ -13,6 +14,22 @@
 #include "sql/types/datum.h"
 
 namespace sql {
+
+// Implements Resolver::MakeSubscripts() and AssignSubscripts() for the type of an extension.
+struct SubscriptRules {
+  TypeId type;
+  absl::StatusOr<ExpressionPtr> (*read)(Resolver* resolver, ExpressionPtr container,
+                                        const std::vector<BoundSubscript>& subscripts,
+                                        int position);
+  absl::StatusOr<ExpressionPtr> (*assign)(Resolver* resolver, ExpressionPtr container,
+                                          const std::vector<BoundSubscript>& subscripts,
+                                          ExpressionPtr value, int position);
+};
+
+bool HasSlice(const std::vector<BoundSubscript>& subscripts);
+// Casts the value of an assignment to the type of the part that it replaces. Fails with 42804.
+absl::StatusOr<ExpressionPtr> CastToPart(Resolver* resolver, ExpressionPtr value, const Type& part,
+                                         int position);
 
 // Appends the expressions that compute `subscripts` for the functions below. A slice has two for
 // each dimension.

@@ -6,20 +6,22 @@
 #include "sql/expression/terms/distinct_list.h"
 #include "sql/expression/terms/value_terms.h"
 #include "sql/expression/vectors/vector_index.h"
+#include "sql/types/extension_registrar.h"
 
 namespace sql {
 namespace {
 
-struct TermSource {
-  TermKind kind;
-  Terms (*terms_of)(size_t column, const Type& type, const Datum& value);
-};
-constexpr TermSource kTermSources[] = {
-    {kElementTerms, TermsOfArray},    {kScalarTerms, TermsOfJsonbScalars},
-    {kKeyTerms, TermsOfJsonbKeys},    {kLexemeTerms, TermsOfTsvector},
-    {kTrigramTerms, TermsOfTrigrams}, {kValueTerms, TermsOfValue},
-    {kPathTerms, TermsOfPaths},
-};
+const std::vector<TermSource>& TermSources() {
+  static const auto* const kSources = [] {
+    auto* const sources = new std::vector<TermSource>(RecordsOfExtensions<TermSource>());
+    sources->insert(sources->end(), {{kElementTerms, TermsOfArray},
+                                     {kScalarTerms, TermsOfJsonbScalars},
+                                     {kKeyTerms, TermsOfJsonbKeys},
+                                     {kValueTerms, TermsOfValue}});
+    return sources;
+  }();
+  return *kSources;
+}
 
 // Nodes of level 1 have only these. They are hashes that depend on the column.
 constexpr unsigned kHashedTerms = kElementTerms | kScalarTerms | kKeyTerms;
@@ -56,7 +58,7 @@ std::vector<storage::Key> InvertedIndex::KeysOf(const Row& row, absl::string_vie
   DistinctList<storage::Key> keys;
   for (size_t i = 0; i < kinds_.size(); ++i) {
     const Datum& value = row[index_.columns[i].column];
-    for (const TermSource& source : kTermSources) {
+    for (const TermSource& source : TermSources()) {
       if (value.is_null() || !Has(i, source.kind)) continue;
       for (const std::string& term : source.terms_of(i, TypeOf(i), value))
         keys.Add(entries.PrefixOf(i, term).append(row_key.data(), row_key.size()));

@@ -65,13 +65,20 @@ struct IndexSupport {
   bool needs_overlap = false;  // It holds only for values whose extents meet (sql/rows/extent.h).
 };
 
+// How an index with kTrigramTerms serves the operators on text. One extension registers it.
+struct PatternQueries {
+  IndexSupport::MakeQuery equal;
+  IndexSupport::MakeQuery like;  // For ILIKE too.
+  IndexSupport::MakeQuery regex;
+  IndexSupport::MakeQuery any_case_regex;
+};
+
 // The tables of operators refer to these.
 inline constexpr IndexSupport kOverlapSupport{.needs_overlap = true};
 extern const IndexSupport kArrayContainsSupport, kArrayContainedSupport, kArraysOverlapSupport;
 extern const IndexSupport kArraysEqualSupport, kComparisonSupport;
 extern const IndexSupport kJsonbContainsSupport, kJsonbContainedSupport;
 extern const IndexSupport kJsonbKeySupport, kJsonbAnyKeySupport, kJsonbAllKeysSupport;
-extern const IndexSupport kVectorMatchesSupport, kQueryMatchesSupport;
 extern const IndexSupport kLikeSupport, kAnyCaseLikeSupport, kTextsEqualSupport;
 extern const IndexSupport kRegexSupport, kAnyCaseRegexSupport, kStartsWithSupport;
 

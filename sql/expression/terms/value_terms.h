@@ -8,11 +8,18 @@
 #include <string>
 #include <vector>
 
+#include "sql/rows/index_classes.h"
 #include "sql/types/datum.h"
 
 namespace sql {
 
 using Terms = std::vector<std::string>;
+
+// Extensions register these for the kinds that have no function below.
+struct TermSource {
+  TermKind kind;
+  Terms (*terms_of)(size_t column, const Type& type, const Datum& value);
+};
 
 // container_terms.cc
 Terms TermsOfArray(size_t column, const Type& type, const Datum& value);
@@ -20,11 +27,6 @@ Terms TermsOfJsonbKeys(size_t column, const Type& type, const Datum& value);
 Terms TermsOfJsonbScalars(size_t column, const Type& type, const Datum& value);
 // ordered_terms.cc
 Terms TermsOfValue(size_t column, const Type& type, const Datum& value);
-Terms TermsOfTsvector(size_t column, const Type& type, const Datum& value);
-// path_terms.cc
-Terms TermsOfPaths(size_t column, const Type& type, const Datum& value);
-// trigrams.cc
-Terms TermsOfTrigrams(size_t column, const Type& type, const Datum& value);
 
 }  // namespace sql
 

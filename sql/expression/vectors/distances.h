@@ -9,7 +9,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "sql/extensions/vectors/embedding.h"
+#include "sql/types/numbers/quantized.h"
 
 namespace sql::vectors {
 

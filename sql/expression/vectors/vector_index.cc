@@ -12,6 +12,7 @@
 #include "sql/expression/vectors/clustering.h"
 #include "sql/expression/vectors/distances.h"
 #include "sql/types/binary_format.h"
+#include "sql/types/extension_registrar.h"
 #include "sql/types/type_definition.h"
 #include "storage/coding.h"
 
@@ -25,6 +26,14 @@ constexpr double kPointNormMax = 1e15;
 constexpr double kSumErrorMax = 2e-5;
 // A value starts with its scale and its error.
 constexpr size_t kVectorEntryHeadBytes = 2 * sizeof(float);
+
+size_t DimensionsOfPoint(TypeId type, const Datum& value) {
+  return FindRecordOfExtension<PointSource>(type)->dimensions(type, value);
+}
+
+std::vector<float> CoordinatesOfPoint(TypeId type, const Datum& value) {
+  return FindRecordOfExtension<PointSource>(type)->coordinates(type, value);
+}
 
 }  // namespace
 
@@ -119,14 +128,14 @@ absl::StatusOr<std::vector<float>> VectorIndex::RoundedPointOf(HomeEntry entry) 
 std::optional<std::vector<float>> VectorIndex::PointOf(const Datum& value) const {
   if (value.is_null()) return std::nullopt;
   const bool of_bits = type_.id == TypeId::kBit;
-  if ((of_bits ? value.text().size() : DimensionsOf(type_.id, value)) != dimensions())
+  if ((of_bits ? value.text().size() : DimensionsOfPoint(type_.id, value)) != dimensions())
     return std::nullopt;
   std::vector<float> point;
   if (of_bits) {
     for (const char digit : value.text()) point.push_back(digit == '1' ? 1 : 0);
     return point;
   }
-  point = Embedding::Of(type_.id, value).values;
+  point = CoordinatesOfPoint(type_.id, value);
   const double norm = vectors::Norm(point);
   if (norm > kPointNormMax) return std::nullopt;
   if (metric_ != VectorMetric::kCosine) return point;
@@ -147,7 +156,7 @@ size_t VectorIndex::Place(const Datum& value, std::string* stored) const {
   if (!point) {
     const bool has_distance =
         !value.is_null() && (metric_ != VectorMetric::kCosine ||
-                             vectors::Norm(Embedding::Of(type_.id, value).values) > 0);
+                             vectors::Norm(CoordinatesOfPoint(type_.id, value)) > 0);
     return has_distance ? 0 : kNoDistanceLeaf;
   }
   const size_t leaf = tree_ != nullptr ? vectors::LeafOf(*tree_, *point) : 0;

@@ -27,6 +27,14 @@
 
 namespace sql {
 
+// How an index reads a type that an extension has registered. It knows bit strings by itself.
+struct PointSource {
+  TypeId type;
+  int dimensions_max;  // The limit for an indexed column. With 0, CREATE INDEX refuses the type.
+  size_t (*dimensions)(TypeId type, const Datum& value);
+  std::vector<float> (*coordinates)(TypeId type, const Datum& value);
+};
+
 // The index must outlive it.
 class VectorIndex {
  public:

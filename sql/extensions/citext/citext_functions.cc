@@ -14,6 +14,7 @@
 #include "sql/expression/letters.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/citext/extension.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
 #include "sql/types/text/folded_text.h"
@@ -69,7 +70,7 @@ Datum LiteralPattern(const std::string& text) {
 
 absl::StatusOr<Datum> PositionInCitext(const Evaluation& in, const std::string& text,
                                        const std::string& part) {
-  return CallOnTexts("strpos", {Datum(FoldCitext(text)), Datum(FoldCitext(part))}, in);
+  return CallOnTexts("strpos", {Datum(FoldedText(text)), Datum(FoldedText(part))}, in);
 }
 
 absl::StatusOr<Datum> ReplaceInCitext(const Evaluation& in, const Datum& text,

@@ -9,6 +9,7 @@
 
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
+#include "sql/extensions/cube/extension.h"
 #include "sql/extensions/geometry/coordinates.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/type_record.h"

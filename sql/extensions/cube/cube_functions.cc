@@ -11,6 +11,7 @@
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/cube/cube.h"
+#include "sql/extensions/cube/extension.h"
 #include "sql/extensions/geometry/shape.h"
 #include "sql/types/error.h"
 

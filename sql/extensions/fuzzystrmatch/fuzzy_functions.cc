@@ -11,6 +11,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/fuzzystrmatch/double_metaphone.h"
+#include "sql/extensions/fuzzystrmatch/extension.h"
 #include "sql/extensions/fuzzystrmatch/metaphone.h"
 #include "sql/types/error.h"
 #include "sql/types/text/utf8.h"

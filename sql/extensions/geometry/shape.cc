@@ -9,6 +9,7 @@
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
 #include "sql/extensions/geometry/coordinates.h"
+#include "sql/extensions/geometry/extension.h"
 #include "sql/types/plain_values.h"
 #include "sql/types/type_record.h"
 #include "sql/types/value_limit.h"

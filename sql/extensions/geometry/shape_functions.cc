@@ -21,6 +21,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/geometry/extension.h"
 #include "sql/extensions/geometry/plane.h"
 #include "sql/types/value_limit.h"
 

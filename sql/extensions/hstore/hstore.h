@@ -1,4 +1,4 @@
-// The values of hstore. One is held as a jsonb object (json/jsonb.h) whose members are strings and
+// The values of hstore. One is held as a jsonb object (jsonb.h) whose members are strings and
 // nulls. Both types sort their keys by length and then by bytes.
 #ifndef SQL_EXTENSIONS_HSTORE_HSTORE_H_
 #define SQL_EXTENSIONS_HSTORE_HSTORE_H_

@@ -14,6 +14,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/hstore/extension.h"
 #include "sql/extensions/hstore/hstore.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"

@@ -15,6 +15,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/intarray/extension.h"
 #include "sql/extensions/ltree/boolean_query.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"

@@ -113,6 +113,11 @@ void AppendBooleanQueryText(absl::string_view query, std::string* out) {
   }
 }
 
+void AppendHeldBooleanQuery(const Type&, const Datum& query, const FormatOptions&,
+                            std::string* out) {
+  AppendBooleanQueryText(query.text(), out);
+}
+
 absl::string_view TakeQueryItem(absl::string_view* query) {
   const absl::string_view item = query->substr(0, query->find(' '));
   query->remove_prefix(item.size() + 1);

@@ -10,6 +10,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "sql/types/datum.h"
+#include "sql/types/format.h"
 
 namespace sql {
 
@@ -17,6 +19,9 @@ namespace sql {
 absl::StatusOr<std::string> ParseBooleanQuery(
     absl::string_view text, absl::StatusOr<std::string> (*parse_word)(absl::string_view));
 void AppendBooleanQueryText(absl::string_view query, std::string* out);
+// The same as a TextFormat::append.
+void AppendHeldBooleanQuery(const Type& type, const Datum& query, const FormatOptions& options,
+                            std::string* out);
 
 // Removes the first item from a query that is not empty.
 absl::string_view TakeQueryItem(absl::string_view* query);

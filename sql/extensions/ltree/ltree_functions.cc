@@ -15,6 +15,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/ltree/boolean_query.h"
+#include "sql/extensions/ltree/extension.h"
 #include "sql/extensions/ltree/ltree.h"
 #include "sql/extensions/ltree/path_terms.h"
 #include "sql/types/binary_format.h"

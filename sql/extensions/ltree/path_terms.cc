@@ -90,12 +90,12 @@ const IndexSupport kDescendantSupport{kTermKinds, QueryPaths<Descendants>, Query
 const IndexSupport kPatternSupport{kTermKinds, QueryPaths<PossibleMatches>,
                                    QueryPaths<PossibleMatches>};
 
-}  // namespace sql::ltree
-
-sql::Terms sql::TermsOfPaths(size_t, const Type&, const Datum& value) {
+Terms TermsOfPaths(size_t, const Type&, const Datum& value) {
   DistinctList<std::string> terms;
   for (const Datum& path : value.array().elements) {
-    if (!path.is_null() && !terms.interrupted()) terms.Add(ltree::TermOf(path.text()));
+    if (!path.is_null() && !terms.interrupted()) terms.Add(TermOf(path.text()));
   }
   return terms.Take();
 }
+
+}  // namespace sql::ltree

@@ -6,6 +6,7 @@
 #define SQL_EXTENSIONS_LTREE_PATH_TERMS_H_
 
 #include "sql/expression/terms/term_query.h"
+#include "sql/expression/terms/value_terms.h"
 
 namespace sql::ltree {
 
@@ -13,6 +14,8 @@ namespace sql::ltree {
 extern const IndexSupport kAncestorSupport, kDescendantSupport;
 // For an lquery or an array of them, on either side of the paths.
 extern const IndexSupport kPatternSupport;
+
+Terms TermsOfPaths(size_t column, const Type& type, const Datum& value);
 
 }  // namespace sql::ltree
 

@@ -14,9 +14,9 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/pgcrypto/ciphers.h"
+#include "sql/extensions/pgcrypto/extension.h"
 #include "sql/extensions/pgcrypto/pgp_message.h"
 #include "sql/frame/frame.h"
-#include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 #include "sql/types/text/utf8.h"
 

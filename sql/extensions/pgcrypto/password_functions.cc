@@ -13,8 +13,8 @@
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "sql/extensions/pgcrypto/ciphers.h"
+#include "sql/extensions/pgcrypto/extension.h"
 #include "sql/frame/frame.h"
-#include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 
 namespace sql {

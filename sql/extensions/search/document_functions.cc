@@ -13,6 +13,7 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/search/conversion.h"
+#include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/headline.h"
 #include "sql/extensions/search/matching.h"
 #include "sql/types/error.h"

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/rewrite.h"
 #include "sql/extensions/search/tsquery.h"
 

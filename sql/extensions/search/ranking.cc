@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/matching.h"
 #include "sql/types/error.h"
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "runtime/status_macros.h"
+#include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/tsquery.h"
 #include "sql/extensions/search/tsvector.h"
 #include "sql/types/binary_format.h"

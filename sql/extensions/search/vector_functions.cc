@@ -11,6 +11,8 @@
 #include "sql/expression/registry.h"
 #include "sql/expression/terms/term_query.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/search/extension.h"
+#include "sql/extensions/search/lexeme_terms.h"
 #include "sql/extensions/search/matching.h"
 #include "sql/types/error.h"
 

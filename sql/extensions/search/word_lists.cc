@@ -1,6 +1,5 @@
 #include "sql/extensions/search/word_lists.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -21,6 +20,7 @@ struct StopWordList {
 
 // The lists of the Snowball project (snowballstem.org, BSD licence; by Martin Porter,
 // Richard Boulton and contributors), in the selection that PostgreSQL 15 ships.
+// HasStopWords() in sql/catalog/text_search.h must know each language.
 constexpr StopWordList kStopWordLists[] = {
     {"danish",
      "ad af alle alt anden at blev blive bliver da de dem den denne der deres det dette dig "
@@ -293,10 +293,6 @@ PlainForms ReadPlainForms() {
 }
 
 }  // namespace
-
-bool HasStopWords(absl::string_view language) {
-  return std::ranges::count(kStopWordLists, language, &StopWordList::language) > 0;
-}
 
 bool IsStopWord(absl::string_view language, absl::string_view word) {
   static const auto* const all = [] {

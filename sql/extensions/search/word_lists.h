@@ -8,7 +8,6 @@
 
 namespace sql::search {
 
-bool HasStopWords(absl::string_view language);
 // `word` is in lower case.
 bool IsStopWord(absl::string_view language, absl::string_view word);
 

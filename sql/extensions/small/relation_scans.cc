@@ -11,9 +11,9 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
+#include "sql/extensions/small/extension.h"
 #include "sql/frame/frame.h"
 #include "sql/rows/row_codec.h"
-#include "sql/system/system_tables.h"
 #include "sql/types/error.h"
 #include "txn/gateway/range_reader.h"
 

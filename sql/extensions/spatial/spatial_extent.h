@@ -1,4 +1,4 @@
-// The extents (extent.h) of shapes and cubes, which have up to three axes.
+// The extents (sql/rows/extent.h) of shapes and cubes, which have up to three axes.
 //
 //   key of a value:  [axes and level, its lower corner on the Z-order curve]
 //

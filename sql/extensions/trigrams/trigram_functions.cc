@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/trigrams/extension.h"
 #include "sql/extensions/trigrams/trigrams.h"
 #include "sql/types/error.h"
 #include "sql/types/value_limit.h"

@@ -4,8 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "runtime/interrupt.h"
 #include "sql/expression/function.h"
 #include "sql/expression/letters.h"
@@ -92,31 +90,6 @@ absl::StatusOr<TermQuery> QueryLike(const TermRequest& request) {
   return TermQuery::AllOf(request.Each(TermsOfCodes(collector.Take())));
 }
 
-std::string PrefixOfLike(const std::string& pattern) {
-  std::string prefix;
-  for (size_t i = 0; i < pattern.size() && pattern[i] != '%' && pattern[i] != '_'; ++i) {
-    if (pattern[i] == '\\') ++i;
-    if (i < pattern.size()) prefix += pattern[i];
-  }
-  return prefix;
-}
-
-// It knows only ^ and the plain characters after it. A quantifier may take the last one back.
-std::string PrefixOfRegex(const std::string& pattern) {
-  if (!pattern.starts_with('^') || pattern.find('|') != std::string::npos) return {};
-  const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || absl::StrContains(" !\"%&',-/:;<=>@_", c);
-  };
-  const auto end = std::find_if_not(pattern.begin() + 1, pattern.end(), is_plain);
-  std::string prefix(pattern.begin() + 1, end);
-  // A comment in parentheses may stand between a character and its quantifier.
-  if (end != pattern.end() && absl::StrContains("*?{(", *end) && !prefix.empty()) prefix.pop_back();
-  // The operator reports a bad pattern when it tests a row, so the index must not spare it all.
-  return regex::ParsePattern(pattern, "").ok() ? prefix : std::string();
-}
-
-std::string WholeText(const std::string& text) { return text; }
-
 // Whether all characters of the set have the same lower case.
 bool IsOneLetter(const regex::CharacterSet& set) {
   if (set.negated || !set.classes.empty() || set.ranges.size() != 1) return false;
@@ -170,14 +143,9 @@ absl::StatusOr<TermQuery> QueryRegex(const TermRequest& request) {
 
 }  // namespace
 
-const IndexSupport kLikeSupport{.terms = kTrigramTerms, .left = QueryLike, .prefix = PrefixOfLike};
-const IndexSupport kAnyCaseLikeSupport{kTrigramTerms, QueryLike};
-const IndexSupport kRegexSupport{
-    .terms = kTrigramTerms, .left = QueryRegex<false>, .prefix = PrefixOfRegex};
-const IndexSupport kAnyCaseRegexSupport{kTrigramTerms, QueryRegex<true>};
-const IndexSupport kStartsWithSupport{.prefix = WholeText};
-const IndexSupport kTextsEqualSupport{kTrigramTerms, QueryEqualText, QueryEqualText, nullptr,
-                                      &kComparisonSupport};
+PatternQueries TrigramQueries() {
+  return {QueryEqualText, QueryLike, QueryRegex<false>, QueryRegex<true>};
+}
 
 std::vector<Trigram> TrigramsOf(absl::string_view text) {
   TrigramCollector collector;

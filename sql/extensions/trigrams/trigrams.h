@@ -8,6 +8,7 @@
 
 #include "absl/strings/string_view.h"
 #include "sql/expression/terms/term_query.h"
+#include "sql/expression/terms/value_terms.h"
 
 namespace sql {
 
@@ -23,6 +24,8 @@ std::vector<Trigram> TrigramsOf(absl::string_view text);
 // Returns their sorted, distinct codes. It stops early at an interrupt (runtime/interrupt.h).
 std::vector<uint32_t> TrigramSetOf(absl::string_view text);
 
+Terms TermsOfTrigrams(size_t column, const Type& type, const Datum& value);
+PatternQueries TrigramQueries();
 // Finds the texts that have at least the share `threshold` of the trigrams of `request.value`.
 // No other text can be that similar to it.
 TermQuery QuerySimilar(const TermRequest& request, double threshold);

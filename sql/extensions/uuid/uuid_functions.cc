@@ -1,70 +1,26 @@
-// The functions of the extension uuid-ossp (RFC 4122), and the digests of pgcrypto.
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
-#include <openssl/sha.h>
-
+// The functions of the extension uuid-ossp (RFC 4122).
 #include <algorithm>
-#include <array>
 #include <cstdint>
 #include <string>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "absl/strings/str_cat.h"
-#include "runtime/random.h"
 #include "runtime/status_macros.h"
 #include "sql/expression/functions/random_uuid.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
-#include "sql/types/error.h"
+#include "sql/extensions/pgcrypto/digests.h"
+#include "sql/extensions/uuid/extension.h"
 #include "sql/types/time/calendar.h"
 
 namespace sql {
 namespace {
-
-absl::Status NoSuchDigest(const std::string& name) {
-  return SqlError(sqlstate::kInvalidParameter,
-                  absl::StrCat("Cannot use \"", name, "\": No such hash algorithm"));
-}
-
-absl::StatusOr<std::string> NamedDigest(const std::string& data, const std::string& name) {
-  const EVP_MD* const method = EVP_get_digestbyname(name.c_str());
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (method == nullptr ||
-      EVP_Digest(data.data(), data.size(), digest, &size, method, nullptr) != 1)
-    return NoSuchDigest(name);
-  return std::string(digest, digest + size);
-}
-
-absl::StatusOr<std::string> KeyedDigest(const std::string& data, const std::string& key,
-                                        const std::string& name) {
-  const EVP_MD* const method = EVP_get_digestbyname(name.c_str());
-  const auto* const bytes = reinterpret_cast<const unsigned char*>(data.data());
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  if (method == nullptr || HMAC(method, key.data(), static_cast<int>(key.size()), bytes,
-                                data.size(), digest, &size) == nullptr)
-    return NoSuchDigest(name);
-  return std::string(digest, digest + size);
-}
 
 Uuid UuidOfHalves(uint64_t high, uint64_t low) {
   Uuid uuid;
   for (size_t i = 0; i < uuid.size(); ++i)
     uuid[i] = static_cast<uint8_t>((i < 8 ? high : low) >> (56 - i % 8 * 8));
   return uuid;
-}
-
-Uuid WithVersion(int version, Uuid uuid) {
-  uuid[6] = static_cast<uint8_t>(version << 4 | (uuid[6] & 0x0F));
-  uuid[8] = static_cast<uint8_t>(0x80 | (uuid[8] & 0x3F));
-  return uuid;
-}
-
-const std::string& SecretOfUuids(const std::string& at_first = {}) {
-  static const auto* const kSecret = new std::string(at_first);
-  return *kSecret;
 }
 
 // The node is a random multicast address, which the RFC allows in place of a hardware address.
@@ -107,29 +63,8 @@ constexpr FunctionEntry kUuidFunctions[] = {
     {"uuid_ns_x500() uuid", Wrap<NamespaceUuid<4>>},
 };
 
-constexpr FunctionEntry kDigestFunctions[] = {
-    {"digest(text, text) bytea", Wrap<NamedDigest>},
-    {"digest(bytea, text) bytea", Wrap<NamedDigest>},
-    {"hmac(text, text, text) bytea", Wrap<KeyedDigest>},
-    {"hmac(bytea, bytea, text) bytea", Wrap<KeyedDigest>},
-};
-
 }  // namespace
 
-Uuid RandomUuid(const Evaluation& in) {
-  runtime::Random& random = in.session->random();
-  const uint64_t first = random.Next();
-  const std::string input = absl::StrCat(SecretOfUuids(), first, " ", random.Next());
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> hash{};
-  SHA256(reinterpret_cast<const unsigned char*>(input.data()), input.size(), hash.data());
-  Uuid uuid;
-  std::copy_n(hash.begin(), uuid.size(), uuid.begin());
-  return WithVersion(4, uuid);
-}
-
-void SetSecretOfUuids(const std::string& secret) { SecretOfUuids(secret); }
-
 FunctionEntries UuidFunctions() { return kUuidFunctions; }
-FunctionEntries DigestFunctions() { return kDigestFunctions; }
 
 }  // namespace sql

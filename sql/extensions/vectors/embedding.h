@@ -12,13 +12,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "absl/types/span.h"
 #include "sql/types/datum.h"
 #include "sql/types/type.h"
 
 namespace sql {
-
-using FloatSpan = absl::Span<const float>;
 
 struct Embedding {
   static Embedding Of(TypeId type, const Datum& value);
@@ -44,15 +41,6 @@ inline constexpr size_t kEmbeddingValuesMax = 16'000;
 // These convert to and from IEEE 754's binary16. A value that is too large becomes infinite.
 uint16_t HalfOf(float value);
 float FloatOfHalf(uint16_t half);
-
-// Quantized: floats in one signed byte each. Element i is about scale * codes[i].
-struct Quantized {
-  static Quantized Of(FloatSpan values);
-  float At(size_t i) const { return scale * static_cast<float>(static_cast<int8_t>(codes[i])); }
-
-  float scale = 0;
-  std::string codes = {};
-};
 
 }  // namespace sql
 

@@ -15,6 +15,7 @@
 #include "sql/expression/vectors/distances.h"
 #include "sql/expression/wrap.h"
 #include "sql/extensions/vectors/embedding.h"
+#include "sql/extensions/vectors/extension.h"
 #include "sql/types/error.h"
 
 namespace sql {

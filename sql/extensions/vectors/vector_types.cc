@@ -16,6 +16,7 @@
 #include "absl/strings/strip.h"
 #include "runtime/status_macros.h"
 #include "sql/extensions/vectors/embedding.h"
+#include "sql/extensions/vectors/extension.h"
 #include "sql/types/binary_format.h"
 #include "sql/types/numbers/number_text.h"
 #include "sql/types/plain_values.h"

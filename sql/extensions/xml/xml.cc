@@ -15,6 +15,7 @@
 #include "absl/types/span.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/extensions/xml/extension.h"
 #include "sql/extensions/xml/xml_parser.h"
 #include "sql/types/binary_format.h"
 #include "sql/types/type_record.h"

@@ -22,10 +22,12 @@
 #include "sql/expression/casts/casts.h"
 #include "sql/expression/registry.h"
 #include "sql/expression/wrap.h"
+#include "sql/extensions/xml/extension.h"
 #include "sql/extensions/xml/xml.h"
 #include "sql/extensions/xml/xml_parser.h"
 #include "sql/types/containers/array_shape.h"
 #include "sql/types/error.h"
+#include "sql/types/time/datetime_text.h"
 #include "sql/types/type_definition.h"
 #include "sql/types/value_limit.h"
 
@@ -269,15 +271,6 @@ constexpr CastEntry kXmlCasts[] = {
 
 FunctionEntries XmlFunctions() { return kXmlFunctions; }
 absl::Span<const CastEntry> XmlCasts() { return kXmlCasts; }
-
-void ToSchemaTimestamp(std::string* text) {
-  const size_t blank = text->find(' ');
-  if (blank == std::string::npos) return;
-  (*text)[blank] = 'T';
-  const size_t sign = text->find_first_of("+-", blank);
-  if (sign != std::string::npos && text->find(':', sign) == std::string::npos)
-    text->insert(sign + 3, ":00");
-}
 
 absl::Status AppendAsXml(const Type& type, const Datum& value, const Evaluation& in,
                          std::string* out) {

@@ -12,8 +12,6 @@
 
 namespace sql {
 
-// Changes the text of a timestamp to the form of XML Schema: 2020-01-01T00:00:00+00:00.
-void ToSchemaTimestamp(std::string* text);
 // Appends a value as the content of an element, in the notation of XML Schema. A null adds nothing.
 absl::Status AppendAsXml(const Type& type, const Datum& value, const Evaluation& in,
                          std::string* out);

@@ -90,7 +90,7 @@ RelationPtr WithoutOrder(const Binding& binding, RelationPtr relation,
     }
     if (auto* distinct = logical::As<logical::Distinct>(relation)) {
       const bool all = std::ranges::all_of(values, [&](const ExpressionPtr& value) {
-        const bool is_string = IsCollatable(value->type) || value->type.id == TypeId::kCitext;
+        const bool is_string = IsCollatable(value->type);
         return !(is_string && EqualValuesMayDiffer(value->type)) &&
                std::ranges::any_of(distinct->keys,
                                    [&](const ExpressionPtr& key) { return Alike(*key, *value); });

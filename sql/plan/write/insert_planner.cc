@@ -52,7 +52,7 @@ std::vector<ExpressionPtr> WithoutCastsOfCitext(std::vector<ExpressionPtr> keys)
     const auto* const call = As<Call>(key);
     if (call == nullptr || !call->function->is_cast || key->type.id != TypeId::kText) continue;
     const ExpressionPtr operand = call->arguments.front();
-    if (operand->type.id == TypeId::kCitext) key = operand;
+    if (IgnoresCase(operand->type.id)) key = operand;
   }
   return keys;
 }

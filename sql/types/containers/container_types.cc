@@ -1,4 +1,4 @@
-// The records of composite types and hstore (type_record.h).
+// The record of composite types (type_record.h).
 #include <algorithm>
 #include <string>
 #include <utility>
@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/extensions/hstore/hstore.h"
 #include "sql/types/binary_format.h"
 #include "sql/types/containers/tuple_text.h"
 #include "sql/types/plain_values.h"
@@ -95,18 +94,6 @@ constexpr TypeRecord kContainerTypeRecords[] = {
                  return CompareRecords(a.record(), b.record(), type.collation);
                },
                [](auto&, auto& value) { return HashOfRecord(value.record()); }, KeyForm::kNested}},
-    {.id = TypeId::kHstore,
-     .listing = {"hstore", 14'902, 14'903, 0, -1, 'i'},
-     .extension = "hstore",
-     .text = {ParseWith<ParseHstore>,
-              [](auto&, auto& value, auto&, auto* out) {
-                AppendHstoreText(Jsonb(value.text()), out);
-              }},
-     .binary = {
-         [](auto&, auto* in) { return HstoreFromBinary(in->ReadRest()); },
-         [](auto&, auto& value, auto* out) { AppendHstoreBinary(Jsonb(value.text()), out); }},
-     .order = {[](auto&, auto& a, auto& b) { return Compare(kJsonbType, a, b); },
-               [](auto&, auto& value) { return Hash(kJsonbType, value); }, KeyForm::kNested}},
 };
 
 }  // namespace

@@ -24,14 +24,14 @@ char32_t TakeInLowerCase(absl::string_view* text) {
 
 }  // namespace
 
-std::string FoldCitext(absl::string_view text) {
+std::string FoldedText(absl::string_view text) {
   std::string folded;
   folded.reserve(text.size());
   while (!text.empty()) AppendCharacter(&folded, TakeInLowerCase(&text));
   return folded;
 }
 
-int CompareCitext(absl::string_view a, absl::string_view b) {
+int CompareFolded(absl::string_view a, absl::string_view b) {
   while (!a.empty() && !b.empty()) {
     const char32_t left = TakeInLowerCase(&a), right = TakeInLowerCase(&b);
     if (left != right) return left < right ? -1 : 1;

@@ -1,4 +1,4 @@
-// The order of citext: that of the texts in lower case, by their bytes.
+// The order of a type that IgnoresCase(): that of the texts in lower case, by their bytes.
 #ifndef SQL_TYPES_TEXT_FOLDED_TEXT_H_
 #define SQL_TYPES_TEXT_FOLDED_TEXT_H_
 
@@ -9,8 +9,8 @@
 namespace sql {
 
 // Returns the form in which values are hashed and indexed.
-std::string FoldCitext(absl::string_view text);
-int CompareCitext(absl::string_view a, absl::string_view b);
+std::string FoldedText(absl::string_view text);
+int CompareFolded(absl::string_view a, absl::string_view b);
 
 }  // namespace sql
 

@@ -11,7 +11,6 @@
 #include "sql/types/plain_values.h"
 #include "sql/types/text/blanks.h"
 #include "sql/types/text/bytes_text.h"
-#include "sql/types/text/folded_text.h"
 #include "sql/types/text/utf8.h"
 #include "sql/types/type_record.h"
 #include "sql/types/value_limit.h"
@@ -138,14 +137,6 @@ constexpr TypeRecord kStringTypeRecords[] = {
               [](auto&, auto& value, auto&, auto* out) { out->append(CharText(value.text())); }},
      .binary = {ReadChar, SendChar},
      .order = kByteOrder},
-    {.id = TypeId::kCitext,
-     .listing = {"citext", 14'900, 14'901, 46, -1, 'i', TypeCategory::kString},
-     .extension = "citext",
-     .text = kStringText,
-     .binary = kSentAsString,
-     .order = {[](auto&, auto& a, auto& b) { return CompareCitext(a.text(), b.text()); },
-               [](auto&, auto& value) { return HashOfText(FoldCitext(value.text())); },
-               KeyForm::kFolded}},
     {.id = TypeId::kRefcursor,
      .listing = {"refcursor", 1790, 2201, 46, -1, 'i'},
      .text = kStringText,

@@ -64,4 +64,13 @@ void AppendTimestamptz(int64_t timestamptz, const FormatOptions& options, std::s
   absl::StrAppend(out, OffsetText(offset), is_bc ? " BC" : "");
 }
 
+void ToSchemaTimestamp(std::string* text) {
+  const size_t blank = text->find(' ');
+  if (blank == std::string::npos) return;
+  (*text)[blank] = 'T';
+  const size_t sign = text->find_first_of("+-", blank);
+  if (sign != std::string::npos && text->find(':', sign) == std::string::npos)
+    text->insert(sign + 3, ":00");
+}
+
 }  // namespace sql

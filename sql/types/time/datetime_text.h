@@ -18,6 +18,8 @@ void AppendTime(int64_t time, std::string* out);
 void AppendTimestamp(int64_t timestamp, std::string* out);
 // Appends the local time in the session's time zone, with its UTC offset.
 void AppendTimestamptz(int64_t timestamptz, const FormatOptions& options, std::string* out);
+// Changes the text of a timestamp to the form of XML Schema: 2020-01-01T00:00:00+00:00.
+void ToSchemaTimestamp(std::string* text);
 
 // Parses a date, time, timestamp or timestamptz into its Datum representation. Fields that the type
 // lacks are ignored, such as the time of a date or the offset of a timestamp. A date like 1/2/2024

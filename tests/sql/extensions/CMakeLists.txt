@@ -1,7 +1,7 @@
 add_isochron_test(
   sql_extensions_test
-  SOURCES spatial_extent_test.cc vector_index_test.cc
-  LINK sql_extensions)
+  SOURCES registered_test.cc spatial_extent_test.cc vector_index_test.cc
+  LINK sql_extensions sql_system)
 
 add_node_test(sql.extensions extensions_test.py)
 add_node_test(sql.contrib contrib_test.py)

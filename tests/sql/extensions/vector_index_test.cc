@@ -13,6 +13,7 @@
 #include "sql/expression/batches/simd_loops.h"
 #include "sql/expression/vectors/clustering.h"
 #include "sql/expression/vectors/distances.h"
+#include "sql/extensions/vectors/embedding.h"
 #include "sql/types/format.h"
 
 namespace sql::vectors {

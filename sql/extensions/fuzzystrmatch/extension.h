@@ -1,0 +1,16 @@
+// The extension fuzzystrmatch.
+#ifndef SQL_EXTENSIONS_FUZZYSTRMATCH_EXTENSION_H_
+#define SQL_EXTENSIONS_FUZZYSTRMATCH_EXTENSION_H_
+
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterFuzzystrmatch(ExtensionRegistrar* to);
+
+FunctionEntries FuzzyFunctions();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_FUZZYSTRMATCH_EXTENSION_H_

@@ -1,0 +1,18 @@
+// The extension hstore.
+#ifndef SQL_EXTENSIONS_HSTORE_EXTENSION_H_
+#define SQL_EXTENSIONS_HSTORE_EXTENSION_H_
+
+#include "absl/types/span.h"
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterHstore(ExtensionRegistrar* to);
+
+FunctionEntries HstoreFunctions();
+absl::Span<const CastEntry> HstoreCasts();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_HSTORE_EXTENSION_H_

@@ -1,0 +1,18 @@
+// The extension pgcrypto.
+#ifndef SQL_EXTENSIONS_PGCRYPTO_EXTENSION_H_
+#define SQL_EXTENSIONS_PGCRYPTO_EXTENSION_H_
+
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterPgcrypto(ExtensionRegistrar* to);
+
+FunctionEntries DigestFunctions();
+FunctionEntries CipherFunctions();
+FunctionEntries PasswordFunctions();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_PGCRYPTO_EXTENSION_H_

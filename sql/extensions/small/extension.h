@@ -1,0 +1,18 @@
+// The extensions that have little code, or that only switch on code of other folders.
+#ifndef SQL_EXTENSIONS_SMALL_EXTENSION_H_
+#define SQL_EXTENSIONS_SMALL_EXTENSION_H_
+
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterInspections(ExtensionRegistrar* to);
+void RegisterAccessMethods(ExtensionRegistrar* to);
+
+FunctionEntries PgstattupleFunctions();
+FunctionEntries PrewarmFunctions();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_SMALL_EXTENSION_H_

@@ -1,0 +1,16 @@
+// The extension tablefunc.
+#ifndef SQL_EXTENSIONS_TABLEFUNC_EXTENSION_H_
+#define SQL_EXTENSIONS_TABLEFUNC_EXTENSION_H_
+
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterTablefunc(ExtensionRegistrar* to);
+
+FunctionEntries TablefuncFunctions();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_TABLEFUNC_EXTENSION_H_

@@ -1,0 +1,16 @@
+// The extension uuid-ossp.
+#ifndef SQL_EXTENSIONS_UUID_EXTENSION_H_
+#define SQL_EXTENSIONS_UUID_EXTENSION_H_
+
+#include "sql/expression/registry.h"
+#include "sql/types/extension_registrar.h"
+
+namespace sql {
+
+void RegisterUuidOssp(ExtensionRegistrar* to);
+
+FunctionEntries UuidFunctions();
+
+}  // namespace sql
+
+#endif  // SQL_EXTENSIONS_UUID_EXTENSION_H_
