@@ -14,7 +14,7 @@ set(ISOCHRON_FLOORS
     sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
     sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
     sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
-    sql/backup sql/flashback
+    sql/backup sql/flashback sql/extensions
     server/http server workload/checker workload/keys workload/sql
     simulation/explorer simulation/playground simulation/protocol simulation/nodes
     cli/common cli/simulator cli cli/paper cli/reference cli/application)
@@ -32,7 +32,8 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
-         sql/catalog sql/plan sql/migration sql/frame sql/session sql/wire sql/expression sql/exec)
+         sql/catalog sql/plan sql/migration sql/frame sql/session sql/wire sql/expression sql/exec
+         sql/extensions)
   endif()
 endif()
 # A pattern also matches in the subfolders of its folder.

@@ -14,8 +14,8 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "sql/expression/letters.h"
-#include "sql/types/text/citext.h"
 #include "sql/types/text/collation.h"
+#include "sql/types/text/folded_text.h"
 #include "sql/types/text/growing_list.h"
 #include "sql/types/text/utf8.h"
 #include "sql/types/time/zone_list.h"
@@ -67,7 +67,7 @@ void DigestCollation(const std::string& locale, LibraryDigest* digest) {
 // The version of Unicode decides the normal forms.
 void DigestUnicode(LibraryDigest* digest) {
   DigestIcuVersion(u_getUnicodeVersion, digest);
-  ForEachRunOfCharacters([digest](const std::string& text) { digest->Add(FoldCitext(text)); });
+  ForEachRunOfCharacters([digest](const std::string& text) { digest->Add(FoldedText(text)); });
 }
 
 void DigestCases(LibraryDigest* digest) {
