@@ -7,11 +7,11 @@
 
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn sql/types sql/syntax
-    sql/catalog sql/liveness sql/history sql/jobs sql/audit
-    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
-    sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
-    sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
-    sql/backup sql/flashback
+    sql/catalog sql/liveness sql/history sql/jobs
+    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
+    sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
+    sql/audit sql/check sql/changes sql/subscriptions sql/standby sql/backup sql/flashback
+    sql/assembly
     cluster shardmaster server/http server workload/checker workload simulation/explorer
     simulation/playground simulation cli)
 
@@ -23,6 +23,7 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
       sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
+      sql/assembly
       server/http server workload simulation/playground simulation cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
@@ -35,7 +36,9 @@ set(ISOCHRON_HOT_SOURCES
     import/ copy/ cursors/ interpreter/ commands.cc transaction_control.cc shard_map_copy.cc
     shard_table.cc gauge.cc
     # These handle each row of a backup, a restore or a subscription.
-    worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc
+    worker.cc pieces.cc file_format.cc row_translator.cc stream_reader.cc apply/
+    # The audit trail looks at each plan.
+    auditing.cc
     # The simulator's watchers run at every event.
     ".*_watchers?.cc" transactions/lock_sights.cc frame/pending_work.cc frame/replica_contents.cc)
 

@@ -7,7 +7,7 @@ add_floor(
           repair.cc shard_repair.cc slow_statements.cc experiments/faults.cc
           experiments/network_switch.cc experiments/supervisor.cc console/guard.cc
           console/console.cc console/logins.cc console/sql_box.cc
-          session_loops.cc probation.cc closed_front.cc backup_builtins.cc
+          session_loops.cc probation.cc closed_front.cc
           console/history_json.cc monitor/figures.cc monitor/heat.cc monitor/history.cc
           monitor/monitor.cc monitor/monitor_builtins.cc monitor/session_calls.cc
           monitor/statement_views.cc placement_builtins.cc readiness.cc
@@ -16,7 +16,7 @@ add_floor(
   FLOORS runtime runtime/real truetime storage paxos txn sql/types sql/catalog sql/rows sql/exec
          sql/define sql/migration sql/system sql/session sql/wire cluster shardmaster server/http
          sql/backup
-         sql/flashback sql/subscriptions/apply sql/standby/apply
+         sql/flashback sql/assembly
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 
 set(page ${CMAKE_CURRENT_SOURCE_DIR}/console/page)

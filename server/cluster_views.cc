@@ -16,10 +16,10 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "server/backup_builtins.h"
 #include "server/node_services.h"
 #include "server/off_loop.h"
 #include "server/transaction_rows.h"
+#include "sql/backup/backup_builtins.h"
 #include "sql/catalog/catalog.h"
 #include "sql/frame/frame.h"
 #include "sql/rows/key_names.h"
@@ -223,7 +223,7 @@ std::set<NodeId> NodesWithShards(const cluster::ShardDirectory& directory,
 std::vector<sql::SystemViews> ClusterViews::Records() {
   std::vector<sql::SystemViews> records;
   for (const ClusterView& view : kClusterViews) records.emplace_back(&view.record, 1);
-  records.push_back(BackupViews());
+  records.push_back(sql::BackupViews());
   return records;
 }
 

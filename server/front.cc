@@ -8,8 +8,7 @@
 #include "runtime/json_text.h"
 #include "runtime/world.h"
 #include "server/http/node_pages.h"
-#include "sql/standby/apply/standby_job.h"
-#include "sql/subscriptions/apply/subscription_job.h"
+#include "sql/assembly/assembly.h"
 
 namespace server {
 
@@ -17,9 +16,7 @@ using runtime::Task;
 
 namespace {
 
-sql::DatabaseOptions RecordingIn(NodeViews* views, sql::AuditTrail* audit,
-                                 sql::DatabaseOptions options) {
-  options.audit = audit;
+sql::DatabaseOptions RecordingIn(NodeViews* views, sql::DatabaseOptions options) {
   options.on_slow_statement = views->slow_statements().Recorder();
   return options;
 }
@@ -50,7 +47,8 @@ Front::Front(FrontBase base, FrontOptions options)
                                                                 base_.gateway, *options_.audit)
                             : nullptr),
       database_(base_.world, base_.truetime, base_.gateway, &services_,
-                RecordingIn(&own_views_, audit_.get(), options_.database)),
+                sql::AssembleServices({.audit = audit_.get(), .backups = &backups_}),
+                RecordingIn(&own_views_, options_.database)),
       loops_({.world = base_.world,
               .truetime = base_.truetime,
               .directory = base_.directory,
@@ -63,9 +61,6 @@ Front::Front(FrontBase base, FrontOptions options)
       clients_(base_.world, &database_, options_.clients),
       http_(options_.http) {
   own_views_.SetDatabase(&database_);
-  services_.backups = &backups_;
-  sql::subscriptions::RegisterSubscriptionJob(&database_);
-  sql::standby::RegisterStandbyJob(&database_);
   own_views_.SetRegions(&regions_);
   AddNodePages(&http_, {.metrics = &base_.world->metrics(), .ready = base_.ready, .status = [this] {
                           return StatusPage();

@@ -23,6 +23,7 @@
 #include "server/regions.h"
 #include "server/session_loops.h"
 #include "sql/audit/audit_trail.h"
+#include "sql/backup/backup_service.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
 #include "txn/gateway/gateway.h"

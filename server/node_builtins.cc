@@ -9,16 +9,17 @@
 #include "cluster/finalize.h"
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
-#include "server/backup_builtins.h"
 #include "server/crossings.h"
 #include "server/monitor/monitor_builtins.h"
 #include "server/node_services.h"
 #include "server/placement_builtins.h"
+#include "sql/assembly/session_builtins.h"
+#include "sql/backup/backup_builtins.h"
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/catalog/leases/homes.h"
 #include "sql/flashback/functions.h"
 #include "sql/frame/frame.h"
-#include "sql/system/session_builtins.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/views/catalog_builtins.h"
 
 namespace server {
@@ -139,7 +140,7 @@ const sql::Builtins& NodeBuiltins() {
   static const auto* const builtins =
       new sql::Builtins(sql::ExtendBuiltins(*monitored,
                                             {{"Schema isochron", kClusterFunctions, "isochron"},
-                                             BackupFunctions(),
+                                             sql::BackupFunctions(),
                                              PlacementFunctions(),
                                              sql::FlashbackFunctions()},
                                             ClusterViews::Records()));

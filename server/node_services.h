@@ -16,7 +16,6 @@
 #include "server/monitor/session_calls.h"
 #include "server/node_builtins.h"
 #include "shardmaster/functions.h"
-#include "sql/backup/backup_service.h"
 #include "sql/frame/shared/database_options.h"
 
 namespace server {
@@ -55,7 +54,6 @@ struct NodeServices final : sql::ClusterServices {
   SessionCalls sessions;
   NodeReports reports;
   shardmaster::ShardFunctions shards;
-  const sql::backup::BackupService* backups = nullptr;  // Set before any session starts.
 };
 
 }  // namespace server

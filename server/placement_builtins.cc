@@ -11,11 +11,13 @@
 #include "runtime/run_on.h"
 #include "runtime/status_macros.h"
 #include "server/node_services.h"
+#include "sql/audit/auditing.h"
 #include "sql/catalog/cluster_privileges.h"
 #include "sql/define/placements/placement_request.h"
 #include "sql/define/placements/placements.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/migration/migration.h"
 
 namespace server {

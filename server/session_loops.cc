@@ -47,7 +47,7 @@ struct SessionLoops::Loop {
         gateway(owner->base_.world, owner->base_.truetime, &map, owner->first_server_,
                 owner->base_.gateway),
         database(owner->base_.world, owner->base_.truetime, &gateway, owner->base_.services,
-                 options) {}
+                 owner->base_.primary->services(), options) {}
 
   cluster::ShardMapCopy map;
   txn::Gateway gateway;

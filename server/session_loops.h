@@ -27,7 +27,7 @@ struct SessionLoopsBase {
   cluster::ShardDirectory* directory;
   cluster::ShardLoops* shards;
   sql::ClusterServices* services;
-  sql::Database* primary;  // The session loops copy its options.
+  sql::Database* primary;  // The session loops copy its options and its services.
   txn::GatewayOptions gateway;
 };
 

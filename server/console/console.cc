@@ -217,8 +217,8 @@ Console::Reply Console::LogIn(Call call) {
   // The page asks without a password first, to learn whether it needs one.
   const bool asks = call.access == ConsoleAccess::kWithPassword && call.fields["password"].empty();
   absl::StatusOr<json> reply = co_await TryLogIn(std::move(call));
-  if (sql::AuditTrail* const trail = base_.database->options().audit; trail != nullptr && !asks)
-    trail->NoteLogin(std::move(record), reply.status());
+  auto* const trail = base_.database->services().Find<sql::AuditTrail>();
+  if (trail != nullptr && !asks) trail->NoteLogin(std::move(record), reply.status());
   co_return reply;
 }
 

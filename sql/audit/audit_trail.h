@@ -7,7 +7,7 @@
 //              neither the disk nor the store, and an operator can act on a broken cluster.
 // Bounds:      it deletes what is older than the retention. What any client can cause has a limited
 //              rate. Notes beyond it or beyond the queue's size are counted in a record.
-// Owner:       the node. It outlives all sessions, which find it in DatabaseOptions.
+// Owner:       the node. It outlives all sessions, which find it in their Services.
 // Concurrency: the loop of its gateway, except where a method says otherwise.
 #ifndef SQL_AUDIT_AUDIT_TRAIL_H_
 #define SQL_AUDIT_AUDIT_TRAIL_H_

@@ -7,9 +7,10 @@ add_floor(
           rights/policies.cc rights/roles.cc rights/timeline.cc expiry.cc inspection.cc
           known_place.cc left_out.cc reach.cc beginning.cc
           span_reads.cc rereading.cc recount.cc oid_dependents.cc rerouting.cc shared_sequences.cc
+          backup_builtins.cc
   PROTOS backup.proto
   FLOORS runtime truetime storage paxos txn sql/types sql/syntax sql/catalog sql/history sql/jobs
          sql/rows sql/expression sql/plan sql/define sql/migration sql/check sql/frame sql/session
-         sql/coordination sql/print
+         sql/coordination sql/print sql/audit
   PACKAGES absl::btree absl::status absl::statusor absl::strings absl::time OpenSSL::Crypto xxhash
            zstd)

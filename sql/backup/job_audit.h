@@ -16,7 +16,7 @@ namespace sql::backup {
 // Call it in the transaction that completes the job.
 inline absl::Status AuditJob(const JobBase& base, const JobRun& run, const std::string& result,
                              txn::Transaction* transaction) {
-  AuditTrail* const trail = base.database->options().audit;
+  auto* const trail = base.database->services().Find<AuditTrail>();
   if (trail == nullptr) return absl::OkStatus();
   const JobSpec& spec = run.spec();
   return trail->PutJobRecord({.event = spec.kind,

@@ -19,6 +19,7 @@
 #include "sql/catalog/object_kinds.h"
 #include "sql/check/constraint_check.h"
 #include "sql/check/index_check.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/migration/peer_job.h"
 #include "sql/print/names.h"
 #include "sql/session/owner_session.h"

@@ -4,7 +4,8 @@ add_floor(
           output_plugin.cc pgoutput.cc published_tables.cc replication_commands.cc
           rewrite_changes.cc sender.cc slot_keeper.cc slot_rows.cc slots.cc stream_messages.cc
           test_decoding.cc event_collector.cc standby_feed.cc standby_keys.cc passing_row_check.cc
+          registration.cc replication.cc
   PROTOS slot.proto standby.proto
   FLOORS runtime storage txn sql/types sql/catalog sql/history sql/rows sql/expression sql/plan
-         sql/exec sql/migration sql/views sql/frame
+         sql/exec sql/migration sql/views sql/frame sql/system sql/session sql/audit
   PACKAGES absl::status absl::statusor absl::str_format absl::strings)

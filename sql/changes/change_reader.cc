@@ -10,6 +10,7 @@
 #include "sql/catalog/records/catalog_rows.h"
 #include "sql/changes/passing_row_check.h"
 #include "sql/changes/rewrite_changes.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "txn/gateway/range_reader.h"
 
 namespace sql::changes {

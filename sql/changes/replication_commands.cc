@@ -8,14 +8,15 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/audit/auditing.h"
 #include "sql/changes/command_words.h"
 #include "sql/changes/sender.h"
 #include "sql/changes/slots.h"
 #include "sql/changes/standby_feed.h"
 #include "sql/changes/standby_keys.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/history/snapshot_name.h"
 
 namespace sql::changes {

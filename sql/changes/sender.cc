@@ -11,6 +11,7 @@
 #include "runtime/task_scope.h"
 #include "sql/changes/slots.h"
 #include "sql/changes/stream_messages.h"
+#include "sql/frame/shared/loop_shared.h"
 
 namespace sql::changes {
 

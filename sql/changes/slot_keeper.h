@@ -14,6 +14,7 @@
 #include "runtime/task_scope.h"
 #include "sql/changes/slot_rows.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/services.h"
 
 namespace sql::changes {
 
@@ -33,10 +34,10 @@ struct SlotUsers {
   std::vector<SessionRecord> sessions;
 };
 
-class SlotKeeper {
+class SlotKeeper final : public BackgroundWork {
  public:
   explicit SlotKeeper(LoopShared* database);
-  runtime::Task<void> Close() { return scope_.Close(); }
+  runtime::Task<void> Close() override { return scope_.Close(); }
 
  private:
   runtime::Task<void> Run();

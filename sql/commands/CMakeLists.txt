@@ -50,5 +50,5 @@ add_floor(
     set_show.cc
     transaction_control.cc
     schema/reindex.cc
-  FLOORS sql/frame sql/subscriptions
+  FLOORS sql/frame
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto)

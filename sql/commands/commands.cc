@@ -26,7 +26,8 @@
 #include "sql/commands/set_show.h"
 #include "sql/commands/transaction_control.h"
 #include "sql/frame/identity.h"
-#include "sql/subscriptions/statements.h"
+#include "sql/frame/shared/services.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/types/error.h"
 
@@ -67,8 +68,12 @@ struct Command {
 // Has one overload for each kind of statement, so a kind without a command does not compile.
 class CommandTable {
  public:
-  CommandTable(PreparedStatements* statements, Portals* portals, plpgsql::Interpreter* interpreter)
-      : statements_(statements), portals_(portals), interpreter_(interpreter) {}
+  CommandTable(PreparedStatements* statements, Portals* portals, plpgsql::Interpreter* interpreter,
+               const Frame& frame)
+      : statements_(statements),
+        portals_(portals),
+        interpreter_(interpreter),
+        services_(frame.session().database.services()) {}
 
   Command operator()(const syntax::TransactionControl&) const {
     return {.run = &RunTransactionControl, .gate = Gate::kNone};
@@ -121,10 +126,11 @@ class CommandTable {
   }
 
   Command operator()(const syntax::SchemaChange& change) const {
-    if (std::holds_alternative<syntax::ChangeSubscription>(change.command->node)) {
-      const BlockStep::Work change_catalog = std::bind_front(&RunSchemaChange, portals_);
-      return {.run = std::bind_front(&subscriptions::RunSubscriptionStatement, change_catalog),
-              .writes = change.tag};
+    for (const ServiceCommand& command : services_.commands) {
+      if (!command.takes(change)) continue;
+      const ServiceCommand::ChangeCatalog change_catalog =
+          std::bind_front(&RunSchemaChange, portals_);
+      return {.run = std::bind_front(command.run, change_catalog), .writes = change.tag};
     }
     return {.run = std::bind_front(&RunSchemaChange, portals_),
             .describe = &DescribeSchemaChange,
@@ -191,6 +197,7 @@ class CommandTable {
   PreparedStatements* const statements_;
   Portals* const portals_;
   plpgsql::Interpreter* const interpreter_;
+  const Services& services_;
 };
 
 absl::Status CheckNeeds(const Command& command, const Frame& frame) {
@@ -221,7 +228,7 @@ Task<absl::Status> SettleRightsAndRun(Command command, Frame* frame, ResultSink*
 }  // namespace
 
 Task<absl::Status> SessionCommands::Run(Frame* frame, ResultSink* sink) {
-  Command command = std::visit(CommandTable(&statements_, &portals_, &interpreter_),
+  Command command = std::visit(CommandTable(&statements_, &portals_, &interpreter_, *frame),
                                frame->statement().statement->node);
   if (absl::Status needs = CheckNeeds(command, *frame); !needs.ok())
     return runtime::Done(std::move(needs));
@@ -232,7 +239,7 @@ Task<absl::Status> SessionCommands::Run(Frame* frame, ResultSink* sink) {
 Task<absl::StatusOr<StatementDescription>> SessionCommands::Describe(Frame* frame) {
   const syntax::Statement& statement = *frame->statement().statement;
   const Command command =
-      std::visit(CommandTable(&statements_, &portals_, &interpreter_), statement.node);
+      std::visit(CommandTable(&statements_, &portals_, &interpreter_, *frame), statement.node);
   StatementDescription description;
   if (command.describe) {
     CO_ASSIGN_OR_RETURN(description, co_await command.describe(frame));

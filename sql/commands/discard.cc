@@ -3,9 +3,12 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/session_sequences.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -22,6 +22,8 @@
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/route.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/plan/explain.h"
 #include "sql/types/error.h"
 

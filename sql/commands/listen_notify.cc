@@ -4,6 +4,7 @@
 
 #include "runtime/status_macros.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql {
 

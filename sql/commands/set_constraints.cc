@@ -7,6 +7,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 

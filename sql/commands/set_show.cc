@@ -12,6 +12,7 @@
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -5,8 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/settings/setting_table.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/history/snapshot_name.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"

@@ -14,6 +14,8 @@
 #include "sql/flashback/row_rewind.h"
 #include "sql/frame/session_sequences.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/migration/peer_job.h"
 
 namespace sql::flashback {

@@ -11,6 +11,7 @@
 #include "sql/catalog/key_space.h"
 #include "sql/catalog/records/catalog_records.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/rows/row_codec.h"
 #include "storage/key_encoding.h"
 #include "txn/gateway/range_reader.h"

@@ -64,7 +64,6 @@ add_floor(
     transaction/lazy_transaction.cc
     transaction/transaction_parts.cc
     transaction/kept_values.cc
-    auditing.cc
     transaction/lock_marks.cc
     running_step.cc
     transaction/remedies.cc
@@ -78,6 +77,6 @@ add_floor(
   PROTOS forward.proto
   FLOORS runtime truetime storage txn sql/types sql/syntax sql/catalog sql/rows sql/expression
          sql/plan sql/exec sql/define sql/migration sql/roles sql/views sql/coordination
-         sql/liveness sql/history sql/jobs sql/audit sql/print
+         sql/liveness sql/history sql/jobs sql/print
   PACKAGES absl::flat_hash_map absl::flat_hash_set absl::span absl::status absl::statusor
            absl::strings OpenSSL::Crypto)

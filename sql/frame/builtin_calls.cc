@@ -12,9 +12,11 @@
 #include "sql/catalog/rights.h"
 #include "sql/catalog/standby_errors.h"
 #include "sql/expression/functions/function_rights.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/row_versions.h"
+#include "sql/frame/session_sequences.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/shared/stored_statistics.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/types/value_coding.h"
 #include "sql/views/catalog_builtins.h"
 #include "sql/views/view_rows.h"
@@ -110,8 +112,7 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
   }
   // Such a function reads without a plan, so nothing shows whether its rows have changed.
   if (function->Has(kReadsRows) || function->Has(kWritesRows)) session.inputs.NoteUntracedLock();
-  const WaitingBody body =
-      AuditEventOf(*function) != nullptr ? &AuditedCall : std::get<WaitingBody>(function->body);
+  const WaitingBody body = session.observer->BodyFor(*function);
   if (!function->Has(kRecorded)) co_return co_await body(function, std::move(arguments), frame);
 
   StepInputs::Call call{.text = function->name, .lasting = function->outlasts_attempt()};
@@ -129,7 +130,7 @@ Task<absl::StatusOr<std::vector<Row>>> ReadViewInFrame(Frame* frame, const ViewR
                         co_await sequences.Read(RulesOfSequence(*request->view)));
     co_return std::vector<Row>{{Number(position.value), Number(0), Datum(position.called)}};
   }
-  CO_RETURN_IF_ERROR(co_await AuditViewRead(frame, request));
+  CO_RETURN_IF_ERROR(co_await frame->session().observer->BeforeViewRead(frame, request));
   // The frame may move on to another catalog while the view waits.
   const std::shared_ptr<const Catalog> catalog = frame->visible_catalog();
   const auto* const fill =

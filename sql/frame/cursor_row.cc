@@ -17,6 +17,7 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/row_access.h"
 #include "sql/frame/query_run.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/attempt_cursors.h"
 #include "sql/frame/transaction/readers/outdated_snapshot.h"
 #include "sql/plan/bind/table_expression.h"

@@ -4,6 +4,7 @@
 
 #include "runtime/deadline.h"
 #include "sql/catalog/rights.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql {
 

@@ -8,6 +8,8 @@
 #include "absl/strings/cord.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/session_sequences.h"
+#include "sql/frame/transaction/route.h"
 #include "sql/types/value_coding.h"
 
 namespace sql::forward {

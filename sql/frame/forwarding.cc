@@ -16,8 +16,11 @@
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
 #include "runtime/when.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/forward_coding.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transaction/route.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/migration/commits.h"
 
 namespace sql {

@@ -12,12 +12,12 @@
 #include "sql/exec/open_partitions.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/row_ids.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/builtin_calls.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/loop_access.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/stopped_writes.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/plan/bind/namesakes.h"
@@ -214,7 +214,7 @@ runtime::Task<absl::StatusOr<Datum>> Frame::Fire(const TriggerCall* call) const 
 
 absl::Status Frame::BeginAction(const Table& child) const {
   const runtime::OnLoop on_loop;
-  RETURN_IF_ERROR(AuditReferentialAction(*this, child));
+  RETURN_IF_ERROR(session_.observer->BeforeAction(*this, child));
   auto* const frame = const_cast<Frame*>(this);
   frame->ActAsOwnerOf(child);
   ++frame->trigger_depth_;

@@ -27,10 +27,12 @@
 #include "sql/frame/bound_statement.h"
 #include "sql/frame/session_state.h"
 #include "sql/types/error.h"
+#include "txn/gateway/read_point.h"
 
 namespace sql {
 
-struct TriggerCall;  // Defined in sql/exec/trigger_call.h.
+class SqlTransaction;  // Defined in transaction/sql_transaction.h.
+struct TriggerCall;    // Defined in sql/exec/trigger_call.h.
 
 class Frame final : public SessionFacts {
  public:

@@ -14,10 +14,10 @@
 #include "sql/catalog/guarded_settings.h"
 #include "sql/catalog/rights.h"
 #include "sql/catalog/snapshot_rights.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/settings/stored_defaults.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql {
 
@@ -268,7 +268,8 @@ absl::Status SetAsUser(const Frame& frame, const std::string& name,
   const std::string former = settings.effects().user;
   RETURN_IF_ERROR(settings.Set(name, values, local));
   // A pool resets both settings after each client.
-  if (values || settings.effects().user != former) RETURN_IF_ERROR(AuditIdentity(frame, name));
+  if (values || settings.effects().user != former)
+    RETURN_IF_ERROR(frame.session().observer->AfterIdentityChange(frame, name));
   const bool is_login = frame.user() == frame.login_user() || frame.stored_catalog() == nullptr;
   settings.ShowSuperuser(
       is_login ? !frame.session().login.limited : Rights(frame.catalog()).is_superuser(), local);

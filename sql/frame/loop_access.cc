@@ -18,6 +18,7 @@
 #include "sql/exec/step.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/passing_rows.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transaction/route.h"
 #include "sql/migration/build_keys.h"
 #include "txn/gateway/sorted_rows.h"

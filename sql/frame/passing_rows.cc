@@ -23,6 +23,8 @@
 #include "sql/exec/moved_rows.h"
 #include "sql/exec/stream_events.h"
 #include "sql/expression/evaluate.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/migration/build_keys.h"
 #include "sql/migration/migration.h"
 #include "sql/migration/new_row_notes.h"

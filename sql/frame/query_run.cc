@@ -19,10 +19,11 @@
 #include "sql/catalog/standby_errors.h"
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/functions/object_lookup.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
+#include "sql/frame/replayer.h"
 #include "sql/frame/routine_call.h"
 #include "sql/frame/transaction/readers/query_snapshot_reader.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/migration/build_keys.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/partition_tree.h"
@@ -276,8 +277,8 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     run->frame_.HideWritesFromCallers();
     if (plan.needs_read_point) run->frame_.read_point_ = transaction.TakeReadPoint();
   }
-  if (UsesAuditedTable(run->frame_, plan))
-    CO_RETURN_IF_ERROR(co_await AuditQuery(&run->frame_, &plan));
+  if (auto admission = session.observer->AdmitPlan(&run->frame_, &plan))
+    CO_RETURN_IF_ERROR(co_await *std::move(admission));
   if (NeedsRoles(plan, run->frame_)) {
     CO_RETURN_IF_ERROR(co_await run->frame_.UseCatalogWithRoles());
   }

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/identity.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/syntax/feature_names.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
@@ -56,7 +56,8 @@ absl::Status RoutineSettings::Apply() {
     RETURN_IF_ERROR(session_.settings.Set(name, values, /*local=*/true));
     applied_.push_back(name);
     if (name == "session_authorization") applied_.emplace_back("role");  // It resets that too.
-    if (applied_.back() == "role") RETURN_IF_ERROR(AuditIdentity(frame_, name));
+    if (applied_.back() == "role")
+      RETURN_IF_ERROR(frame_.session().observer->AfterIdentityChange(frame_, name));
   }
   session_.ApplySettings();
   return absl::OkStatus();

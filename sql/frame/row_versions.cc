@@ -10,6 +10,8 @@
 #include "runtime/status_macros.h"
 #include "runtime/time.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/rows/row_codec.h"
 #include "sql/rows/writer_tag.h"

@@ -17,6 +17,7 @@
 #include "sql/frame/routine_call.h"
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/attempt_cursors.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/types/error.h"
 #include "sql/types/stack_depth.h"
 

@@ -8,9 +8,16 @@
 #include "runtime/executor.h"
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/frame/replayer.h"
+#include "sql/frame/session_sequences.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/history_settings.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/channels.h"
+#include "sql/frame/transaction/route.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
 
@@ -30,16 +37,42 @@ absl::Status ConfirmIsolation(const SessionState& session, const std::string& na
 
 }  // namespace
 
+struct SessionState::Parts {
+  explicit Parts(SessionState* session)
+      : channels(&session->database.coordination().notifications(),
+                 session->database.world().node().value(), session->scope.database()),
+        block(&session->database, &session->settings, &session->record),
+        locks(&session->database.coordination().advisory_locks()),
+        replayer(session) {}
+
+  SessionChannels channels;
+  TransactionBlock block;
+  HeldLocks locks;
+  SessionSequences sequences;
+  Replayer replayer;
+};
+
 SessionState::SessionState(LoopShared* shared, SessionRecord identity, TableId database_id,
                            std::vector<std::string> aliases)
     : database(*shared),
       database_aliases(std::move(aliases)),
       is_guest(identity.process_id != 0),
       record(std::move(identity)),
-      scope(database_id) {
+      scope(database_id),
+      inputs{database.world().random().Fork()},
+      tally{database.counts()},
+      parts(std::make_unique<Parts>(this)),
+      channels(parts->channels),
+      block(parts->block),
+      locks(parts->locks),
+      sequences(parts->sequences),
+      replayer(parts->replayer) {
   if (!is_guest) record.process_id = database.Register(&record);
   settings.Fix("session_authorization", record.user);
-  RefreshStandby();
+  const Services& services = database.services();
+  observer = services.observer->ObserveSession();
+  hooks.reserve(services.session_hooks.size());
+  for (const auto make : services.session_hooks) hooks.push_back(make(this));
 }
 
 SessionState::~SessionState() {
@@ -106,9 +139,17 @@ absl::Status SessionState::CheckSetConfig(const std::string& name,
                                                   : absl::OkStatus();
 }
 
+void SessionState::NoteCatalog(const Catalog& catalog) const {
+  for (const auto& service : hooks) service->NoteCatalog(catalog);
+}
+
 runtime::Task<void> SessionState::ReleaseLocks() {
   if (block.transaction() == nullptr) locks.EndTransaction();
   return locks.Flush();
+}
+
+absl::Status SessionState::StayHome() const {
+  return route != nullptr ? route->StayHome() : absl::OkStatus();
 }
 
 std::string SessionState::TemporarySchema() {
@@ -120,15 +161,12 @@ std::string SessionState::TemporarySchema() {
 
 // --- The mode of transactions ---
 
-void SessionState::NoteStandby(const Catalog& catalog) {
-  if (catalog.version() <= standby_version) return;
-  standby_version = catalog.version();
-  on_standby = catalog.is_standby();
+Isolation SessionState::isolation() const {
+  return block.open() ? block.isolation() : default_isolation();
 }
 
-void SessionState::RefreshStandby() {
-  VersionedCatalog& catalogs = database.catalogs();
-  if (catalogs.LastKnownVersion() > standby_version) NoteStandby(*catalogs.LastKnown());
+bool SessionState::read_only() const {
+  return block.open() ? block.read_only() : default_read_only();
 }
 
 Isolation SessionState::IsolationFor(Isolation named) const {

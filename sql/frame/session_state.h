@@ -9,30 +9,38 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "runtime/task.h"
 #include "runtime/time.h"
-#include "sql/coordination/held_locks.h"
 #include "sql/expression/row_addresses.h"
 #include "sql/frame/command_runner.h"
-#include "sql/frame/replayer.h"
+#include "sql/frame/observer.h"
 #include "sql/frame/seeded_random.h"
-#include "sql/frame/session_sequences.h"
+#include "sql/frame/session_hooks.h"
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/settings/settings.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/frame/transaction/channels.h"
-#include "sql/frame/transaction/route.h"
+#include "sql/frame/shared/session_record.h"
+#include "sql/frame/shared/statement_counts.h"
 #include "sql/frame/transaction/step_inputs.h"
-#include "sql/frame/transaction/transaction_block.h"
 #include "sql/frame/validity.h"
+#include "sql/plan/isolation.h"
 #include "txn/gateway/timeline.h"
+#include "txn/kernel/transaction_id.h"
 
 namespace sql {
+
+class HeldLocks;
+class LoopShared;
+class Replayer;
+class Route;
+class SessionChannels;
+class SessionSequences;
+class TransactionBlock;
+struct SqlTransactionOptions;
 
 struct SessionState {
   // Lists the session among those of the node, until it is destroyed. An `identity` that has a
@@ -53,6 +61,9 @@ struct SessionState {
   // Returns the name of the session's temporary schema, which it chooses on the first call.
   std::string TemporarySchema();
 
+  // Shows the catalog to the `hooks`.
+  void NoteCatalog(const Catalog& catalog) const;
+
   // Releases the advisory locks whose scope has ended. Call it before the client is answered.
   runtime::Task<void> ReleaseLocks();
 
@@ -62,13 +73,9 @@ struct SessionState {
   Isolation IsolationFor(Isolation named) const;
   Isolation default_isolation() const { return IsolationFor(settings.effects().isolation); }
   // These two describe the open block, or else the next transaction.
-  Isolation isolation() const { return block.open() ? block.isolation() : default_isolation(); }
-  bool read_only() const { return block.open() ? block.read_only() : default_read_only(); }
+  Isolation isolation() const;
+  bool read_only() const;
   bool default_read_only() const { return settings.effects().read_only || on_standby; }
-  // Sets `on_standby`, unless the session has seen a later catalog.
-  void NoteStandby(const Catalog& catalog);
-  // The same with the newest catalog that the loop knows.
-  void RefreshStandby();
   // The options for a single query that only reads.
   SqlTransactionOptions ReadOptions() const;
   SqlTransactionOptions WriteOptions();
@@ -90,13 +97,12 @@ struct SessionState {
   size_t omission_notice = 0;  // The position of the notice that says that warnings are missing.
   int query_runs = 0;          // The number of running queries and open cursors.
   // The session has its own random stream, because a statement may compute beside the loop.
-  StepInputs inputs{database.world().random().Fork()};
-  SessionChannels channels{&database.coordination().notifications(),
-                           database.world().node().value(), scope.database()};
+  StepInputs inputs;
 
-  // Whether the cluster was a standby when the request began, and the catalog version that said so.
+  // Whether the cluster was a standby when the request began. The session may only read then. One
+  // of the `hooks` keeps this up to date, unless the session is the one that writes on a standby.
   bool on_standby = false;
-  uint64_t standby_version = 0;
+  bool writes_on_standby = false;
 
   // The client's current request. Inner statements add to it, and only the Session resets it.
   struct Request {
@@ -115,7 +121,7 @@ struct SessionState {
   // Set while a statement runs that may be forwarded, or has been (forwarding.h).
   Route* route = nullptr;
   // Call this before the statement uses something that only the session's own node has.
-  absl::Status StayHome() const { return route != nullptr ? route->StayHome() : absl::OkStatus(); }
+  absl::Status StayHome() const;
 
   // What the session has learned about the role that logged in (identity.h).
   struct Login {
@@ -134,25 +140,22 @@ struct SessionState {
   PresentRights present_rights;
   Validity validity;
 
-  // What the session has put into the audit trail (auditing.h).
-  struct Audited {
-    uint64_t changes = 0;              // Their number, which orders the records of a transaction.
-    std::set<std::string> reads = {};  // Digests, so that a retry records no read again.
-  };
-  Audited audited;
-
   // The age of the last transaction, if it was aborted. A retry in this session inherits the age,
   // so it eventually wins under wound-wait.
   std::optional<txn::Age> lost_age;
   std::optional<runtime::Timestamp> last_commit;
   std::optional<txn::TransactionId> last_transaction;
   std::vector<txn::TimelineStep> timeline;  // The steps of the last commit that recorded them.
-  StatementTally tally{database.counts()};
+  StatementTally tally;
 
-  TransactionBlock block{&database, &settings, &record};
-  HeldLocks locks{&database.coordination().advisory_locks()};
-  SessionSequences sequences;
-  Replayer replayer{this};
+  // The owner of the parts below. Include the header of each part that you use.
+  struct Parts;
+  const std::unique_ptr<Parts> parts;
+  SessionChannels& channels;    // transaction/channels.h
+  TransactionBlock& block;      // transaction/transaction_block.h
+  HeldLocks& locks;             // sql/coordination/held_locks.h
+  SessionSequences& sequences;  // session_sequences.h
+  Replayer& replayer;           // replayer.h
 
   // The Session sets this before the first statement.
   CommandRunner* commands = nullptr;
@@ -160,6 +163,10 @@ struct SessionState {
   std::string server_address;  // Where the client has connected. Empty without a TCP connection.
   std::optional<SeededRandom> seeded;  // Only random() uses it, so UUIDs stay unique.
   RowAddresses row_addresses;
+
+  // The services' parts of the session. The constructor makes them last, and they never change.
+  std::unique_ptr<SessionObserver> observer;
+  std::vector<std::unique_ptr<SessionHooks>> hooks;
 };
 
 }  // namespace sql

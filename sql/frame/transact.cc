@@ -7,13 +7,15 @@
 #include <utility>
 
 #include "runtime/status_macros.h"
-#include "sql/catalog/client_write_id.h"
-#include "sql/catalog/standby_errors.h"
-#include "sql/frame/auditing.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/diagnosis.h"
+#include "sql/frame/replayer.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/running_step.h"
+#include "sql/frame/session_sequences.h"
 #include "sql/frame/stopped_writes.h"
+#include "sql/frame/transaction/route.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/frame/trigger_calls.h"
 #include "sql/types/error.h"
 #include "txn/gateway/write_buffer.h"
@@ -51,16 +53,12 @@ void CountTransactionEnd(SessionState* session, bool committed) {
                         &tally.counts.transactions());
 }
 
-// SB-READ-ONLY. A transaction that began before the cluster became a standby is not read-only. The
-// node may not know of that change yet, so the commit checks the catalog at its timestamp too.
 absl::Status AdmitWritesToCommit(SqlTransaction* transaction, SessionState* session) {
   const txn::WriteBuffer* const writes = transaction->writes();
   if (writes == nullptr || writes->empty()) return absl::OkStatus();
-  if (session->standby_version == UINT64_MAX) return absl::OkStatus();  // It is the standby's job.
   RETURN_IF_ERROR(CheckWritesNotStopped(session->settings));
-  transaction->Use(kClientWriteId);
-  session->NoteStandby(*session->database.catalogs().LastKnown());
-  return session->on_standby ? RefusedOnStandby("COMMIT") : absl::OkStatus();
+  for (const auto& service : session->hooks) RETURN_IF_ERROR(service->BeforeCommit(transaction));
+  return absl::OkStatus();
 }
 
 Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
@@ -87,7 +85,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
   if (timestamp.has_value()) {
     session.last_commit = timestamp;
     session.request.lasting = true;
-    AuditAfterCommit(&session);
+    session.observer->AfterCommit();
     session.database.sizes().NoteCommit(changes);
   }
   co_return absl::OkStatus();

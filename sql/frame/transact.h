@@ -10,6 +10,8 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/transaction/block_log.h"
+#include "sql/frame/transaction/sql_transaction.h"
 
 namespace sql {
 

@@ -4,6 +4,7 @@
 
 #include "sql/expression/row_addresses.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/plan/rewrites.h"
 
 namespace sql {

@@ -41,14 +41,6 @@ constexpr size_t kJobsOfAllUsersMax = 64;
 // From this run on, every error is final.
 constexpr int64_t kRunsMax = 100;
 
-// Such a job runs until it is cancelled, so it neither waits for a place on its node nor takes one.
-bool IsEndless(const JobRecord& job) {
-  return job.spec.kind == "subscription" || job.spec.kind == "standby";
-}
-
-// Such a job is never slowed: it must keep up with another cluster, or clients wait for its end.
-bool IsUrgent(const JobRecord& job) { return IsEndless(job) || job.spec.kind == "promotion"; }
-
 Task<absl::StatusOr<bool>> NeedsRunner(Jobs* jobs, const JobRecord* job) {
   if (!job->attached && job->state == JobState::kPaused) co_return false;
   co_return co_await HasLeaseEnded(&jobs->gateway(), &jobs->truetime(), job->lease, kJobTerms);
@@ -175,6 +167,11 @@ void JobRunner::Wake() const {
   loop_.Post([woken = woken_] { woken->Set(); });
 }
 
+bool JobRunner::IsEndless(const JobRecord& job) const {
+  const auto kind = kinds_.find(job.spec.kind);
+  return kind != kinds_.end() && kind->second.endless;
+}
+
 // The polls read only the newest commit of the first shard, so that an idle host rests (PX-REST).
 Task<void> JobRunner::PollForever() {
   for (;;) {
@@ -261,11 +258,11 @@ Task<void> JobRunner::Adopt(JobId id) {
 Task<void> JobRunner::Drive(JobRun* run) {
   runtime::Account account(runtime::Priority::kJob);
   runtime::CancelScope body(&scope_.cancel_scope());
-  if (!IsUrgent(run->record())) body.set_account(&account);
+  const JobKind& kind = kinds_.at(run->spec().kind);
+  if (!kind.urgent) body.set_account(&account);
   runtime::TaskScope reports(loop_, &scope_.cancel_scope());
   reports.Spawn(KeepReporting(run, &body));
-  absl::StatusOr<std::string> result =
-      co_await runtime::Under(&body, RunOrCleanUp(&kinds_.at(run->spec().kind), run));
+  absl::StatusOr<std::string> result = co_await runtime::Under(&body, RunOrCleanUp(&kind, run));
   if (!result.ok() && body.cancelled()) result = absl::CancelledError("the run was stopped");
   co_await reports.Close();
   if (!result.ok() && !absl::IsCancelled(result.status())) {

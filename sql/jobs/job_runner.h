@@ -28,6 +28,10 @@ struct JobKind {
   std::function<runtime::Task<absl::StatusOr<std::string>>(JobRun*)> run;
   // Undoes the work of a job that has failed or was cancelled. It may be null.
   std::function<runtime::Task<absl::Status>(JobRun*)> clean_up = nullptr;
+  // The job runs until it is cancelled, so it neither waits for a place on its node nor takes one.
+  bool endless = false;
+  // The job is never slowed: it must keep up with another cluster, or clients wait for its end.
+  bool urgent = false;
 };
 
 class JobRunner {
@@ -42,6 +46,7 @@ class JobRunner {
   runtime::Task<void> Close() { return scope_.Close(); }
 
  private:
+  bool IsEndless(const JobRecord& job) const;
   runtime::Task<void> PollForever();
   runtime::Task<absl::Status> Poll();
   runtime::Task<absl::Status> PollSchedules();

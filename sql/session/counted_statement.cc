@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "sql/frame/run_statement.h"
+#include "sql/frame/shared/loop_shared.h"
 
 namespace sql {
 

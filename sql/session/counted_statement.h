@@ -14,6 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "sql/frame/bound_statement.h"
 #include "sql/frame/results/result_sink.h"
 #include "sql/frame/session_state.h"
 

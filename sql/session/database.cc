@@ -13,19 +13,14 @@
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
-#include "sql/changes/slot_keeper.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/results/held_results.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/learned_locks_keeper.h"
 #include "sql/frame/shared/loop_shared.h"
-#include "sql/session/check_job.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_jobs.h"
 #include "sql/session/vector_rebalancer.h"
-#include "sql/standby/lag_watch.h"
-#include "sql/standby/promotion.h"
-#include "sql/system/session_builtins.h"
 
 namespace sql {
 
@@ -99,22 +94,18 @@ Task<absl::Status> CheckRoomUnder(Database* database, const SessionLimit* limit)
 }  // namespace
 
 Database::Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-                   ClusterServices* cluster, const DatabaseOptions& options)
+                   ClusterServices* cluster, Services services, const DatabaseOptions& options)
     : core_(std::make_unique<LoopShared>(
-          world, truetime, gateway, cluster,
-          cluster != nullptr ? &cluster->builtins() : &SessionBuiltins(), options,
+          world, truetime, gateway, cluster, std::move(services), options,
           options.primary != nullptr ? &options.primary->core() : nullptr,
-          std::bind_front(&DropTemporarySchema, this))),
-      slot_keeper_(options.primary == nullptr ? std::make_unique<changes::SlotKeeper>(core_.get())
-                                              : nullptr) {
-  if (JobRunner* const runner = core_->job_runner()) {
-    RegisterStatementJobs(this, runner);
-    RegisterCheckJob(this, runner);
-    standby::RegisterPromotionJob(core_.get());
-  }
+          std::bind_front(&DropTemporarySchema, this))) {
   rebalancer_ = std::make_unique<VectorRebalancer>(core_.get());
   if (options.primary != nullptr) return;
-  lag_watch_ = std::make_unique<standby::LagWatch>(core_.get());
+  JobRunner* const runner = core_->job_runner();
+  RegisterStatementJobs(this, runner);
+  for (const ServiceJob& job : core_->services().jobs)
+    runner->Register(std::string(job.kind), job.make(this));
+  for (const auto start : core_->services().background) background_.push_back(start(this));
   learned_locks_keeper_ =
       std::make_unique<LearnedLocksKeeper>(world, gateway, &core_->shared().learned_locks());
 }
@@ -131,8 +122,7 @@ Task<void> Database::Close() {
   part.sizes = nullptr;
   part.gateway = nullptr;
   if (learned_locks_keeper_ != nullptr) co_await learned_locks_keeper_->Close();
-  if (lag_watch_ != nullptr) co_await lag_watch_->Close();
-  if (slot_keeper_ != nullptr) co_await slot_keeper_->Close();
+  for (size_t left = background_.size(); left > 0; --left) co_await background_[left - 1]->Close();
   co_await core_->long_texts().Close();
   co_await core_->sizes().Close();
   if (StatisticsKeeper* const keeper = core_->own_keeper()) co_await keeper->Close();
@@ -212,6 +202,8 @@ Task<absl::Status> Database::CheckConnectionLimits(const Catalog* catalog, const
 }
 
 const DatabaseOptions& Database::options() const { return core_->options(); }
+
+const Services& Database::services() const { return core_->services(); }
 
 Task<bool> Database::CancelStatement(int32_t process_id) {
   return core_->shared().Signal(process_id, SessionSignal::kCancel);

@@ -19,6 +19,7 @@
 #include "runtime/time.h"
 #include "sql/catalog/object.h"
 #include "sql/frame/shared/database_options.h"
+#include "sql/frame/shared/services.h"
 #include "sql/types/datum.h"
 
 namespace runtime {
@@ -40,19 +41,11 @@ class VectorRebalancer;
 struct CountedLogin;
 struct SessionOptions;
 
-namespace changes {
-class SlotKeeper;
-}
-
-namespace standby {
-class LagWatch;
-}
-
 class Database {
  public:
-  // `cluster` may be null.
+  // `cluster` may be null. All Databases of a node take the same `services`.
   Database(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-           ClusterServices* cluster, const DatabaseOptions& options);
+           ClusterServices* cluster, Services services, const DatabaseOptions& options);
   ~Database();
   Database(const Database&) = delete;
   Database& operator=(const Database&) = delete;
@@ -68,9 +61,10 @@ class Database {
   // Cancels the running statement of a session on any loop. False if there is no such session.
   runtime::Task<bool> CancelStatement(int32_t process_id);
 
-  // These two may be called on any loop.
+  // These three may be called on any loop.
   runtime::Executor* loop() const { return loop_; }
   const DatabaseOptions& options() const;
+  const Services& services() const;
 
   // All sessions must have been destroyed before this call.
   runtime::Task<void> Close();
@@ -90,9 +84,8 @@ class Database {
 
   runtime::Executor* const loop_ = &runtime::Executor::Current();
   const std::unique_ptr<LoopShared> core_;
-  const std::unique_ptr<changes::SlotKeeper> slot_keeper_;    // Null unless it is the primary.
-  std::unique_ptr<LearnedLocksKeeper> learned_locks_keeper_;  // Likewise.
-  std::unique_ptr<standby::LagWatch> lag_watch_;              // Likewise.
+  std::vector<std::unique_ptr<BackgroundWork>> background_;   // Empty unless it is the primary.
+  std::unique_ptr<LearnedLocksKeeper> learned_locks_keeper_;  // Null unless it is the primary.
   std::unique_ptr<VectorRebalancer> rebalancer_;
   std::vector<std::weak_ptr<const CountedLogin>> counted_logins_;
 };

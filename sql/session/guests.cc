@@ -14,6 +14,9 @@
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/session_sequences.h"
+#include "sql/frame/transaction/route.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/session/session_account.h"
 #include "txn/gateway/enclosure.h"
 
@@ -150,7 +153,7 @@ Task<absl::StatusOr<BoundStatement>> Guests::Visit::Prepare() {
   CO_RETURN_IF_ERROR(forward::Decode(request_.session(), &session_));
   forward::Decode(request_.draws(), &session_);
   session_.request.wants_timeline = request_.wants_timeline();
-  session_.NoteStandby(*session_.database.catalogs().LastKnown());
+  session_.NoteCatalog(*session_.database.catalogs().LastKnown());
   session_.lost_age.reset();
   session_.timeline.clear();
   for (const std::string& id : request_.ids()) {

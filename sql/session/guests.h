@@ -16,6 +16,7 @@
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "sql/frame/forward_coding.h"
+#include "sql/frame/shared/loop_shared.h"
 
 namespace sql {
 

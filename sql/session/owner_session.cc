@@ -5,6 +5,8 @@
 
 #include "runtime/status_macros.h"
 #include "sql/catalog/privileges.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/session/session.h"
 #include "sql/session/statement_jobs.h"
 

@@ -8,6 +8,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/transact.h"
 #include "sql/rows/row_codec.h"
 #include "storage/coding.h"

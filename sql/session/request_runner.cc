@@ -5,12 +5,10 @@
 #include <utility>
 #include <variant>
 
-#include "runtime/deadline.h"
 #include "runtime/done.h"
 #include "runtime/status_macros.h"
-#include "sql/changes/replication_commands.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/exec/spill/statement_heap.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/diagnosis.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/running_step.h"
@@ -19,6 +17,7 @@
 #include "sql/frame/shared/error_names.h"
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/timeout_scope.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/session/counted_statement.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/error.h"
@@ -125,7 +124,8 @@ Task<absl::Status> RequestRunner::Bounds::CleanUpAndExplain(absl::Status status,
   if (has_looked) co_await watch_.Close();
   if (!session_.locks.empty()) co_await session_.ReleaseLocks();
   if (status.ok()) co_return status;
-  AuditRefusal(Frame(&runner_.base_, statement_), status).IgnoreError();  // This node is its home.
+  // This node is the statement's home.
+  session_.observer->AfterError(Frame(&runner_.base_, statement_), status).IgnoreError();
   // Report the reason for the cancellation, which is clearer than the interrupted call's error. An
   // unknown commit outcome must still be reported as unknown.
   if (scope_.cancelled() && !absl::IsUnknown(status)) {
@@ -146,14 +146,15 @@ RequestRunner::RequestRunner(SessionState* session, SessionCommands* commands)
 void RequestRunner::TakeDefaults(const Catalog* catalog) {
   lacks_defaults_ = catalog == nullptr;
   if (lacks_defaults_) return;
-  session_.NoteStandby(*catalog);
+  session_.NoteCatalog(*catalog);
   for (ErrorReport& warning : ApplyStoredDefaults(*catalog, session_.scope.database(),
                                                   session_.record.user, &session_.settings)) {
     session_.notices.push_back(std::move(warning));
   }
   session_.ApplySettings();
   // A client's option or a stored default may have set the role.
-  if (base_.user() != session_.record.user) AuditIdentity(base_, "role").IgnoreError();
+  if (base_.user() != session_.record.user)
+    session_.observer->AfterIdentityChange(base_, "role").IgnoreError();
 }
 
 // SET, SHOW and reads of the past work without the newest catalog, so they do not wait for it.
@@ -180,20 +181,13 @@ Task<absl::Status> RequestRunner::CatchUpOnDefaults(const ParsedText* statements
   co_return absl::OkStatus();
 }
 
-Task<void> RequestRunner::LookForPromotion() {
-  // Reads of the past go on while the newest catalog is out of reach.
-  constexpr runtime::Duration kWaitMax = std::chrono::seconds(1);
-  VersionedCatalog& catalogs = session_.database.catalogs();
-  const absl::StatusOr<CatalogLease> newest =
-      co_await runtime::WithTimeout(kWaitMax, catalogs.NewestOrKept());
-  if (newest.ok()) session_.NoteStandby(*newest->catalog);
-}
-
 // --- Texts ---
 
 Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   BeginStatement(text);
-  if (session_.on_standby) co_await LookForPromotion();
+  for (const auto& service : session_.hooks) {  // The list never changes.
+    if (auto wait = service->BeforeRun()) co_await *std::move(wait);
+  }
   StatementLog log(&session_, commands_, text);
   absl::StatusOr<ClientText> read = ClientText();
   if (text.size() <= kLongText && !lacks_defaults_) {
@@ -217,16 +211,17 @@ Task<absl::Status> RequestRunner::Run(std::string text, ResultSink* sink) {
   co_return status;
 }
 
-Task<absl::Status> RequestRunner::RunReplicationCommand(std::string text, ResultSink* sink) {
+Task<absl::Status> RequestRunner::RunProtocolCommand(const ProtocolCommands* commands,
+                                                     std::string text, ResultSink* sink) {
   BeginStatement(text);
   // A stream may run for days, but it is no transaction.
   if (!session_.block.open()) session_.record.began = runtime::Timestamp::Min();
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
   running_ = &scope;
-  const absl::Status status = co_await runtime::Under(
-      &scope, changes::RunReplicationCommand(&base_, std::move(text), sink));
+  const absl::Status status =
+      co_await runtime::Under(&scope, commands->run(&base_, std::move(text), sink));
   running_ = nullptr;
-  AuditRefusal(base_, status).IgnoreError();  // No command is forwarded.
+  session_.observer->AfterError(base_, status).IgnoreError();  // No command is forwarded.
   if (!status.ok()) Fail();
   EndStatement();
   co_return status;
@@ -318,8 +313,10 @@ Task<absl::Status> RequestRunner::Execute(std::string portal, uint64_t rows_max,
   BeginStatement(prepared.text, *prepared.shown_bytes);
   if (portal.empty()) found->DateIfNew(session_.request.statement_start);
   runtime::MonotonicTime began = session_.request.began;
-  if (session_.on_standby) {
-    co_await LookForPromotion();
+  for (const auto& service : session_.hooks) {  // The list never changes.
+    auto wait = service->BeforeRun();
+    if (!wait) continue;
+    co_await *std::move(wait);
     began = runtime::Now();
   }
   std::shared_ptr<const BoundStatement> held = found->bound();
@@ -426,10 +423,10 @@ void RequestRunner::BeginStatement(absl::string_view text, size_t shown_bytes) {
     session_.tally.transaction.Clear();
     session_.row_addresses.Clear();
     session_.tally.wants_timeline = false;
-    session_.audited.reads.clear();
+    session_.observer->BeginTransaction();
     account_.BeginTransaction();
   }
-  session_.RefreshStandby();
+  for (const auto& service : session_.hooks) service->BeginRequest();
   session_.ApplySettings();
 }
 

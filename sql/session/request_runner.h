@@ -19,6 +19,7 @@
 #include "runtime/task.h"
 #include "sql/frame/catalog_names.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/services.h"
 #include "sql/session/session_account.h"
 #include "sql/session/statement_log.h"
 #include "sql/session/wait_watcher.h"
@@ -46,7 +47,8 @@ class RequestRunner {
   bool SyncAtOnce();
   void Cancel();
   // Cancel() ends such a command, but statement_timeout does not.
-  runtime::Task<absl::Status> RunReplicationCommand(std::string text, ResultSink* sink);
+  runtime::Task<absl::Status> RunProtocolCommand(const ProtocolCommands* commands, std::string text,
+                                                 ResultSink* sink);
 
   // The parts of a request, which the extended protocol puts together itself.
   void BeginStatement(absl::string_view text);
@@ -62,8 +64,6 @@ class RequestRunner {
 
   // The session views show the first `shown_bytes` of the text.
   void BeginStatement(absl::string_view text, size_t shown_bytes);
-  // On a standby, call it next. It finds out whether the cluster has been promoted.
-  runtime::Task<void> LookForPromotion();
   void EndStatement(runtime::MonotonicTime now = runtime::Now());
   void EndBatch();
 

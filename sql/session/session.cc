@@ -5,8 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/changes/replication_commands.h"
+#include "sql/catalog/builtins.h"
 #include "sql/commands/commands.h"
+#include "sql/expression/function_library.h"
 #include "sql/expression/functions/job_login.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/identity.h"
@@ -14,6 +15,7 @@
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/settings/settings.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/session/database.h"
 #include "sql/session/request_runner.h"
 #include "sql/types/error.h"
@@ -71,8 +73,11 @@ Session::~Session() = default;
 const absl::Status& Session::opened() const { return parts_->opened; }
 
 Task<absl::Status> Session::Run(std::string text, ResultSink* sink) {
-  if (parts_->replicates && changes::IsReplicationCommand(text)) {
-    return parts_->requests.RunReplicationCommand(std::move(text), sink);
+  if (parts_->replicates) {
+    for (const ProtocolCommands& commands : parts_->state.database.services().protocol_commands) {
+      if (commands.takes(text))
+        return parts_->requests.RunProtocolCommand(&commands, std::move(text), sink);
+    }
   }
   return parts_->requests.Run(std::move(text), sink);
 }
@@ -95,6 +100,10 @@ Task<absl::StatusOr<Type>> Session::FindType(uint32_t oid) {
   if (std::optional<Type> type = TypeOfOid(frame->catalog(), oid)) co_return *std::move(type);
   co_return SqlError(sqlstate::kUndefinedObject,
                      absl::StrCat("type with OID ", oid, " does not exist"));
+}
+
+const Function* Session::FindBuiltin(int64_t oid) const {
+  return parts_->state.database.services().builtins->functions->Find(oid);
 }
 
 Task<absl::Status> Session::Prepare(std::string name, std::string text,

@@ -42,6 +42,7 @@ namespace sql {
 class Catalog;
 class Database;  // Defined in database.h.
 class Frame;
+struct Function;
 
 // A login that counts against a connection limit, from Database::Admit() until its session ends.
 struct CountedLogin {
@@ -98,6 +99,8 @@ class Session {
 
   // Looks up a type in the current schema. Fails with 42704 if it does not exist.
   runtime::Task<absl::StatusOr<Type>> FindType(uint32_t oid);
+  // Looks up a function of Services::builtins. Returns null if none has this OID.
+  const Function* FindBuiltin(int64_t oid) const;
   // An empty `name` replaces the unnamed statement. kUnknown in `parameters` means "infer the
   // type".
   runtime::Task<absl::Status> Prepare(std::string name, std::string text,

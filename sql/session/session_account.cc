@@ -11,6 +11,8 @@
 #include "absl/strings/match.h"
 #include "runtime/done.h"
 #include "runtime/status_macros.h"
+#include "sql/coordination/held_locks.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/types/error.h"
 
 namespace sql {

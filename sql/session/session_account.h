@@ -21,6 +21,7 @@
 #include "runtime/task.h"
 #include "runtime/time.h"
 #include "sql/frame/session_state.h"
+#include "sql/frame/shared/node_shared.h"
 
 namespace sql {
 

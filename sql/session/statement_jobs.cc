@@ -12,6 +12,7 @@
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/privileges.h"
 #include "sql/frame/results/first_value.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/migration/expiry_schedules.h"
 #include "sql/print/names.h"
 #include "sql/session/range_walk.h"

@@ -13,8 +13,9 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/executor.h"
 #include "runtime/log.h"
-#include "sql/audit/audit_record.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/session/recorded_text.h"
 #include "sql/syntax/lexeme.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/format.h"
@@ -59,10 +60,10 @@ bool HideSecretArguments(SessionCommands* commands, std::string* text) {
 }  // namespace
 
 void StatementLog::Keep(absl::string_view text) {
-  AuditRecord shown{.event = {}, .statement = std::string(text)};
-  has_secret_ = HideSecretArguments(commands_, &shown.statement) || MentionsSecret(text);
-  if (MentionsSecret(text)) shown.Trim();  // The log hides secrets as the trail does.
-  text_ = std::move(shown.statement);
+  std::string shown(text);
+  has_secret_ = HideSecretArguments(commands_, &shown) || MentionsSecret(text);
+  if (MentionsSecret(text)) shown = RecordedStatement(std::move(shown));
+  text_ = std::move(shown);
 }
 
 void StatementLog::SetParameters(const std::vector<Type>& types, const Row& values) {

@@ -9,14 +9,15 @@
 #include "runtime/task.h"
 #include "runtime/task_scope.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/services.h"
 
 namespace sql::standby {
 
-class LagWatch {
+class LagWatch final : public BackgroundWork {
  public:
   explicit LagWatch(LoopShared* database);
 
-  runtime::Task<void> Close() { return scope_.Close(); }
+  runtime::Task<void> Close() override { return scope_.Close(); }
 
  private:
   runtime::Task<void> Run();

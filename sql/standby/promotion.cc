@@ -36,7 +36,6 @@ using runtime::Timestamp;
 
 namespace {
 
-constexpr char kPromotionJob[] = "promotion";
 constexpr char kForcedPromotion[] = "force";  // A forced promotion's job has these arguments.
 
 // A host of the first cluster counts as dead if it takes longer to connect or to answer. The limit
@@ -231,8 +230,8 @@ Task<absl::StatusOr<std::string>> RunPromotion(LoopShared* database, JobRun* run
 
 }  // namespace
 
-void RegisterPromotionJob(LoopShared* database) {
-  database->job_runner()->Register(kPromotionJob, {.run = std::bind_front(RunPromotion, database)});
+JobKind PromotionJobKind(Database* database) {
+  return {.run = std::bind_front(RunPromotion, &database->core()), .urgent = true};
 }
 
 Task<absl::StatusOr<JobId>> StartPromotion(LoopShared* database, bool force, std::string user) {

@@ -10,12 +10,16 @@
 #include "absl/status/statusor.h"
 #include "runtime/task.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/jobs/job_runner.h"
 #include "sql/jobs/jobs.h"
+#include "sql/session/database.h"
 
 namespace sql::standby {
 
+inline constexpr char kPromotionJob[] = "promotion";
+
 // `database` must be the node's primary one.
-void RegisterPromotionJob(LoopShared* database);
+JobKind PromotionJobKind(Database* database);
 
 // Fails with 55000 unless the cluster is a standby with a complete copy. With `force`, the job does
 // not wait for the first cluster. The caller checks the user's rights.

@@ -18,6 +18,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/subscription_rows.h"
 #include "sql/syntax/schema_statement.h"

@@ -8,6 +8,7 @@
 #include "absl/status/status.h"
 #include "runtime/task.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/transaction/block_log.h"
 
 namespace sql::subscriptions {
 

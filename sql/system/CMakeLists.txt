@@ -13,10 +13,8 @@ add_floor(
     job_control.cc
     large_objects.cc
     password_functions.cc
-    replication.cc
     schema_job.cc
     sequences.cc
-    session_builtins.cc
     session_facts.cc
     session_views.cc
     sizes.cc
@@ -31,13 +29,7 @@ add_floor(
     table_functions.cc
     relation_scans.cc
     search_functions.cc
-    check_functions.cc
-    audit_views.cc
-    subscription_views.cc
-    standby_functions.cc
     usage_views.cc
   FLOORS runtime txn sql/types sql/syntax sql/catalog sql/rows sql/expression sql/plan sql/exec
-         sql/check sql/roles sql/views sql/coordination sql/frame sql/commands sql/changes
-         sql/subscriptions sql/standby
-         sql/migration
+         sql/roles sql/views sql/coordination sql/frame sql/commands sql/migration
   PACKAGES absl::span absl::status absl::statusor absl::strings OpenSSL::Crypto crypt ZLIB::ZLIB)

@@ -8,6 +8,7 @@
 #include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_rows.h"
 

@@ -4,10 +4,12 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/coordination/coordination.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/cluster_sessions.h"
 #include "sql/frame/transaction/timeout_scope.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/view_rows.h"
 

@@ -13,6 +13,7 @@
 #include "sql/catalog/standby_errors.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/shared/cluster_sessions.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/system/system_tables.h"
 
 namespace sql {

@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/query_run.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/jobs/jobs.h"
 #include "sql/migration/expiry_schedules.h"
 #include "sql/plan/planner.h"

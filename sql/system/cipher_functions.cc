@@ -14,6 +14,7 @@
 #include "runtime/status_macros.h"
 #include "sql/expression/wrap.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/system/ciphers.h"
 #include "sql/system/pgp_message.h"
 #include "sql/system/system_tables.h"

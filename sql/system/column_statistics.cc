@@ -7,6 +7,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/rights.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/shared/stored_statistics.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_rows.h"

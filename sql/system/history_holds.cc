@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/history/history_keeper.h"
 #include "sql/system/system_tables.h"
 #include "sql/system/time_values.h"

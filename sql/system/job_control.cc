@@ -6,12 +6,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
-#include "sql/check/problems.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/services.h"
 #include "sql/jobs/jobs.h"
 #include "sql/migration/expiry_schedules.h"
-#include "sql/subscriptions/subscription_rows.h"
 #include "sql/syntax/schema_statement.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/system/schema_job.h"
@@ -37,6 +37,7 @@ Task<absl::Status> FillJobs(Frame* frame, ViewRows* rows) {
   CO_ASSIGN_OR_RETURN(const std::vector<JobRecord> jobs,
                       co_await frame->session().database.jobs().List());
   for (const JobRecord& job : jobs) {
+    const ServiceJob* const kind = frame->session().database.services().FindJob(job.spec.kind);
     rows->Add(
         {{"id", Number(job.id)},
          {"kind", Text(job.spec.kind)},
@@ -52,8 +53,7 @@ Task<absl::Status> FillJobs(Frame* frame, ViewRows* rows) {
          {"finished", TimestamptzValue(job.finished)},
          {"schedule", TextOrNull(job.schedule)},
          {"error", ErrorOfJob(job)},
-         // The result of a check has keys, which check_problems() shows to those who may see them.
-         {"result", job.spec.kind == check::kJobKind ? Datum() : TextOrNull(job.result)}});
+         {"result", kind != nullptr && kind->hides_result ? Datum() : TextOrNull(job.result)}});
   }
   co_return absl::OkStatus();
 }
@@ -82,12 +82,8 @@ Task<absl::StatusOr<Datum>> SteerJob(const Function*, Row arguments, Frame* fram
 Task<absl::StatusOr<Datum>> CancelJob(const Function*, Row arguments, Frame* frame) {
   Jobs& jobs = frame->session().database.jobs();
   CO_ASSIGN_OR_RETURN(const JobRecord job, co_await jobs.Find(arguments[0].integer()));
-  if (job.spec.kind == subscriptions::kSubscriptionJob && !job.ended()) {
-    co_return SqlError(
-        {.sqlstate = sqlstate::kDependentObjects,
-         .message = absl::StrCat("job ", job.id, " belongs to subscription ", job.spec.description),
-         .hint = "Use ALTER SUBSCRIPTION ... DISABLE."});
-  }
+  const ServiceJob* const kind = frame->session().database.services().FindJob(job.spec.kind);
+  if (kind != nullptr && kind->check_cancel != nullptr) CO_RETURN_IF_ERROR(kind->check_cancel(job));
   CO_RETURN_IF_ERROR(co_await jobs.Cancel(job.id));
   co_return VoidValue();
 }

@@ -3,6 +3,7 @@
 
 #include "sql/frame/frame.h"
 #include "sql/frame/transaction/large_object_calls.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_rows.h"
 #include "sql/views/view_rows.h"

@@ -13,6 +13,7 @@
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/system/ciphers.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"

@@ -12,6 +12,7 @@
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/rows/row_codec.h"
 #include "sql/system/system_tables.h"
 #include "sql/types/error.h"

@@ -6,6 +6,7 @@
 #include "sql/expression/functions/job_login.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "storage/coding.h"
 
 namespace sql {

@@ -11,6 +11,8 @@
 #include "sql/coordination/coordination.h"
 #include "sql/expression/functions/object_text.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/session_sequences.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/stopped_writes.h"
 #include "sql/frame/transaction/route.h"
 #include "sql/system/system_tables.h"

@@ -10,6 +10,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/history/snapshot_name.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/system/system_tables.h"

@@ -8,6 +8,7 @@
 #include "sql/commands/commands.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/setting_table.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/view_rows.h"

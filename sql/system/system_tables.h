@@ -1,4 +1,4 @@
-// The tables of this floor's functions and views, which SessionBuiltins() collects.
+// The tables of this floor's functions and views, which sql/assembly collects.
 #ifndef SQL_SYSTEM_SYSTEM_TABLES_H_
 #define SQL_SYSTEM_SYSTEM_TABLES_H_
 
@@ -12,12 +12,10 @@ FunctionEntries SequenceFunctions();
 FunctionEntries AdvisoryLockFunctions();
 FunctionEntries LargeObjectFunctions();
 FunctionEntries SizeFunctions();
-FunctionEntries ReplicationFunctions();
 FunctionEntries HoldFunctions();
 FunctionEntries ExtensionFunctions();
 FunctionEntries JobFunctions();
 FunctionEntries BulkFunctions();
-FunctionEntries CheckFunctions();
 FunctionEntries SearchFunctions();
 FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();
@@ -29,12 +27,8 @@ FunctionEntries TcnFunctions();
 FunctionEntries TablefuncFunctions();
 FunctionEntries PgstattupleFunctions();
 FunctionEntries PrewarmFunctions();
-FunctionEntries AmcheckFunctions();
 FunctionEntries SessionFactFunctions();
 FunctionEntries PasswordFunctions();
-FunctionEntries AuditFunctions();
-FunctionEntries StandbyFunctions();
-FunctionEntries RecoveryFunctions();
 FunctionEntries UsageFunctions();
 FunctionEntries StatisticsFunctions();
 FunctionEntries XmlQueryFunctions();
@@ -43,7 +37,6 @@ FunctionEntries CipherFunctions();
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();
 SystemViews LargeObjectViews();
-SystemViews ReplicationViews();
 SystemViews HoldViews();
 SystemViews ExtensionViews();
 SystemViews JobViews();
@@ -52,9 +45,6 @@ SystemViews SessionViews();
 SystemViews ActivityViews();
 SystemViews UsageViews();
 SystemViews ColumnStatisticsViews();
-SystemViews AuditViews();
-SystemViews StandbyViews();
-SystemViews SubscriptionViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

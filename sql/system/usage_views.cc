@@ -13,6 +13,7 @@
 #include "sql/catalog/oids.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/frame/shared/stored_statistics.h"
 #include "sql/frame/shared/usage_counts.h"
 #include "sql/rows/row_codec.h"

@@ -1,5 +1,5 @@
 // Builds the Builtins. Each floor with functions or system views extends those of the floor below:
-// this one, sql/system and server.
+// this one, sql/assembly and server.
 #ifndef SQL_VIEWS_CATALOG_BUILTINS_H_
 #define SQL_VIEWS_CATALOG_BUILTINS_H_
 

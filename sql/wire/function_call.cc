@@ -9,7 +9,6 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/frame/results/first_value.h"
-#include "sql/system/session_builtins.h"
 #include "sql/wire/conversation.h"
 
 namespace sql::wire {
@@ -46,7 +45,7 @@ Task<absl::Status> Conversation::CallAs(std::string name, ClientMessage message)
   if (message.dropped_bytes > 0) co_return TooLarge(message);
   const absl::StatusOr<FunctionCallMessage> call = ReadFunctionCall(message.body);
   if (!call.ok()) co_return channel_.End(call.status());
-  const Function* const function = SessionBuiltins().functions->Find(call->function);
+  const Function* const function = session_.FindBuiltin(call->function);
   if (function == nullptr || function->is_aggregate() || function->is_window()) {
     co_return SqlError(sqlstate::kUndefinedFunction,
                        absl::StrCat("function with OID ", call->function, " does not exist"));

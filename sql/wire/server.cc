@@ -14,10 +14,11 @@
 #include "runtime/status_macros.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
-#include "sql/audit/audit_trail.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
+#include "sql/frame/observer.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/services.h"
 #include "sql/session/database.h"
 #include "sql/types/error.h"
 #include "sql/wire/client_channel.h"
@@ -46,18 +47,15 @@ absl::Status InTime(absl::Status status) {
   return SqlError(sqlstate::kQueryCancelled, "canceling authentication due to timeout");
 }
 
-void AuditLogin(const Database& database, const SessionOptions& client, int32_t process_id,
-                const absl::Status& outcome) {
-  AuditTrail* const trail = database.options().audit;
-  if (trail == nullptr) return;
-  trail->NoteLogin({.event = {},
-                    .command = client.replication ? "REPLICATION" : "SQL",
-                    .user = client.user,
-                    .database = client.database,
-                    .client_address = client.client_address,
-                    .application_name = client.application_name,
-                    .process_id = process_id},
-                   outcome);
+void ReportLogin(const Database& database, const SessionOptions& client, int32_t process_id,
+                 const absl::Status& outcome) {
+  database.services().observer->AfterLogin({.user = client.user,
+                                            .database = client.database,
+                                            .client_address = client.client_address,
+                                            .application_name = client.application_name,
+                                            .process_id = process_id,
+                                            .replication = client.replication},
+                                           outcome);
 }
 
 }  // namespace
@@ -217,7 +215,7 @@ Task<absl::Status> ClientServer::LetIn(ClientChannel* channel, SessionOptions op
   options.client_address = channel->stream().peer();
   options.tls = channel->stream().tls();
   // Many clients leave when they are asked for a password, and come back with one.
-  if (!admitted.ok() && !channel->gone()) AuditLogin(database_, options, 0, InTime(admitted));
+  if (!admitted.ok() && !channel->gone()) ReportLogin(database_, options, 0, InTime(admitted));
   CO_RETURN_IF_ERROR(InTime(admitted));
   channel->MarkAuthenticated(options_.message_bytes_max);
   // Check for shutdown here, because a login that never waited has not noticed the cancellation.
@@ -251,7 +249,7 @@ Task<absl::Status> ClientServer::Converse(SessionLoop* loop, ClientChannel* chan
   Session session(loop->database, options);
   session.set_server_address(channel->stream().OwnAddress());
   const int32_t process_id = session.process_id();
-  AuditLogin(*loop->database, options, process_id, session.opened());
+  ReportLogin(*loop->database, options, process_id, session.opened());
   CO_RETURN_IF_ERROR(session.opened());
   for (const auto& [name, value] : session.TakeParameterStatus()) {
     channel->out().ParameterStatus(name, value);

@@ -18,7 +18,8 @@ add_library(fuzz_mutate_main OBJECT mutate_main.cc)
 target_link_libraries(fuzz_mutate_main PRIVATE isochron_compile isochron_warnings runtime)
 add_library(fuzzed_session STATIC fuzzed_session.cc ../sql/session/sql_cluster.cc
                                   ../txn/transaction_cluster.cc)
-target_link_libraries(fuzzed_session PUBLIC sql_session runtime_simulated PRIVATE isochron_warnings)
+target_link_libraries(fuzzed_session PUBLIC sql_assembly runtime_simulated
+                      PRIVATE isochron_warnings)
 make_cold(fuzz_mutate_main)
 make_cold(fuzzed_session)
 
@@ -30,5 +31,5 @@ add_isochron_fuzzer(row_file_fuzz LINK sql_rows MUTATIONS 2000)
 add_isochron_fuzzer(statement_fuzz LINK fuzzed_session MUTATIONS 2000)
 add_isochron_fuzzer(value_input_fuzz LINK sql_types MUTATIONS 5000)
 add_isochron_fuzzer(outside_text_fuzz LINK cli MUTATIONS 3000)
-add_isochron_fuzzer(publisher_fuzz LINK fuzzed_session sql_subscriptions_apply MUTATIONS 200)
+add_isochron_fuzzer(publisher_fuzz LINK fuzzed_session MUTATIONS 200)
 add_isochron_fuzzer(stored_record_fuzz LINK server MUTATIONS 3000)

@@ -23,11 +23,11 @@
 #include "runtime/dialer.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/assembly/assembly.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/session/database.h"
 #include "sql/session/session.h"
-#include "sql/subscriptions/apply/subscription_job.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/types/error.h"
 #include "sql/types/internal_error.h"
@@ -186,8 +186,7 @@ class Subscriber {
   Task<bool> Open() {
     database_ = std::make_unique<Database>(
         &cluster_.world(1), &cluster_.program(1)->truetime(), cluster_.gateway(1), nullptr,
-        DatabaseOptions{.dial = std::bind_front(DialMock, &script_)});
-    RegisterSubscriptionJob(database_.get());
+        AssembleServices(), DatabaseOptions{.dial = std::bind_front(DialMock, &script_)});
     session_ = std::make_unique<Session>(database_.get(), SessionOptions{});
     co_return session_->opened().ok();
   }

@@ -7,9 +7,9 @@
 #include <string>
 
 #include "server/node_builtins.h"
+#include "sql/audit/auditing.h"
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/function_rights.h"
-#include "sql/frame/auditing.h"
 
 namespace server {
 namespace {

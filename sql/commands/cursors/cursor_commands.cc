@@ -5,6 +5,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql {
 

@@ -17,6 +17,7 @@
 #include "sql/frame/run_statement.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/types/altered_types.h"
 #include "sql/types/error.h"
 

@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/attempt_cursors.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/types/error.h"
 
 namespace sql {

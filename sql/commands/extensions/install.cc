@@ -16,6 +16,7 @@
 #include "sql/commands/extensions/package.h"
 #include "sql/commands/extensions/script.h"
 #include "sql/expression/functions/identifier.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "runtime/world.h"
 #include "sql/catalog/extensions.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/syntax/parse.h"
 #include "sql/types/error.h"
 #include "sql/types/text/utf8.h"

@@ -17,6 +17,7 @@
 #include "sql/exec/trigger_call.h"
 #include "sql/expression/routine_function.h"
 #include "sql/frame/identity.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql::plpgsql {
 

@@ -10,9 +10,10 @@
 #include "runtime/status_macros.h"
 #include "sql/commands/interpreter/raise.h"
 #include "sql/commands/plpgsql/conditions.h"
-#include "sql/frame/auditing.h"
+#include "sql/coordination/held_locks.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/settings/exact_time.h"
+#include "sql/frame/transaction/transaction_block.h"
 
 namespace sql::plpgsql {
 
@@ -205,7 +206,8 @@ Task<absl::Status> Machine::Catch(absl::Status error) {
     error = co_await frame_.transaction()->Reconsider(std::move(error));
   }
   if (FindHandler(error)) {
-    if (absl::Status noted = AuditRefusal(frame_, error); !noted.ok()) error = std::move(noted);
+    absl::Status noted = frame_.session().observer->AfterError(frame_, error);
+    if (!noted.ok()) error = std::move(noted);
   }
   const auto handler = FindHandler(error);
   for (Scope& scope : scopes_) {

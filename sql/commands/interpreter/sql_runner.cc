@@ -16,6 +16,7 @@
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/procedure_call.h"
 #include "sql/syntax/secret_text.h"
 #include "sql/types/internal_error.h"

@@ -13,6 +13,7 @@
 #include "sql/frame/query_run.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/plan/bind/routine_aggregate.h"
 #include "sql/plan/sql_body.h"
 #include "sql/syntax/feature_names.h"

@@ -11,6 +11,7 @@
 #include "sql/catalog/privileges.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/transaction/large_object.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/syntax/schema_statement.h"
 
 namespace sql {

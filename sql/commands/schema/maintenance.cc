@@ -11,6 +11,7 @@
 #include "sql/define/named_objects.h"
 #include "sql/expression/functions/object_lookup.h"
 #include "sql/frame/shared/table_sampler.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/plan/bind/table_expression.h"
 #include "sql/plan/partition_tree.h"
 

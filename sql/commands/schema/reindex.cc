@@ -15,6 +15,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/transact.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/migration/stored_keys.h"
 #include "sql/plan/key_libraries.h"
 #include "sql/syntax/schema_statement.h"

@@ -31,7 +31,6 @@
 #include "sql/commands/schema/table_lock.h"
 #include "sql/exec/open_partitions.h"
 #include "sql/expression/routine_function.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/identity.h"
 #include "sql/frame/passing_rows.h"
 #include "sql/frame/query_run.h"
@@ -440,7 +439,7 @@ Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink
     CO_RETURN_IF_ERROR(
         co_await FireTruncateTriggers(frame, step.edit.truncated, Trigger::Timing::kAfter));
   }
-  CO_RETURN_IF_ERROR(AuditSchemaChange(*frame, step));
+  CO_RETURN_IF_ERROR(session.observer->AfterSchemaChange(*frame, step));
   if (const auto* const schema = syntax::CommandAs<syntax::CreateSchema>(*statement);
       schema != nullptr && !schema->elements.empty()) {
     CO_RETURN_IF_ERROR(

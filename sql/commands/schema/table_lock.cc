@@ -22,6 +22,7 @@
 #include "sql/frame/settings/search_path.h"
 #include "sql/frame/transact.h"
 #include "sql/frame/transaction/table_markers.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/rows/row_codec.h"
 #include "sql/syntax/resolved.h"
 #include "sql/types/error.h"

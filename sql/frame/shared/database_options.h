@@ -16,7 +16,6 @@
 
 namespace sql {
 
-class AuditTrail;
 class Database;
 class RowCounter;
 class TableShards;
@@ -39,7 +38,7 @@ struct SlowStatement {
 class ClusterServices {
  public:
   virtual ~ClusterServices() = default;
-  // They extend SessionBuiltins().
+  // They extend Services::builtins.
   virtual const Builtins& builtins() const = 0;
   // Names the regions that each step crossed, such as "us to eu", or has an empty text for it.
   virtual runtime::Task<std::vector<std::string>> Crossings(std::vector<txn::TimelineStep> steps) {
@@ -83,9 +82,7 @@ struct DatabaseOptions {
   bool enforce_rights = false;
   // A node that has run no statement for this time lets its schema lease end. 0 means never.
   runtime::Duration idle_after{};
-  // The node's part of the audit trail. If it is null, nothing is recorded.
-  AuditTrail* audit = nullptr;
-  // Connects subscriptions to their publishers. If it is null, none can be reached.
+  // Connects to servers outside the cluster. If it is null, none can be reached.
   runtime::Dialer dial = nullptr;
   // The folder with the control files and scripts of extensions. Empty if there is none.
   std::string extension_folder = {};

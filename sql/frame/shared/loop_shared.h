@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -24,6 +25,7 @@
 #include "sql/frame/shared/forwarder.h"
 #include "sql/frame/shared/long_texts.h"
 #include "sql/frame/shared/node_shared.h"
+#include "sql/frame/shared/services.h"
 #include "sql/frame/shared/statement_cache.h"
 #include "sql/frame/shared/statement_counts.h"
 #include "sql/frame/shared/temporary_schemas.h"
@@ -41,19 +43,20 @@ class LoopShared {
  public:
   // `primary` belongs to DatabaseOptions::primary.
   LoopShared(runtime::World* world, truetime::TrueTime* truetime, txn::Gateway* gateway,
-             ClusterServices* cluster, const Builtins* builtins, const DatabaseOptions& options,
+             ClusterServices* cluster, Services services, const DatabaseOptions& options,
              LoopShared* primary, TemporarySchemas::Dropper drop_schema)
       : world_(*world),
         truetime_(*truetime),
         gateway_(*gateway),
         cluster_(cluster),
+        services_(std::move(services)),
         options_(options),
         primary_(primary),
         shared_(primary != nullptr ? primary->shared_ : std::make_shared<NodeShared>(world)),
         own_part_(shared_->PartOfThisLoop()),
         long_texts_(world, options.workspace),
-        own_schema_lease_(MakeSchemaLease(builtins)),
-        catalogs_(world, gateway, truetime, schema_lease(), builtins, LeaseOverrun(world)),
+        own_schema_lease_(MakeSchemaLease()),
+        catalogs_(world, gateway, truetime, schema_lease(), builtins(), LeaseOverrun(world)),
         own_liveness_(primary == nullptr ? std::make_unique<NodeLiveness>(world, truetime, gateway)
                                          : nullptr),
         jobs_(world, truetime, gateway, &liveness(),
@@ -108,6 +111,7 @@ class LoopShared {
   RowIds& row_ids() { return shared_->row_ids(); }
   // Returns the provider of the cluster's system views, or null if there is none.
   ClusterServices* cluster() { return cluster_; }
+  const Services& services() const { return services_; }
   const DatabaseOptions& options() const { return options_; }
 
   // The best estimate of the current time. It carries no ordering guarantee. A time-unsafe node
@@ -141,13 +145,16 @@ class LoopShared {
   void Unregister(int32_t process_id) { own_part_.sessions.erase(process_id); }
 
  private:
+  const Builtins* builtins() const {
+    return cluster_ != nullptr ? &cluster_->builtins() : services_.builtins;
+  }
   void StartHistoryKeeper();
   static runtime::Duration LeaseOverrun(runtime::World* world) {
     return std::chrono::seconds(world->experiments().Without("SC-VERSIONED") ? 2 : 0);
   }
-  std::unique_ptr<SchemaLease> MakeSchemaLease(const Builtins* builtins) {
+  std::unique_ptr<SchemaLease> MakeSchemaLease() {
     if (primary_ != nullptr || LeaseOverrun(&world_) > runtime::Duration(0)) return nullptr;
-    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins,
+    return std::make_unique<SchemaLease>(&world_, &truetime_, &gateway_, builtins(),
                                          options_.idle_after);
   }
   std::unique_ptr<StatisticsKeeper> MakeKeeper() {
@@ -161,6 +168,7 @@ class LoopShared {
   truetime::TrueTime& truetime_;
   txn::Gateway& gateway_;
   ClusterServices* const cluster_;
+  const Services services_;
   const DatabaseOptions options_;
   LoopShared* const primary_;
   const std::shared_ptr<NodeShared> shared_;

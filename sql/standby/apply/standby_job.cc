@@ -10,6 +10,7 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/standby/apply/first_copy.h"
 #include "sql/standby/apply/key_writer.h"
 #include "sql/standby/source.h"
@@ -94,9 +95,8 @@ Task<absl::StatusOr<std::string>> RunStandbyJob(Database* database, JobRun* run)
 
 }  // namespace
 
-void RegisterStandbyJob(Database* database) {
-  database->core().job_runner()->Register(kStandbyJob,
-                                          {.run = std::bind_front(RunStandbyJob, database)});
+JobKind StandbyJobKind(Database* database) {
+  return {.run = std::bind_front(RunStandbyJob, database), .endless = true, .urgent = true};
 }
 
 }  // namespace sql::standby

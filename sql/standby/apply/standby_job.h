@@ -5,12 +5,13 @@
 #ifndef SQL_STANDBY_APPLY_STANDBY_JOB_H_
 #define SQL_STANDBY_APPLY_STANDBY_JOB_H_
 
+#include "sql/jobs/job_runner.h"
 #include "sql/session/database.h"
 
 namespace sql::standby {
 
 // `database` must be the node's primary one.
-void RegisterStandbyJob(Database* database);
+JobKind StandbyJobKind(Database* database);
 
 }  // namespace sql::standby
 

@@ -17,6 +17,7 @@
 #include "sql/catalog/inheritance.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/subscription_rows.h"

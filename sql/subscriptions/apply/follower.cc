@@ -17,6 +17,7 @@
 #include "runtime/task_scope.h"
 #include "sql/catalog/standby_id.h"
 #include "sql/exec/spill/row_store.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/subscriptions/message_fields.h"
 #include "sql/subscriptions/offered_tables.h"
 #include "sql/subscriptions/stream_reader.h"

@@ -1,6 +1,5 @@
 #include "sql/subscriptions/apply/following.h"
 
-#include <cstdint>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -34,7 +33,7 @@ Task<absl::Status> TransactFenced(const Following* following, const Following::W
   if (following->subscription.id == kStandbyId) {
     // No catalog makes this session read-only again.
     base->session().on_standby = false;
-    base->session().standby_version = UINT64_MAX;
+    base->session().writes_on_standby = true;
   }
   FirstValue unread;
   BlockStep step{.work = std::bind_front(TryFenced, following, work)};

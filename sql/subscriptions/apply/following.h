@@ -13,6 +13,7 @@
 #include "runtime/task.h"
 #include "sql/catalog/subscription.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/jobs/job_run.h"
 #include "sql/session/database.h"
 #include "sql/session/session.h"

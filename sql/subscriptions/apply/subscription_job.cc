@@ -216,9 +216,8 @@ Task<absl::Status> KeepFollowing(Database* database, JobRun* run, FollowerKind k
   co_return co_await subscription.Run();
 }
 
-void RegisterSubscriptionJob(Database* database) {
-  database->core().job_runner()->Register(kSubscriptionJob,
-                                          {.run = std::bind_front(RunSubscriptionJob, database)});
+JobKind SubscriptionJobKind(Database* database) {
+  return {.run = std::bind_front(RunSubscriptionJob, database), .endless = true, .urgent = true};
 }
 
 }  // namespace sql::subscriptions

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "runtime/task.h"
+#include "sql/jobs/job_runner.h"
 #include "sql/session/database.h"
 #include "sql/subscriptions/apply/applier.h"
 
@@ -25,8 +26,8 @@ struct FollowerKind {
 // Runs the job of a subscription or a standby. It returns an error only when the run must stop.
 runtime::Task<absl::Status> KeepFollowing(Database* database, JobRun* run, FollowerKind kind);
 
-// Registers the job of subscriptions. `database` must be the node's primary one.
-void RegisterSubscriptionJob(Database* database);
+// `database` must be the node's primary one.
+JobKind SubscriptionJobKind(Database* database);
 
 }  // namespace sql::subscriptions
 

@@ -13,6 +13,7 @@
 #include "sql/catalog/inheritance.h"
 #include "sql/exec/write/pending_checks.h"
 #include "sql/frame/run_statement.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/subscriptions/apply/first_copy.h"
 #include "sql/subscriptions/apply/subscription_metrics.h"
 #include "sql/types/error.h"

@@ -12,4 +12,4 @@ add_isochron_test(
     interrupted_changes_test.cc
     key_libraries_test.cc
     entry_sorter_test.cc
-  LINK sql_session runtime_simulated)
+  LINK sql_assembly runtime_simulated)

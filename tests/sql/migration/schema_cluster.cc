@@ -8,6 +8,7 @@
 #include "absl/strings/str_replace.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/assembly/assembly.h"
 #include "sql/catalog/key_space.h"
 #include "sql/exec/scan/scan_program.h"
 #include "tests/sql/session/sql_cluster.h"
@@ -37,7 +38,7 @@ Task<bool> Open(CatalogCluster* nodes, int node, TableShards* shards,
                 std::weak_ptr<Database>* database) {
   auto made = std::make_shared<Database>(
       &nodes->cluster().world(node), nodes->truetime(node), nodes->gateway(node), nullptr,
-      DatabaseOptions{.table_shards = shards, .spread_tables = true});
+      AssembleServices(), DatabaseOptions{.table_shards = shards, .spread_tables = true});
   *database = made;
   nodes->cluster().program(node)->scope().Spawn(
       txn::BeOwner(std::make_unique<std::shared_ptr<Database>>(made)));

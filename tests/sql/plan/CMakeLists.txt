@@ -8,7 +8,7 @@ add_isochron_test(
     clients_test.cc
     planner_story.cc
     scenario_test.cc
-  LINK sql_plan sql_system)
+  LINK sql_plan sql_assembly)
 target_compile_definitions(
   sql_plan_test
   PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""

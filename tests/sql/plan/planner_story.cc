@@ -10,10 +10,10 @@
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "sql/assembly/session_builtins.h"
 #include "sql/plan/bind/type_name.h"
 #include "sql/plan/explain.h"
 #include "sql/syntax/parse.h"
-#include "sql/system/session_builtins.h"
 #include "sql/types/error.h"
 
 namespace sql {

@@ -23,6 +23,7 @@ add_isochron_test(
     kept_cursors_test.cc
     logic_story.cc
     logic_test.cc
+    services_test.cc
     long_statements_test.cc
     portal_test.cc
     printed_views_test.cc
@@ -64,7 +65,7 @@ add_isochron_test(
     stored_bytes_test.cc
     transaction_ids_test.cc
     standby_mark_test.cc
-  LINK sql_session runtime_simulated workload)
+  LINK sql_assembly runtime_simulated workload)
 target_compile_definitions(
   sql_session_test
   PRIVATE "ISOCHRON_LOGIC=\"${logic}\""

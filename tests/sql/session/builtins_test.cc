@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
+#include "sql/assembly/session_builtins.h"
 #include "sql/catalog/key_space.h"
 #include "sql/expression/function_library.h"
 #include "sql/plan/system_view.h"
-#include "sql/system/session_builtins.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -8,11 +8,11 @@
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "sql/assembly/session_builtins.h"
 #include "sql/catalog/privileges.h"
 #include "sql/plan/definition_binder.h"
 #include "sql/plan/planner.h"
 #include "sql/syntax/parse.h"
-#include "sql/system/session_builtins.h"
 #include "sql/types/error.h"
 #include "sql/views/catalog_builtins.h"
 

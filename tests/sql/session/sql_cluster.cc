@@ -7,13 +7,14 @@
 #include "runtime/check.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "sql/assembly/assembly.h"
+#include "sql/assembly/session_builtins.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/run_statement.h"
 #include "sql/frame/shared/loop_shared.h"
 #include "sql/syntax/parse.h"
 #include "sql/syntax/text_template.h"
-#include "sql/system/session_builtins.h"
 #include "sql/types/format.h"
 #include "sql/views/catalog_builtins.h"
 
@@ -121,7 +122,7 @@ Task<bool> OpenDatabase(txn::TransactionCluster* cluster, int node, RowCounter* 
   static auto* const services = new ServicesForTests();
   *database = std::make_unique<Database>(
       &cluster->world(node), &cluster->program(node)->truetime(), cluster->gateway(node), services,
-      DatabaseOptions{.spread_tables = spread_tables, .row_counter = counter});
+      AssembleServices(), DatabaseOptions{.spread_tables = spread_tables, .row_counter = counter});
   co_return true;
 }
 

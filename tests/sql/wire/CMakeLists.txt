@@ -15,7 +15,7 @@ add_isochron_test(
     scenario_test.cc
     startup_test.cc
     wire_story.cc
-  LINK sql_wire runtime_simulated)
+  LINK sql_wire sql_assembly runtime_simulated)
 target_compile_definitions(
   sql_wire_test
   PRIVATE "ISOCHRON_SCENARIOS=\"${scenarios}\""

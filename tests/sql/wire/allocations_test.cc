@@ -13,6 +13,7 @@
 #include "absl/strings/match.h"
 #include "runtime/check.h"
 #include "runtime/recycled.h"
+#include "sql/assembly/assembly.h"
 #include "sql/session/database.h"
 #include "sql/wire/server.h"
 #include "tests/runtime/memory_stream.h"
@@ -88,8 +89,9 @@ class Allocations : public testing::Test {
  private:
   runtime::Task<bool> Open() {
     txn::TransactionNode* const node = cluster_.program(gateway_);
-    database_ = std::make_unique<Database>(&cluster_.world(gateway_), &node->truetime(),
-                                           node->gateway(), /*cluster=*/nullptr, DatabaseOptions());
+    database_ =
+        std::make_unique<Database>(&cluster_.world(gateway_), &node->truetime(), node->gateway(),
+                                   /*cluster=*/nullptr, AssembleServices(), DatabaseOptions());
     server_ = std::make_unique<ClientServer>(&cluster_.world(gateway_), database_.get(),
                                              ClientServerOptions{.secret = std::string(32, 's')});
     server_->Serve(&listener_);

@@ -14,6 +14,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "runtime/check.h"
+#include "sql/assembly/assembly.h"
 #include "sql/catalog/records/legacy_rows.h"
 #include "sql/exec/scan/scan_program.h"
 #include "sql/roles/passwords.h"
@@ -75,9 +76,9 @@ WireStory::~WireStory() { CHECK(cluster_.Await(kNode, Close(this))); }
 Task<bool> WireStory::Open(WireStory* story, ClientServerOptions options) {
   txn::TransactionNode* const node = story->cluster_.program(kNode);
   if (story->database_ == nullptr) {
-    story->database_ = std::make_unique<Database>(&story->cluster_.world(kNode), &node->truetime(),
-                                                  node->gateway(),
-                                                  /*cluster=*/nullptr, DatabaseOptions());
+    story->database_ = std::make_unique<Database>(
+        &story->cluster_.world(kNode), &node->truetime(), node->gateway(),
+        /*cluster=*/nullptr, AssembleServices(), DatabaseOptions());
   }
   story->server_ = std::make_unique<ClientServer>(&story->cluster_.world(kNode),
                                                   story->database_.get(), std::move(options));

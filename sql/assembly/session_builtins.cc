@@ -1,6 +1,11 @@
-#include "sql/system/session_builtins.h"
+#include "sql/assembly/session_builtins.h"
 
+#include "sql/audit/registration.h"
+#include "sql/changes/registration.h"
+#include "sql/check/registration.h"
 #include "sql/expression/functions/commit_timestamp.h"
+#include "sql/standby/registration.h"
+#include "sql/subscriptions/registration.h"
 #include "sql/system/system_tables.h"
 #include "sql/views/catalog_builtins.h"
 

@@ -1,4 +1,4 @@
-#include "sql/session/check_job.h"
+#include "sql/check/check_job.h"
 
 #include <chrono>
 #include <functional>
@@ -12,6 +12,7 @@
 #include "runtime/status_macros.h"
 #include "sql/check/replica_check.h"
 #include "sql/check/table_check.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/history/holds.h"
 #include "sql/migration/build_keys.h"
 #include "sql/session/owner_session.h"
@@ -181,9 +182,8 @@ Task<absl::Status> CleanUpCheckJob(Database* database, JobRun* run) {
 
 }  // namespace
 
-void RegisterCheckJob(Database* database, JobRunner* runner) {
-  runner->Register(check::kJobKind, {std::bind_front(RunCheckJob, database),
-                                     std::bind_front(CleanUpCheckJob, database)});
+JobKind CheckJobKind(Database* database) {
+  return {std::bind_front(RunCheckJob, database), std::bind_front(CleanUpCheckJob, database)};
 }
 
 }  // namespace sql

@@ -1,4 +1,4 @@
-#include "sql/frame/auditing.h"
+#include "sql/audit/auditing.h"
 
 #include <algorithm>
 #include <functional>
@@ -13,6 +13,7 @@
 #include "runtime/status_macros.h"
 #include "sql/audit/audit_rows.h"
 #include "sql/audit/audit_trail.h"
+#include "sql/audit/registration.h"
 #include "sql/catalog/inheritance.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/privileges.h"
@@ -20,6 +21,9 @@
 #include "sql/expression/functions/function_rights.h"
 #include "sql/expression/functions/identifier.h"
 #include "sql/expression/functions/object_lookup.h"
+#include "sql/frame/observer.h"
+#include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/plan/system_view.h"
 #include "sql/print/names.h"
 #include "sql/roles/scram.h"
@@ -36,7 +40,57 @@ namespace {
 // Beyond this, a retry may record a read again.
 constexpr size_t kRememberedReadsMax = 1000;
 
-AuditTrail* TrailOf(const Frame& frame) { return frame.session().database.options().audit; }
+class SessionAuditor final : public SessionObserver {
+ public:
+  explicit SessionAuditor(AuditTrail* node_trail) : trail(node_trail) {}
+
+  // AuditedServices() has made the observer of every session that these functions get.
+  static SessionAuditor& Of(const Frame& frame) {
+    return static_cast<SessionAuditor&>(*frame.session().observer);
+  }
+
+  void BeginTransaction() override { reads.clear(); }
+  std::optional<Task<absl::Status>> AdmitPlan(const Frame* frame,
+                                              const PlannedStatement* plan) override;
+  Task<absl::Status> BeforeViewRead(const Frame* frame, const ViewRequest* request) override;
+  absl::Status BeforeAction(const Frame& frame, const Table& child) override;
+  WaitingBody BodyFor(const Function& function) const override;
+  absl::Status AfterSchemaChange(const Frame& frame, const SchemaStep& step) override;
+  absl::Status AfterIdentityChange(const Frame& frame, absl::string_view setting) override;
+  absl::Status AfterError(const Frame& frame, const absl::Status& error) override;
+  void AfterCommit() override {
+    if (std::exchange(changes, 0) > 0) trail->Wake();
+  }
+
+  AuditTrail* const trail;      // If it is null, nothing is recorded.
+  uint64_t changes = 0;         // Their number, which orders the records of a transaction.
+  std::set<std::string> reads;  // Digests, so that a retry records no read again.
+};
+
+class NodeAuditor final : public NodeObserver {
+ public:
+  explicit NodeAuditor(AuditTrail* trail) : trail_(trail) {}
+
+  void AfterLogin(LoginAttempt login, const absl::Status& outcome) const override {
+    if (trail_ == nullptr) return;
+    trail_->NoteLogin({.event = {},
+                       .command = login.replication ? "REPLICATION" : "SQL",
+                       .user = std::move(login.user),
+                       .database = std::move(login.database),
+                       .client_address = std::move(login.client_address),
+                       .application_name = std::move(login.application_name),
+                       .process_id = login.process_id},
+                      outcome);
+  }
+  std::unique_ptr<SessionObserver> ObserveSession() const override {
+    return std::make_unique<SessionAuditor>(trail_);
+  }
+
+ private:
+  AuditTrail* const trail_;
+};
+
+AuditTrail* TrailOf(const Frame& frame) { return SessionAuditor::Of(frame).trail; }
 
 bool KeepsTrail(const Frame& frame) { return TrailOf(frame) != nullptr && TrailOf(frame)->is_on(); }
 
@@ -76,7 +130,7 @@ absl::Status WriteChangeRecord(const Frame& frame, AuditRecord record, bool once
   RETURN_IF_ERROR(frame.transaction()->reader().CheckConnected());
   AddClientAndStatement(frame, &record);
   record.of_change = true;
-  record.number = ++session.audited.changes;
+  record.number = ++SessionAuditor::Of(frame).changes;
   const std::string kind = once_per_request ? KindOfRecord(frame, record) : "";
   return PutAuditRecord(std::move(record), &frame.transaction()->underlying(), kind);
 }
@@ -102,7 +156,7 @@ Task<absl::Status> CommitReadRecord(const Frame* frame, AuditRecord read) {
     CO_RETURN_IF_ERROR(frame->transaction()->reader().CheckConnected());
   AddClientAndStatement(*frame, &read);
   std::string kind = KindOfRecord(*frame, read);
-  std::set<std::string>& recorded = session.audited.reads;
+  std::set<std::string>& recorded = SessionAuditor::Of(*frame).reads;
   if (recorded.contains(kind)) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await CommitRequestRecord(frame, std::move(read)));
   if (recorded.size() == kRememberedReadsMax) recorded.clear();
@@ -185,6 +239,108 @@ const char* EventOfSchemaChange(const Frame& frame) {
              : "schema";
 }
 
+Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) {
+  AuditRecord read{.event = "read", .command = CommandOfPlan(*plan)};
+  AuditRecord write{.event = "write", .command = read.command};
+  for (const TableId id : plan->relations) {
+    const Table::Audit audit = AuditOfTable(*frame, id);
+    if (audit == Table::Audit::kNone) continue;
+    const std::string name = AuditedName(*plan->catalog->FindTable(id));
+    if (audit == Table::Audit::kAll && ReadsRowsOf(*plan, id)) read.objects.push_back(name);
+    if (std::ranges::count(plan->targets, id) > 0) write.objects.push_back(name);
+  }
+  if (!read.objects.empty()) CO_RETURN_IF_ERROR(co_await CommitReadRecord(frame, std::move(read)));
+  if (write.objects.empty()) co_return absl::OkStatus();
+  // A trigger or a loop may run a statement for each of a million rows.
+  co_return WriteChangeRecord(*frame, std::move(write), /*once_per_request=*/frame->depth() > 1);
+}
+
+// Runs the body of a function, and records the call with its outcome.
+Task<absl::StatusOr<Datum>> AuditedCall(const Function* function, Row arguments, Frame* frame) {
+  CO_RETURN_IF_ERROR(frame->session().StayHome());
+  AuditRecord record{.event = AuditEventOf(*function),
+                     .command = function->name + "()",
+                     .detail = AuditedArguments(*frame, *function, arguments)};
+  absl::StatusOr<Datum> result =
+      co_await std::get<WaitingBody>(function->body)(function, std::move(arguments), frame);
+  // A refusal has a record of its own, at a limited rate.
+  if (HasState(result.status(), sqlstate::kInsufficientPrivilege)) co_return result;
+  if (!result.ok())
+    record.detail =
+        absl::StrCat("failed with ", ReportOf(result.status()).sqlstate, ": ", record.detail);
+  AuditNote(*frame, std::move(record));
+  co_return result;
+}
+
+// --- The events of the engine ---
+
+// An audited table proves the cluster's level, even if this node has not learned of it yet.
+std::optional<Task<absl::Status>> SessionAuditor::AdmitPlan(const Frame* frame,
+                                                            const PlannedStatement* plan) {
+  if (trail == nullptr) return std::nullopt;
+  for (const TableId id : plan->relations) {
+    if (AuditOfTable(*frame, id) != Table::Audit::kNone) return AuditQuery(frame, plan);
+  }
+  return std::nullopt;
+}
+
+WaitingBody SessionAuditor::BodyFor(const Function& function) const {
+  return AuditEventOf(function) != nullptr ? &AuditedCall : std::get<WaitingBody>(function.body);
+}
+
+absl::Status SessionAuditor::AfterSchemaChange(const Frame& frame, const SchemaStep& step) {
+  if (!KeepsTrail(frame)) return absl::OkStatus();
+  std::set<std::string> names;
+  for (const CatalogChanges* changed :
+       {&step.changes, &step.edit.annotations, &step.edit.large_objects}) {
+    for (const auto& [id, object] : *changed) {
+      for (const Object* version : {step.before->Find(id), object.get()}) {
+        if (version != nullptr && !version->temporary())
+          names.insert(NameInSchemaRecord(*step.before, *version));
+      }
+    }
+  }
+  if (names.empty() && !step.edit.placement && step.edit.large_objects.empty())
+    return absl::OkStatus();
+  return AuditChange(frame, {.event = EventOfSchemaChange(frame),
+                             .command = frame.node<syntax::SchemaChange>().tag,
+                             .objects = {names.begin(), names.end()}});
+}
+
+absl::Status SessionAuditor::BeforeAction(const Frame& frame, const Table& child) {
+  if (TrailOf(frame) == nullptr ||
+      AuditInForce(*frame.stored_catalog(), child) == Table::Audit::kNone)
+    return absl::OkStatus();
+  return WriteChangeRecord(
+      frame, {.event = "write", .command = "FOREIGN KEY", .objects = {AuditedName(child)}},
+      /*once_per_request=*/true);
+}
+
+// It records a read of the passwords' verifiers.
+Task<absl::Status> SessionAuditor::BeforeViewRead(const Frame* frame, const ViewRequest* request) {
+  if (!ReadsVerifiers(*request) || !KeepsTrail(*frame)) co_return absl::OkStatus();
+  AuditRecord read{.event = "read", .command = "SELECT", .objects = {AuditedName(*request->view)}};
+  co_return co_await CommitReadRecord(frame, std::move(read));
+}
+
+absl::Status SessionAuditor::AfterError(const Frame& frame, const absl::Status& error) {
+  if (!HasState(error, sqlstate::kInsufficientPrivilege) || !KeepsTrail(frame))
+    return absl::OkStatus();
+  RETURN_IF_ERROR(frame.session().StayHome());
+  AuditNote(frame, {.event = "refused", .command = "SQL", .detail = ReportOf(error).message});
+  return absl::OkStatus();
+}
+
+absl::Status SessionAuditor::AfterIdentityChange(const Frame& frame, absl::string_view setting) {
+  if (!KeepsTrail(frame)) return absl::OkStatus();
+  RETURN_IF_ERROR(frame.session().StayHome());
+  const bool of_role = absl::EqualsIgnoreCase(setting, "role");
+  AuditNote(frame, {.event = "identity",
+                    .command = of_role ? "SET ROLE" : "SET SESSION AUTHORIZATION",
+                    .objects = {QuoteIdentifier(frame.settings().effects().user)}});
+  return absl::OkStatus();
+}
+
 }  // namespace
 
 std::string AuditedName(const Object& object) {
@@ -205,85 +361,10 @@ Task<absl::Status> AuditRequest(const Frame* frame, AuditRecord record) {
   co_return co_await CommitRequestRecord(frame, std::move(record));
 }
 
-absl::Status AuditSchemaChange(const Frame& frame, const SchemaStep& step) {
-  if (!KeepsTrail(frame)) return absl::OkStatus();
-  std::set<std::string> names;
-  for (const CatalogChanges* changes :
-       {&step.changes, &step.edit.annotations, &step.edit.large_objects}) {
-    for (const auto& [id, object] : *changes) {
-      for (const Object* version : {step.before->Find(id), object.get()}) {
-        if (version != nullptr && !version->temporary())
-          names.insert(NameInSchemaRecord(*step.before, *version));
-      }
-    }
-  }
-  if (names.empty() && !step.edit.placement && step.edit.large_objects.empty())
-    return absl::OkStatus();
-  return AuditChange(frame, {.event = EventOfSchemaChange(frame),
-                             .command = frame.node<syntax::SchemaChange>().tag,
-                             .objects = {names.begin(), names.end()}});
-}
-
-// An audited table proves the cluster's level, even if this node has not learned of it yet.
-bool UsesAuditedTable(const Frame& frame, const PlannedStatement& plan) {
-  return TrailOf(frame) != nullptr && std::ranges::any_of(plan.relations, [&frame](TableId id) {
-           return AuditOfTable(frame, id) != Table::Audit::kNone;
-         });
-}
-
-Task<absl::Status> AuditQuery(const Frame* frame, const PlannedStatement* plan) {
-  AuditRecord read{.event = "read", .command = CommandOfPlan(*plan)};
-  AuditRecord write{.event = "write", .command = read.command};
-  for (const TableId id : plan->relations) {
-    const Table::Audit audit = AuditOfTable(*frame, id);
-    if (audit == Table::Audit::kNone) continue;
-    const std::string name = AuditedName(*plan->catalog->FindTable(id));
-    if (audit == Table::Audit::kAll && ReadsRowsOf(*plan, id)) read.objects.push_back(name);
-    if (std::ranges::count(plan->targets, id) > 0) write.objects.push_back(name);
-  }
-  if (!read.objects.empty()) CO_RETURN_IF_ERROR(co_await CommitReadRecord(frame, std::move(read)));
-  if (write.objects.empty()) co_return absl::OkStatus();
-  // A trigger or a loop may run a statement for each of a million rows.
-  co_return WriteChangeRecord(*frame, std::move(write), /*once_per_request=*/frame->depth() > 1);
-}
-
-absl::Status AuditReferentialAction(const Frame& frame, const Table& child) {
-  if (TrailOf(frame) == nullptr ||
-      AuditInForce(*frame.stored_catalog(), child) == Table::Audit::kNone)
-    return absl::OkStatus();
-  return WriteChangeRecord(
-      frame, {.event = "write", .command = "FOREIGN KEY", .objects = {AuditedName(child)}},
-      /*once_per_request=*/true);
-}
-
-Task<absl::Status> AuditViewRead(const Frame* frame, const ViewRequest* request) {
-  if (!ReadsVerifiers(*request) || !KeepsTrail(*frame)) co_return absl::OkStatus();
-  AuditRecord read{.event = "read", .command = "SELECT", .objects = {AuditedName(*request->view)}};
-  co_return co_await CommitReadRecord(frame, std::move(read));
-}
-
 void AuditNote(const Frame& frame, AuditRecord record) {
   if (!KeepsTrail(frame)) return;
   AddClientAndStatement(frame, &record);
   TrailOf(frame)->Note(std::move(record));
-}
-
-absl::Status AuditRefusal(const Frame& frame, const absl::Status& error) {
-  if (!HasState(error, sqlstate::kInsufficientPrivilege) || !KeepsTrail(frame))
-    return absl::OkStatus();
-  RETURN_IF_ERROR(frame.session().StayHome());
-  AuditNote(frame, {.event = "refused", .command = "SQL", .detail = ReportOf(error).message});
-  return absl::OkStatus();
-}
-
-absl::Status AuditIdentity(const Frame& frame, absl::string_view setting) {
-  if (!KeepsTrail(frame)) return absl::OkStatus();
-  RETURN_IF_ERROR(frame.session().StayHome());
-  const bool of_role = absl::EqualsIgnoreCase(setting, "role");
-  AuditNote(frame, {.event = "identity",
-                    .command = of_role ? "SET ROLE" : "SET SESSION AUTHORIZATION",
-                    .objects = {QuoteIdentifier(frame.settings().effects().user)}});
-  return absl::OkStatus();
 }
 
 const char* AuditEventOf(const Function& function) {
@@ -294,24 +375,10 @@ const char* AuditEventOf(const Function& function) {
   return may_change && !IsOpenToPublic(function) ? "call" : nullptr;
 }
 
-Task<absl::StatusOr<Datum>> AuditedCall(const Function* function, Row arguments, Frame* frame) {
-  CO_RETURN_IF_ERROR(frame->session().StayHome());
-  AuditRecord record{.event = AuditEventOf(*function),
-                     .command = function->name + "()",
-                     .detail = AuditedArguments(*frame, *function, arguments)};
-  absl::StatusOr<Datum> result =
-      co_await std::get<WaitingBody>(function->body)(function, std::move(arguments), frame);
-  // A refusal has a record of its own, at a limited rate.
-  if (HasState(result.status(), sqlstate::kInsufficientPrivilege)) co_return result;
-  if (!result.ok())
-    record.detail =
-        absl::StrCat("failed with ", ReportOf(result.status()).sqlstate, ": ", record.detail);
-  AuditNote(*frame, std::move(record));
-  co_return result;
-}
-
-void AuditAfterCommit(SessionState* session) {
-  if (std::exchange(session->audited.changes, 0) > 0) session->database.options().audit->Wake();
+Services AuditedServices(const Builtins* builtins, AuditTrail* trail) {
+  Services services(builtins, std::make_shared<const NodeAuditor>(trail));
+  services.Keep(trail);
+  return services;
 }
 
 }  // namespace sql

@@ -9,15 +9,16 @@
 
 #include "runtime/deadline.h"
 #include "runtime/status_macros.h"
+#include "sql/audit/auditing.h"
 #include "sql/catalog/rights.h"
 #include "sql/changes/lsn.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/standby/promotion.h"
+#include "sql/standby/registration.h"
 #include "sql/standby/standby_rows.h"
 #include "sql/standby/start.h"
 #include "sql/subscriptions/connection_string.h"
-#include "sql/system/system_tables.h"
 #include "sql/system/time_values.h"
 #include "sql/views/view_rows.h"
 

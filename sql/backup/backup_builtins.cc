@@ -1,4 +1,4 @@
-#include "server/backup_builtins.h"
+#include "sql/backup/backup_builtins.h"
 
 #include <algorithm>
 #include <chrono>
@@ -21,8 +21,9 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "server/node_services.h"
+#include "sql/audit/auditing.h"
 #include "sql/backup/backup_job.h"
+#include "sql/backup/backup_service.h"
 #include "sql/backup/inspection.h"
 #include "sql/backup/known_place.h"
 #include "sql/backup/reach.h"
@@ -30,27 +31,26 @@
 #include "sql/backup/system_rows.h"
 #include "sql/catalog/oids.h"
 #include "sql/catalog/rights.h"
-#include "sql/frame/auditing.h"
 #include "sql/frame/frame.h"
 #include "sql/frame/settings/exact_time.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/shared/services.h"
+#include "sql/frame/transaction/transaction_block.h"
 #include "sql/jobs/jobs.h"
 #include "sql/types/error.h"
 #include "sql/views/view_rows.h"
 
-namespace server {
+namespace sql {
 
 using runtime::Task;
 using runtime::Timestamp;
-using sql::Datum;
-namespace backup = sql::backup;
 
 namespace {
 
 // One call of a function. Its arguments are found by name, and those at the end may be left out.
 class BackupCall {
  public:
-  BackupCall(const sql::Function* function, sql::Row arguments, sql::Frame* frame)
+  BackupCall(const Function* function, Row arguments, Frame* frame)
       : function_(*function), arguments_(std::move(arguments)), frame_(*frame) {}
 
   // Checks the arguments that all functions share.
@@ -72,32 +72,31 @@ class BackupCall {
   absl::StatusOr<backup::pb::RestoreRequest> MakeRestoreRequest() const;
   // Adds the place and the scope to the request.
   void Complete(backup::pb::BackupRequest* request);
-  sql::JobSpec MakeBackupJob(const backup::pb::BackupRequest& request,
-                             const std::string& place) const;
+  JobSpec MakeBackupJob(const backup::pb::BackupRequest& request, const std::string& place) const;
   // Fails unless the schedule can use its place, and marks it.
   Task<absl::Status> ClaimPlace(const backup::pb::BackupRequest* request,
                                 const backup::KnownPlace* known);
   // Any node may run the job, so all must understand its place.
   Task<absl::Status> RequireLevelOfPlace();
-  Task<absl::StatusOr<Datum>> RunJob(sql::JobSpec spec);
+  Task<absl::StatusOr<Datum>> RunJob(JobSpec spec);
   // Also adds the warning to `warnings_`, because the command prints only the result.
   void WarnOfSchedule(const std::string& warning) {
-    frame_.Warn(sql::sqlstate::kWarning, warning);
+    frame_.Warn(sqlstate::kWarning, warning);
     absl::StrAppend(&warnings_, backup::kWarningInResult, warning);
   }
   // Records the request. The job records its own end.
-  Task<absl::Status> Audit(sql::JobSpec spec) const {
-    return sql::AuditRequest(&frame_, {.event = spec.kind == "restore" ? "restore" : "backup",
-                                       .command = function_.name + "()",
-                                       .detail = std::move(spec.description)});
+  Task<absl::Status> Audit(JobSpec spec) const {
+    return AuditRequest(&frame_, {.event = spec.kind == "restore" ? "restore" : "backup",
+                                  .command = function_.name + "()",
+                                  .detail = std::move(spec.description)});
   }
   std::string place() const { return backup::NameOfPlace(archive_->place()); }
 
-  const sql::Function& function_;
-  const sql::Row arguments_;
-  sql::Frame& frame_;
-  sql::LoopShared& shared_ = frame_.session().database;
-  const backup::BackupService& service_ = *NodeServices::Of(frame_).backups;
+  const Function& function_;
+  const Row arguments_;
+  Frame& frame_;
+  LoopShared& shared_ = frame_.session().database;
+  const backup::BackupService& service_ = *shared_.services().Find<const backup::BackupService>();
   std::optional<backup::Archive> archive_;
   backup::pb::Scope scope_;
   std::string warnings_;
@@ -112,15 +111,14 @@ Datum BackupCall::Get(absl::string_view name) const {
 
 absl::Status BackupCall::Open() {
   // A grant is not enough: these read all data, and write to any directory of the nodes.
-  RETURN_IF_ERROR(sql::Rights(frame_.catalog()).RequireSuperuser("back up or restore"));
+  RETURN_IF_ERROR(Rights(frame_.catalog()).RequireSuperuser("back up or restore"));
   const std::string name = QualifiedName(function_) + "()";
   if (frame_.block().is_explicit())
-    return sql::SqlError(sql::sqlstate::kActiveTransaction,
-                         name + " cannot run inside a transaction block");
-  const sql::Row tables = Get("tables").is_null() ? sql::Row() : Get("tables").array().elements;
+    return SqlError(sqlstate::kActiveTransaction, name + " cannot run inside a transaction block");
+  const Row tables = Get("tables").is_null() ? Row() : Get("tables").array().elements;
   if (std::ranges::any_of(arguments_, &Datum::is_null) ||
       std::ranges::any_of(tables, &Datum::is_null))
-    return sql::SqlError(sql::sqlstate::kNullNotAllowed, name + " takes no null");
+    return SqlError(sqlstate::kNullNotAllowed, name + " takes no null");
   scope_.set_database(TextOf("database"));
   std::set<std::string> sorted;
   for (const Datum& table : tables) sorted.insert(table.text());
@@ -139,13 +137,13 @@ absl::Status BackupCall::Open() {
 
 absl::StatusOr<int64_t> BackupCall::LengthOf(absl::string_view name, int32_t default_days) const {
   constexpr double kDay = 86'400;
-  const sql::Interval length =
-      Get(name).is_null() ? sql::Interval{.days = default_days} : Get(name).interval();
+  const Interval length =
+      Get(name).is_null() ? Interval{.days = default_days} : Get(name).interval();
   const double seconds =
       (30.0 * length.months + length.days) * kDay + static_cast<double>(length.microseconds) / 1e6;
   if (seconds >= 1 && seconds <= 36'500 * kDay) return static_cast<int64_t>(seconds * 1e9);
-  return sql::SqlError(sql::sqlstate::kInvalidParameter,
-                       absl::StrCat("\"", name, "\" must be between a second and 100 years"));
+  return SqlError(sqlstate::kInvalidParameter,
+                  absl::StrCat("\"", name, "\" must be between a second and 100 years"));
 }
 
 Task<absl::Status> BackupCall::RequireLevelOfPlace() {
@@ -157,19 +155,19 @@ Task<absl::Status> BackupCall::RequireLevelOfPlace() {
   co_return co_await shared_.world().level().Require(runtime::feature::kStoreAddresses);
 }
 
-Task<absl::StatusOr<Datum>> BackupCall::RunJob(sql::JobSpec spec) {
-  sql::Jobs& jobs = shared_.jobs();
+Task<absl::StatusOr<Datum>> BackupCall::RunJob(JobSpec spec) {
+  Jobs& jobs = shared_.jobs();
   CO_RETURN_IF_ERROR(co_await RequireLevelOfPlace());
   // A job waits for its store, so it would hide a mistyped endpoint from the caller for long.
   if (!Is("detached")) CO_RETURN_IF_ERROR(co_await archive_->CheckAnswers());
   CO_RETURN_IF_ERROR(co_await Audit(spec));
-  CO_ASSIGN_OR_RETURN(const sql::JobId id, co_await jobs.Start(std::move(spec)));
+  CO_ASSIGN_OR_RETURN(const JobId id, co_await jobs.Start(std::move(spec)));
   if (Is("detached")) co_return Datum(absl::StrCat(id));
   absl::StatusOr<std::string> result = co_await jobs.Await(id);
   if (result.ok()) co_return Datum(*std::move(result));
   // The job ends with a statement that is cancelled, but outlives a node that stops.
   if (const absl::Status stop = co_await runtime::Yield();
-      !stop.ok() && sql::HasState(stop, sql::sqlstate::kQueryCancelled))
+      !stop.ok() && HasState(stop, sqlstate::kQueryCancelled))
     (co_await runtime::Shielded(runtime::WithTimeout(std::chrono::seconds(2), jobs.Cancel(id))))
         .IgnoreError();
   co_return result.status();
@@ -181,8 +179,8 @@ void BackupCall::Complete(backup::pb::BackupRequest* request) {
   *request->mutable_place() = archive_->place();
 }
 
-sql::JobSpec BackupCall::MakeBackupJob(const backup::pb::BackupRequest& request,
-                                       const std::string& place) const {
+JobSpec BackupCall::MakeBackupJob(const backup::pb::BackupRequest& request,
+                                  const std::string& place) const {
   return {"backup", backup::DescribeScope(scope_) + " to " + place, frame_.user(),
           request.SerializeAsString()};
 }
@@ -194,7 +192,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Backup() {
   Complete(&request);
   CO_ASSIGN_OR_RETURN(Datum result, co_await RunJob(MakeBackupJob(request, place())));
   const std::vector<std::string> parts = absl::StrSplit(result.text(), backup::kWarningInResult);
-  for (size_t i = 1; i < parts.size(); ++i) frame_.Warn(sql::sqlstate::kWarning, parts[i]);
+  for (size_t i = 1; i < parts.size(); ++i) frame_.Warn(sqlstate::kWarning, parts[i]);
   co_return result;
 }
 
@@ -248,7 +246,7 @@ Task<absl::StatusOr<Datum>> BackupCall::Schedule() {
       request.add_earlier_endpoints(known.endpoint);
   }
   CO_RETURN_IF_ERROR(co_await ClaimPlace(&request, &known));
-  const sql::JobSpec spec = MakeBackupJob(request, known.name);
+  const JobSpec spec = MakeBackupJob(request, known.name);
   CO_RETURN_IF_ERROR(co_await Audit(spec));
   CO_RETURN_IF_ERROR(
       co_await shared_.jobs().SetSchedule({known.name, spec, runtime::Duration(every)}));
@@ -269,16 +267,16 @@ absl::StatusOr<backup::pb::RestoreRequest> BackupCall::MakeRestoreRequest() cons
   request.set_into_schema(TextOf("into_schema"));
   const std::string& schema = request.into_schema();
   if (std::max(schema.size(), request.into_database().size()) > kNameBytesMax)
-    return sql::SqlError(sql::sqlstate::kInvalidName, "a name has at most 63 bytes");
-  if (schema.starts_with("pg_") || (sql::OidOfSchema(schema) != 0 && schema != "public"))
-    return sql::SqlError(sql::sqlstate::kReservedName,
-                         absl::StrCat("unacceptable schema name \"", schema, "\""));
+    return SqlError(sqlstate::kInvalidName, "a name has at most 63 bytes");
+  if (schema.starts_with("pg_") || (OidOfSchema(schema) != 0 && schema != "public"))
+    return SqlError(sqlstate::kReservedName,
+                    absl::StrCat("unacceptable schema name \"", schema, "\""));
   const std::string as_of = TextOf("as_of");
   const std::string before = TextOf("before");
   if (as_of.empty() && before.empty()) return request;
   if (!as_of.empty() && !before.empty())
-    return sql::SqlError(sql::sqlstate::kInvalidParameter, "give either as_of or before");
-  ASSIGN_OR_RETURN(const Timestamp time, sql::ParseExactTime(as_of + before));
+    return SqlError(sqlstate::kInvalidParameter, "give either as_of or before");
+  ASSIGN_OR_RETURN(const Timestamp time, ParseExactTime(as_of + before));
   request.set_as_of((time - runtime::Duration(before.empty() ? 0 : 1)).nanoseconds());
   return request;
 }
@@ -296,53 +294,51 @@ Task<absl::StatusOr<Datum>> BackupCall::Verify() {
 
 Task<absl::StatusOr<Datum>> BackupCall::List() {
   CO_ASSIGN_OR_RETURN(const auto listed, co_await backup::ListPlace(&*archive_));
-  sql::Array rows;
+  Array rows;
   for (const std::vector<std::string>& texts : listed) {
-    sql::Row row;
-    for (const std::string& text : texts) row.push_back(sql::TextOrNull(text));
+    Row row;
+    for (const std::string& text : texts) row.push_back(TextOrNull(text));
     if (int64_t bytes = 0; absl::SimpleAtoi(texts[backup::kListedBytes], &bytes))
-      row[backup::kListedBytes] = sql::Number(bytes);
-    rows.elements.emplace_back(sql::Record{function_.result, std::move(row)});
+      row[backup::kListedBytes] = Number(bytes);
+    rows.elements.emplace_back(Record{function_.result, std::move(row)});
   }
   co_return Datum(std::move(rows));
 }
 
 template <auto kMethod>
-Task<absl::StatusOr<Datum>> CallBackup(const sql::Function* function, sql::Row arguments,
-                                       sql::Frame* frame) {
+Task<absl::StatusOr<Datum>> CallBackup(const Function* function, Row arguments, Frame* frame) {
   BackupCall call(function, std::move(arguments), frame);
   CO_RETURN_IF_ERROR(call.Open());
   co_return co_await (call.*kMethod)();
 }
 
-Task<absl::Status> FillBackups(sql::Frame* frame, sql::ViewRows* rows) {
+Task<absl::Status> FillBackups(Frame* frame, ViewRows* rows) {
   CO_ASSIGN_OR_RETURN(const auto summaries,
                       co_await backup::ReadSummaries(&frame->session().database.gateway()));
   const auto moment = [](int64_t nanoseconds) {
-    return Datum(sql::ToTimestamptz(Timestamp(nanoseconds)));
+    return Datum(ToTimestamptz(Timestamp(nanoseconds)));
   };
   for (const backup::pb::Summary& backup : summaries) {
-    rows->Add({{"name", sql::Text(backup.name())},
-               {"place", sql::Text(backup.place())},
-               {"kind", sql::Text(backup.name().substr(backup.name().rfind('-') + 1))},
-               {"scope", sql::Text(backup.scope())},
+    rows->Add({{"name", Text(backup.name())},
+               {"place", Text(backup.place())},
+               {"kind", Text(backup.name().substr(backup.name().rfind('-') + 1))},
+               {"scope", Text(backup.scope())},
                {"since", backup.has_since() ? moment(backup.since()) : Datum()},
                {"as_of", moment(backup.as_of())},
                {"finished", moment(backup.finished())},
-               {"files", sql::Number(static_cast<int64_t>(backup.files()))},
-               {"rows", sql::Number(static_cast<int64_t>(backup.rows()))},
-               {"bytes", sql::Number(static_cast<int64_t>(backup.bytes()))},
+               {"files", Number(static_cast<int64_t>(backup.files()))},
+               {"rows", Number(static_cast<int64_t>(backup.rows()))},
+               {"bytes", Number(static_cast<int64_t>(backup.bytes()))},
                {"encrypted", Datum(backup.encrypted())},
-               {"warning", sql::TextOrNull(backup.warning())}});
+               {"warning", TextOrNull(backup.warning())}});
   }
   co_return absl::OkStatus();
 }
 
-constexpr unsigned kStartsJob =
-    sql::kUnrepeatable | sql::kLastingEffect | sql::kTakesNulls | sql::kAuditsItself;
+constexpr unsigned kStartsJob = kUnrepeatable | kLastingEffect | kTakesNulls | kAuditsItself;
 // A read-only transaction refuses these.
-constexpr unsigned kStartsWrites = kStartsJob | sql::kWritesRows | sql::kInTransaction;
-constexpr sql::FunctionEntry kBackupFunctions[] = {
+constexpr unsigned kStartsWrites = kStartsJob | kWritesRows | kInTransaction;
+constexpr FunctionEntry kBackupFunctions[] = {
     {"backup(place text, database text = '', tables text[] = {}, incremental bool = false, "
      "hurry bool = false, detached bool = false) text",
      CallBackup<&BackupCall::Backup>, kStartsJob, runtime::Level::k2},
@@ -357,10 +353,10 @@ constexpr sql::FunctionEntry kBackupFunctions[] = {
      CallBackup<&BackupCall::Verify>, kStartsJob, runtime::Level::k2},
     {"list_backups(place text) setof name text, state text, scope text, since text, as_of text, "
      "bytes int8, problem text",
-     CallBackup<&BackupCall::List>, sql::kUnrepeatable | sql::kTakesNulls, runtime::Level::k3},
+     CallBackup<&BackupCall::List>, kUnrepeatable | kTakesNulls, runtime::Level::k3},
 };
 
-constexpr sql::SystemView kBackupViews[] = {
+constexpr SystemView kBackupViews[] = {
     {15043,
      "isochron",
      "backups",
@@ -375,7 +371,7 @@ constexpr sql::SystemView kBackupViews[] = {
 
 }  // namespace
 
-sql::FunctionTable BackupFunctions() { return {"Schema isochron", kBackupFunctions, "isochron"}; }
-sql::SystemViews BackupViews() { return kBackupViews; }
+FunctionTable BackupFunctions() { return {"Schema isochron", kBackupFunctions, "isochron"}; }
+SystemViews BackupViews() { return kBackupViews; }
 
-}  // namespace server
+}  // namespace sql
