@@ -10,11 +10,11 @@ include(Units)
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn cluster shardmaster
     sql/types sql/syntax
-    sql/catalog sql/liveness sql/history sql/jobs sql/audit
-    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration sql/check
-    sql/roles sql/views sql/coordination sql/frame sql/subscriptions sql/commands sql/changes
-    sql/standby sql/system sql/session sql/subscriptions/apply sql/standby/apply sql/wire
-    sql/backup sql/flashback sql/extensions
+    sql/catalog sql/liveness sql/history sql/jobs
+    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
+    sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
+    sql/audit sql/check sql/changes sql/subscriptions sql/standby sql/backup sql/flashback
+    sql/extensions sql/assembly
     server/http server workload/checker workload/keys workload/sql
     simulation/explorer simulation/playground simulation/protocol simulation/nodes
     cli/common cli/simulator cli cli/paper cli/reference cli/application)
@@ -28,7 +28,7 @@ if(NOT DEFINED ISOCHRON_COLD_FLOORS)
       sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
       sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
       server/http server workload/keys workload/sql simulation/playground simulation/protocol
-      simulation/nodes cli sql/check sql/coordination sql/changes sql/system)
+      simulation/nodes cli sql/check sql/coordination sql/changes sql/system sql/assembly)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
@@ -66,6 +66,8 @@ set(ISOCHRON_HOT_SOURCES
     sql/subscriptions/apply/row_changes.cc
     sql/subscriptions/apply/table_applier.cc
     sql/standby/apply/key_writer.cc
+    # The audit trail looks at each plan.
+    sql/audit/auditing.cc
     # The simulator's watchers run at every event.
     simulation/*_watcher.cc
     simulation/*_watchers.cc

@@ -1,4 +1,4 @@
-// The tables of this floor's functions and views, which SessionBuiltins() collects.
+// The tables of this floor's functions and views, which sql/assembly collects.
 #ifndef SQL_SYSTEM_SYSTEM_TABLES_H_
 #define SQL_SYSTEM_SYSTEM_TABLES_H_
 
@@ -12,26 +12,19 @@ FunctionEntries SequenceFunctions();
 FunctionEntries AdvisoryLockFunctions();
 FunctionEntries LargeObjectFunctions();
 FunctionEntries SizeFunctions();
-FunctionEntries ReplicationFunctions();
 FunctionEntries HoldFunctions();
 FunctionEntries ExtensionFunctions();
 FunctionEntries JobFunctions();
 FunctionEntries BulkFunctions();
-FunctionEntries CheckFunctions();
 FunctionEntries BackendFunctions();
 FunctionEntries TriggerFunctions();
-FunctionEntries AmcheckFunctions();
 FunctionEntries SessionFactFunctions();
-FunctionEntries AuditFunctions();
-FunctionEntries StandbyFunctions();
-FunctionEntries RecoveryFunctions();
 FunctionEntries UsageFunctions();
 FunctionEntries StatisticsFunctions();
 
 SystemViews SequenceViews();
 SystemViews AdvisoryLockViews();
 SystemViews LargeObjectViews();
-SystemViews ReplicationViews();
 SystemViews HoldViews();
 SystemViews ExtensionViews();
 SystemViews JobViews();
@@ -40,9 +33,6 @@ SystemViews SessionViews();
 SystemViews ActivityViews();
 SystemViews UsageViews();
 SystemViews ColumnStatisticsViews();
-SystemViews AuditViews();
-SystemViews StandbyViews();
-SystemViews SubscriptionViews();
 
 // The value of type void.
 inline Datum VoidValue() { return Datum(""); }

@@ -17,6 +17,7 @@
 #include "sql/extensions/pgcrypto/extension.h"
 #include "sql/extensions/pgcrypto/pgp_message.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/types/error.h"
 #include "sql/types/text/utf8.h"
 

@@ -15,6 +15,7 @@
 #include "sql/extensions/pgcrypto/ciphers.h"
 #include "sql/extensions/pgcrypto/extension.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/types/error.h"
 
 namespace sql {

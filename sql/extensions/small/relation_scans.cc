@@ -13,6 +13,7 @@
 #include "sql/expression/functions/object_text.h"
 #include "sql/extensions/small/extension.h"
 #include "sql/frame/frame.h"
+#include "sql/frame/shared/loop_shared.h"
 #include "sql/rows/row_codec.h"
 #include "sql/types/error.h"
 #include "txn/gateway/range_reader.h"

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <functional>
 
+#include "sql/assembly/session_builtins.h"
 #include "sql/catalog/extensions.h"
 #include "sql/expression/function_library.h"
 #include "sql/rows/index_classes.h"
-#include "sql/system/session_builtins.h"
 #include "sql/types/extension_registrar.h"
 #include "sql/types/type_record.h"
 
