@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "runtime/backoff.h"
 #include "runtime/cluster_level.h"
 #include "runtime/deadline.h"
 #include "runtime/experiments.h"
@@ -21,6 +20,7 @@
 #include "runtime/world.h"
 #include "sql/catalog/key_space.h"
 #include "sql/coordination/advisory.pb.h"
+#include "sql/coordination/advisory_waiters.h"
 #include "sql/liveness/node_lease.h"
 #include "sql/types/error.h"
 #include "storage/key_encoding.h"
@@ -44,6 +44,7 @@ struct AdvisoryLocks::Lease {
   const uint64_t id;
   size_t tickets = 0;       // Those that may be in a stored queue.
   std::set<uint64_t> live;  // The numbers of the requests that sessions hold or wait for.
+  std::shared_ptr<AdvisoryWaiters> waiters;
   runtime::MonotonicTime wanted_until = runtime::MonotonicTime::Min();  // Even without tickets.
   // Sessions on other loops read `row.until()` and `revoked`.
   NodeLease row;
@@ -52,9 +53,7 @@ struct AdvisoryLocks::Lease {
 
 namespace {
 
-constexpr Duration kPollMin = std::chrono::milliseconds(4);
-constexpr Duration kPollMax = std::chrono::milliseconds(100);
-constexpr Duration kDeadlockCheckEvery = std::chrono::seconds(1);
+constexpr Duration kReleaseRetryPause = std::chrono::milliseconds(100);
 // Bounds the clean-up that a cancelled statement or a stopping node waits for.
 constexpr Duration kCleanUpMax = std::chrono::seconds(2);
 // From this round trip on, a node saves trips: it guesses queues, and keeps an idle lease.
@@ -295,6 +294,10 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
   }
   if (lease_ == nullptr || lease_->revoked) {
     lease_ = std::make_shared<Lease>(world_.random().Next(), &liveness_, &gateway_);
+    lease_->waiters = std::make_shared<AdvisoryWaiters>(
+        &world_, &scope_, lease_->id, [this](const std::optional<AdvisoryKey>& key) {
+          return key ? ReadQueues(&gateway_, &truetime_, EncodeAdvisoryKey(*key)) : ListAtHome();
+        });
     scope_.Spawn(KeepLease(lease_));
     scope_.Spawn(Sweep());
   }
@@ -343,7 +346,7 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Obtain(const Ticket* ticket, bool wait
   for (bool first = true;; first = false) {
     CO_RETURN_IF_ERROR(co_await Change(ticket->key, /*guesses=*/first, request));
     if (granted || !wait) co_return granted;
-    CO_RETURN_IF_ERROR(co_await WaitForTurn(ticket));
+    CO_RETURN_IF_ERROR(co_await ticket->lease->waiters->WaitForTurn(ticket->key, ticket->request));
   }
 }
 
@@ -373,23 +376,10 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Request(const Ticket* ticket, bool wai
   co_return *granted || wait;
 }
 
-Task<absl::Status> AdvisoryLocks::WaitForTurn(const Ticket* ticket) {
-  runtime::MonotonicTime checked = home_.Now();
-  for (runtime::Backoff backoff(kPollMin, kPollMax);;) {
-    (co_await runtime::WithTimeout(backoff.Next(), WaitFor(&released_))).IgnoreError();
-    CO_RETURN_IF_ERROR(co_await runtime::Yield());  // Reports a cancellation.
-    CO_ASSIGN_OR_RETURN(AdvisoryQueues queues,
-                        co_await ReadQueues(&gateway_, &truetime_, EncodeAdvisoryKey(ticket->key)));
-    if (BlockersOf(ticket->request, queues[ticket->key]).empty()) co_return absl::OkStatus();
-    if (home_.Now() - checked < kDeadlockCheckEvery) continue;
-    checked = home_.Now();
-    CO_ASSIGN_OR_RETURN(queues, co_await ListAtHome());
-    if (ClosesDeadlock(ticket->request, queues)) {
-      co_return SqlError({.sqlstate = "40P01",
-                          .message = "deadlock detected",
-                          .detail = "Sessions wait for each other's advisory locks."});
-    }
-  }
+Task<size_t> AdvisoryLocks::CountWaiters() { return runtime::RunOn(&home_, CountWaitersAtHome()); }
+
+Task<size_t> AdvisoryLocks::CountWaitersAtHome() const {
+  co_return lease_ != nullptr ? lease_->waiters->size() : 0;
 }
 
 // --- Releasing ---
@@ -437,15 +427,16 @@ Task<absl::Status> AdvisoryLocks::TryRelease(const std::vector<Ticket>* tickets)
   } else {
     CO_RETURN_IF_ERROR((co_await gateway_.Run(withdraw)).status());
   }
-  for (const Ticket& ticket : *tickets) --ticket.lease->tickets;
-  released_.Set();
-  released_.Reset();
+  for (const Ticket& ticket : *tickets) {
+    --ticket.lease->tickets;
+    ticket.lease->waiters->NoteRelease(ticket.key);
+  }
   co_return absl::OkStatus();
 }
 
 Task<void> AdvisoryLocks::KeepReleasing(std::vector<Ticket> tickets) {
   while (!(co_await TryRelease(&tickets)).ok()) {
-    if (!(co_await runtime::SleepFor(kPollMax)).ok()) co_return;
+    if (!(co_await runtime::SleepFor(kReleaseRetryPause)).ok()) co_return;
   }
 }
 

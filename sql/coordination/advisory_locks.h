@@ -6,13 +6,14 @@
 //              node that finds it expired deletes that row, which revokes all its locks for good.
 // Fencing:     a revocation commits after the lease's end. A holder commits only up to that time
 //              (Ticket::HeldUntil()), so its writes come before those of the next holder.
-// Waiting:     first come, first served. Waiters poll the row; a local release wakes them at once.
+// Waiting:     first come, first served. The node polls the row (advisory_waiters.h).
 // Releasing:   a node that is far from the others stores a release in the background (AL-LATE).
 //              A node that would report such a lock as held asks the holder's node first.
 // Concurrency: Close() on the loop that created the object; all else on any loop.
 #ifndef SQL_COORDINATION_ADVISORY_LOCKS_H_
 #define SQL_COORDINATION_ADVISORY_LOCKS_H_
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -83,6 +84,8 @@ class AdvisoryLocks {
   void ReleaseLater(std::vector<Ticket> tickets);
   // Returns the requests of all nodes whose leases have not expired.
   runtime::Task<absl::StatusOr<AdvisoryQueues>> List();
+  // Returns how many sessions of this node wait.
+  runtime::Task<size_t> CountWaiters();
 
  private:
   // A queue as this node has committed it.
@@ -105,7 +108,7 @@ class AdvisoryLocks {
   // Grants the request if possible. Otherwise queues it if `wait` is set.
   runtime::Task<absl::StatusOr<bool>> Request(const Ticket* ticket, bool wait, bool* granted,
                                               txn::Transaction* transaction, AdvisoryQueue* edited);
-  runtime::Task<absl::Status> WaitForTurn(const Ticket* ticket);
+  runtime::Task<size_t> CountWaitersAtHome() const;
   runtime::Task<absl::Status> ReleaseAtHome(std::vector<Ticket> tickets);
   runtime::Task<absl::Status> TryRelease(const std::vector<Ticket>* tickets);
   runtime::Task<void> KeepReleasing(std::vector<Ticket> tickets);

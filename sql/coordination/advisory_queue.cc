@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <iterator>
 #include <set>
 #include <utility>
 
@@ -83,6 +84,96 @@ AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& qu
     if (other.granted || waiters_block) blockers.push_back(other);
   }
   return blockers;
+}
+
+namespace {
+
+using LeaseAndProcess = std::pair<uint64_t, int32_t>;
+
+LeaseAndProcess OwnerOfRequest(const AdvisoryRequest& request) {
+  return {request.lease, request.process_id};
+}
+
+// Tells for each request of a queue whether it has blockers. The caller passes them in order.
+class QueueWalk {
+ public:
+  explicit QueueWalk(const AdvisoryQueue& queue) {
+    for (const AdvisoryRequest& request : queue) {
+      if (!request.granted) continue;
+      holding_.insert(OwnerOfRequest(request));
+      holders_.Add(request);
+    }
+  }
+
+  bool IsBlocked(const AdvisoryRequest& request) const {
+    return holders_.Block(request) ||
+           (passed_.Block(request) && !holding_.contains(OwnerOfRequest(request)));
+  }
+  // Makes the request count for those behind it.
+  void Pass(const AdvisoryRequest& request) { passed_.Add(request); }
+
+ private:
+  // Two sessions of each kind suffice, because at most one of them is that of a request.
+  struct Sessions {
+    void Add(const AdvisoryRequest& request) {
+      if (all.size() < 2) all.insert(OwnerOfRequest(request));
+      if (!request.shared && exclusive.size() < 2) exclusive.insert(OwnerOfRequest(request));
+    }
+    bool Block(const AdvisoryRequest& request) const {
+      const std::set<LeaseAndProcess>& conflicting = request.shared ? exclusive : all;
+      return conflicting.size() > conflicting.count(OwnerOfRequest(request));
+    }
+
+    std::set<LeaseAndProcess> all;
+    std::set<LeaseAndProcess> exclusive;
+  };
+
+  std::set<LeaseAndProcess> holding_;
+  Sessions holders_;
+  Sessions passed_;
+};
+
+}  // namespace
+
+AdvisoryQueue UnblockedOf(const AdvisoryQueue& queue) {
+  AdvisoryQueue unblocked;
+  QueueWalk walk(queue);
+  for (const AdvisoryRequest& request : queue) {
+    if (!walk.IsBlocked(request)) unblocked.push_back(request);
+    walk.Pass(request);
+  }
+  return unblocked;
+}
+
+AdvisoryQueue StuckWaitersOf(AdvisoryQueues queues) {
+  std::multiset<LeaseAndProcess> waiting;
+  for (const auto& [key, queue] : queues) {
+    for (const AdvisoryRequest& request : queue) {
+      if (!request.granted) waiting.insert(OwnerOfRequest(request));
+    }
+  }
+  const auto is_released = [&waiting](const AdvisoryRequest& request) {
+    return !waiting.contains(OwnerOfRequest(request));
+  };
+  for (size_t before = 0; std::exchange(before, waiting.size()) != waiting.size();) {
+    for (auto& [key, queue] : queues) {
+      std::erase_if(queue, is_released);
+      QueueWalk walk(queue);
+      for (const AdvisoryRequest& request : std::exchange(queue, {})) {
+        // A cancelled request may still be stored beside the next one of its session.
+        if (request.granted || waiting.count(OwnerOfRequest(request)) > 1 ||
+            walk.IsBlocked(request)) {
+          walk.Pass(queue.emplace_back(request));
+        } else {
+          waiting.erase(OwnerOfRequest(request));
+        }
+      }
+    }
+  }
+  AdvisoryQueue stuck;
+  for (const auto& [key, queue] : queues)
+    std::ranges::remove_copy_if(queue, std::back_inserter(stuck), &AdvisoryRequest::granted);
+  return stuck;
 }
 
 namespace {

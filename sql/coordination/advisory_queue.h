@@ -56,6 +56,11 @@ absl::StatusOr<AdvisoryQueue> DecodeAdvisoryQueue(absl::string_view bytes);
 // Returns the conflicting requests that `request` must wait for: the holders and the earlier
 // waiters. A session that already holds the lock in the other mode goes before the waiters.
 AdvisoryQueue BlockersOf(const AdvisoryRequest& request, const AdvisoryQueue& queue);
+// Returns the requests for which BlockersOf() is empty, in linear time.
+AdvisoryQueue UnblockedOf(const AdvisoryQueue& queue);
+// Returns the waiters that would be left if each session that does not wait released its locks,
+// again and again. Only these can close a deadlock among advisory locks.
+AdvisoryQueue StuckWaitersOf(AdvisoryQueues queues);
 
 // Maps each session that waits for a row lock to the sessions that it waits for.
 using NodeAndProcess = std::pair<int64_t, int64_t>;

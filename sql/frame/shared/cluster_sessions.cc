@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "sql/frame/shared/loop_shared.h"
@@ -144,6 +145,13 @@ Task<void> WatchForRowLockDeadlock(LoopShared* database, const SessionFacts* ses
   for (int sightings = 0; sightings < 2;) {
     if (!(co_await runtime::SleepFor(std::chrono::milliseconds(sightings == 0 ? 1000 : 100))).ok())
       co_return;
+    // Each look reads all queues, so the node's waiters share a number of looks each second.
+    constexpr size_t kLooksMax = 50;
+    const size_t waiters = co_await database->coordination().advisory_locks().CountWaiters();
+    if (sightings == 0 && waiters > kLooksMax &&
+        database->world().random().Next() % waiters >= kLooksMax) {
+      continue;
+    }
     const absl::StatusOr<bool> seen = co_await IsInRowLockDeadlock(database, session);
     sightings = seen.value_or(false) ? sightings + 1 : 0;
   }

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -47,9 +48,13 @@ TEST(AdvisoryQueueTest, TheSearchFindsTheSameDeadlocksAsOneOverAllWaits) {
                                                        .granted = below(3) == 0});
     }
     const RowLockWaits rows = {{NodeAndProcess(0, below(8)), NodeAndProcess(0, below(8))}};
+    const AdvisoryQueue stuck = StuckWaitersOf(queues);
     for (const auto& [key, queue] : queues) {
+      const AdvisoryQueue unblocked = UnblockedOf(queue);
       for (const AdvisoryRequest& request : queue) {
+        ASSERT_EQ(std::ranges::count(unblocked, request) > 0, BlockersOf(request, queue).empty());
         if (request.granted) continue;
+        if (ClosesDeadlock(request, queues)) ASSERT_EQ(std::ranges::count(stuck, request), 1);
         const bool closes = ClosesDeadlockByAllWaits(request, queues, rows);
         ASSERT_EQ(ClosesDeadlock(request, queues, rows), closes) << "trial " << trial;
         ++(closes ? deadlocks : others);
@@ -69,6 +74,8 @@ TEST(AdvisoryQueueTest, TheSearchPassesALongQueueWithoutListingItsWaits) {
     queue.push_back(
         {.since = i, .number = static_cast<uint64_t>(i), .process_id = i, .granted = i == 0});
   }
+  EXPECT_EQ(UnblockedOf(queue), AdvisoryQueue{queue.front()});
+  EXPECT_EQ(StuckWaitersOf(queues), AdvisoryQueue());
   EXPECT_FALSE(ClosesDeadlock(queue.back(), queues));
   const RowLockWaits rows = {{NodeAndProcess(0, 0), NodeAndProcess(0, kSessions - 1)}};
   EXPECT_TRUE(ClosesDeadlock(queue.back(), queues, rows));

@@ -314,6 +314,29 @@ TEST_F(CoordinationTest, WaitersAreServedInOrder) {
   EXPECT_EQ(Ask(3, "SELECT mode, granted FROM pg_locks"), "ExclusiveLock|t");
 }
 
+TEST_F(CoordinationTest, AQueueOfWaitersCostsNoMoreThanOne) {
+  const auto work_of_a_wait = [this] {
+    Pass(std::chrono::seconds(3));
+    const uint64_t before = cluster().cluster().universe().events();
+    Pass(std::chrono::seconds(5));
+    return cluster().cluster().universe().events() - before;
+  };
+  constexpr int kWaiters = 50;
+  ASSERT_EQ(Ask(1, "SELECT pg_advisory_lock(1)"), "");
+  uint64_t of_one = 0;
+  for (int i = 0; i < kWaiters; ++i) {
+    cluster().client(absl::StrCat("waiter ", i), kGatewayOnly);
+    cluster().Begin(absl::StrCat("waiter ", i), "SELECT pg_advisory_xact_lock(1)");
+    if (i == 0) of_one = work_of_a_wait();
+  }
+  EXPECT_LT(work_of_a_wait(), of_one + (of_one / 4));
+  ASSERT_EQ(Ask(1, "SELECT pg_advisory_unlock(1)"), "t");
+  for (int i = 0; i < kWaiters; ++i) {
+    ASSERT_TRUE(cluster().Await(absl::StrCat("waiter ", i)));
+    EXPECT_EQ(cluster().client(absl::StrCat("waiter ", i))->status(), absl::OkStatus());
+  }
+}
+
 TEST_F(CoordinationTest, ALongLockTimeoutSpansTheRetriesOfAStatement) {
   ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 1 AS v"), "");
   ASSERT_EQ(Ask(1, "BEGIN; UPDATE t SET v = 2"), "");
