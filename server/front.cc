@@ -1,5 +1,6 @@
 #include "server/front.h"
 
+#include <functional>
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <utility>
@@ -8,6 +9,7 @@
 #include "runtime/json_text.h"
 #include "runtime/world.h"
 #include "server/http/node_pages.h"
+#include "server/off_loop.h"
 #include "sql/standby/apply/standby_job.h"
 #include "sql/subscriptions/apply/subscription_job.h"
 
@@ -32,6 +34,19 @@ Task<sql::backup::Survey> SurveyForBackups(shardmaster::ShardMaster* master) {
   }
   for (const auto& shard : picture.shards) survey.leaders[shard.group] = shard.leader;
   co_return survey;
+}
+
+std::string StatusWithShards(nlohmann::ordered_json status, const cluster::ShardTable& known) {
+  nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();
+  for (const auto& [group, record] : known.by_group()) {
+    if (record.descriptor.keys.empty()) continue;  // The shard was merged away.
+    nlohmann::ordered_json on = nlohmann::ordered_json::array();
+    for (const paxos::Member& member : record.configuration.members()) {
+      on.push_back(member.node.value());
+    }
+    shards.push_back({{"shard", group.value()}, {"nodes", std::move(on)}});
+  }
+  return runtime::JsonText(status, 2) + "\n";
 }
 
 }  // namespace
@@ -144,16 +159,9 @@ Task<std::string> Front::StatusPage() {
                      {"region", record.region},
                      {"version", record.address.empty() ? "" : record.release.number}});
   }
-  nlohmann::ordered_json& shards = status["shards"] = nlohmann::ordered_json::array();
-  for (const auto& [group, record] : base_.directory->known().shards()) {
-    if (record.descriptor.keys.empty()) continue;  // The shard was merged away.
-    nlohmann::ordered_json on = nlohmann::ordered_json::array();
-    for (const paxos::Member& member : record.configuration.members()) {
-      on.push_back(member.node.value());
-    }
-    shards.push_back({{"shard", group.value()}, {"nodes", std::move(on)}});
-  }
-  co_return runtime::JsonText(status, 2) + "\n";
+  const cluster::ShardTable& known = base_.directory->known().table();
+  co_return co_await OffLoop(base_.world, known.by_group().size(),
+                             std::bind_front(&StatusWithShards, std::move(status), known));
 }
 
 }  // namespace server

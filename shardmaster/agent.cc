@@ -1,6 +1,8 @@
 #include "shardmaster/agent.h"
 
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "cluster/calls.h"
 #include "cluster/group_record.h"
@@ -8,9 +10,13 @@
 #include "paxos/codec.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
+#include "runtime/blocking.h"
 #include "runtime/cluster_level.h"
 #include "runtime/executor.h"
+#include "runtime/run_on.h"
+#include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/when.h"
 #include "runtime/world.h"
 #include "shardmaster/master_records.h"
 #include "shardmaster/reshape.h"
@@ -23,6 +29,9 @@ using runtime::Task;
 using storage::GroupId;
 
 namespace {
+
+// A loop describes this many shards between two pauses. That takes less than a millisecond.
+constexpr int kLedShardsPerStep = 100;
 
 // A replica reports a durable slot only once it has the state.
 bool IsFilling(const paxos::Replica& leader, const paxos::Member& member) {
@@ -60,9 +69,8 @@ void ShardAgent::Start() {
   GaugeOf(&loops_.first());
   changer_.Start();
   runtime::Executor* const loop = &runtime::Executor::Current();
-  answering_.push_back(runtime::Serve<wire::LeadsRequest, wire::LeadsReply>(
-      &world_.network(), cluster::kLeads, loop,
-      [this](NodeId, const wire::LeadsRequest&) { return Leads(); }));
+  answering_.push_back(world_.network().Serve(
+      cluster::kLeads.path, loop, [this](NodeId, const std::string&) { return Leads(); }));
   answering_.push_back(runtime::Serve<wire::ChangeRequest, wire::ChangeReply>(
       &world_.network(), cluster::kChange, loop,
       [this](NodeId, wire::ChangeRequest request) { return Change(std::move(request)); }));
@@ -92,10 +100,20 @@ Task<bool> ShardAgent::CloseGauge(cluster::ShardLoop* loop) {
   co_return true;
 }
 
-wire::LeadsReply ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
-  wire::LeadsReply reply;
+Task<wire::LeadsReply> ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
+  std::vector<GroupId> ids;
   for (const std::shared_ptr<paxos::Group>& group : loop->host()->groups()) {
-    if (!group->leading()) continue;
+    if (group->leading()) ids.push_back(group->id());
+  }
+  wire::LeadsReply reply;
+  for (int walked = 0; const GroupId id : ids) {
+    // Unlike a Yield, a sleep always lets the loop serve its timers and sockets.
+    if (++walked % kLedShardsPerStep == 0) {
+      const absl::Status paused = co_await runtime::SleepFor(runtime::Duration::zero());
+      if (!paused.ok() || gauges_.at(loop->number()) == nullptr) break;  // The agent has closed.
+    }
+    const std::shared_ptr<paxos::Group> group = loop->FindGroup(id);
+    if (group == nullptr || !group->leading()) continue;
     const std::optional<cluster::ShardRecord> record = cluster::RecordOf(group.get());
     if (!record) continue;
     wire::LeadsReply::Led* const led = reply.add_shards();
@@ -109,14 +127,22 @@ wire::LeadsReply ShardAgent::LeadsOf(cluster::ShardLoop* loop) {
     led->set_loop(loop->number());
     led->set_scattered(loop->host()->IsScattered(group.get()));
   }
-  return reply;
+  co_return reply;
 }
 
-Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
-  const std::vector<wire::LeadsReply> parts =
-      co_await loops_.OnEach([this](cluster::ShardLoop* loop) { return LeadsOf(loop); });
+Task<absl::StatusOr<std::string>> ShardAgent::Leads() {
+  std::vector<Task<wire::LeadsReply>> walks;
+  for (cluster::ShardLoop* const loop : loops_.all())
+    walks.push_back(runtime::RunOn(loop->executor(), LeadsOf(loop)));
   wire::LeadsReply reply;
-  for (const wire::LeadsReply& part : parts) reply.MergeFrom(part);
+  for (wire::LeadsReply& part : co_await runtime::WhenAll(std::move(walks))) {
+    std::vector<wire::LeadsReply::Led*> shards(part.shards_size());
+    part.mutable_shards()->ExtractSubrange(0, part.shards_size(), shards.data());
+    for (wire::LeadsReply::Led* const led : shards) reply.mutable_shards()->AddAllocated(led);
+  }
+  // A cancelled walk has found only a part.
+  const runtime::CancelScope* const cancel = co_await runtime::CurrentCancelScope();
+  if (cancel != nullptr && cancel->cancelled()) co_return cancel->reason();
   reply.set_time_unsafe(!truetime_.TimeSafe());
   if (world_.level().Allows(runtime::feature::kShardLoops)) reply.set_loops(loops_.event_loops());
   for (wire::LeadsReply::Led& led : *reply.mutable_shards()) {
@@ -125,7 +151,10 @@ Task<absl::StatusOr<wire::LeadsReply>> ShardAgent::Leads() {
       led.set_scattered(true);
     }
   }
-  co_return reply;
+  if (reply.shards_size() < kLedShardsPerStep) co_return reply.SerializeAsString();
+  co_return co_await runtime::RunBlocking(&world_.blocking(), [reply = std::move(reply)]() mutable {
+    return wire::LeadsReply(std::move(reply)).SerializeAsString();  // This frees it there too.
+  });
 }
 
 Task<absl::StatusOr<wire::ChangeReply>> ShardAgent::Change(wire::ChangeRequest request) {

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -39,9 +40,10 @@ class ShardAgent {
   // These three run on `loop`.
   ShardGauge& GaugeOf(cluster::ShardLoop* loop);
   runtime::Task<bool> CloseGauge(cluster::ShardLoop* loop);
-  isochron::server::LeadsReply LeadsOf(cluster::ShardLoop* loop);
+  runtime::Task<isochron::server::LeadsReply> LeadsOf(cluster::ShardLoop* loop);
 
-  runtime::Task<absl::StatusOr<isochron::server::LeadsReply>> Leads();
+  // Returns an encoded LeadsReply.
+  runtime::Task<absl::StatusOr<std::string>> Leads();
   runtime::Task<absl::StatusOr<isochron::server::ChangeReply>> Change(
       isochron::server::ChangeRequest request);
 

@@ -358,8 +358,15 @@ Task<absl::Status> ShardMaster::RemoveNode(NodeId node) {
 // --- Pictures ---
 
 Task<absl::StatusOr<wire::LeadsReply>> ShardMaster::AskLeads(NodeId node) {
-  co_return co_await runtime::Call(&world_.network(), cluster::kLeads, node, wire::LeadsRequest(),
-                                   options_.call_timeout);
+  constexpr size_t kBytesOnLoopMax = 16 << 10;
+  CO_ASSIGN_OR_RETURN(std::string bytes,
+                      co_await world_.network().Call(node, cluster::kLeads.path,
+                                                     wire::LeadsRequest().SerializeAsString(),
+                                                     options_.call_timeout));
+  if (bytes.size() <= kBytesOnLoopMax) co_return runtime::ParseReply(cluster::kLeads, node, bytes);
+  co_return co_await OffLoop([node, bytes = std::move(bytes)] {
+    return runtime::ParseReply(cluster::kLeads, node, bytes);
+  });
 }
 
 Task<Picture> ShardMaster::TakePicture() {

@@ -111,6 +111,16 @@ class LongQueue(unittest.TestCase):
         )
         self.assertEqual([(2,)], self.ask("SELECT count(*) FROM isochron.lock_waits"))
 
+    def test_a_walk_in_steps_finds_all_shards(self):
+        cuts = ", ".join(f"({key})" for key in range(1, 100))
+        self.holder.execute("COMMIT")
+        for number in range(4):
+            self.admin.execute(f"CREATE TABLE s{number} (id int PRIMARY KEY)"
+                               f" WITH (split_at = '{cuts}')")
+        led = "SELECT count(leader) >= 400 AND count(leader) = count(*) FROM isochron.shards"
+        until("the leaders", lambda: self.ask(led) == [(True,)])
+        self.assertGreaterEqual(len(json.loads(self.fetch("status"))["shards"]), 400)
+
     def test_a_long_queue_costs_a_few_rows_for_each_waiter_and_no_leadership(self):
         leaderships = "SELECT shard, role, ballot FROM isochron.groups ORDER BY 1"
         before = self.ask(leaderships)
