@@ -242,8 +242,7 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     CO_RETURN_IF_ERROR(co_await UseRightsInForce(&run->frame_));
   CO_RETURN_IF_ERROR(run->MakePlan(options));
   CountedTables& sizes = session.database.sizes();
-  if (!options.planner && !sizes.AreSettled(run->plan().decisive_tables) &&
-      !session.ReadOptions().time.is_past()) {
+  if (!sizes.AreSettled(run->plan().decisive_tables) && !session.ReadOptions().time.is_past()) {
     CO_RETURN_IF_ERROR(co_await sizes.Settle(run->plan().decisive_tables));
     CO_RETURN_IF_ERROR(run->MakePlan(options));
   }
@@ -294,20 +293,19 @@ absl::Status QueryRun::PlanAndCheck(const QueryOptions& options) {
   const BoundStatement* const query = frame_.statement_;
   ++frame_.session().database.statements().counts().checks;
   const int64_t heap_before = runtime::ThreadHeapBytes();
-  if (options.planner) {
-    ASSIGN_OR_RETURN(PlannedStatement plan, options.planner(frame_));
-    RETURN_IF_ERROR(CheckParameterCount(query, plan.parameters.size()));
-    plan_ = std::make_shared<const PlannedStatement>(std::move(plan));
-  } else {
-    const auto plan_with = [&](TableSizes* sizes) {
+  const auto plan_with = [&](TableSizes* sizes) -> absl::StatusOr<PlannedPtr> {
+    if (!options.planner) {
       return query->Plan(frame_.visible_catalog(), sizes, transaction_.isolation_of_plans(),
                          &frame_, &literals_);
-    };
-    ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
-    if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
-      PrimaryIndexesOnly sizes(&frame_.session().database.sizes());
-      ASSIGN_OR_RETURN(plan_, plan_with(&sizes));
     }
+    ASSIGN_OR_RETURN(PlannedStatement plan, options.planner(frame_, sizes));
+    RETURN_IF_ERROR(CheckParameterCount(query, plan.parameters.size()));
+    return std::make_shared<const PlannedStatement>(std::move(plan));
+  };
+  ASSIGN_OR_RETURN(plan_, plan_with(&frame_.session().database.sizes()));
+  if (transaction_.reader().HasUnfitIndexes(plan_->relations)) {
+    PrimaryIndexesOnly sizes(&frame_.session().database.sizes());
+    ASSIGN_OR_RETURN(plan_, plan_with(&sizes));
   }
   // A new plan counts against the memory limit until the query ends, apart from its large values.
   const int64_t bytes =

@@ -26,12 +26,14 @@
 #include "sql/frame/loop_access.h"
 #include "sql/frame/shared/statement_cache.h"
 #include "sql/frame/transaction/sql_transaction.h"
+#include "sql/plan/table_sizes.h"
 
 namespace sql {
 
 struct QueryOptions {
-  // If set, it makes the plan in place of the statement. It is called with the run's frame.
-  std::function<absl::StatusOr<PlannedStatement>(const Frame&)> planner = nullptr;
+  // If set, it makes the plan in place of the statement. It is called with the run's frame and the
+  // estimates, and again if those have changed.
+  std::function<absl::StatusOr<PlannedStatement>(const Frame&, TableSizes*)> planner = nullptr;
   std::unique_ptr<Cursor> source = nullptr;  // The rows of COPY FROM.
   bool measure = false;                      // Count the rows and the time of each step.
 };

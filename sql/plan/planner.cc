@@ -235,10 +235,11 @@ absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
 
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::shared_ptr<const Catalog> catalog,
-                                                std::vector<Type> parameters, Isolation isolation) {
+                                                std::vector<Type> parameters, TableSizes* sizes,
+                                                Isolation isolation) {
   const auto* const change = std::get_if<syntax::Insert>(&insert.node);
   if (change == nullptr) return InternalError("only an INSERT can fill a table");
-  Binding binding(*catalog, std::move(parameters), /*sizes=*/nullptr, isolation);
+  Binding binding(*catalog, std::move(parameters), sizes, isolation);
   return Guarded([&]() -> absl::StatusOr<PlannedStatement> {
     if (change->source != nullptr) RETURN_IF_ERROR(BindChanges(&binding, change->source->with));
     return PlanChange(PlannedStatement::Kind::kInsert, *change, &binding, catalog,
@@ -248,9 +249,9 @@ absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
 
 absl::StatusOr<PlannedStatement> PlanBatch(const syntax::Statement& statement,
                                            std::shared_ptr<const Catalog> catalog,
-                                           Isolation isolation) {
+                                           TableSizes* sizes, Isolation isolation) {
   RETURN_IF_ERROR(CheckFormOfBatch(statement));
-  Binding binding(*catalog, {}, /*sizes=*/nullptr, isolation);
+  Binding binding(*catalog, {}, sizes, isolation);
   binding.access().of_statement = true;
   return Guarded([&]() -> absl::StatusOr<PlannedStatement> {
     using Kind = PlannedStatement::Kind;

@@ -42,14 +42,14 @@ absl::StatusOr<PlannedStatement> PlanCursor(const syntax::Statement& statement,
 // Plans the INSERT that fills a new table or a materialized view.
 absl::StatusOr<PlannedStatement> PlanPopulation(const syntax::Statement& insert,
                                                 std::shared_ptr<const Catalog> catalog,
-                                                std::vector<Type> parameters,
-                                                Isolation isolation = Isolation::kSerializable);
+                                                std::vector<Type> parameters, TableSizes* sizes,
+                                                Isolation isolation);
 
 // Plans an UPDATE or DELETE that runs once for each range of its table's primary key. Fails with
 // 0A000 if that could change a row twice, or if the ranges could affect each other.
 absl::StatusOr<PlannedStatement> PlanBatch(const syntax::Statement& statement,
                                            std::shared_ptr<const Catalog> catalog,
-                                           Isolation isolation);
+                                           TableSizes* sizes, Isolation isolation);
 
 // Plans COPY FROM as an INSERT over a placeholder source, which OpenCopyFrom() replaces. Source
 // rows have one value for each of `copy.columns`, or for all columns if that list is empty.

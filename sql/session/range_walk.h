@@ -19,6 +19,7 @@
 #include "runtime/task.h"
 #include "sql/frame/frame.h"
 #include "sql/jobs/job_run.h"
+#include "sql/plan/table_sizes.h"
 #include "sql/session/session.h"
 
 namespace sql {
@@ -43,7 +44,7 @@ class RangeWalk {
  public:
   struct Options {
     // Returns a plan from PlanBatch().
-    std::function<absl::StatusOr<PlannedStatement>(const Frame&)> planner;
+    std::function<absl::StatusOr<PlannedStatement>(const Frame&, TableSizes*)> planner;
     size_t rows = 0;  // The most rows in one range.
     // The statement may be repeated without harm, and need not reach every row. The walk then skips
     // the rows on which it fails, and begins a rewritten table again.

@@ -94,8 +94,9 @@ Task<absl::StatusOr<WalkPosition>> WalkInSession(Database* owner, JobRun* run, s
   co_return co_await walk.Run();
 }
 
-absl::StatusOr<PlannedStatement> PlanBulkStep(const BulkJob& job, const Frame& frame) {
-  ASSIGN_OR_RETURN(PlannedStatement plan, PlanBatchText(frame, job.statement.statements));
+absl::StatusOr<PlannedStatement> PlanBulkStep(const BulkJob& job, const Frame& frame,
+                                              TableSizes* sizes) {
+  ASSIGN_OR_RETURN(PlannedStatement plan, PlanBatchText(frame, job.statement.statements, sizes));
   if (plan.targets.front() == job.table) return plan;
   return SqlError(sqlstate::kNotInPrerequisiteState,
                   "the statement names another table than when the job began");
@@ -121,17 +122,20 @@ Task<absl::Status> ShowFinalProgress(JobRun* run) {
 // --- Expiry ---
 
 // EXPIRY-CURRENT: the condition comes from the step's own catalog, and is tested on locked rows.
-absl::StatusOr<PlannedStatement> PlanExpiryStep(TableId id, bool* ended, const Frame& frame) {
+absl::StatusOr<PlannedStatement> PlanExpiryStep(TableId id, bool* ended, const Frame& frame,
+                                                TableSizes* sizes) {
   const Table* const table = frame.catalog().FindTable(id);
   *ended = table == nullptr || !table->expiry;
   if (*ended) return SqlError(sqlstate::kNotInPrerequisiteState, "the rows no longer expire");
   const Column& column = table->columns[*table->FindColumn(table->expiry->column)];
   return PlanBatchText(
-      frame, absl::StrCat("DELETE FROM ", WithoutChildren(*table),
-                          QuoteQualified(table->schema, table->name), " WHERE ",
-                          QuoteIdentifier(column.name),
-                          " OPERATOR(pg_catalog.<) (pg_catalog.now() OPERATOR(pg_catalog.-) ",
-                          "interval '", IntervalText(table->expiry->after), "')"));
+      frame,
+      absl::StrCat("DELETE FROM ", WithoutChildren(*table),
+                   QuoteQualified(table->schema, table->name), " WHERE ",
+                   QuoteIdentifier(column.name),
+                   " OPERATOR(pg_catalog.<) (pg_catalog.now() OPERATOR(pg_catalog.-) ",
+                   "interval '", IntervalText(table->expiry->after), "')"),
+      sizes);
 }
 
 Task<absl::StatusOr<std::string>> RunExpiryJob(Database* owner, JobRun* run) {

@@ -59,7 +59,7 @@ Task<absl::StatusOr<Datum>> StartBulkDml(const Function* self, Row arguments, Fr
                        absl::StrCat("batch_rows must be from 1 to ", kRowsMax));
   }
   const std::string text = arguments[0].text();
-  const absl::StatusOr<PlannedStatement> plan = PlanBatchText(*frame, text);
+  const absl::StatusOr<PlannedStatement> plan = PlanBatchText(*frame, text, /*sizes=*/nullptr);
   if (!plan.ok()) {
     ErrorReport report = ReportOf(plan.status());
     report.position = -1;  // The client would look for it in the calling statement.
@@ -150,7 +150,8 @@ absl::StatusOr<BulkJob> BulkJob::Decode(const std::string& bytes) {
   return BulkJob{table, rows, std::move(statement)};
 }
 
-absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::string& text) {
+absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::string& text,
+                                               TableSizes* sizes) {
   if (text.size() > kLongText) {
     return SqlError(sqlstate::kLimitExceeded,
                     absl::StrCat("a statement of bulk DML may have at most ", kLongText, " bytes"));
@@ -158,7 +159,7 @@ absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::st
   ASSIGN_OR_RETURN(const auto parsed, ParseShortText(frame, text));
   if (parsed->size() != 1)
     return SqlError(sqlstate::kInvalidParameter, "bulk DML takes exactly one statement");
-  return PlanBatch(parsed->front()->statement(), frame.visible_catalog(),
+  return PlanBatch(parsed->front()->statement(), frame.visible_catalog(), sizes,
                    frame.transaction()->isolation());
 }
 

@@ -9,6 +9,7 @@
 #include "absl/status/statusor.h"
 #include "sql/frame/frame.h"
 #include "sql/plan/planned_statement.h"
+#include "sql/plan/table_sizes.h"
 #include "sql/system/schema_job.h"
 
 namespace sql {
@@ -26,7 +27,8 @@ struct BulkJob {
 };
 
 // PlanBatch() for a text that must hold one statement, in the frame's transaction.
-absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::string& text);
+absl::StatusOr<PlannedStatement> PlanBatchText(const Frame& frame, const std::string& text,
+                                               TableSizes* sizes);
 
 }  // namespace sql
 

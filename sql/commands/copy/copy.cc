@@ -164,7 +164,7 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
                                   ResultSink* sink) {
   std::vector<Type> types;
   QueryOptions options;
-  options.planner = [&](const Frame& planning) {
+  options.planner = [&](const Frame& planning, TableSizes*) {
     return PlanCopyInto(received->target, planning.visible_catalog(), &types);
   };
   options.source =
@@ -179,7 +179,7 @@ Task<absl::Status> InsertReceived(std::shared_ptr<const ReceivedCopy> received, 
 // --- COPY TO ---
 
 // COPY table TO is COPY (SELECT columns FROM ONLY table) TO.
-absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
+absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame, TableSizes* sizes) {
   const auto& copy = frame.node<syntax::Copy>();
   ASSIGN_OR_RETURN(const CopyTarget source, FindCopyTarget(copy, frame.catalog()));
   const Table* const table = frame.catalog().FindTable(source.table);
@@ -199,7 +199,8 @@ absl::StatusOr<PlannedStatement> PlanCopyOfTable(const Frame& frame) {
   from->node = syntax::TableName{.name = copy.table.name, .only = true};
   from->position = copy.position;
   select.from.push_back(std::move(from));
-  return PlanStatement({.node = std::move(select)}, frame.visible_catalog(), /*parameters=*/{});
+  return PlanStatement({.node = std::move(select)}, frame.visible_catalog(), /*parameters=*/{},
+                       sizes, frame.transaction()->isolation_of_plans());
 }
 
 absl::Status EncodeCopyLine(const CopyOptions& options, std::string* line) {

@@ -44,13 +44,12 @@ Task<absl::Status> DropAtCommit(Frame* caller, std::vector<std::string> names) {
 }
 
 // Plans a statement that needs no privilege on its tables, and obeys no policy.
-absl::StatusOr<PlannedStatement> PlanWithoutRights(const Frame& frame) {
+absl::StatusOr<PlannedStatement> PlanWithoutRights(const Frame& frame, TableSizes* sizes) {
   NameScope scope = frame.catalog().scope();
   scope.user.clear();
-  ASSIGN_OR_RETURN(
-      PlannedStatement plan,
-      PlanStatement(*frame.statement().statement, frame.catalog().WithScope(scope),
-                    /*parameters=*/{}, /*sizes=*/nullptr, frame.transaction()->isolation()));
+  ASSIGN_OR_RETURN(PlannedStatement plan,
+                   PlanStatement(*frame.statement().statement, frame.catalog().WithScope(scope),
+                                 /*parameters=*/{}, sizes, frame.transaction()->isolation()));
   plan.needs.clear();
   return plan;
 }

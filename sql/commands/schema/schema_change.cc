@@ -332,9 +332,9 @@ Task<absl::Status> ExecuteStep(Frame* frame, const SchemaStep* step) {
 Task<absl::StatusOr<uint64_t>> Populate(Frame* frame, const syntax::Statement* statement) {
   const BoundStatement insert = frame->statement().Within(*statement);
   QueryOptions options;
-  options.planner = [&insert](const Frame& planning) {
+  options.planner = [&insert](const Frame& planning, TableSizes* sizes) {
     return PlanPopulation(*insert.statement, planning.visible_catalog(),
-                          PresentTypes(planning.catalog(), insert.types),
+                          PresentTypes(planning.catalog(), insert.types), sizes,
                           planning.transaction()->isolation());
   };
   Frame filling(frame, &insert, frame->transaction());

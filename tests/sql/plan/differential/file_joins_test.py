@@ -76,6 +76,13 @@ LOCKING = [
     f"WITH gone AS (DELETE FROM offers WHERE part = 1) {REPORTS[0]}",
     "SELECT n FROM parts p JOIN items ON id = alike * 5 WHERE p.part < 3000 FOR UPDATE OF p",
 ]
+POPULATING = [
+    f"CREATE TABLE copied AS {REPORTS[0]}",
+    f"CREATE TEMPORARY TABLE copied AS {REPORTS[2]}",
+    f"CREATE MATERIALIZED VIEW copied AS {REPORTS[1]}",
+    "SELECT n INTO copied FROM parts p JOIN items ON id = alike * 5 WHERE p.part < 3000",
+    "REFRESH MATERIALIZED VIEW kept",
+]
 
 
 def check_locks(ours):
@@ -110,6 +117,10 @@ def check_locks(ours):
         for begin in ("BEGIN", weaker):
             rows = rows_read(statement, begin)
             assert rows <= LOOKUPS_MAX, f"{begin}; {statement}: {rows}"
+    ours.execute(f"CREATE MATERIALIZED VIEW kept AS {REPORTS[0]} WITH NO DATA")
+    for statement in POPULATING:
+        assert (rows := rows_read(statement, "BEGIN")) <= LOOKUPS_MAX, f"{statement}: {rows}"
+    ours.execute("DROP MATERIALIZED VIEW kept")
     ours.execute(f"EXPLAIN {REPORTS[0]}")
     assert "Seq Scan on items" in (plan := str(ours.fetchall())), plan
     rival.connection.close()
