@@ -9,6 +9,7 @@
 #include "runtime/status_macros.h"
 #include "sql/catalog/comments.h"
 #include "sql/catalog/extensions.h"
+#include "sql/catalog/newer_names.h"
 #include "sql/catalog/object_kinds.h"
 #include "sql/define/commands.h"
 #include "sql/define/drop.h"
@@ -20,6 +21,7 @@
 #include "sql/expression/function_library.h"
 #include "sql/expression/functions/function_rights.h"
 #include "sql/expression/operator_lookup.h"
+#include "sql/expression/resolver/missing_overloads.h"
 #include "sql/expression/routine_function.h"
 #include "sql/expression/routine_text.h"
 #include "sql/types/type_definition.h"
@@ -169,6 +171,11 @@ absl::StatusOr<uint32_t> SetCallee(const Editor& editor, const syntax::RoutineNa
   }
   RETURN_IF_ERROR(found.status());
   const Routine& routine = **found;
+  if (written.name.size() == 1 && StandsForMissingFunction(routine) &&
+      !MayHideNewerName(catalog, routine)) {
+    return Error(sqlstate::kUndefinedFunction, "function ",
+                 SignatureInError(editor, routine.name, routine.InputTypes()), " does not exist");
+  }
   RETURN_IF_ERROR(
       CheckCalleeForm(*object, routine.form == Routine::Form::kFunction, routine.returns_set));
   if (executes) RETURN_IF_ERROR(editor.rights().Require(routine, privilege::kExecute));

@@ -3,9 +3,16 @@
 #ifndef SQL_EXPRESSION_RESOLVER_MISSING_OVERLOADS_H_
 #define SQL_EXPRESSION_RESOLVER_MISSING_OVERLOADS_H_
 
+#include <memory>
+#include <string>
+
+#include "absl/types/span.h"
 #include "sql/catalog/routine.h"
 
 namespace sql {
+
+// Returns those of one name, as routines that have only a schema and parameters.
+absl::Span<const std::unique_ptr<Routine>> MissingSignaturesOf(const std::string& name);
 
 // Whether the routine has such a signature, or the name of a missing function.
 bool StandsForMissingFunction(const Routine& routine);

@@ -1,6 +1,7 @@
 #include "sql/expression/resolver/routine_choice.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "sql/expression/operator_lookup.h"
 #include "sql/expression/resolver/choose.h"
 #include "sql/expression/resolver/former_types.h"
+#include "sql/expression/resolver/missing_overloads.h"
 #include "sql/expression/resolver/polymorphism.h"
 #include "sql/expression/resolver/range_calls.h"
 #include "sql/expression/routine_function.h"
@@ -186,6 +188,22 @@ const CallCandidate* BestCandidate(const std::vector<CallCandidate>& candidates,
   return former ? BestCandidate(candidates, *std::move(former), /*all_fit=*/false) : nullptr;
 }
 
+// Whether PostgreSQL would not prefer the routine to its own functions that Isochron lacks.
+bool LosesToMissingFunction(const Catalog& catalog, const CallCandidate& routine,
+                            const CallShape& call) {
+  std::vector<CallCandidate> candidates;
+  for (const std::unique_ptr<Routine>& missing : MissingSignaturesOf(routine.match.routine->name)) {
+    std::optional<RoutineMatch> match = AssignArguments(*missing, call);
+    if (!match) continue;
+    absl::StatusOr<CallCandidate> candidate = CandidateOfRoutine(catalog, *std::move(match));
+    if (candidate.ok() && AcceptsTypes(catalog, *candidate, call))
+      candidates.push_back(*std::move(candidate));
+  }
+  if (candidates.empty()) return false;
+  candidates.push_back(routine);
+  return BestCandidate(candidates, call.types) != &candidates.back();
+}
+
 // PostgreSQL has operators such as bigint = integer, where ours widen an operand. This gives
 // `taken` PostgreSQL's types, so that a user's operator for the same types is no better match.
 void UndoWidening(const std::string& name, const std::vector<Type>& given,
@@ -274,6 +292,11 @@ absl::StatusOr<std::optional<RoutineMatch>> ChooseRoutine(const Catalog& catalog
     if (!match) continue;
     ASSIGN_OR_RETURN(CallCandidate candidate, CandidateOfRoutine(catalog, *std::move(match)));
     if (!AcceptsTypes(catalog, candidate, call)) continue;
+    // A name with a schema is not searched on the path.
+    if (overloads.name == routine->name && LosesToMissingFunction(catalog, candidate, call) &&
+        !MayHideNewerName(catalog, *routine)) {
+      continue;
+    }
     accepting.routines.push_back(routine);
     routines.push_back(std::move(candidate));
   }

@@ -18,7 +18,8 @@ namespace {
 bool HasBuiltInName(const Catalog& catalog, const Object& own) {
   if (const auto* const table = ObjectAs<Table>(&own)) return HasNameOfBuiltInType(catalog, *table);
   if (own.kind != Object::Kind::kRoutine) return false;
-  if (StandsForMissingFunction(*own.As<Routine>())) return true;
+  if (StandsForMissingFunction(*own.As<Routine>()) || !MissingSignaturesOf(own.name).empty())
+    return true;
   return std::ranges::any_of(catalog.lookup_path(), [&](const std::string& schema) {
     // An older function yields only in a call with named arguments or VARIADIC.
     return std::ranges::any_of(

@@ -199,7 +199,7 @@ absl::StatusOr<ExpressionPtr> BindSupportCall(Binding* binding, const Routine::S
   for (const Type& type : types) columns.push_back(MakeColumnRef(type, columns.size(), "state"));
   Overloads overloads = binding->resolver().BuiltIn(support.built_in);
   if (const Routine* const routine = binding->catalog().FindRoutine(support.routine))
-    overloads = {routine->name, {}, {routine}};
+    overloads = {routine->schema + "." + routine->name, {}, {routine}};
   ASSIGN_OR_RETURN(
       const std::optional<RoutineMatch> match,
       ChooseRoutine(binding->catalog(), overloads, {.types = types, .variadic = true}));

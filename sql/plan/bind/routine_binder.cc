@@ -131,7 +131,7 @@ absl::StatusOr<Overloads> FindCalled(Binding* binding, const syntax::FunctionCal
   if (node.routine == 0) return binding->resolver().FindFunctions(node.name, position);
   Overloads found{node.name.back(), {}};
   if (const Routine* const routine = binding->catalog().FindRoutine(ObjectId(node.routine)))
-    found.routines.push_back(routine);
+    found = {routine->schema + "." + routine->name, {}, {routine}};
   return found;
 }
 

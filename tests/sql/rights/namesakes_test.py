@@ -211,6 +211,32 @@ class Trust(OnNode):
             self.assertEqual(["eve", built_in],
                              [self.ask(user, text) for user in ["eve", "isochron"]])
 
+    def test_no_namesake_fills_in_for_an_internal_function_or_the_name_of_a_parameter(self):
+        self.ask("eve", """
+            CREATE FUNCTION int4larger(int, int) RETURNS int RETURN 7;
+            CREATE FUNCTION int8larger(numeric, numeric, int = 0) RETURNS int RETURN 7;
+            CREATE FUNCTION array_larger(anyarray, anyarray) RETURNS int LANGUAGE sql AS 'SELECT 7';
+            CREATE FUNCTION textin(text) RETURNS int RETURN 7;
+            CREATE FUNCTION json_each(from_json json) RETURNS int RETURN 7;
+            CREATE FUNCTION pg_terminate_backend(pid bigint) RETURNS int RETURN 7;
+            CREATE FUNCTION in_range(int, int, int) RETURNS int RETURN 7;
+            CREATE AGGREGATE sevens(int) (sfunc = int4larger, stype = int, initcond = 0);
+            CREATE VIEW larger AS SELECT int4larger(1, 2)""")
+        for call in ["int4larger(1, 2)", "int8larger(1, 2)", "array_larger(ARRAY[1], ARRAY[2])",
+                     "textin('x')", "json_each(from_json => '{}')",
+                     "pg_terminate_backend(pid => 0)"] * 3:
+            self.assertEqual(7, self.ask("eve", f"SELECT {call}"))
+            with self.subTest(call), self.assertRaises(psycopg2.ProgrammingError):
+                self.ask("isochron", f"SELECT {call}")
+        for text in ["CREATE AGGREGATE most(int) (sfunc = int4larger, stype = int)",
+                     "CREATE OPERATOR >? (function = int4larger, leftarg = int, rightarg = int)"]:
+            with self.subTest(text), self.assertRaises(psycopg2.errors.UndefinedFunction):
+                self.ask("isochron", text)
+        # PostgreSQL would take eve's function for these too.
+        for text in ["SELECT in_range(1, 2, 3)", "SELECT int8larger(1.5, 2)", "TABLE larger",
+                     "SELECT public.int4larger(1, 2)", "SELECT sevens(1)"]:
+            self.assertEqual(7, self.ask("isochron", text))
+
     def test_a_cast_in_the_form_of_a_call_leads_to_no_namesake(self):
         self.ask("eve", "CREATE FUNCTION int8(int4) RETURNS int RETURN 7")
         self.assertEqual([7, 1], [self.ask(user, "SELECT int8(1)") for user in ["eve", "isochron"]])
