@@ -10,12 +10,19 @@ namespace txn {
 
 namespace {
 
-// Beyond this number, a commit counts as having locked all keys of its shard.
+// Beyond this number of shared or of exclusive locks, a commit counts as having that kind of lock
+// on all keys of its shard.
 constexpr size_t kOnlyLockedMax = 64;
 
-bool MeetsExclusiveLocks(const std::vector<KeyRange>& ranges, const Lock& lock) {
-  return lock.mode != LockMode::kExistence &&
-         std::ranges::any_of(ranges, [&](const KeyRange& one) { return Overlap(one, lock.range); });
+// The check of a foreign key promises no order.
+bool FollowsFreedLock(const Lock& next, const Lock& freed) {
+  return next.mode != LockMode::kExistence && Conflicts(freed.strength(), next.strength()) &&
+         Overlap(freed.range, next.range);
+}
+
+bool ReadsSameClock(const ProposedCommit& commit, const TransactionId& holder,
+                    const Following& following) {
+  return !commit.forwarded && !following.forwarded && commit.id.gateway == holder.gateway;
 }
 
 }  // namespace
@@ -31,14 +38,20 @@ void ProposedCommits::Unlock(const TransactionId& id) {
   for (const Write& write : *entry.commit.writes) {
     written_[write.key].push_back({&entry.commit, &write});
   }
+  size_t shared = 0;
+  size_t exclusive = 0;
   for (const HeldLock& held : locks_.table().HeldBy(id)) {
-    if (held.lock.mode < LockMode::kExclusive) continue;
+    const bool is_shared = held.lock.mode < LockMode::kExclusive;
+    // FOR SHARE locks whole rows. A lock of fewer columns comes from a plain read.
+    if (is_shared && !Covers(held.lock.strength(), {LockMode::kShared})) continue;
     const KeyRange& range = held.lock.range;
     const auto found = IsPoint(range) ? written_.find(range.start) : written_.end();
     if (found != written_.end() && found->second.back().by == &entry.commit) continue;
-    entry.only_locked.push_back(range);
+    const LockMode mode = is_shared ? LockMode::kShared : LockMode::kExclusive;
+    const size_t earlier = is_shared ? shared++ : exclusive++;
+    if (earlier > kOnlyLockedMax) continue;
+    entry.only_locked.push_back({earlier < kOnlyLockedMax ? range : KeyRange(), mode});
   }
-  if (entry.only_locked.size() > kOnlyLockedMax) entry.only_locked.assign(1, KeyRange());
   locks_.Release(id);
 }
 
@@ -111,7 +124,9 @@ bool ProposedCommits::WritesIn(const KeyRange& range) const {
 
 bool ProposedCommits::HasOnlyLocked(const Lock& lock) const {
   return std::ranges::any_of(commits_, [&lock](const auto& one) {
-    return MeetsExclusiveLocks(one.second.only_locked, lock);
+    return std::ranges::any_of(one.second.only_locked, [&lock](const Lock& freed) {
+      return FollowsFreedLock(lock, freed);
+    });
   });
 }
 
@@ -138,10 +153,18 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
   }
   // TX-DRAW: an explicit lock orders the clock readings of its holders, even if they write nothing.
   for (const auto& [id, entry] : commits_) {
-    if (entry.only_locked.empty()) continue;
-    for (const HeldLock& held : locks_.table().HeldBy(holder)) {
-      if (MeetsExclusiveLocks(entry.only_locked, held.lock))
-        beneath.to_pass = std::max(beneath.to_pass, entry.commit.timestamp);
+    const ProposedCommit& commit = entry.commit;
+    for (const Lock& freed : entry.only_locked) {
+      // Most shared locks come from plain reads, which must not slow the writers of their node.
+      if (freed.mode == LockMode::kShared && !commit.certain &&
+          ReadsSameClock(commit, holder, following)) {
+        continue;
+      }
+      const auto follows = [&](const HeldLock& held) { return FollowsFreedLock(held.lock, freed); };
+      if (commit.timestamp > beneath.to_pass &&
+          std::ranges::any_of(locks_.table().HeldBy(holder), follows)) {
+        beneath.to_pass = commit.timestamp;
+      }
     }
   }
   beneath.uncertain.assign(uncertain.begin(), uncertain.end());
@@ -150,8 +173,7 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
   // have followed any earlier commit, on other keys.
   for (const auto& [id, entry] : commits_) {
     const ProposedCommit& commit = entry.commit;
-    const bool same_clock =
-        !commit.forwarded && !following.forwarded && id.gateway == holder.gateway;
+    const bool same_clock = ReadsSameClock(commit, holder, following);
     if (entry.unlocked && !same_clock && commit.timestamp <= beneath.latest)
       beneath.to_pass = std::max(beneath.to_pass, commit.timestamp);
   }

@@ -83,7 +83,7 @@ class ProposedCommits {
 
   bool empty() const { return written_.empty(); }
   bool WritesIn(const KeyRange& range) const;
-  // Whether one has held a conflicting exclusive lock on keys that it does not write (TX-DRAW).
+  // Whether one has held a conflicting lock on keys that it does not write (TX-DRAW).
   bool HasOnlyLocked(const Lock& lock) const;
   Beneath Under(const TransactionId& holder, const Following& following) const;
   // Returns the newest row or deletion of those of `keys` that have one under the holder's locks,
@@ -98,8 +98,8 @@ class ProposedCommits {
   struct Entry {
     ProposedCommit commit;
     bool unlocked = false;
-    // Once it is unlocked: ranges that cover its exclusive locks, apart from its written keys.
-    std::vector<KeyRange> only_locked = {};
+    // Once it is unlocked: locks that cover its own, apart from its written keys.
+    std::vector<Lock> only_locked = {};
   };
   // Both pointers are valid until the commit is removed.
   struct Written {

@@ -185,6 +185,16 @@ TEST_F(LateLocksTest, AStatementReadsItsClockAfterTheCommitThatItFollows) {
   EXPECT_EQ(Finish("ahead", 5s), absl::OkStatus());
   EXPECT_EQ(Finish("behind", 5s), absl::OkStatus());
   EXPECT_EQ(Must("ada", "SELECT who FROM event ORDER BY v"), "first second");
+
+  // It also holds if the first only shares the lock.
+  Must("ada", "DELETE FROM event");
+  nodes().RunFor(1s);
+  Start("ahead", leader_,
+        absl::StrReplaceAll(insert, {{"$who", "first"}, {"FOR UPDATE", "FOR SHARE"}}), 500us);
+  Start("behind", 4, absl::StrReplaceAll(insert, {{"$who", "second"}}), 0ms);
+  EXPECT_EQ(Finish("ahead", 5s), absl::OkStatus());
+  EXPECT_EQ(Finish("behind", 5s), absl::OkStatus());
+  EXPECT_EQ(Must("ada", "SELECT who FROM event ORDER BY v"), "first second");
 }
 
 TEST_F(LateLocksTest, ACommitLocksItsLocalReadsBeforeTheLedger) {
