@@ -6,7 +6,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cluster/records.h"
 #include "runtime/host_table.h"
@@ -104,7 +106,52 @@ absl::StatusOr<FoundedGroups> FoundedFromBytes(const std::string& bytes) {
   return groups;
 }
 
+// A start that was cut short, or whose cluster was set aside, leaves no identity file.
+bool WasUsedByNode(leveldb::Env* files, const std::string& data) {
+  const auto has = [&](const char* name) {
+    return storage::FileExists(files, absl::StrCat(data, "/", name));
+  };
+  if (has(kIdentity) || (has("MANIFEST-sync") && (has("lock") || has(kFounded)))) return true;
+  const std::string edition =
+      storage::ReadWholeFile(files, data + "/edition").value_or(std::nullopt).value_or("");
+  return edition.size() == 2 && absl::ascii_isdigit(edition[0]) && edition[1] == '\n';
+}
+
+// Returns the paths in `data` that a node would take for its own.
+std::vector<std::string> PathsThatNodeTakes(leveldb::Env* files, const std::string& data) {
+  std::vector<std::string> paths;
+  const auto add = [&](const std::string& folder, bool (*is_taken)(const std::string&)) {
+    for (const std::string& name :
+         storage::ListNames(files, folder).value_or(std::vector<std::string>())) {
+      if (is_taken(name)) paths.push_back(absl::StrCat(folder, "/", name));
+    }
+  };
+  add(data, [](const std::string& name) {
+    return name == kFounded || name == kDirectory || name == "edition" || name == "probation" ||
+           name == "metrics-history" || name == "work.spare";
+  });
+  add(data + "/audit", [](const std::string& name) { return name.ends_with(".jsonl"); });
+  for (const int loop : ListLoops(files, data).value_or(std::vector<int>())) {
+    for (const char* const part : {"/store", "/log"}) {
+      add(FolderOfLoop(data, loop) + part, [](const std::string& name) {
+        uint64_t generation = 0;
+        return absl::SimpleAtoi(name, &generation);
+      });
+    }
+  }
+  return paths;
+}
+
 }  // namespace
+
+absl::Status CheckNoForeignFiles(leveldb::Env* files, const std::string& data) {
+  if (WasUsedByNode(files, data)) return absl::OkStatus();
+  const std::vector<std::string> paths = PathsThatNodeTakes(files, data);
+  if (paths.empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(data, " is not a complete data directory, and a node would overwrite or delete ",
+                   std::ranges::min(paths), ": choose a new or an empty directory"));
+}
 
 absl::StatusOr<std::optional<Identity>> DataDirectory::Read(leveldb::Env* files,
                                                             const std::string& path,

@@ -98,6 +98,9 @@ class DataDirectory {
   FoundedGroups founded_;
 };
 
+// Fails if `data` is no node's directory yet, and has files that a node would overwrite or delete.
+absl::Status CheckNoForeignFiles(leveldb::Env* files, const std::string& data);
+
 // The folder with the `log` and the `store` of a shard loop. That of loop 0 is `data` itself.
 std::string FolderOfLoop(const std::string& data, int loop);
 // Returns the loops that have a folder, in order. The first is 0.

@@ -276,6 +276,7 @@ Task<absl::Status> Recovery::OpenTarget() {
     co_return absl::AlreadyExistsError(
         absl::StrCat(path, " already holds data: recover into a new directory"));
   }
+  CO_RETURN_IF_ERROR(CheckNoForeignFiles(files, path));
   CO_RETURN_IF_ERROR(storage::MakeDirectory(files, path));
   CO_ASSIGN_OR_RETURN(lock_, storage::DirectoryLock::Take(files, path));
   CO_ASSIGN_OR_RETURN(std::string log, storage::NewestGeneration(files, path + "/log"));

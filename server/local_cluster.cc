@@ -73,6 +73,8 @@ absl::StatusOr<int> Found(const LocalClusterOptions& options) {
                      " regions", count > 0 ? "; another --data starts a new cluster" : ""));
   }
   if (count > 0) return count;
+  for (int node = 1; node <= options.nodes; ++node)
+    RETURN_IF_ERROR(cluster::CheckNoForeignFiles(files, DirectoryOf(options, node)));
   runtime::Random random = nobody->RunUntilDone(NewRandom(nobody.get()));
   const cluster::Founding founding =
       cluster::PlanFounding(&random, options.nodes, options.shards, options.replicas);

@@ -143,6 +143,7 @@ absl::StatusOr<Entry> PrepareEntry(const RealNodeOptions& options, const std::st
   ASSIGN_OR_RETURN(const std::unique_ptr<real::RealWorld> nobody, MakeNobody(options.tls));
   RETURN_IF_ERROR(nobody->RunUntilDone(CheckTime(nobody.get(), options)));
   leveldb::Env* const files = &nobody->files();
+  RETURN_IF_ERROR(cluster::CheckNoForeignFiles(files, options.data));
   Entry entry;
   ASSIGN_OR_RETURN(entry.probation, ReadProbation(files, options.data));
   const bool joins = !options.join.empty() && options.join.front() != address;
@@ -293,6 +294,7 @@ absl::StatusOr<Admission> InitCluster(RealNodeOptions options) {
     RETURN_IF_ERROR(EndProbation(files, options.data));
     return Admission();
   }
+  RETURN_IF_ERROR(cluster::CheckNoForeignFiles(files, options.data));
   RETURN_IF_ERROR(CheckNothingToJoin(options));
   options.join.clear();
   ASSIGN_OR_RETURN(Admission admission, DecideAdmission(nobody.get(), options, advertised.host));

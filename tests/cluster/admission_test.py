@@ -210,6 +210,24 @@ class OneMachine(LoopbackCase):
         end = self.shell("openssl x509 -in node.pem -noout -enddate").split("=")[1]
         self.assertEqual(ssl.cert_time_to_seconds(end), float(value.split()[0]))
 
+    def test_a_first_start_overwrites_no_file_of_the_user(self):
+        for number, name in enumerate(["directory", "edition", "store/2024/photo",
+                                       "audit/2020-01-01.jsonl"], 1):
+            node = self.node(number)
+            own = pathlib.Path(node.data, name)
+            own.parent.mkdir(parents=True)
+            own.write_text("mine")
+            for command in ["start", "init"]:
+                with self.subTest(name=name, command=command):
+                    self.refused("would overwrite or delete",
+                                 [ISOCHRON, command, *node.command()[2:]])
+                    self.assertEqual([name.split("/")[0]], os.listdir(node.data))
+                    self.assertEqual("mine", own.read_text())
+        own = own.rename(own.with_suffix(".txt"))
+        pathlib.Path(node.data, "store/lost+found").mkdir(parents=True)
+        node.start()
+        self.assertEqual("mine", own.read_text())
+
     def test_bad_input_leaves_nothing_behind(self):
         self.shell("echo 'data = 5' >number; touch empty")
         start = [ISOCHRON, "start", "--time", "fixed:1ms"]
