@@ -12,8 +12,8 @@
 namespace sql {
 
 // Describes the indexes, generated columns, partition keys and checks of `tables` that may hold
-// only with their database's present results, and not with `other`. Each of them that calls a
-// user's function counts. `tables` are tables and domains of `database`.
+// only with their database's present results, and not with `other`. A user's function counts if
+// its words suggest that. `tables` are tables and domains of `database`.
 std::vector<std::string> DescribeUsersOfResults(const Catalog& catalog,
                                                 const DatabaseDefinition& database,
                                                 const std::vector<const Table*>& tables,

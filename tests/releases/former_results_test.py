@@ -105,6 +105,34 @@ class FormerResults(unittest.TestCase):
         recover = f"SELECT isochron.recover_table('hashed', '{before}')"
         self.assertIn("may depend on them", self.sql(recover, status=1))
 
+    def test_a_function_of_a_user_counts_only_if_it_may_reach_a_corrected_one(self):
+        self.start_new()
+        switch = "ALTER DATABASE isochron SET isochron.former_results = "
+        self.sql(switch + "on", """
+            CREATE FUNCTION "Inner Hash"(t text) RETURNS int IMMUTABLE RETURN hashtext(t);
+            CREATE OPERATOR @@@ (function = "Inner Hash", rightarg = text);
+            CREATE VIEW seed AS SELECT hashtext('a') AS n;
+            CREATE TABLE hosts (address inet); CREATE TABLE labels (label text COLLATE "C")""")
+        bodies = {
+            "plain_case": "lower(trim(t)) || 'x' ~ '^[a-z]+$'",
+            "plain_json": "t::jsonb ->> 'a' IS NULL",
+            "through_function": '"Inner Hash"(t) > 0',
+            "through_operator": "@@@ t > 0",
+            "through_view": "(SELECT n FROM seed) > 0",
+            "through_address": "(SELECT address || t FROM hosts) > ''",
+            "through_column": "(SELECT upper(label) FROM labels) > t",
+            "through_collation": "t COLLATE \"C\" ILIKE 'a'",
+            "through_shift": "t::int2 << 16 > 0",
+        }
+        for name, body in bodies.items():
+            self.sql(f"CREATE FUNCTION {name}_ok(t text) RETURNS bool IMMUTABLE LANGUAGE plpgsql"
+                     f" AS $$BEGIN RETURN {body}; END$$",
+                     f"CREATE TABLE {name} (t text CHECK ({name}_ok(t)))")
+        counted = [name for name in bodies if name.startswith("through")]
+        refusal = self.sql(switch + "off", status=1)
+        self.assertEqual(counted, [name for name in bodies if f'of "{name}"' in refusal])
+        self.sql(f"DROP TABLE {', '.join(counted)}", switch + "off")
+
     def test_a_new_database_with_the_locale_c_has_the_letters_of_ascii(self):
         self.start_new()
         self.sql("CREATE DATABASE c LOCALE 'C' TEMPLATE template0")
