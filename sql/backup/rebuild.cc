@@ -20,6 +20,7 @@
 #include "sql/check/constraint_check.h"
 #include "sql/check/index_check.h"
 #include "sql/migration/peer_job.h"
+#include "sql/plan/key_libraries.h"
 #include "sql/print/names.h"
 #include "sql/session/owner_session.h"
 #include "sql/types/error.h"
@@ -328,8 +329,7 @@ void InvalidateConstraint(TableId id, const std::string& name, CatalogChanges* c
 void OutdateIndexes(TableId id, const std::vector<IndexId>& indexes, CatalogChanges* changes) {
   const std::shared_ptr<Object> copy = CopyObject(*changes->at(id));
   for (Index& index : copy->As<Table>()->indexes) {
-    if (std::ranges::count(indexes, index.id) > 0)
-      index.libraries = {KeyLibrary{.kind = KeyLibrary::Kind::kUnicode}};
+    if (std::ranges::count(indexes, index.id) > 0) index.libraries = {MarkOfUnbuiltIndex()};
   }
   (*changes)[id] = copy;
 }

@@ -30,6 +30,15 @@ bool HasOwnOutdatedKeys(const Table& table, const Index& index) {
 }
 
 absl::Status OutdatedKeysError(const Table& table, const Index& index) {
+  const std::string reindex = absl::StrCat("run REINDEX INDEX ", QuoteIdentifier(table.schema), ".",
+                                           QuoteIdentifier(index.name), ".");
+  if (std::ranges::count(index.libraries, MarkOfUnbuiltIndex()) > 0) {
+    return SqlError(
+        {.sqlstate = sqlstate::kNotInPrerequisiteState,
+         .message = absl::StrCat("index \"", index.name, "\" could not be rebuilt by a restore"),
+         .detail = "Its keys depend on OIDs, which the restore has changed.",
+         .hint = absl::StrCat("To rebuild it, or to see why that fails, ", reindex)});
+  }
   std::string what;
   std::string detail;
   if (const Column* const column = OutdatedKeyColumn(table, index)) {
@@ -48,13 +57,11 @@ absl::Status OutdatedKeysError(const Table& table, const Index& index) {
                            ", but this node has ",
                            absl::Hex(CurrentFingerprint(library.kind, library.part)), ".");
   }
-  return SqlError(
-      {.sqlstate = sqlstate::kNotInPrerequisiteState,
-       .message =
-           absl::StrCat("index \"", index.name, "\" was built with another version of ", what),
-       .detail = std::move(detail),
-       .hint = absl::StrCat("Give all nodes the same libraries, and run REINDEX INDEX ",
-                            QuoteIdentifier(table.schema), ".", QuoteIdentifier(index.name), ".")});
+  return SqlError({.sqlstate = sqlstate::kNotInPrerequisiteState,
+                   .message = absl::StrCat("index \"", index.name,
+                                           "\" was built with another version of ", what),
+                   .detail = std::move(detail),
+                   .hint = absl::StrCat("Give all nodes the same libraries, and ", reindex)});
 }
 
 }  // namespace
@@ -88,6 +95,8 @@ std::vector<KeyLibrary> CurrentLibrariesOf(const Catalog& catalog, const Table& 
   }
   return uses.Current();
 }
+
+KeyLibrary MarkOfUnbuiltIndex() { return {.kind = KeyLibrary::Kind::kUnicode, .part = "unbuilt"}; }
 
 bool IsOutdated(const Table& table, const Index& index) {
   return HasOwnOutdatedKeys(table, table.primary()) || HasOwnOutdatedKeys(table, index);

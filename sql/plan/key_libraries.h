@@ -21,6 +21,9 @@ bool HasLibraryKeys(const Table& table, const Index& index);
 std::vector<KeyLibrary> CurrentLibrariesOf(const Catalog& catalog, const Table& table,
                                            const Index& index);
 
+// Returns the record that makes an index outdated on all nodes, after a restore could not build it.
+KeyLibrary MarkOfUnbuiltIndex();
+
 // Entries hold their row's key, so all indexes are outdated if the primary index is.
 bool IsOutdated(const Table& table, const Index& index);
 // Fails with 55000 if the index is outdated.

@@ -264,7 +264,8 @@ class Oids(Case):
         self.assertIn("until REINDEX, because a rebuild has failed: t", said)
         search, insert = "SELECT r FROM t WHERE f(r) = 't'::regclass", "INSERT INTO t VALUES ('t')"
         self.assertEqual("t", self.sql(search, on="r"))
-        self.assertIn("REINDEX", self.sql(insert, on="r", status=1))
+        refusal = self.sql(insert, on="r", status=1)
+        self.assertRegex(refusal, r"(?s)could not be rebuilt by a restore.*OIDs.*REINDEX")
         self.assertEqual("t\nt", self.sql("GRANT ALL ON FUNCTION f TO ada", "REINDEX TABLE t",
                                           insert, search, "SELECT isochron.check()", on="r"))
 
