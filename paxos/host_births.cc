@@ -27,6 +27,13 @@ using storage::GroupId;
 // The delay between retries while the store or the log refuses writes.
 constexpr Duration kBirthRetryPause = std::chrono::milliseconds(50);
 
+// Returns the replica in whose ballot `slot` was accepted here, unless it has been applied.
+ReplicaId ProposerOf(const Group* group, Slot slot) {
+  const AcceptedEntry* const entry =
+      group == nullptr ? nullptr : group->replica().window().Find(slot);
+  return entry == nullptr ? ReplicaId() : entry->ballot.replica;
+}
+
 }  // namespace
 
 bool Host::Core::HasLivedHere(GroupId id) const {
@@ -47,6 +54,7 @@ Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child chil
   if (member == nullptr || HasLivedHere(id)) co_return absl::OkStatus();
   if (!Enter(id) || !leaving_.insert(id).second)
     co_return absl::UnavailableError("the replica is being created or removed");
+  const ReplicaId proposer = ProposerOf(FindGroup(parent).get(), child.slot);
   HardState state;
   state.self = self;
   state.witness = !member->has_rows();
@@ -62,7 +70,7 @@ Task<absl::Status> Host::Core::Expect(GroupId parent, ReplicaId self, Child chil
   const absl::Status written = co_await disk_.log().Write(std::move(write));
   leaving_.erase(id);
   CO_RETURN_IF_ERROR(written);
-  unborn_.emplace(id, Unborn{.log = std::move(log), .founding = founding});
+  unborn_.emplace(id, Unborn{.log = std::move(log), .founding = founding, .proposer = proposer});
   co_return absl::OkStatus();
 }
 
@@ -112,15 +120,15 @@ Task<absl::Status> Host::Core::TryBringToLife(GroupId id) {
   // PX-DURABLE: sync first, since the parent may now be removed and could not replay the split.
   CO_RETURN_IF_ERROR(co_await store()->SyncApplied());
   CO_RETURN_IF_ERROR(co_await LoadGroup(unborn_.at(id).log));
-  const GroupId parent = unborn_.extract(id).mapped().founding.parent;
+  const Unborn born = std::move(unborn_.extract(id).mapped());
   world_.log().Write(runtime::Severity::kInfo, "paxos.split_off",
-                     {{"group", id.value()}, {"parent", parent.value()}});
+                     {{"group", id.value()}, {"parent", born.founding.parent.value()}});
   const std::shared_ptr<Group> group = groups_.at(id);
   group->Begin();
-  const std::shared_ptr<Group> from = FindGroup(parent);
-  const ReplicaId leader = from == nullptr ? ReplicaId() : from->replica().leader_hint();
-  // The parent's leader is the child's first candidate, so the keys keep their leader.
-  if (leader != ReplicaId()) group->SetFirstCandidate(leader);
+  // The proposer of the split is the first candidate, so the keys keep their leader. The parent's
+  // present leader would not do: during a hand-over, two replicas would each name themselves, and
+  // a contested election loses the locks that the split carries (TX-BEQUEST).
+  group->SetFirstCandidate(born.proposer);
   co_return absl::OkStatus();
 }
 

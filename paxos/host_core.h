@@ -186,6 +186,7 @@ class Host::Core final : public MoveSite, private SupportKeeper::Listener, priva
     storage::RecoveredGroup log;
     Founding founding;
     bool begins = false;
+    ReplicaId proposer = {};  // The replica that proposed the split, if that is known.
   };
   // Adds a replica from its log and from the store, without starting it.
   runtime::Task<absl::Status> LoadGroup(storage::RecoveredGroup log);

@@ -3,11 +3,16 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <memory>
+#include <optional>
+#include <set>
+
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
 #include "runtime/sleep.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/calls/call_parts.h"
+#include "txn/leader/shard.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {
@@ -345,6 +350,53 @@ TEST_F(Protocol, ACommitWhoseKeysAreGivenAwayMeanwhileCanBeRetried) {
     EXPECT_EQ(Translate(again).kind, Refusal::Kind::kWrongRange) << round << ": " << status;
   }
   EXPECT_EQ(ends.size(), 2) << "the splits came too early, or too late";
+}
+
+class ProtocolWithLateFollowers : public Protocol {
+ protected:
+  ProtocolWithLateFollowers() : Protocol(Options()) {}
+
+  static TransactionClusterOptions Options() {
+    TransactionClusterOptions options;
+    options.host.apply_pause = 40ms;
+    return options;
+  }
+};
+
+// TX-BEQUEST: the successor applies the split only when it leads the parent already.
+TEST_F(ProtocolWithLateFollowers, AHandOverRightAfterASplitLeavesTheChildOneCandidate) {
+  for (int round = 0; round < 12; ++round) {
+    const int leader = cluster.AwaitLeader(1);
+    const int next = cluster.FollowerOf(1);
+    const Key key = absl::StrCat("g", 199 - round);
+    const int child = 100 + round;
+    Caller caller = calls.Begin();
+    ASSERT_TRUE(calls.LockKey(&caller, 1, key).ok());
+    const SplitOrder order{static_cast<uint64_t>(round) + 1, key,
+                           GroupId(static_cast<uint64_t>(child))};
+    ShardServer& shards = cluster.program(leader)->shards();
+    const auto ignored = std::make_shared<std::optional<absl::Status>>();
+    cluster.Begin(leader, KeepResult(shards.Split(GroupId(1), order), ignored));
+    const Participant& parent = shards.FindShard(GroupId(1))->participant();
+    ASSERT_TRUE(cluster.RunUntil([&] { return parent.closed().has_value(); }));
+    cluster.RunFor(round * 200us);
+    cluster.Begin(
+        leader, KeepResult(Group(leader, 1)->Abdicate(Group(next, 1)->replica().self()), ignored));
+    std::set<int> candidates;
+    const LockTable* locks = nullptr;
+    ASSERT_TRUE(cluster.RunUntil([&] {
+      for (int node = 1; node <= 3; ++node) {
+        const std::shared_ptr<paxos::Group> replica = Group(node, child);
+        if (replica == nullptr) continue;
+        if (replica->replica().standing()) candidates.insert(node);
+        Shard* const shard = cluster.program(node)->shards().FindShard(order.child);
+        if (locks == nullptr) locks = shard->participant().lock_table();
+      }
+      return locks != nullptr && Group(next, 1)->leading();
+    }));
+    EXPECT_EQ(candidates, std::set<int>{leader}) << round;
+    EXPECT_TRUE(locks->Holds(caller.id, {PointRange(key), LockMode::kExclusive})) << round;
+  }
 }
 
 TEST_F(Protocol, HandOversDoNotProlongTheLocksOfADeadGateway) {
