@@ -9,6 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/world.h"
 #include "storage/store/store.h"
 
@@ -18,7 +19,7 @@ using runtime::Task;
 
 namespace {
 
-constexpr size_t kWritesMax = 64;
+constexpr runtime::Threshold kWritesMax{64, 2};
 constexpr uint64_t kWorth = 8;
 constexpr Duration kPatience = std::chrono::minutes(10);
 constexpr Duration kSettling = std::chrono::minutes(1);
@@ -28,7 +29,7 @@ constexpr Duration kPatienceWhenShort = std::chrono::minutes(1);
 constexpr uint64_t kSmallBytes = 8 << 20;
 // A call of Fold() ends after this number of steps, or of examined entries.
 constexpr int kFoldStepsMax = 64;
-constexpr uint64_t kFoldExaminedMax = 64 << 10;
+constexpr runtime::Threshold kFoldExaminedMax{64 << 10, 8};
 
 }  // namespace
 

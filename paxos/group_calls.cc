@@ -12,6 +12,7 @@
 #include "runtime/event.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/world.h"
 #include "storage/faults.h"
 #include "storage/log/log_store.h"
@@ -28,7 +29,7 @@ constexpr Duration kHold = std::chrono::milliseconds(250);
 // A successor counts as caught up if it lags by at most this time, beyond its distance.
 constexpr Duration kKeepsUp = std::chrono::milliseconds(50);
 // A new voter counts as nearly caught up if it lacks fewer slots than this.
-constexpr uint64_t kNearlySlots = 256;
+constexpr runtime::Threshold kNearlySlots{256, 4};
 // How long a node may lack its replica of a split's child, because its parent replica is behind.
 constexpr Duration kBirthMax = std::chrono::seconds(10);
 

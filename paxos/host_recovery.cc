@@ -11,6 +11,7 @@
 #include "runtime/random.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/world.h"
 
 namespace paxos {
@@ -19,7 +20,7 @@ namespace {
 using runtime::Task;
 
 // How much of a group's log is read at a time.
-constexpr size_t kReadBytesMax = 4 << 20;
+constexpr runtime::Threshold kReadBytesMax{4 << 20, 128};
 constexpr Duration kLookAtClockEvery = std::chrono::milliseconds(20);
 
 }  // namespace

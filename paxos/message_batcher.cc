@@ -7,12 +7,13 @@
 #include "paxos/paxos.pb.h"
 #include "paxos/routing.h"
 #include "paxos/support_keeper.h"
+#include "runtime/threshold.h"
 
 namespace paxos {
 namespace {
 
 // A batch that reaches this size is sent immediately.
-constexpr size_t kMessageBytesMax = 1 << 20;
+constexpr runtime::Threshold kMessageBytesMax{1 << 20, 128};
 
 size_t WireBytes(const Message& message) {
   size_t bytes = 64;

@@ -7,12 +7,13 @@
 #include "paxos/records.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 
 namespace paxos {
 namespace {
 
-constexpr size_t kUnderWayMax = 16;
-constexpr size_t kBatchBytesMax = 4 << 20;
+constexpr runtime::Threshold kUnderWayMax{16, 1};
+constexpr runtime::Threshold kBatchBytesMax{4 << 20, 200};
 // The delay between retries while the disk fails.
 constexpr Duration kPause = std::chrono::milliseconds(50);
 

@@ -8,13 +8,14 @@
 #include "paxos/kernel/replica.h"
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 
 namespace paxos {
 namespace {
 
 // A new leader proposes recovered entries in steps of this size. Writing a long log at once could
 // outlast the lease, and each later election would start from the same slot.
-constexpr size_t kRecoveryStepBytes = 1 << 20;
+constexpr runtime::Threshold kRecoveryStepBytes{1 << 20, 100};
 
 // The size of the leader's proposals between the chosen prefix and `end`.
 size_t BytesInFlight(const LogWindow& window, Slot end) {

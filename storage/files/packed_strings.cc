@@ -7,6 +7,7 @@
 #include <bit>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/files/file_limits.h"
 
@@ -15,7 +16,7 @@ namespace {
 
 // The average page has between half of this size and this size. Larger pages compress better, and
 // make a lookup slower.
-constexpr size_t kStringPageBytes = 8 << 10;
+constexpr runtime::Threshold kStringPageBytes{8 << 10, 32};
 constexpr size_t kPageShiftMax = std::bit_width(kBlockRowsMax - 1);
 
 // Returns false if more than a quarter of the strings differ.

@@ -10,6 +10,7 @@
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/time.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_recovery.h"
@@ -21,8 +22,8 @@ using namespace std::chrono_literals;
 
 constexpr runtime::Duration kRetryDelay = 500ms;
 // The bytes relocated per batch: few, to keep commits fast, unless the files are far too large.
-constexpr size_t kMoveBytes = 128 << 10;
-constexpr size_t kMoveBytesInExcess = 1 << 20;
+constexpr runtime::Threshold kMoveBytes{128 << 10, 16 << 10};
+constexpr runtime::Threshold kMoveBytesInExcess = kMoveBytes.Times(8);
 constexpr double kMuchExcess = 0.25;
 // The number of undersized segments that is tolerated.
 constexpr size_t kSmallSegmentsMax = 8;

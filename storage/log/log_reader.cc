@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_segment.h"
@@ -15,8 +16,8 @@ namespace storage {
 namespace {
 
 // Entries at most kGapBytesMax apart share one read of at most kRunBytesMax.
-constexpr uint64_t kGapBytesMax = 16 << 10;
-constexpr uint64_t kRunBytesMax = 1 << 20;
+constexpr runtime::Threshold kGapBytesMax{16 << 10, 64};
+constexpr runtime::Threshold kRunBytesMax{1 << 20, 256};
 // Retry before declaring both copies corrupt: a running sync or a transient error may interfere.
 constexpr int kReadAttempts = 3;
 

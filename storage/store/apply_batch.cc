@@ -4,6 +4,7 @@
 
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/extent_set.h"
 #include "storage/store/file_rows.h"
@@ -13,8 +14,8 @@ namespace storage {
 namespace {
 
 // A larger row is stored in pieces, because LevelDB and snapshots handle an entry as a whole.
-constexpr size_t kWholeRowBytesMax = 4 << 20;
-constexpr size_t kRowPieceBytes = 256 << 10;
+constexpr runtime::Threshold kWholeRowBytesMax{4 << 20, 24};
+constexpr runtime::Threshold kRowPieceBytes{256 << 10, 8};
 
 leveldb::Slice ToSlice(absl::string_view text) { return {text.data(), text.size()}; }
 

@@ -14,6 +14,7 @@
 
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/store/database.h"
 #include "storage/store/file_rows.h"
 #include "storage/store/overlapping_rows.h"
@@ -26,7 +27,7 @@ namespace {
 
 // A block goes by rows if the other versions among its keys exceed this share of its rows.
 constexpr size_t kLooseShare = 4;
-constexpr size_t kLooseAlwaysAllowed = 4;
+constexpr runtime::Threshold kLooseAlwaysAllowed{4, 1};
 // Passing a block without a row costs about as much as passing this number of dead keys.
 constexpr size_t kDeadKeysPerBlock = 16;
 // Passing a dead key costs about as much as passing this number of overridden rows of a file.

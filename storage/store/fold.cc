@@ -7,6 +7,7 @@
 
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/files/row_file_builder.h"
 #include "storage/store/database.h"
@@ -20,11 +21,11 @@ namespace storage {
 namespace {
 
 // A seek passes this number of deleted entries in about 0.1 ms.
-constexpr size_t kDeletionsBetweenFences = 512;
+constexpr runtime::Threshold kDeletionsBetweenFences{512, 2};
 // A file has one version of a key, so further ones must move into LevelDB. A step gives up if that
 // is so for more than this share of its rows. It succeeds once the horizon has passed them.
 constexpr uint64_t kSpilledShare = 8;
-constexpr uint64_t kSpilledAlwaysAllowed = 256;
+constexpr runtime::Threshold kSpilledAlwaysAllowed{256, 1};
 constexpr uint64_t kFoldKeysAtAStretch = 1024;
 // A fold deletes entries among live rows, so their reads pass them until a compaction, which a
 // store without writes never starts. Each therefore counts as this number of other tombstones.

@@ -8,6 +8,7 @@
 
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/store/database.h"
 #include "storage/store/file_rows.h"
 #include "storage/store/key_order.h"
@@ -25,11 +26,11 @@ constexpr uint64_t kFoldGainShare = 16;
 constexpr uint64_t kFoldDeletedShare = 4;
 // A file is small below this share of the size of a new one.
 constexpr size_t kSmallFileShare = 8;
-constexpr size_t kFoldExtentsMax = 256;
-constexpr uint64_t kFoldEntriesMax = 128 << 10;
+constexpr runtime::Threshold kFoldExtentsMax{256, 2};
+constexpr runtime::Threshold kFoldEntriesMax{128 << 10, 16};
 // The limits on the keys that a plan looks up in files.
-constexpr size_t kFoldSamplesMax = 64;
-constexpr size_t kFoldLookupsMax = 1024;
+constexpr runtime::Threshold kFoldSamplesMax{64, 4};
+constexpr runtime::Threshold kFoldLookupsMax{1024, 2};
 
 class FoldPlanner {
  public:

@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
 #include "storage/store/extent_set.h"
@@ -19,7 +20,7 @@ namespace storage {
 namespace {
 
 // A step over wide rows ends early, after this number of bytes.
-constexpr size_t kBytesPerStep = 16 << 20;
+constexpr runtime::Threshold kBytesPerStep{16 << 20, 512};
 // A range is worth compacting if one in this number of its bytes was deleted.
 constexpr size_t kDeadShare = 4;
 

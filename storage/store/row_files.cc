@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
 #include "storage/store/stored_key.h"
@@ -20,7 +21,7 @@ namespace storage {
 namespace {
 
 // A file is written in steps of this size, between which it gives way to more urgent work.
-constexpr size_t kFileWriteStepBytes = 256 << 10;
+constexpr runtime::Threshold kFileWriteStepBytes{256 << 10, 64};
 
 void PutSealed(const std::string& key, std::string value, leveldb::WriteBatch* changes) {
   Seal(key, &value);
@@ -95,7 +96,7 @@ absl::Status RowFiles::WriteOne(const std::string& bytes, const std::string& pat
   RETURN_IF_ERROR(FromLevelDb(files_.NewWritableFile(path, &opened)));
   const std::unique_ptr<leveldb::WritableFile> file(opened);
   for (size_t at = 0; at < bytes.size(); at += kFileWriteStepBytes) {
-    const size_t size = std::min(kFileWriteStepBytes, bytes.size() - at);
+    const size_t size = std::min<size_t>(kFileWriteStepBytes, bytes.size() - at);
     RETURN_IF_ERROR(FromLevelDb(file->Append({bytes.data() + at, size})));
     RETURN_IF_ERROR(FromLevelDb(file->Flush()));
   }

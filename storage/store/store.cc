@@ -13,6 +13,7 @@
 #include "runtime/log.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/world.h"
 #include "storage/store/database.h"
 #include "storage/store/generation.h"
@@ -30,9 +31,9 @@ using runtime::Task;
 // LevelDB's smallest memtable, so that simulated crashes also hit flushes and compactions.
 constexpr size_t kTinyWriteBuffer = 64 << 10;
 // Batches up to this size may be written directly on the loop. Larger ones count as bulk.
-constexpr size_t kBriefBytesMax = 64 << 10;
+constexpr runtime::Threshold kBriefBytesMax{64 << 10, 128};
 // Above this amount of unsynced data, the store syncs without a request.
-constexpr size_t kUnsyncedBytesMax = 2 << 20;
+constexpr runtime::Threshold kUnsyncedBytesMax{2 << 20, 1024};
 // The timeout and polling interval of a large batch's wait for memtable room.
 constexpr Duration kRoomWaitMax = std::chrono::seconds(1);
 constexpr Duration kRoomPause = std::chrono::milliseconds(2);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/threshold.h"
 #include "storage/store/database.h"
 #include "storage/store/key_order.h"
 #include "storage/store/stored_key.h"
@@ -11,7 +12,7 @@ namespace storage {
 namespace {
 
 // Each search takes four times as many stretches as the one before, up to this number.
-constexpr size_t kStretchesPerSearchMax = 512;
+constexpr runtime::Threshold kStretchesPerSearchMax{512, 1};
 
 }  // namespace
 
@@ -36,7 +37,7 @@ const DeadStretch* StretchFinder::Ahead() {
       return one.stored.end <= stored_.start || one.stored.start >= stored_.end;
     });
     next_ = 0;
-    search_count_ = std::min(4 * search_count_, kStretchesPerSearchMax);
+    search_count_ = std::min<size_t>(4 * search_count_, kStretchesPerSearchMax);
   }
   return &ahead_[next_];
 }

@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
 #include "storage/store/stored_key.h"
@@ -40,7 +41,7 @@ class VersionScan {
 
  private:
   // A page ends after this number of keys, even if none of them has changed.
-  static constexpr size_t kKeysPerPage = 32'768;
+  static constexpr runtime::Threshold kKeysPerPage{32'768, 2};
   static constexpr size_t kKeysAtAStretch = 2048;
   // After this number of steps, a seek is cheaper.
   static constexpr int kStepsMax = 8;

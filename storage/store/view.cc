@@ -7,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/store/database.h"
 #include "storage/store/file_rows.h"
@@ -201,7 +202,8 @@ absl::StatusOr<std::vector<Version>> View::Versions(absl::string_view key, runti
 }
 
 absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
-  constexpr size_t kDeadKeysOfBriefScan = 256;
+  constexpr runtime::Threshold kDeadKeysOfBriefScan{256, 1};
+  constexpr runtime::Threshold kDeadKeysOfScan{kDeadKeysPerPage, 2};
   std::vector<Row> rows;
   size_t bytes = 0;
   const auto keep = [&](absl::string_view key, runtime::Timestamp at, absl::string_view value) {
@@ -209,8 +211,8 @@ absl::StatusOr<ScanResult> View::Scan(const ScanRequest& request) {
     rows.push_back({Key(key), at, std::string(value)});
     return true;
   };
-  ASSIGN_OR_RETURN(ScanResult result, VisitRows(this, request, keep,
-                                                brief_ ? kDeadKeysOfBriefScan : kDeadKeysPerPage));
+  ASSIGN_OR_RETURN(ScanResult result,
+                   VisitRows(this, request, keep, brief_ ? kDeadKeysOfBriefScan : kDeadKeysOfScan));
   if (brief_ && result.rest && rows.size() < request.rows_max && bytes < request.bytes_max) {
     return absl::DeadlineExceededError("the range has too many deleted rows for a brief read");
   }

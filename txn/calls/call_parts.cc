@@ -4,8 +4,13 @@
 #include <string>
 #include <utility>
 
+#include "runtime/threshold.h"
+
 namespace txn::wire {
 namespace {
+
+constexpr runtime::Threshold kRowsPerCallMax{kScanRowsMax, 2};
+constexpr runtime::Threshold kBytesPerCallMax{kScanBytesMax, 32};
 
 absl::StatusOr<RowsFound> DecodeVersions(const storage::VersionQuery& query, Cells* cells,
                                          const std::optional<KeyRange>& rest) {
@@ -99,14 +104,14 @@ absl::StatusOr<storage::VersionQuery> Decode(const proto::VersionScan& in) {
   return storage::VersionQuery{.ranges = std::move(ranges),
                                .after = Timestamp(in.after()),
                                .with_previous = in.with_previous(),
-                               .rows_max = std::min(in.rows_max(), kScanRowsMax),
-                               .bytes_max = std::min(in.bytes_max(), kScanBytesMax),
+                               .rows_max = std::min<size_t>(in.rows_max(), kRowsPerCallMax),
+                               .bytes_max = std::min<size_t>(in.bytes_max(), kBytesPerCallMax),
                                .first_key_through = Timestamp(in.first_key_through())};
 }
 
 ScanQuery WithinLimits(ScanQuery scan) {
-  scan.rows_max = std::clamp<size_t>(scan.rows_max, 1, kScanRowsMax);
-  scan.bytes_max = std::min(scan.bytes_max, kScanBytesMax);
+  scan.rows_max = std::clamp<size_t>(scan.rows_max, 1, kRowsPerCallMax);
+  scan.bytes_max = std::min<size_t>(scan.bytes_max, kBytesPerCallMax);
   return scan;
 }
 

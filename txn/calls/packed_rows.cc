@@ -6,10 +6,13 @@
 #include <cstdint>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 
 namespace txn::wire {
 namespace {
+
+constexpr runtime::Threshold kPackedPageBytesMax{kPackedBytesMax, 64};
 
 // The least and the most that a row takes besides its key and value.
 constexpr size_t kRowOverheadMin = 10;
@@ -21,7 +24,7 @@ std::string PackRows(const std::vector<storage::Row>& rows) {
   size_t bytes = kRowOverheadMax;
   for (const storage::Row& row : rows) bytes += kRowOverheadMax + row.key.size() + row.value.size();
   std::string packed;
-  if (rows.empty() || bytes > kPackedBytesMax) return packed;
+  if (rows.empty() || bytes > kPackedPageBytesMax) return packed;
   packed.reserve(bytes);
   storage::AppendVarint(rows.size(), &packed);
   for (const storage::Row& row : rows) {

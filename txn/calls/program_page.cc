@@ -7,6 +7,7 @@
 
 #include "runtime/interrupt.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/files/row_block.h"
 #include "txn/kernel/row_cache.h"
 
@@ -16,11 +17,11 @@ namespace {
 constexpr runtime::Duration kProgramSlice = std::chrono::milliseconds(50);
 // The clock is read after 1, 2, 4, ... rows, and then once in this number of rows, or for each
 // block.
-constexpr size_t kRowsPerLook = 64;
+constexpr runtime::Threshold kRowsPerLook{64, 2};
 // In a large page, the rows in files may have this many times the bytes that the request allows.
 constexpr size_t kFileBytesPerByte = 64;
 // The rest of a page that ends at the gateway is fetched again, so this is above a page's own size.
-constexpr size_t kFetchedOutputBytesMax = 2 << 20;
+constexpr runtime::Threshold kFetchedOutputBytesMax{2 << 20, 16};
 
 size_t SaturatedProduct(size_t a, size_t b) { return std::min(a, SIZE_MAX / b) * b; }
 
@@ -97,7 +98,7 @@ bool ProgramPage::Count(size_t rows, size_t weight) {
   weight_ += weight;
   if (weight_ / row_weight_ >= request_.rows_max) return false;
   if (rows_ < next_look_) return true;
-  next_look_ = rows_ + std::min(rows_, kRowsPerLook);
+  next_look_ = rows_ + std::min<size_t>(rows_, kRowsPerLook);
   if (is_costly_) pass_->Flush();
   if (pass_->output_bytes() >= request_.bytes_max) return false;
   return pass_->status().ok() && clock_.Now() < end_ && !runtime::Interrupted();

@@ -6,6 +6,7 @@
 
 #include "runtime/executor.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/program_page.h"
 #include "txn/shard/shard_machine.h"
 
@@ -14,21 +15,21 @@ namespace {
 
 // Looking up this number of keys takes about as long as switching to a helper thread and back. So
 // does a scan of this many rows or bytes.
-constexpr size_t kFewKeys = 16;
-constexpr size_t kFewScannedRows = 128;
-constexpr size_t kFewScannedBytes = 64 << 10;
+constexpr runtime::Threshold kFewKeys{16, 1};
+constexpr runtime::Threshold kFewScannedRows{128, 1};
+constexpr runtime::Threshold kFewScannedBytes{64 << 10, 16};
 // A range often ends long before its first page is full. A larger page continues a long scan.
-constexpr size_t kFirstPageRowsMax = 1024;
+constexpr runtime::Threshold kFirstPageRowsMax{1024, 3};
 
 // A read of more keys or rows adds nothing to the cache, so that loads and long scans pass it by.
-constexpr size_t kFilledKeysMax = 128;
-constexpr size_t kFilledRowsMax = 256;
+constexpr runtime::Threshold kFilledKeysMax{128, 3};
+constexpr runtime::Threshold kFilledRowsMax{256, 2};
 // A read that misses more keys caches no neighbours.
-constexpr size_t kKeysWithNeighboursMax = 4;
+constexpr runtime::Threshold kKeysWithNeighboursMax{4, 1};
 // Nor does a scan that finds more rows, because these already repay its seek.
-constexpr size_t kRowsWithNeighboursMax = 16;
+constexpr runtime::Threshold kRowsWithNeighboursMax{16, 2};
 // A page of wide rows is full with few of them. The cache would not serve it anyway.
-constexpr size_t kFilledBytesMax = RowCache::kScanBytesMax;
+constexpr runtime::Threshold kFilledBytesMax{RowCache::kScanBytesMax, 48};
 
 storage::ScanRequest RequestFor(const ScanQuery& query, Timestamp at) {
   const auto order = query.backward ? storage::ScanOrder::kReverse : storage::ScanOrder::kForward;
@@ -162,8 +163,8 @@ class RowReader {
   absl::Status Scan(ScanQuery whole, bool brief) {
     storage::ScanRequest part = RequestFor(whole, read_.at());
     if (brief) {
-      part.rows_max = std::min(part.rows_max, kFewScannedRows);
-      part.bytes_max = std::min(part.bytes_max, kFewScannedBytes);
+      part.rows_max = std::min<size_t>(part.rows_max, kFewScannedRows);
+      part.bytes_max = std::min<size_t>(part.bytes_max, kFewScannedBytes);
     }
     ASSIGN_OR_RETURN(storage::ScanResult page,
                      read_.Scan(part.range, {part.order, part.rows_max, part.bytes_max}));

@@ -4,14 +4,15 @@
 #include <utility>
 
 #include "runtime/executor.h"
+#include "runtime/threshold.h"
 #include "txn/calls/calls.h"
 
 namespace txn {
 
 namespace {
 
-constexpr size_t kWholeReplyBytesMax = 4 << 20;
-constexpr size_t kSliceBytes = 1 << 20;
+constexpr runtime::Threshold kWholeReplyBytesMax{4 << 20, 32};
+constexpr runtime::Threshold kSliceBytes{1 << 20, 16};
 constexpr size_t kShelfBytesMax = 512 << 20;
 constexpr runtime::Duration kShelfLife = std::chrono::seconds(4);
 

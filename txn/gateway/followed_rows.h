@@ -12,6 +12,7 @@
 #include <map>
 #include <vector>
 
+#include "runtime/threshold.h"
 #include "txn/gateway/transaction.h"
 #include "txn/kernel/lock.h"
 
@@ -53,7 +54,7 @@ class FollowedRows {
   }
 
  private:
-  static constexpr size_t kRowsMax = 32;
+  static constexpr runtime::Threshold kRowsMax{32, 1};
 
   static ColumnMask ShownBy(const ReadQuery& query) {
     if (query.changed_since) return kAllColumns;

@@ -10,6 +10,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/tear_down.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/leader/shard_server.h"
@@ -93,7 +94,7 @@ bool GatewayCore::TryAccess(const LockedRead& read, LockedRows* rows) {
 }
 
 void GatewayCore::Recycle(LockedRead&& read) {
-  constexpr size_t kSpareKeysMax = 128;
+  constexpr runtime::Threshold kSpareKeysMax{128, 4};
   if (read.locks.capacity() > kSpareKeysMax || read.wanted.get.capacity() > kSpareKeysMax) return;
   read.locks.clear();
   read.wanted.get.clear();

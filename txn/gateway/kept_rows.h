@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "runtime/threshold.h"
 #include "storage/ids.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/rows.h"
@@ -58,7 +59,7 @@ class KeptRows {
   }
 
  private:
-  static constexpr size_t kBytesMax = 64 << 10;
+  static constexpr runtime::Threshold kBytesMax{64 << 10, 200};
 
   std::map<Key, Row> rows_;
   size_t bytes_ = 0;

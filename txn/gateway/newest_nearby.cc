@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "runtime/threshold.h"
 #include "runtime/when.h"
 #include "txn/gateway/session_errors.h"
 
@@ -17,7 +18,7 @@ using runtime::Timestamp;
 
 namespace {
 
-constexpr size_t kShardsAskedMax = 32;
+constexpr runtime::Threshold kShardsAskedMax{32, 1};
 // The followers of an idle shard hear of its safe time once a second.
 constexpr Duration kIdleFollowerLag = std::chrono::milliseconds(1250);
 

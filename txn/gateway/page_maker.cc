@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "runtime/check.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/write_reader.h"
 
@@ -11,8 +12,8 @@ namespace txn {
 namespace {
 
 // Limit on the buffered writes examined to estimate how many stored rows they hide.
-constexpr size_t kLookedAtMax = 1000;
-constexpr size_t kStretchesAtOnceMax = 32;
+constexpr runtime::Threshold kLookedAtMax{1000, 1};
+constexpr runtime::Threshold kStretchesAtOnceMax{32, 2};
 
 }  // namespace
 
@@ -75,7 +76,7 @@ absl::StatusOr<std::vector<PageMaker::Stretch>> PageMaker::NextStretches(
   size_t count = 1;
   if (finished_stretches_ > 0) {
     const size_t rows_per_shard = rows_.size() / finished_stretches_ + 1;
-    count = std::min((wanted - 1) / rows_per_shard + 1, kStretchesAtOnceMax);
+    count = std::min<size_t>((wanted - 1) / rows_per_shard + 1, kStretchesAtOnceMax);
   }
   std::vector<Stretch> stretches;
   for (KeyRange rest = left(); stretches.size() < count;) {

@@ -12,6 +12,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/bills.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/session_errors.h"
@@ -25,14 +26,14 @@ using runtime::Task;
 namespace {
 
 // A wave has this number of parts, but with files at most twice the rows of as many lists.
-constexpr size_t kPartsPerWave = 8;
+constexpr runtime::Threshold kPartsPerWave{8, 2};
 // The queue holds up to a wave of lists, or the rows of this number of full files.
-constexpr size_t kFullFilesQueued = 6;
+constexpr runtime::Threshold kFullFilesQueued{6, 1};
 // Small files must not queue up by thousands, since each source takes a wave of its own.
-constexpr size_t kQueuedPartsMax = 4 * kPartsPerWave;
+constexpr runtime::Threshold kQueuedPartsMax = kPartsPerWave.Times(4);
 // Each waiting source keeps its runs, even after they have been merged.
-constexpr size_t kWaitingSourcesMax = 64;
-constexpr size_t kGatheredRunsMax = 8;
+constexpr runtime::Threshold kWaitingSourcesMax{64, 3};
+constexpr runtime::Threshold kGatheredRunsMax{8, 3};
 // What a file may take beyond the largest size of its rows. The log has no room for much more.
 constexpr size_t kFileOverheadMax = 2 << 10;
 
@@ -83,7 +84,7 @@ void PartSender::NoteSpill(WriteSpiller::Spilled spilled, WriteBuffer* writes,
   gathered_.push_back(std::move(run));
   std::ranges::move(gathered_order_.covered, std::back_inserter(order.covered));
   gathered_order_ = std::move(order);
-  if (gathered_.size() < std::min(gathered_order_.ends.size(), kGatheredRunsMax)) return;
+  if (gathered_.size() < std::min<size_t>(gathered_order_.ends.size(), kGatheredRunsMax)) return;
   AddGathered();
   // The savepoint ends layer 0, so all later writes wait for the commit.
   if (cutter_.sources() >= kWaitingSourcesMax) writes->Save();

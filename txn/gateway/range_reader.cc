@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/gateway.h"
@@ -17,9 +18,9 @@ using runtime::Task;
 namespace {
 
 // With more output than this waiting, fewer pages are read at once.
-constexpr size_t kWaitingOutputBytesMax = 3 << 20;
+constexpr runtime::Threshold kWaitingOutputBytesMax{3 << 20, 64};
 // A reader of versions asks this number of shards at once, because most have few new ones or none.
-constexpr size_t kVersionPagesAtOnce = 1024;
+constexpr runtime::Threshold kVersionPagesAtOnce{1024, 1};
 
 // These overloads let one template read both rows and versions.
 bool AsksForNothing(const ScanQuery& query) { return query.range.empty(); }

@@ -12,6 +12,7 @@
 
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/read_write.h"
 #include "txn/kernel/row_cache.h"
 
@@ -24,7 +25,7 @@ namespace {
 
 // These limit how long rows go without their locks, and how many.
 constexpr runtime::Duration kRunLengthMax = std::chrono::milliseconds(100);
-constexpr size_t kDeferredLocksMax = 256;
+constexpr runtime::Threshold kDeferredLocksMax{256, 3};
 // A leader reports shorter waits also when no lock was in the way.
 constexpr runtime::Duration kLockWaitNoticed = std::chrono::microseconds(100);
 

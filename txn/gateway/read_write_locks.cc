@@ -9,6 +9,7 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/enclosure.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
@@ -24,7 +25,7 @@ using runtime::Task;
 namespace {
 
 // A transaction in more groups than this names them only once it has had to wait.
-constexpr size_t kGroupsAlwaysNamed = 64;
+constexpr runtime::Threshold kGroupsAlwaysNamed{64, 1};
 constexpr runtime::Duration kUnnamedTryMax = std::chrono::milliseconds(1);
 // How long a transaction waits for a lock while it has unchecked reads.
 constexpr runtime::Duration kUncheckedWaitMax = std::chrono::milliseconds(10);

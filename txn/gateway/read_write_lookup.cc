@@ -9,6 +9,7 @@
 
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/read_write.h"
 #include "txn/gateway/session_errors.h"
@@ -59,7 +60,7 @@ Task<absl::StatusOr<ReadResult>> ReadWrite::LookUpLast(Lookup lookup) {
 
 // A shard refuses keys that have left it. Recover() then drops these entries.
 const ShardLocation* ReadWrite::ShardOf(const Key& key) {
-  constexpr size_t kEnteredMax = 8;
+  constexpr runtime::Threshold kEnteredMax{8, 1};
   for (const ShardLocation& shard : entered_) {
     if (shard.range.Contains(key)) return &shard;
   }

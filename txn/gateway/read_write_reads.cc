@@ -13,6 +13,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
@@ -30,12 +31,12 @@ using storage::GroupId;
 namespace {
 
 // The more keys a statement reads ahead, the more likely it is that one of them changes.
-constexpr size_t kKeysAheadMax = 64;
+constexpr runtime::Threshold kKeysAheadMax{64, 2};
 // The safe time of an idle shard's followers lags by up to a second.
 constexpr runtime::Duration kAheadStalenessMax = std::chrono::seconds(3);
 // Each renewal of a safe time names all keys. A transaction with this many locks the further ones.
-constexpr size_t kSparedLocksMax = 1024;
-constexpr size_t kWatchedKeysPerRequest = 4096;
+constexpr runtime::Threshold kSparedLocksMax{1024, 2};
+constexpr runtime::Threshold kWatchedKeysPerRequest{4096, 1};
 
 proto::AccessRequest::OnConflict OnConflictFor(AtConflict at_conflict) {
   if (at_conflict == AtConflict::kSkip) return proto::AccessRequest::SKIP;

@@ -20,6 +20,7 @@
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
 #include "runtime/task_scope.h"
+#include "runtime/threshold.h"
 #include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/second_try.h"
@@ -38,6 +39,8 @@ using storage::GroupId;
 
 namespace {
 
+constexpr runtime::Threshold kSpreadPageRows{PageSpreader::kLongPageRows, 1};
+
 using runtime::Now;
 
 // A page of a program takes much longer than other reads. Hedging it as early would run most pages
@@ -50,7 +53,7 @@ constexpr Duration kNearSlack = std::chrono::milliseconds(5);
 
 bool IsLongPage(const ReplicaRead& read) {
   return read.wanted.program != nullptr && read.at == ReplicaRead::At::kTimestamp &&
-         read.wanted.scan && read.wanted.scan->rows_max >= PageSpreader::kLongPageRows;
+         read.wanted.scan && read.wanted.scan->rows_max >= kSpreadPageRows;
 }
 
 // Whether the leader is installing a large commit. Reads wait for that as long as it takes.

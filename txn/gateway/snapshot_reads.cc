@@ -8,6 +8,7 @@
 #include "runtime/cluster_level.h"
 #include "runtime/features.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/program_page.h"
 #include "txn/gateway/first_error.h"
 #include "txn/gateway/page_maker.h"
@@ -24,9 +25,11 @@ using storage::GroupId;
 
 namespace {
 
+constexpr runtime::Threshold kVersionPagesBytes{ReplicaReads::kReadEachBytes, 100};
+
 // Shards that cannot be asked by node are asked singly, so many at a time.
-constexpr size_t kSingleVersionScansMax = 64;
-constexpr size_t kVersionPageBytesMin = 2 << 10;
+constexpr runtime::Threshold kSingleVersionScansMax{64, 1};
+constexpr runtime::Threshold kVersionPageBytesMin{2 << 10, 16};
 
 // Turns a page of the shard that ends at `shard_end` into a page of the whole query.
 storage::VersionPage AsPageOf(const storage::VersionQuery& query, storage::VersionPage page,
@@ -48,7 +51,7 @@ Task<absl::Status> ScanOpenQueries(ReadOnly* reads, VersionScans* scans) {
   while (!scans->open.empty()) {
     const size_t i = scans->open.back();
     scans->open.pop_back();
-    if (scans->bytes > ReplicaReads::kReadEachBytes) {
+    if (scans->bytes > kVersionPagesBytes) {
       scans->pages[i].rest = std::move(scans->queries[i]);
       continue;
     }
@@ -317,7 +320,7 @@ Task<absl::StatusOr<std::vector<storage::VersionPage>>> SnapshotReads::ScanVersi
   scans.pages.resize(count);
   const bool by_node = count > 1 && core_.world().level().Allows(runtime::feature::kChangeScans);
   const size_t bytes_max =
-      std::max(ReplicaReads::kReadEachBytes / std::max<size_t>(count, 1), kVersionPageBytesMin);
+      std::max<size_t>(kVersionPagesBytes / std::max<size_t>(count, 1), kVersionPageBytesMin);
   std::vector<ReplicaRead> reads;
   std::vector<std::pair<size_t, Key>> asked;  // For each read, its query and its shard's end.
   for (size_t i = 0; i < count; ++i) {
@@ -347,7 +350,7 @@ Task<absl::StatusOr<std::vector<storage::VersionPage>>> SnapshotReads::ScanVersi
     }
   }
   std::vector<Task<absl::Status>> lanes;
-  while (lanes.size() < std::min(scans.open.size(), kSingleVersionScansMax)) {
+  while (lanes.size() < std::min<size_t>(scans.open.size(), kSingleVersionScansMax)) {
     lanes.push_back(ScanOpenQueries(this, &scans));
   }
   CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(lanes)));

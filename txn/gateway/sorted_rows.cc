@@ -4,6 +4,7 @@
 #include <iterator>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "txn/gateway/write_buffer.h"
 #include "txn/shard/part.h"
@@ -13,7 +14,7 @@ namespace txn {
 namespace {
 
 // The transaction reads a whole block to find one of its rows.
-constexpr size_t kSortedBlockBytes = 16 << 10;
+constexpr runtime::Threshold kSortedBlockBytes{16 << 10, 48};
 
 }  // namespace
 

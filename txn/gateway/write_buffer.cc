@@ -5,13 +5,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/check.h"
+#include "runtime/threshold.h"
 #include "txn/gateway/write_run.h"
 
 namespace txn {
 
 namespace {
 
-constexpr size_t kStreamsMax = 8;
+constexpr runtime::Threshold kStreamsMax{8, 2};
 // Writes in less order wait for the commit, which merges their runs. Overlapping runs would cost
 // the stores more than sending them early saves.
 constexpr size_t kWritesPerStrayMin = 16;

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 #include "storage/faults.h"
@@ -16,8 +17,8 @@ namespace txn {
 
 namespace {
 
-constexpr size_t kRunBlockBytes = 8 << 10;
-constexpr size_t kBlocksAtOnceMax = 256;
+constexpr runtime::Threshold kRunBlockBytes{8 << 10, 48};
+constexpr runtime::Threshold kBlocksAtOnceMax{256, 1};
 // Referring to a block takes about as long as writing this number of bytes.
 constexpr uint64_t kWorkOfReference = 128;
 
@@ -161,7 +162,7 @@ absl::StatusOr<bool> WriteRun::Builder::AddBlocks(Cursor* cursor,
   if (!at_start || cursor->run_.layer_max < from.layer_max_) return false;
   const size_t first = cursor->block_->number;
   size_t next = first;
-  for (; next < std::min(from.blocks_.size(), first + kBlocksAtOnceMax); ++next) {
+  for (; next < std::min<size_t>(from.blocks_.size(), first + kBlocksAtOnceMax); ++next) {
     const BlockHandle& block = from.blocks_[next];
     // References to the files of merges would keep ever more files open.
     if (!block.extent.file->shared || (end && absl::string_view(block.last_key) >= *end)) break;

@@ -4,11 +4,13 @@
 #include <iterator>
 #include <utility>
 
+#include "runtime/threshold.h"
+
 namespace txn {
 namespace {
 
 // Limits on the removed segments that are kept for reuse, and on the memory of their keys.
-constexpr size_t kSpareSegmentsMax = 128;
+constexpr runtime::Threshold kSpareSegmentsMax{128, 1};
 constexpr size_t kSpareKeyBytesMax = 64;
 
 // Returns the position of `owner` among the holders, or its insertion point.

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "absl/hash/hash.h"
+#include "runtime/threshold.h"
 #include "txn/kernel/key_head.h"
 
 namespace txn {
@@ -10,8 +11,8 @@ namespace {
 
 constexpr size_t kWordBuckets = 256;
 // Limits on the removed words that are kept for reuse, and on the memory of a word's key.
-constexpr size_t kSpareWordsMax = 128;
-constexpr size_t kWordKeyBytesMax = 256;
+constexpr runtime::Threshold kSpareWordsMax{128, 2};
+constexpr runtime::Threshold kWordKeyBytesMax{256, 5};
 
 uint32_t BucketOfWord(absl::string_view key) {
   return static_cast<uint32_t>(absl::Hash<absl::string_view>()(key) % kWordBuckets);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
+#include "runtime/threshold.h"
 
 namespace txn {
 namespace {
@@ -15,8 +16,12 @@ namespace {
 using OptionalBytes = std::optional<absl::string_view>;
 
 constexpr Timestamp kNotCached = Timestamp::Max();
+constexpr runtime::Threshold kCachedRowBytesMax{RowCache::kRowBytesMax, 16};
+constexpr runtime::Threshold kHitRowsMax{RowCache::kScanRowsMax, 2};
+constexpr runtime::Threshold kHitBytesMax{RowCache::kScanBytesMax, 40};
+constexpr runtime::Threshold kRemovedEntriesMax{RowCache::kForgottenEntriesMax, 2};
 // A fill that has seen more writes than this drops all its results.
-constexpr size_t kWritesDuringFillMax = 256;
+constexpr runtime::Threshold kWritesDuringFillMax{256, 1};
 // One eviction spares at most this many entries, so that its time is bounded.
 constexpr int kSparedEntriesMax = 64;
 
@@ -28,7 +33,7 @@ size_t CacheEntryBytes(size_t key_and_value) {
 }
 
 bool FitsInCache(absl::string_view key, absl::string_view value = {}) {
-  return key.size() + value.size() <= RowCache::kRowBytesMax;
+  return key.size() + value.size() <= kCachedRowBytesMax;
 }
 
 // Whether what is known from `since` on serves a read at `at`.
@@ -151,7 +156,7 @@ struct RowCache::Found {
     full = rows.size() >= request.rows_max || bytes >= request.bytes_max;
     if (!full && entry.leaf != prefetched) CacheTree::Prefetch(prefetched = entry.leaf);
     __builtin_prefetch(entry.value().data() + entry.value_size / 2);
-    return rows.size() <= kScanRowsMax && bytes <= kScanBytesMax;
+    return rows.size() <= kHitRowsMax && bytes <= kHitBytesMax;
   }
 
   const storage::ScanRequest& request;
@@ -241,7 +246,7 @@ void RowCache::Forget(const std::vector<KeyRange>& ranges) {
     Entry* entry = tree_.AtOrAfter(range.start);
     ForgetGapBefore(entry);
     while (entry != nullptr && range.Contains(entry->key())) {
-      if (++removed > kForgottenEntriesMax) return Clear();
+      if (++removed > kRemovedEntriesMax) return Clear();
       entry = Remove(entry);
     }
   }

@@ -6,6 +6,7 @@
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 
 namespace txn {
 
@@ -18,7 +19,7 @@ using runtime::Now;
 // How long after Hurry() outcomes are logged without delay.
 constexpr runtime::Duration kHurry = std::chrono::milliseconds(10);
 // Limit on the outcomes in one entry.
-constexpr size_t kOutcomesMax = 256;
+constexpr runtime::Threshold kOutcomesMax{256, 1};
 
 // Paxos never accepts an entry that exceeds its window, so a small window lowers the limit.
 bool HasRoom(const GroupPtr& group, const OutcomeBatch& outcomes) {

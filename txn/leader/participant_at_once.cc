@@ -3,13 +3,14 @@
 #include <algorithm>
 
 #include "runtime/experiments.h"
+#include "runtime/threshold.h"
 #include "txn/leader/participant.h"
 
 namespace txn {
 namespace {
 
 // A larger request would keep a borrowed loop for too long.
-constexpr size_t kLocksAtOnceMax = 128;
+constexpr runtime::Threshold kLocksAtOnceMax{128, 2};
 
 // Whether a key under an existence lock is absent, and a prepared transaction inserts it.
 bool MeetsInsert(const LockedRead& read, const RowsFound& found, const PreparedTable& prepared) {

@@ -7,6 +7,7 @@
 #include "runtime/experiments.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"
@@ -18,7 +19,7 @@ using runtime::Timestamp;
 namespace {
 
 // A bequest must fit in one message or log entry. The transactions beyond it lose their locks.
-constexpr size_t kBequestBytesMax = 3 << 20;
+constexpr runtime::Threshold kBequestBytesMax{3 << 20, 100};
 
 // Describes a transaction with its locks on `keys`.
 proto::Bequest::Holder HolderOf(const TransactionId& id, const Age& age, const LockTable& table,

@@ -9,6 +9,7 @@
 #include "runtime/blocking.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"
@@ -18,9 +19,9 @@ namespace txn {
 namespace {
 
 // The number of keys that one request checks.
-constexpr size_t kReclaimStepsMax = 20'000;
+constexpr runtime::Threshold kReclaimStepsMax{20'000, 1};
 // Searching this number of keys takes about as long as switching to a helper thread and back.
-constexpr size_t kFewWatchedKeys = 16;
+constexpr runtime::Threshold kFewWatchedKeys{16, 1};
 
 // Returns a key on which a write above `since` conflicts with the locks. It stops after `steps`
 // keys, and leaves in `locks` those that it has not searched.

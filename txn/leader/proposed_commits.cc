@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "runtime/threshold.h"
 #include "txn/kernel/stamp.h"
 
 namespace txn {
@@ -11,7 +12,7 @@ namespace txn {
 namespace {
 
 // Beyond this number, a commit counts as having locked all keys of its shard.
-constexpr size_t kOnlyLockedMax = 64;
+constexpr runtime::Threshold kOnlyLockedMax{64, 1};
 
 bool MeetsExclusiveLocks(const std::vector<KeyRange>& ranges, const Lock& lock) {
   return lock.mode != LockMode::kExistence &&

@@ -9,6 +9,7 @@
 #include "runtime/executor.h"
 #include "runtime/experiments.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/when.h"
 #include "runtime/world.h"
 #include "truetime/truetime.h"
@@ -26,6 +27,8 @@ using runtime::Timestamp;
 using storage::GroupId;
 
 namespace {
+
+constexpr runtime::Threshold kReadEachReplyBytes{ReplicaReads::kReadEachBytes, 100};
 
 using runtime::Now;
 
@@ -131,12 +134,13 @@ Task<absl::StatusOr<ReplicaRows>> ReplicaReads::ReadWithin(ReplicaRead read, siz
   CO_ASSIGN_OR_RETURN(ReplicaRows rows, co_await Read(read));
   storage::VersionPage& page = rows.found.history;
   const size_t own = page.bytes();
-  if (own > 0 && *bytes > kReadEachBytes) {
+  if (own > 0 && *bytes > kReadEachReplyBytes) {
     page = {.rest = std::move(read.wanted.versions)};
     co_return rows;
   }
   *bytes += own;
-  if (own > kReadEachBytes) co_return Refuse(Refusal::Kind::kNotNow, "the page must travel alone");
+  if (own > kReadEachReplyBytes)
+    co_return Refuse(Refusal::Kind::kNotNow, "the page must travel alone");
   co_return rows;
 }
 

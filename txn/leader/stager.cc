@@ -10,6 +10,7 @@
 #include "runtime/admission/throttle.h"
 #include "runtime/blocking.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "runtime/when.h"
 #include "storage/store/store.h"
 #include "txn/calls/bills.h"
@@ -24,10 +25,10 @@ using runtime::Task;
 namespace {
 
 // Another commit waits for at most this number of parts to be installed.
-constexpr size_t kUnstagesAtOnce = 4;
+constexpr runtime::Threshold kUnstagesAtOnce{4, 1};
 // Aborted transactions wait while this number of drains runs. Their Abort entries could otherwise
 // fill the log's window, and no Unstage would ever get a slot.
-constexpr size_t kDrainsMax = 2;
+constexpr runtime::Threshold kDrainsMax{2, 1};
 // AwaitInstall() answers within this time, well before its call times out.
 constexpr Duration kInstallPoll = std::chrono::milliseconds(100);
 // An install only moves rows. Until it ends, it keeps the shard from collecting any garbage.

@@ -9,6 +9,7 @@
 #include <ranges>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/store/key_list.h"
 #include "txn/journal.pb.h"
 #include "txn/kernel/lock.h"
@@ -24,8 +25,8 @@ namespace {
 
 constexpr uint64_t kJournalSignBit = uint64_t{1} << 63;
 // The number of listed keys and ranges that one page may visit lies between these limits.
-constexpr size_t kListedKeysMin = 1024;
-constexpr size_t kListedKeysMax = 16 << 10;
+constexpr runtime::Threshold kListedKeysMin{1024, 1};
+constexpr runtime::Threshold kListedKeysMax = kListedKeysMin.Times(16);
 
 // The keys that one page visits.
 struct ListedKeys {
@@ -58,7 +59,7 @@ void KeepLowest(size_t count, ListedKeys* listed) {
 // Returns the lowest keys of the query that the entries list.
 absl::StatusOr<ListedKeys> FindListedKeys(const JournalReader::Entries& entries,
                                           const storage::VersionQuery& query) {
-  const size_t count_max = std::clamp(query.rows_max, kListedKeysMin, kListedKeysMax);
+  const size_t count_max = std::clamp<size_t>(query.rows_max, kListedKeysMin, kListedKeysMax);
   ListedKeys listed;
   const auto add = [&](KeyRange range) {
     listed.ranges.push_back(std::move(range));

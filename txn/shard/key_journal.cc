@@ -10,6 +10,7 @@
 
 #include "runtime/check.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/store/key_list.h"
 #include "txn/kernel/lock.h"
 #include "txn/shard/coarse_keys.h"
@@ -22,16 +23,17 @@ using runtime::Timestamp;
 
 namespace {
 
-constexpr size_t kJournalBytesMax = 2 << 20;
-// The newest entries stay as they are, up to this size.
-constexpr size_t kExactJournalBytes = 1 << 20;
 // Older entries are joined in runs of this size, and each run shrinks to a half of it.
-constexpr size_t kJournalRunBytes = 256 << 10;
+constexpr runtime::Threshold kJournalRunBytes{256 << 10, 256};
+// The limit on the stored journal.
+constexpr runtime::Threshold kJournalBytesMax = kJournalRunBytes.Times(8);
+// The newest entries stay as they are, up to this size.
+constexpr runtime::Threshold kExactJournalBytes = kJournalRunBytes.Times(4);
 // An entry counts for this number of bytes, besides its keys.
 constexpr size_t kJournalEntryBytes = 48;
 // A journal that is not stored forgets its entries beyond this age and this size.
 constexpr runtime::Duration kUnstoredJournalAge = std::chrono::minutes(1);
-constexpr size_t kUnstoredJournalBytesMax = 256 << 10;
+constexpr runtime::Threshold kUnstoredJournalBytesMax{256 << 10, 200};
 
 size_t JournalBytesOf(const JournalEntry& entry) {
   return kJournalEntryBytes + entry.keys.size() + entry.ranges.size();

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "storage/coding.h"
 #include "txn/shard/shard_records.h"
 
@@ -12,8 +13,8 @@ namespace txn {
 namespace {
 
 // A page ends at this size, which is that of LevelDB's blocks. It then has about 200 commits.
-constexpr size_t kOutcomePageBytes = 4 << 10;
-constexpr size_t kPagesReadAtOnce = 4;
+constexpr runtime::Threshold kOutcomePageBytes{4 << 10, 48};
+constexpr runtime::Threshold kPagesReadAtOnce{4, 1};
 
 // Times are stored as differences, which wrap around.
 uint64_t BitsOf(Timestamp time) { return static_cast<uint64_t>(time.nanoseconds()); }

@@ -7,6 +7,7 @@
 
 #include "runtime/check.h"
 #include "runtime/experiments.h"
+#include "runtime/threshold.h"
 #include "runtime/world.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/kernel/stamp.h"
@@ -16,11 +17,11 @@ namespace txn {
 namespace {
 
 // A commit with more writes is a load, whose new rows would displace those that are read.
-constexpr size_t kCachedWritesMax = 256;
+constexpr runtime::Threshold kCachedWritesMax{256, 1};
 // A follower stops maintaining its cache after this many commits without a read.
-constexpr size_t kUnreadCommitsMax = 4096;
+constexpr runtime::Threshold kUnreadCommitsMax{4096, 3};
 // Reading this many bytes of neighbours costs about as much as the miss itself.
-constexpr size_t kNeighbourBytesMax = 8 << 10;
+constexpr runtime::Threshold kNeighbourBytesMax{8 << 10, 24};
 
 }  // namespace
 

@@ -9,6 +9,7 @@
 #include "runtime/check.h"
 #include "runtime/format.h"
 #include "runtime/status_macros.h"
+#include "runtime/threshold.h"
 #include "txn/kernel/stamp.h"
 #include "txn/shard/shard_records.h"
 
@@ -18,7 +19,7 @@ namespace {
 // The number of outcomes that one Trim examines. Replicas of all versions must agree on it, so
 // changing it requires a new kind of command.
 constexpr size_t kSweptAtOnce = 1000;
-constexpr size_t kReadAtOnce = 1000;
+constexpr runtime::Threshold kReadAtOnce{1000, 2};
 // The generation of a newly founded shard.
 constexpr uint64_t kFoundingGeneration = 1;
 
