@@ -45,6 +45,8 @@ add_floor(
     answers/answer_log.cc
     answers/mixed_reads.cc
     answers/true_versions.cc
+    answers/due_locks.cc
+    answers/varied_reads.cc
     sql_addresses.cc
     sql_lock_relay.cc
     own_tables.cc

@@ -11,7 +11,9 @@
 #include "runtime/format.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
+#include "txn/gateway/gateway_core.h"
 #include "txn/gateway/range_reader.h"
+#include "txn/gateway/sorted_rows.h"
 
 namespace workload {
 namespace {
@@ -42,6 +44,13 @@ txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<t
   return options;
 }
 
+runtime::Task<absl::StatusOr<txn::ScanPage>> ScanFiltered(txn::ReadOnly* reads,
+                                                          txn::ScanQuery query,
+                                                          txn::RowProgramPtr filter) {
+  if (filter == nullptr) return reads->Scan(std::move(query));
+  return reads->ScanWith(std::move(query), std::move(filter));
+}
+
 // Returns all rows of the query, in ascending order.
 template <typename Source, typename... Mode>
 runtime::Task<absl::StatusOr<std::vector<txn::ScannedRow>>> ScanAscending(Source* source,
@@ -62,7 +71,8 @@ RecordedTransaction::RecordedTransaction(WorkloadClient* client, std::optional<t
       answers_(journal_.answers()),
       transaction_(client->gateway->Begin(OptionsFor(*client, age, spares_locks))),
       entry_(journal_.Begin(client->process)),
-      attempt_(answers_.Begin(client->process, journal_.TrueTime())) {}
+      attempt_(answers_.Begin(client->process, journal_.TrueTime())),
+      spares_locks_(spares_locks && !age) {}
 
 runtime::Task<void> RecordedTransaction::Think() {
   if (!client_.random->Chance(0.1)) co_return;
@@ -75,15 +85,61 @@ std::vector<Answer> RecordedTransaction::AnswersTo(const txn::ReadQuery& query,
                                                    const txn::ReadResult& result) {
   if (query.at_conflict == txn::AtConflict::kSkip) return {};
   std::vector<Answer> answers = answers_.OfKeys(query.keys, result.values, writes_);
+  for (Answer& answer : answers) {
+    if (query.lock == txn::LockMode::kShared) answer.columns = query.columns;
+  }
   for (size_t i = 0; i < query.scans.size(); ++i) {
-    answers.push_back(answers_.OfPage(query.scans[i], result.pages.at(i), writes_));
+    answers.push_back(
+        answers_.OfPage(query.scans[i], result.pages.at(i), writes_, query.program != nullptr));
   }
   return answers;
 }
 
+void RecordedTransaction::Claim(txn::Lock lock, bool may_be_spared) {
+  using enum DueLocks::From;
+  // Every exclusive lock keeps the other writers out, whatever its columns.
+  if (lock.mode == txn::LockMode::kExclusive) lock.columns = 0;
+  if (lock.mode == txn::LockMode::kShared) lock.columns |= txn::kRowPresence;
+  DueLocks::From from = speculates_ ? kConfirmation : kRead;
+  if (may_be_spared && spares_locks_) {
+    from = client_.gateway->core().HasLocalReads(lock.range.start) ? kSafeTime : kCommit;
+  }
+  answers_.dues().Add(attempt_, transaction_->id(), std::move(lock), from, journal_.TrueTime());
+}
+
+void RecordedTransaction::ClaimFor(const txn::ReadQuery& query, const txn::ReadResult& result,
+                                   const std::vector<Answer>& answers) {
+  const txn::LockMode mode = query.may_lock_later ? txn::LockMode::kShared : *query.lock;
+  for (size_t i = 0; i < result.locked.size(); ++i) {
+    if (result.locked[i]) Claim({txn::PointRange(query.keys.at(i)), *query.lock, query.columns});
+  }
+  for (const Answer& answer : answers) {
+    if (txn::IsPoint(answer.range) && !answer.own.empty()) continue;
+    Claim({answer.range, mode, answer.columns}, query.lock_is_optional);
+  }
+}
+
+void RecordedTransaction::ShowColumns(const txn::ReadQuery& query, std::vector<Answer>* answers) {
+  std::vector<Answer> revealed;
+  for (Answer& answer : *answers) {
+    if (query.shown != txn::kAllColumns) {
+      if (answer.own.empty()) {
+        answers_.ReliesOn(attempt_, answer);
+        unshown_.try_emplace(answer.range.start, answer);
+      }
+      answer.columns = query.shown;
+    }
+    for (const Key& key : answer.own) {
+      const auto row = unshown_.find(key);
+      if (row != unshown_.end()) revealed.emplace_back(row->second).columns = answer.columns;
+    }
+  }
+  std::ranges::move(revealed, std::back_inserter(*answers));
+}
+
 void RecordedTransaction::Answered(std::vector<Answer> answers) {
   for (Answer& answer : answers) answers_.Answered(attempt_, std::move(answer));
-  if (!speculates_) answers_.Confirmed(attempt_, journal_.TrueTime());
+  if (!speculates_) answers_.Confirmed(attempt_, journal_.TrueTime(), transaction_->newest_read());
 }
 
 runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::ReadQuery query) {
@@ -91,14 +147,48 @@ runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::Re
   const runtime::Timestamp begun = journal_.TrueTime();
   CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction_->Read(query));
   if (query.lock) {
-    Answered(AnswersTo(query, result));
+    std::vector<Answer> answers = AnswersTo(query, result);
+    ClaimFor(query, result, answers);
+    ShowColumns(query, &answers);
+    Answered(std::move(answers));
     co_return result;
   }
   // A read without a lock need not fit the others.
-  const AnswerLog::AttemptId alone = answers_.Begin(client_.process, begun);
-  for (Answer& answer : AnswersTo(query, result)) answers_.Answered(alone, std::move(answer));
-  answers_.Confirmed(alone, journal_.TrueTime());
+  std::optional<AnswerLog::AttemptId> alone;
+  for (Answer& answer : AnswersTo(query, result)) {
+    if (!alone || !query.scans.empty()) alone = answers_.Begin(client_.process, begun);
+    answers_.Answered(*alone, std::move(answer));
+    answers_.Confirmed(*alone, journal_.TrueTime());
+  }
   co_return result;
+}
+
+runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::ReadAt(Point point,
+                                                                           txn::ReadQuery query) {
+  transaction_->ReadAt(point.point);
+  writes_.swap(point.writes);
+  absl::StatusOr<txn::ReadResult> result = co_await Read(std::move(query));
+  writes_.swap(point.writes);
+  transaction_->ReadAt(nullptr);
+  co_return result;
+}
+
+runtime::Task<absl::Status> RecordedTransaction::ReadSnapshot(txn::ReadQuery query) {
+  const std::unique_ptr<txn::ReadOnly> snapshot = transaction_->Snapshot(txn::ReadBound::Strong());
+  txn::ReadResult result;
+  if (!query.keys.empty()) {
+    CO_ASSIGN_OR_RETURN(result.values, co_await snapshot->Get(query.keys));
+  }
+  for (const txn::ScanQuery& scan : query.scans) {
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page,
+                        co_await ScanFiltered(snapshot.get(), scan, query.program));
+    result.pages.push_back(std::move(page));
+  }
+  const std::optional<runtime::Timestamp> at = snapshot->timestamp();
+  for (Answer& answer : AnswersTo(query, result)) {
+    if (at) answers_.AnsweredAt(std::move(answer), *at);
+  }
+  co_return absl::OkStatus();
 }
 
 runtime::Task<absl::StatusOr<txn::Values>> RecordedTransaction::Get(std::vector<Key> keys,
@@ -124,7 +214,13 @@ runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExiste
   for (size_t i = 0; i < keys.size(); ++i) {
     if (exist.at(i)) values[i].emplace();
   }
-  Answered(answers_.OfKeys(keys, values, writes_, /*only_existence=*/true));
+  std::vector<Answer> answers = answers_.OfKeys(keys, values, writes_, /*only_existence=*/true);
+  for (const Answer& answer : answers) {
+    if (!answer.own.empty()) continue;
+    Claim({answer.range, answer.rows.empty() ? txn::LockMode::kShared : txn::LockMode::kExistence},
+          lock_is_optional);
+  }
+  Answered(std::move(answers));
   co_return exist;
 }
 
@@ -151,6 +247,7 @@ runtime::Task<absl::Status> RecordedTransaction::LockUnchanged(std::vector<Key> 
   for (Answer& answer : seen) {
     if (only_existence && answer.rows.empty()) continue;  // An existence lock admits an insert.
     answer.only_existence = only_existence;
+    Claim({answer.range, mode});
     answers_.ReliesOn(attempt_, std::move(answer));
   }
   co_return absl::OkStatus();
@@ -163,7 +260,9 @@ void RecordedTransaction::Speculate(txn::Speculation speculation) {
 
 runtime::Task<absl::Status> RecordedTransaction::ConfirmReads() {
   CO_RETURN_IF_ERROR(co_await transaction_->ConfirmReads());
-  if (std::exchange(speculates_, false)) answers_.Confirmed(attempt_, journal_.TrueTime());
+  if (!std::exchange(speculates_, false)) co_return absl::OkStatus();
+  answers_.dues().Confirm(attempt_);
+  Answered({});
   co_return absl::OkStatus();
 }
 
@@ -179,6 +278,20 @@ absl::Status RecordedTransaction::Put(Key key, std::string value) {
   return absl::OkStatus();
 }
 
+absl::Status RecordedTransaction::Update(Key key, std::string value, txn::ColumnMask columns) {
+  RETURN_IF_ERROR(transaction_->Update(key, value, columns));
+  writes_[std::move(key)] = std::move(value);
+  return absl::OkStatus();
+}
+
+absl::Status RecordedTransaction::PutAll(const std::map<Key, std::string>& rows) {
+  txn::SortedRows sorted;
+  for (const auto& [key, value] : rows) {
+    if (sorted.Add(key, value)) writes_[key] = value;
+  }
+  return transaction_->PutAll(sorted);
+}
+
 absl::Status RecordedTransaction::Delete(Key key) {
   RETURN_IF_ERROR(transaction_->Delete(key));
   writes_[std::move(key)] = std::nullopt;
@@ -192,6 +305,7 @@ void RecordedTransaction::RollBackTo(const Savepoint& savepoint) {
 
 runtime::Task<absl::StatusOr<runtime::Timestamp>> RecordedTransaction::RequestCommit() {
   answers_.Commits(attempt_, transaction_->id(), writes_);
+  answers_.dues().Commits(attempt_, transaction_->id(), journal_.TrueTime());
   return transaction_->Commit();
 }
 
@@ -212,6 +326,7 @@ runtime::Task<absl::Status> RecordedTransaction::Commit() {
   }
   if (!MayHaveCommitted(committed.status())) {
     answers_.Failed(attempt_);
+    answers_.dues().End(attempt_);
     journal_.Failed(entry_, committed.status());
     co_return committed.status();
   }
@@ -225,6 +340,7 @@ runtime::Task<absl::Status> RecordedTransaction::Commit() {
 
 runtime::Task<void> RecordedTransaction::GiveUp(absl::Status why) {
   answers_.Refused(why);
+  answers_.dues().End(attempt_);
   journal_.Failed(entry_, why);
   // Sometimes skip the rollback, like a client that has disappeared.
   if (client_.random->Chance(0.7)) co_await transaction_->Rollback();
@@ -274,10 +390,15 @@ runtime::Task<absl::StatusOr<txn::Values>> RecordedSnapshot::Get(std::vector<Key
 }
 
 runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::Scan(txn::ScanQuery query) {
+  return ScanWith(std::move(query), nullptr);
+}
+
+runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedSnapshot::ScanWith(txn::ScanQuery query,
+                                                                        txn::RowProgramPtr filter) {
   const runtime::MonotonicTime begin = runtime::Now();
-  absl::StatusOr<txn::ScanPage> page = co_await reads_->Scan(query);
+  absl::StatusOr<txn::ScanPage> page = co_await ScanFiltered(reads_.get(), query, filter);
   CheckEnd(begin, page.status());
-  if (page.ok()) Answered(journal_.answers().OfPage(query, *page, {}));
+  if (page.ok()) Answered(journal_.answers().OfPage(query, *page, {}, filter != nullptr));
   co_return page;
 }
 

@@ -12,6 +12,7 @@
 #define WORKLOAD_RECORDED_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,6 +44,15 @@ class RecordedTransaction {
   // Reads the keys in a snapshot and then locks them, as REPEATABLE READ does. Returns ABORTED if
   // one has changed in between (TX-FIRST-WRITER).
   runtime::Task<absl::Status> LockUnchanged(std::vector<Key> keys, txn::LockMode mode);
+  // Reads a strong snapshot under the own writes, as the weaker isolation levels do.
+  runtime::Task<absl::Status> ReadSnapshot(txn::ReadQuery query);
+  // A read at a point does not see the later writes.
+  struct Point {
+    txn::ReadPoint point;
+    Writes writes;
+  };
+  Point TakeReadPoint() { return {transaction_->TakeReadPoint(), writes_}; }
+  runtime::Task<absl::StatusOr<txn::ReadResult>> ReadAt(Point point, txn::ReadQuery query);
   void Foresee(std::vector<txn::Lock> locks) { transaction_->Foresee(std::move(locks)); }
   // After Speculate(), Saw() may be called only once ConfirmReads() has succeeded.
   void Speculate(txn::Speculation speculation);
@@ -51,6 +61,8 @@ class RecordedTransaction {
   absl::Status Put(Key key, std::string value, checker::EventOperation write);
   // These writes are not recorded in the history.
   absl::Status Put(Key key, std::string value);
+  absl::Status Update(Key key, std::string value, txn::ColumnMask columns);
+  absl::Status PutAll(const std::map<Key, std::string>& rows);
   absl::Status Delete(Key key);
 
   // Rolling back does not undo the writes in the history.
@@ -74,6 +86,13 @@ class RecordedTransaction {
  private:
   runtime::Task<void> Think();
   std::vector<Answer> AnswersTo(const txn::ReadQuery& query, const txn::ReadResult& result);
+  // Records the lock that is due to a read. `may_be_spared` says that a near replica may serve it.
+  void Claim(txn::Lock lock, bool may_be_spared = false);
+  void ClaimFor(const txn::ReadQuery& query, const txn::ReadResult& result,
+                const std::vector<Answer>& answers);
+  // Narrows the answers of a read that shows only some columns, and adds what they reveal of the
+  // rows that earlier such reads have kept back (TX-FOLLOW-BLOCK).
+  void ShowColumns(const txn::ReadQuery& query, std::vector<Answer>* answers);
   // Records the answers of one call.
   void Answered(std::vector<Answer> answers);
   runtime::Task<absl::StatusOr<runtime::Timestamp>> RequestCommit();
@@ -85,6 +104,8 @@ class RecordedTransaction {
   const TransactionJournal::EntryId entry_;
   const AnswerLog::AttemptId attempt_;
   Writes writes_;
+  const bool spares_locks_;
+  std::map<Key, Answer> unshown_;
   bool speculates_ = false;
   runtime::Timestamp timestamp_ = runtime::Timestamp::Min();
 };
@@ -104,6 +125,9 @@ class RecordedSnapshot {
 
   runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<Key> keys);
   runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query);
+  // `filter` is null, or keeps the rows that pass PassesFilter().
+  runtime::Task<absl::StatusOr<txn::ScanPage>> ScanWith(txn::ScanQuery query,
+                                                        txn::RowProgramPtr filter);
   // Reads all pages of a query for one range, which asks for the previous rows. With a map, it
   // reads the shards at once.
   runtime::Task<absl::Status> ListVersions(storage::VersionQuery query, const txn::ShardMap* map);

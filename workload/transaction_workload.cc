@@ -2,6 +2,7 @@
 
 #include "runtime/check.h"
 #include "workload/answers/mixed_reads.h"
+#include "workload/answers/varied_reads.h"
 #include "workload/appends.h"
 #include "workload/bank.h"
 #include "workload/external_chains.h"
@@ -31,6 +32,7 @@ std::unique_ptr<TransactionWorkload> MakeWorkload(absl::string_view name,
   if (name == "hand-over") return std::make_unique<HolderWorkload>(journal, shards);
   if (name == "range") return std::make_unique<RangeWorkload>(journal, shards);
   if (name == "mixed") return std::make_unique<MixedReadWorkload>(journal, shards);
+  if (name == "varied") return MakeVariedReadWorkload(journal, shards);
   if (name == "large") return std::make_unique<RewriteWorkload>(journal, shards, 100);
   if (name == "huge") return std::make_unique<RewriteWorkload>(journal, shards, 100'000);
   CHECK(false) << "no workload " << std::string(name);

@@ -101,6 +101,38 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
   shards->calls.attempt_max = OneOf<Duration>(random, {300ms, 2s});
 }
 
+void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
+                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway) {
+  const auto draw = [random](size_t* limit, size_t small) {
+    if (random->Chance(0.3)) *limit = small;
+  };
+  draw(&host->candidacies_max, 2);
+  draw(&host->log_idle_bytes, 0);
+  host->log_idle_after = OneOf<Duration>(random, {500ms, host->log_idle_after});
+  draw(&host->log_witness_bytes_max, 64 << 10);
+  draw(&host->snapshots_out_max, 1);
+  draw(&host->snapshots_in_max, 1);
+  draw(&host->copied_bytes_per_second, 200'000);
+  draw(&host->save_bytes_max, 16 << 10);
+  draw(&host->joins_max, 1);
+  draw(&host->log.queue_bytes_max, 2 << 10);
+  draw(&host->store.write_bytes_max, 100);
+  draw(&host->store.queue_bytes_max, 4 << 10);
+  txn::LockTableOptions& locks = shards->participant.locks;
+  draw(&locks.words_max, OneOf<size_t>(random, {1, 3}));
+  draw(&locks.wounds_max, 1);
+  draw(&locks.passes_max, 1);
+  draw(&shards->participant.ended_max, 20);
+  draw(&gateway->parts_per_file, gateway->part_bytes <= 400 ? 3 : 1);
+  // These refuse work, so few runs have them.
+  if (random->Chance(0.6)) return;
+  draw(&locks.locks_max, 150);
+  draw(&locks.entries_max, 300);
+  draw(&shards->participant.transactions_max, 5);
+  draw(&shards->coordinator.commits_max, 2);
+  draw(&gateway->transactions_max, 3);
+}
+
 Duration SnapshotMax(const paxos::HostOptions& host, Duration distance) {
   // The approximate size of a group at the end of a run.
   constexpr size_t kSnapshotBytes = 128 << 10;

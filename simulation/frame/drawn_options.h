@@ -32,6 +32,10 @@ void DrawGatewayOptions(runtime::Random* random, txn::GatewayOptions* gateway);
 void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
                       txn::GatewayOptions* gateway);
 
+// Draws the limits of size that the three functions above leave as they are in production.
+void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
+                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway);
+
 // Returns a time limit for copying a shard when the one-way message delay is `distance`. Each chunk
 // takes a round trip.
 runtime::Duration SnapshotMax(const paxos::HostOptions& host, runtime::Duration distance);

@@ -126,6 +126,10 @@ std::vector<Scenario> TransactionScenarios() {
       ForgetScenario(),
       ClocksScenario(),
       ReadsScenario(),
+      RoutesScenario(),
+      PlannedScenario(),
+      {"thresholds", "several workloads while pages, batches, parts and caches are tiny",
+       RunThresholdsScenario},
   };
 }
 

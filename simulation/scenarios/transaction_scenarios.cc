@@ -15,6 +15,8 @@
 //
 // reference, large, huge, hot-row: the workloads of these names, also while shards change.
 //
+// thresholds: one of several workloads, while shards change and the limits of size are small.
+//
 // hand-over: shards change and leaders hand over, but nothing fails.
 //
 // txn-liar: a random workload with clocks beyond their bounds. Only real-time order may be lost,
@@ -22,6 +24,8 @@
 #include <array>
 #include <utility>
 
+#include "runtime/threshold.h"
+#include "simulation/frame/drawn_options.h"
 #include "simulation/frame/nemesis.h"
 #include "simulation/paxos/paxos_harms.h"
 #include "simulation/scenarios/scenario_list.h"
@@ -107,6 +111,21 @@ void RunLargeScenario(simulated::Universe* universe) {
 
 void RunHugeScenario(simulated::Universe* universe) {
   RunReshaped(universe, {.workload = "huge", .sizes = Sizes::kDefault});
+}
+
+void RunThresholdsScenario(simulated::Universe* universe) {
+  static constexpr std::array<absl::string_view, 6> kWorkloads = {
+      "large", "hot-row", "large", "phantom", "mixed", "reference"};
+  runtime::Random& random = universe->random();
+  const runtime::SmallThresholds thresholds(random.Next());
+  const absl::string_view workload = kWorkloads[universe->seed() % kWorkloads.size()];
+  const auto adjust = [&random](TransactionNodeOptions* node) {
+    DrawSmallLimits(&random, &node->of_host.host, &node->shards, &node->gateway);
+  };
+  RunReshaped(universe, {.workload = workload,
+                         .together = true,
+                         .sizes = workload == "large" ? Sizes::kSmallBuffers : Sizes::kDrawn,
+                         .adjust = adjust});
 }
 
 void RunHandOverScenario(simulated::Universe* universe) {

@@ -89,6 +89,7 @@ Task<void> ServerNode::Main() {
     co_await sessions_->Close();
     co_await node_->Close(server::Node::Leaving::kHandsOver);
     node_.reset();
+    sessions_.reset();
     port_.reset();
   }
 }

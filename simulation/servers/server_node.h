@@ -54,6 +54,8 @@ class ServerNode final : public HostProgram {
   const ServerFounding& founding() const { return founding_; }
   // Null unless the node is open.
   server::Node* node() const { return open_ ? node_.get() : nullptr; }
+  // Null unless the node is in a planned stop. Its leaders serve until they have handed over.
+  server::Node* stopping() const { return !open_ && sessions_ != nullptr ? node_.get() : nullptr; }
   // Starts a task that may use node(), which must not be null. It is cancelled when that closes.
   void SpawnWhileOpen(runtime::Task<void> task) { sessions_->Spawn(std::move(task)); }
   // The replicas of all shard loops.

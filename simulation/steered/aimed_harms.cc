@@ -5,6 +5,8 @@
 #include <optional>
 
 #include "simulation/frame/drawn_options.h"
+#include "simulation/frame/steering.h"
+#include "simulation/paxos/paxos_harms.h"
 #include "simulation/steered/node_parts.h"
 #include "simulation/transactions/transaction_node.h"
 #include "txn/leader/shard.h"
@@ -85,6 +87,18 @@ std::vector<Harm> ReshapingHarms(Universe* universe) {
   };
   return {harm("split", kSplit), harm("merge", kMerge), harm("move", kMove),
           harm("hand-over", kHandOver)};
+}
+
+std::vector<Harm> PlannedChanges(Universe* universe) {
+  using enum ShardOperator::Change;
+  const auto harm = [universe](const char* name, ShardOperator::Change change) {
+    return Harm{name, [=](NodeWorld* node) { return Reshape(universe, change, *node); }};
+  };
+  std::vector<Harm> leads = Only({"hand-over", "preferred-leader"}, LeadHarms(universe));
+  leads.front().name = "drain";
+  return AllOf({ReshapingHarms(universe),
+                {harm("split", kSplit), harm("divide", kDivide), harm("join", kJoin)},
+                leads});
 }
 
 Harm WideInterval(Universe* universe) {

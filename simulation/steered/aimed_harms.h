@@ -12,6 +12,10 @@ namespace simulation {
 // Splits, merges, moves and hand-overs of the shards in use. Needs a cluster that reshapes.
 std::vector<Harm> ReshapingHarms(simulated::Universe* universe);
 
+// The same, and shards also divide their ranges and merge with distant ones (SH-RANGES). Nodes are
+// drained of their leaders, or preferred for all.
+std::vector<Harm> PlannedChanges(simulated::Universe* universe);
+
 // Widens the node's clock interval at once. Healing shrinks it at once.
 Harm WideInterval(simulated::Universe* universe);
 // Gives the node's time daemon a new error bound, from 0.1 to 30 ms.

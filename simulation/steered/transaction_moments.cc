@@ -1,8 +1,11 @@
-// Scenarios reshape, reshape-faults, forget, clocks and reads: short runs of transactions, in which
-// every fault is steered to a wait. They end with the checks of all transaction scenarios.
+// Scenarios reshape, reshape-faults, forget, clocks, reads, routes and planned: short runs of
+// transactions, in which every fault is steered to a wait. They end with the checks of all
+// transaction scenarios.
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "runtime/threshold.h"
 #include "simulation/frame/drawn_options.h"
 #include "simulation/frame/steering.h"
 #include "simulation/frame/time_watchers.h"
@@ -12,6 +15,7 @@
 #include "simulation/steered/lease_watcher.h"
 #include "simulation/steered/node_parts.h"
 #include "simulation/transactions/transaction_cluster.h"
+#include "workload/answers/varied_reads.h"
 
 namespace simulation {
 
@@ -191,7 +195,98 @@ void RunReads(Universe* universe) {
               {waits, Outages(universe), /*every=*/5s, /*lasts=*/300ms}});
 }
 
+// Opens the routes that a read may take, and varies the guards that protect it.
+void OpenRoutes(runtime::Random* random, TransactionNodeOptions* node) {
+  node->clients = node->of_host.nodes.size() > 3 ? 1 : 2;
+  node->client.timing.patient = random->Chance(0.5);
+  node->distant = random->Chance(0.3);
+  node->gateway.promise_length = OneOf<Duration>(random, {0ms, 20ms, 100ms, 500ms});
+  node->gateway.calm = txn::kAlwaysCalm;
+  node->shards.programs = [](absl::string_view) { return workload::VariedFilter(); };
+  node->shards.participant.wound_wait = random->Chance(0.2);
+  node->shards.participant.guard_length = OneOf<Duration>(random, {150ms, 400ms});
+  if (random->Chance(0.5)) return;
+  node->local_reads = workload::KeySpace(2).RangeOf(0);
+  node->promises_ahead = random->Chance(0.3);
+  // A commit must fit between the leader's promise and the end of its guards.
+  if (node->promises_ahead) node->shards.participant.guard_length = 400ms;
+}
+
+// Draws the layout of the shards. A cluster that is being upgraded has none of the newer ones.
+TransactionClusterOptions VariedCluster(Universe* universe,
+                                        std::function<void(TransactionNodeOptions*)> adjust) {
+  runtime::Random& random = universe->random();
+  const bool upgrades = random.Chance(0.15);
+  const auto adjust_all = [=](TransactionNodeOptions* node) {
+    adjust(node);
+    OpenRoutes(&universe->random(), node);
+    if (upgrades) node->finalized_at = universe->true_time() + universe->random().Uniform(1s, 3s);
+  };
+  TransactionClusterOptions options = DenseCluster(universe, /*reshapes=*/true, adjust_all);
+  options.workload = "varied";
+  options.roles = !upgrades && random.Chance(0.2);
+  options.interleaved = !upgrades && random.Chance(0.7);
+  options.together = random.Chance(0.7);
+  return options;
+}
+
+std::vector<const char*> WaitsOfReads() {
+  return {"workload.wait.between_reads", "txn.wait.locks",
+          "txn.wait.commit_reply",       "txn.wait.guards",
+          "txn.wait.prepare_entry",      "txn.wait.safe_time"};
+}
+
+void RunRoutes(Universe* universe) {
+  runtime::Random& random = universe->random();
+  std::optional<runtime::SmallThresholds> thresholds;
+  if (random.Chance(0.8)) thresholds.emplace(random.Next());
+  const auto adjust = [&random](TransactionNodeOptions* node) {
+    MakeQuick(node);
+    node->gateway.keep_alive_every = 100ms;
+    node->shards.participant.silence_max = OneOf<Duration>(&random, {250ms, 500ms});
+    DrawSmallLimits(&random, &node->of_host.host, &node->shards, &node->gateway);
+  };
+  TransactionClusterOptions options = VariedCluster(universe, adjust);
+  options.sizes = TransactionClusterOptions::Sizes::kDrawn;
+  TransactionCluster cluster(universe, std::move(options));
+  const std::vector<Harm> outages =
+      AllOf({Outages(universe), Only({"reopened-host"}, LeadHarms(universe))});
+  RunSteered(universe, &cluster, 5s,
+             {{WaitsOfReads(), PlannedChanges(universe), /*every=*/2500ms, /*lasts=*/50ms},
+              {WaitsOfReads(), outages, /*every=*/10s, /*lasts=*/300ms},
+              {{"txn.wait.locks"}, {WideInterval(universe)}, /*every=*/1s, /*lasts=*/200ms}});
+}
+
+void RunPlanned(Universe* universe) {
+  const auto adjust = [](TransactionNodeOptions* node) {
+    MakeDense(node);
+    node->shards.machine.checks_cache = true;
+  };
+  TransactionClusterOptions options = VariedCluster(universe, adjust);
+  options.faultless = options.always_available = true;
+  TransactionCluster cluster(universe, std::move(options));
+  RunSteered(universe, &cluster, 4s,
+             {{TransactionWaits(), PlannedChanges(universe), /*every=*/1500ms, /*lasts=*/50ms},
+              {{"txn.wait.locks"}, {WideInterval(universe)}, /*every=*/500ms, /*lasts=*/300ms}});
+}
+
 }  // namespace
+
+Scenario RoutesScenario() {
+  return {"routes",
+          "every form of read on every route, in every layout and with small thresholds",
+          RunRoutes,
+          {"txn.at_once", "txn.lock_deferred", "txn.read_ahead", "txn.promised_read",
+           "txn.read_proposed_commit", "txn.reclaim_searched", "txn.cache_checked"}};
+}
+
+Scenario PlannedScenario() {
+  return {"planned",
+          "the same reads under planned changes: no lock is lost, and no call goes unanswered",
+          RunPlanned,
+          {"txn.locks_inherited", "simulation.lock_went_to_child", "simulation.range_divided",
+           "simulation.shards_merged", "txn.lock_deferred"}};
+}
 
 Scenario ReadsScenario() {
   return {"reads",

@@ -28,12 +28,14 @@ NodeHosts LookAtNode(const simulated::NodeWorld& node) {
     return sight;
   }
   const ServerNode* const program = FindServerNode(node);
-  server::Node* const server = program == nullptr ? nullptr : program->node();
-  if (server == nullptr || program->founding().is_second) return {};
+  if (program == nullptr || program->founding().is_second) return {};
+  server::Node* const server = program->node() != nullptr ? program->node() : program->stopping();
+  if (server == nullptr) return {};
   NodeHosts sight{.gateways = {&server->gateway().core()}};
   for (cluster::ShardLoop* const loop : server->loops().all()) {
-    sight.hosts.push_back({loop->host(), &loop->shards()});
+    if (loop->host() != nullptr) sight.hosts.push_back({loop->host(), &loop->shards()});
   }
+  if (program->node() == nullptr) return sight;  // Its sessions' gateways are being closed.
   for (sql::Database* const database : server->front().session_databases()) {
     const txn::GatewayCore* const gateway = &database->core().gateway().core();
     if (gateway != sight.gateways.front()) sight.gateways.push_back(gateway);

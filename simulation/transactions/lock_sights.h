@@ -21,7 +21,7 @@ struct HostSight {
   txn::ShardServer* shards;
 };
 struct NodeHosts {
-  absl::InlinedVector<HostSight, 4> hosts = {};  // Empty unless the node is open.
+  absl::InlinedVector<HostSight, 4> hosts = {};  // Empty unless its shards are open.
   absl::InlinedVector<const txn::GatewayCore*, 4> gateways = {};
 };
 NodeHosts LookAtNode(const simulated::NodeWorld& node);

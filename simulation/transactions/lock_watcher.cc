@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <tuple>
@@ -14,6 +15,7 @@
 #include "simulation/transactions/lock_sights.h"
 #include "txn/gateway/read_write.h"
 #include "txn/leader/shard.h"
+#include "workload/answers/due_locks.h"
 
 namespace simulation {
 
@@ -75,6 +77,42 @@ std::string DescribeLock(const TransactionId& id, const Lock& lock) {
                       txn::PrintKeys(lock.range));
 }
 
+class LeaderForDues final : public workload::DueLocks::Leader {
+ public:
+  LeaderForDues(const LeaderSight& sight, runtime::Timestamp now) : sight_(sight) {
+    group = sight.group->id();
+    round = sight.participant->ballot().value_or(paxos::Ballot()).round;
+    keys = sight.keys();
+    serves = sight.MayServe(now);
+    // A write gets a timestamp above all three. No lock is in the empty range, so its guard is the
+    // one that covers all keys (TX-COMMIT-TS, PX-MONOTONE, TX-READ-GUARD).
+    floor =
+        std::max({now, sight.group->last_timestamp(), sight.participant->GuardedIn({"-", "-"})});
+  }
+
+  bool Holds(const TransactionId& id, const Lock& lock) const override {
+    if (!sight_.table().Holds(id, lock)) return false;
+    // The commit may outlast this leader, so a lock that the prepare does not log needs a guard.
+    const txn::PreparedTransaction* const prepared = sight_.machine().prepared().Find(id);
+    if (prepared == nullptr || prepared->valid_through != runtime::Timestamp::Max()) return true;
+    const auto is_written = [&](const txn::Write& one) {
+      return txn::PointRange(one.key) == lock.range;
+    };
+    const auto is_logged = [&](const KeyRange& one) { return one.Contains(lock.range); };
+    return std::ranges::any_of(prepared->writes, is_written) ||
+           std::ranges::any_of(prepared->locks, is_logged);
+  }
+  bool Commits(const TransactionId& id) const override {
+    const auto& all = sight_.participant->transactions();
+    const auto open = all.find(id);
+    return open != all.end() && open->second.asked_to_commit && open->second.committing &&
+           !sight_.participant->proposed().IsUnlocked(id);
+  }
+
+ private:
+  const LeaderSight sight_;
+};
+
 }  // namespace
 
 class LockWatcher::Core {
@@ -83,6 +121,7 @@ class LockWatcher::Core {
       : universe_(*universe), faults_(faults), guards_(universe) {}
 
   void Watch();
+  void ShowLeadersTo(workload::DueLocks* dues) { dues_ = dues; }
 
  private:
   // These three hold what was seen at the previous check.
@@ -105,7 +144,16 @@ class LockWatcher::Core {
     std::map<GroupId, Leader> leaders;
     std::vector<uint64_t> ledgers;  // A fingerprint for each transaction and group.
   };
+  // The first election of a split's child.
+  struct Election {
+    bool over = false;
+    std::map<paxos::ReplicaId, runtime::Timestamp> born;
+    std::set<paxos::ReplicaId> candidates;
+    std::optional<paxos::ReplicaId> first;  // The one that has stood without a delay.
+  };
 
+  void WatchFirstElection(const paxos::Host& host, GroupId id, Election* election);
+  void ShowToDues(const LeaderSight& leader);
   void WatchLeaders(const NodeHosts& sight, Node* node);
   bool HasRival(const paxos::Group& leader, paxos::Ballot ballot) const;
   void NoteEnd(const Leader& leader);
@@ -126,6 +174,8 @@ class LockWatcher::Core {
   simulated::Universe& universe_;
   const Faults faults_;
   GuardTruth guards_;
+  workload::DueLocks* dues_ = nullptr;
+  std::map<GroupId, Election> elections_;
   std::map<runtime::NodeId, Node> nodes_;
   std::vector<uint64_t> ledgers_;    // Spares WatchLedgers() an allocation.
   std::set<TransactionId> excused_;  // The transactions that may lose locks without a fault.
@@ -141,12 +191,42 @@ void LockWatcher::Core::Watch() {
   const bool restarted =
       std::exchange(node.incarnation, world->incarnation()) != world->incarnation();
   if (!restarted && sight.hosts.empty() && world->running()) {
-    // The node is stopping. Its leaders serve until they have handed over.
+    // The node closes its shards, whose leaders may still end their guards.
     for (const auto& [id, leader] : node.leaders) guards_.Forget(id, leader.ballot);
   }
   if (restarted || sight.hosts.empty()) node.leaders.clear();
   if (!sight.hosts.empty()) WatchLeaders(sight, &node);
   WatchLedgers(sight, &node);
+  while (dues_ != nullptr && dues_->TakeNews()) {
+    for (const LeaderSight& leader : AllLeaders(universe_)) ShowToDues(leader);
+  }
+}
+
+void LockWatcher::Core::ShowToDues(const LeaderSight& leader) {
+  if (dues_ == nullptr || dues_->idle()) return;
+  const runtime::Timestamp now = universe_.true_time();
+  dues_->Show(LeaderForDues(leader, now), now);
+}
+
+void LockWatcher::Core::WatchFirstElection(const paxos::Host& host, GroupId id,
+                                           Election* election) {
+  const std::shared_ptr<paxos::Group> group = host.FindGroup(id);
+  if (group == nullptr || !group->current()) return;
+  // A shard that no split has made has no first candidate, and no locks to lose.
+  election->over = txn::MachineOf(group).descriptor().generation == 1;
+  const paxos::Replica& replica = group->replica();
+  const runtime::Timestamp now = universe_.true_time();
+  const runtime::Timestamp born = election->born.try_emplace(replica.self(), now).first->second;
+  if (!replica.standing() || !election->candidates.insert(replica.self()).second) return;
+  const runtime::Duration head_start = group->home().options().replica.election_jitter;
+  if (election->over || now - born > head_start / 2 || replica.hard_state().promised.round > 0)
+    return;
+  if (const std::optional<paxos::ReplicaId> other =
+          std::exchange(election->first, replica.self())) {
+    universe_.Fail(absl::StrCat("TX-BEQUEST: replicas ", other->value(), " and ",
+                                replica.self().value(), " are both the first candidate of group ",
+                                id.value()));
+  }
 }
 
 void LockWatcher::Core::WatchLeaders(const NodeHosts& sight, Node* node) {
@@ -154,6 +234,9 @@ void LockWatcher::Core::WatchLeaders(const NodeHosts& sight, Node* node) {
   for (const auto& [host, shards] : sight.hosts) {
     for (const auto& [id, shard] : shards->all()) {
       if (shard->participant().ballot()) leading.emplace_back(id, shard.get(), host);
+      if (faults_ != Faults::kNone) continue;
+      if (Election& election = elections_[id]; !election.over)
+        WatchFirstElection(*host, id, &election);
     }
   }
   std::ranges::sort(leading, {}, [](const auto& one) { return std::get<GroupId>(one); });
@@ -243,6 +326,7 @@ void LockWatcher::Core::Examine(Leader* leader) {
   for (const auto& [id, open] : all) ExamineHolder(sight, id, open, reshaped, &leader->holders[id]);
   CheckPrepared(leader);
   if (faults_ == Faults::kLyingClocks) return;
+  ShowToDues(sight);
   guards_.Update(sight);
   if (reshaped) guards_.Reshaped(sight, before);
 }
@@ -259,7 +343,8 @@ void LockWatcher::Core::ExamineHolder(const LeaderSight& leader, const Transacti
     const bool by_merge = std::ranges::all_of(leader.keys(), [&](const KeyRange& range) {
       return leader.table().Holds(wound->other.transaction, {range, txn::LockMode::kDelete});
     });
-    if (!by_merge) Excuse(id);
+    // A client may lock all keys of a small shard too, but no gateway knows a merge.
+    if (!by_merge || FindAtGateway(&universe_, wound->other.transaction) != nullptr) Excuse(id);
   }
   for (const txn::RequestId request : leader.table().RequestsOf(id)) {
     if (!leader.participant->locks().TermsOf(request).IsWithdrawnBy(open.withdrawals)) continue;
@@ -289,11 +374,19 @@ void LockWatcher::Core::ExamineNewRange(const LeaderSight& leader) {
     contested_.insert({leader.group->id(), other.group->id()});
   }
   if (faults_ != Faults::kNone) return;
+  // If the first candidate is late, others stand too. A winner that finds slot 1 filled cannot know
+  // that no leader has served before it, and inherits nothing.
+  Election& election = elections_[leader.group->id()];
+  const bool inherits_nothing = !std::exchange(election.over, true) &&
+                                election.candidates.size() > 1 &&
+                                leader.group->applied() > storage::Slot(1);
   for (const auto& [node, world] : universe_.nodes()) {
     const NodeHosts sight = LookAtNode(*world);
     for (const txn::GatewayCore* const gateway : sight.gateways) {
-      for (const auto& [id, transaction] : gateway->transactions())
+      for (const auto& [id, transaction] : gateway->transactions()) {
+        if (inherits_nothing) Excuse(id);
         CheckNoneLost(leader, transaction);
+      }
     }
   }
 }
@@ -395,5 +488,7 @@ LockWatcher::LockWatcher(simulated::Universe* universe, Faults faults)
 }
 
 LockWatcher::~LockWatcher() = default;
+
+void LockWatcher::ShowLeadersTo(workload::DueLocks* dues) { core_->ShowLeadersTo(dues); }
 
 }  // namespace simulation

@@ -7,7 +7,9 @@
 // - TX-2PC: the writes of a prepared transaction are locked at every leader of their shard.
 // - TX-READ-GUARD: a transaction keeps its locks while its guard lasts. See also guard_truth.h.
 // - TX-BEQUEST, in runs without faults: the owner of a key has each lock that a gateway got on it.
-//   Only a conflict, a commit or a release may end that, never a hand-over, split or merge.
+//   Only a conflict, a commit or a release may end that, never a hand-over, split or merge. The
+//   exception is a contested election, so only one replica of a new shard may stand at once.
+// - It also shows the leaders to a workload's DueLocks, which use no record of the gateways.
 //
 // Cost:        an event changes only its own node. A fingerprint of each leader and ledger there
 //              shows which have changed, and only those are examined.
@@ -18,6 +20,10 @@
 #include <memory>
 
 #include "runtime/simulated/universe.h"
+
+namespace workload {
+class DueLocks;
+}
 
 namespace simulation {
 
@@ -34,6 +40,9 @@ class LockWatcher {
   ~LockWatcher();
   LockWatcher(const LockWatcher&) = delete;
   LockWatcher& operator=(const LockWatcher&) = delete;
+
+  // `dues` must outlive the watcher's last event. It needs correct clocks.
+  void ShowLeadersTo(workload::DueLocks* dues);
 
  private:
   class Core;

@@ -86,6 +86,10 @@ Task<void> ShardOperator::Make(Change change, Group group) {
       co_return (co_await Split(group)).IgnoreError();
     case Change::kMerge:
       co_return (co_await Merge(group, /*elsewhere=*/false)).IgnoreError();
+    case Change::kDivide:
+      co_return (co_await Divide(group)).IgnoreError();
+    case Change::kJoin:
+      co_return (co_await Merge(group, /*elsewhere=*/true)).IgnoreError();
     case Change::kMove:
       co_return (co_await runtime::WithTimeout(kChangeMax, Move(group))).IgnoreError();
     case Change::kHandOver:
@@ -151,6 +155,8 @@ Task<absl::Status> ShardOperator::Merge(Group left, bool elsewhere) {
     const txn::ShardMachine* const other = node_.FindMachine(right->id());
     if (right == left || other == nullptr || other->descriptor().keys.empty()) continue;
     const storage::Key& start = other->descriptor().keys.span().start;
+    // The master never merges the first shard away, so maps need not cope with that promptly.
+    if (options_.steered && start.empty()) continue;
     const bool follows =
         !start.empty() && std::ranges::count(shard.keys, start, &storage::KeyRange::end) > 0;
     if (elsewhere != follows) partners.emplace_back(right->id(), other->descriptor());

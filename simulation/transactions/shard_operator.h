@@ -41,8 +41,9 @@ class ShardOperator {
   // Runs until the node stops.
   runtime::Task<void> Run();
 
-  enum class Change : uint8_t { kSplit, kMerge, kMove, kHandOver };
-  // Starts a change of a shard that this node leads. kMerge takes in a neighbour.
+  enum class Change : uint8_t { kSplit, kMerge, kMove, kHandOver, kDivide, kJoin };
+  // Starts a change of a shard that this node leads. kMerge takes in a neighbour, and kJoin
+  // another shard.
   void Begin(Change change, std::shared_ptr<paxos::Group> group);
   std::vector<std::shared_ptr<paxos::Group>> Led() const;
 

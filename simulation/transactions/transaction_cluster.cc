@@ -15,6 +15,7 @@
 #include "simulation/story/testimony.h"
 #include "storage/store/store.h"
 #include "txn/leader/replica_reads.h"
+#include "workload/answers/varied_reads.h"
 #include "workload/recorded.h"
 
 namespace simulation {
@@ -98,6 +99,9 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
   DrawOptions();
   if (options_.adjust) options_.adjust(&node_options_);
   AddGroups(groups);
+  if (options_.interleaved) Interleave();
+  if (!options_.clocks_lie) locks_.ShowLeadersTo(&truth_.journal.answers().dues());
+  if (options_.always_available) truth_.journal.answers().ExpectNoFault();
   truth_.workload = workload::MakeWorkload(options_.workload, &truth_.journal, groups);
   for (const NodeId node : nodes_) {
     for (txn::Key& key : LifeKeys(truth_, node)) truth_.journal.answers().LeaveOut(std::move(key));
@@ -153,7 +157,7 @@ void TransactionCluster::AddGroups(int count) {
   for (int i = 0; i < count; ++i) {
     std::vector<NodeId> members;
     const auto first = universe_.random().Uniform(0, static_cast<int64_t>(nodes_.size()) - 1);
-    const size_t voters = universe_.random().Chance(0.5) ? 3 : nodes_.size();
+    const size_t voters = universe_.random().Chance(0.5) && !options_.together ? 3 : nodes_.size();
     members.reserve(voters);
     for (size_t j = 0; j < voters; ++j) {
       members.push_back(nodes_[(static_cast<size_t>(first) + j) % nodes_.size()]);
@@ -163,8 +167,25 @@ void TransactionCluster::AddGroups(int count) {
         group, options_.roles ? TwoDataCentres() : paxos::Configuration::Initial(members));
     truth_.shards.push_back(
         {.group = group, .range = space.RangeOf(i), .generation = 1, .nodes = members});
+    truth_.keys.emplace_back(space.RangeOf(i));
     truth_.last_group = group;
   }
+}
+
+void TransactionCluster::Interleave() {
+  Random& random = universe_.random();
+  const size_t count = truth_.keys.size();
+  const std::vector<txn::Key> keys = workload::VariedKeys(static_cast<int>(count));
+  std::vector<std::vector<storage::KeyRange>> ranges(count);
+  storage::Key start;
+  for (size_t dealt = 0, next = 0; next < keys.size(); ++dealt) {
+    next += static_cast<size_t>(random.Uniform(1, 6));
+    const storage::Key end = next < keys.size() ? keys[next] : storage::Key();
+    // Each shard gets a range. Two later ones that touch may be of the same shard.
+    const auto any = static_cast<size_t>(random.Uniform(0, std::ssize(ranges) - 1));
+    ranges[dealt < count ? dealt : any].push_back({std::exchange(start, end), end});
+  }
+  for (size_t i = 0; i < count; ++i) truth_.keys[i] = storage::KeySet::Of(std::move(ranges[i]));
 }
 
 void TransactionCluster::AddNodes() {

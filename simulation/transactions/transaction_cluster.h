@@ -33,6 +33,12 @@ struct TransactionClusterOptions {
   bool faultless = false;
   // Whether the shards begin as TwoDataCentres(), and their new members get random roles.
   bool roles = false;
+  // Whether each shard begins with several ranges among those of the others. It needs `reshapes`.
+  bool interleaved = false;
+  // Whether all shards begin on the same nodes, so that any two can be merged.
+  bool together = false;
+  // Whether no call may end as unavailable or unknown. It needs `faultless`.
+  bool always_available = false;
   enum class Sizes : uint8_t {
     kDrawn,         // Limits, timeouts and distances are random.
     kSmallBuffers,  // The same, but a transaction of a hundred rows is always staged.
@@ -81,6 +87,8 @@ class TransactionCluster {
   // midway.
   void DrawDistances();
   void AddGroups(int count);
+  // Deals short ranges of the workload `varied` out to the shards.
+  void Interleave();
   void AddNodes();
   // Returns the current shards, from the merged directories of all nodes. Witnesses come last.
   std::vector<txn::ShardLocation> Shards() const;

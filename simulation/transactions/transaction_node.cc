@@ -1,12 +1,14 @@
 #include "simulation/transactions/transaction_node.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "cluster/group_record.h"
 #include "paxos/group.h"
 #include "runtime/clocks.h"
+#include "runtime/cluster_level.h"
 #include "runtime/sleep.h"
 #include "simulation/frame/pending_work.h"
 
@@ -40,6 +42,16 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
         [range = options.local_reads](const txn::Key& key) { return range.Contains(key); });
     if (options.promises_ahead) shards_.SetLocalReads({options.local_reads});
   }
+  if (options.distant) {
+    std::set<runtime::NodeId> others(options.of_host.nodes.begin(), options.of_host.nodes.end());
+    others.erase(world->node());
+    gateway_.SetDistant(std::move(others));
+  }
+  if (options.finalized_at > universe->true_time()) {
+    world->level().Set(runtime::Level{2});
+    world->level().SetPromised(runtime::kNewestLevel);
+    Spawn(LearnOfFinalize(options.finalized_at - universe->true_time()));
+  }
   Begin();
   if (options.reshaping) {
     directory_->Start();
@@ -51,6 +63,13 @@ TransactionNode::TransactionNode(simulated::Universe* universe, simulated::NodeW
     clients_.push_back(std::make_unique<TransactionClient>(&truth_, NewClient(), options.client));
     Spawn(clients_.back()->Run());
   }
+}
+
+runtime::Task<void> TransactionNode::LearnOfFinalize(runtime::Duration after) {
+  if (!(co_await runtime::SleepFor(after + world().random().Exponential(kTellEvery))).ok())
+    co_return;
+  world().level().Set(runtime::kNewestLevel);
+  world().experiments().Probe("simulation.level_raised");
 }
 
 // --- Shards that change ---
@@ -71,9 +90,9 @@ txn::ShardServerOptions TransactionNode::WithNews(txn::ShardServerOptions option
 cluster::Directory TransactionNode::Founding() const {
   cluster::Directory founding;
   for (const auto& [group, members] : truth_.beginning.groups) {
-    const txn::ShardLocation& shard = truth_.shards.at(group.value() - 1);
-    founding.Merge(cluster::ShardRecord{
-        .group = group, .descriptor = {shard.range, shard.generation}, .configuration = members});
+    const txn::ShardDescriptor shard{.keys = truth_.keys.at(group.value() - 1), .generation = 1};
+    founding.Merge(
+        cluster::ShardRecord{.group = group, .descriptor = shard, .configuration = members});
     for (const paxos::Member& member : members.members()) {
       founding.Merge(cluster::NodeRecord{.node = member.node});
     }
@@ -122,8 +141,7 @@ paxos::StateMachineFactory TransactionNode::Factory() {
   return shards_.Factory([truth = &truth_](GroupId group) {
     // A shard created by a split gets its state from its parent, so it has no founding range.
     if (group.value() > truth->shards.size()) return txn::ShardDescriptor();
-    const txn::ShardLocation& shard = truth->shards.at(group.value() - 1);
-    return txn::ShardDescriptor{.keys = shard.range, .generation = shard.generation};
+    return txn::ShardDescriptor{.keys = truth->keys.at(group.value() - 1), .generation = 1};
   });
 }
 

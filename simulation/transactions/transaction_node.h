@@ -33,6 +33,9 @@ struct TransactionNodeOptions {
   // (TX-LOCAL-READS). Without those promises, the reads are only slower.
   storage::KeyRange local_reads = {"-", "-"};  // No keys.
   bool promises_ahead = false;
+  bool distant = false;  // The gateways take all other nodes for those of other regions.
+  // Until about this true time, the nodes are at level 2. They learn of the finalize one by one.
+  runtime::Timestamp finalized_at = runtime::Timestamp::Min();
 };
 
 class TransactionNode final : public HostNode {
@@ -71,6 +74,7 @@ class TransactionNode final : public HostNode {
   cluster::Directory Founding() const;
   void Tell(storage::GroupId group);
   runtime::Task<void> TellAll();
+  runtime::Task<void> LearnOfFinalize(runtime::Duration after);
 
   TransactionTruth& truth_;
   const workload::ClientTiming timing_;

@@ -8,6 +8,7 @@
 
 #include "runtime/simulated/universe.h"
 #include "simulation/frame/host_node.h"
+#include "storage/key_set.h"
 #include "txn/calls/shard_map.h"
 #include "workload/transaction_journal.h"
 #include "workload/transaction_workload.h"
@@ -28,6 +29,7 @@ struct TransactionTruth {
 
   Foundings beginning;
   std::vector<txn::ShardLocation> shards;  // The initial shards. Index i holds group i + 1.
+  std::vector<storage::KeySet> keys;       // Their keys, which replace `range` if shards change.
   workload::TransactionJournal journal;
   std::unique_ptr<workload::TransactionWorkload> workload;
   // Set once the initial data is written and clients may start.

@@ -18,6 +18,7 @@ import order
 import pages
 import prose
 import shape
+import thresholds
 import words
 import world
 from exemptions import EXEMPTIONS, without_exempt
@@ -86,6 +87,7 @@ def check_tree(root: Path) -> Iterator[Violation]:
         yield from words.check_protocol_names(source, stated)
     yield from floors.check_circles(list(sources.values()))
     yield from includes.check_headers(sources)
+    yield from thresholds.check_thresholds(sources)
     for path, text in texts.items():
         yield from prose.check_prose(path, text)
         if path.endswith(".md"):

@@ -14,6 +14,7 @@ import order
 import pages
 import prose
 import shape
+import thresholds
 import words
 import world
 from exemptions import Exemption, without_exempt
@@ -37,6 +38,22 @@ class RuleTest(unittest.TestCase):
 
     def accepts(self, rule, snippet, path="txn/lock_table.cc"):
         self.assertEqual([], list(rule(Source(path, snippet))), f"refused: {snippet}")
+
+
+class ThresholdsTest(unittest.TestCase):
+    def found(self, text, drawn=""):
+        texts = {"txn/a.h": text, "simulation/frame/drawn_options.cc": drawn}
+        sources = {path: Source(path, text) for path, text in texts.items()}
+        return rules_of(thresholds.check_thresholds(sources))
+
+    def test_a_constant_limit_is_a_threshold(self):
+        self.assertEqual(["threshold"], self.found("constexpr size_t kNewKeysMax = 8;"))
+        self.assertEqual([], self.found("constexpr runtime::Threshold kNewKeysMax{8, 1};"))
+
+    def test_an_option_is_drawn(self):
+        options = "struct NewOptions {\n  size_t new_max = 8;\n};\n"
+        self.assertEqual(["threshold"], self.found(options, "// gateway->new_max"))
+        self.assertEqual([], self.found(options, "draw(&gateway->new_max, 1);"))
 
 
 class IncludesTest(unittest.TestCase):

@@ -60,6 +60,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         paxos-witness paxos-slow paxos-rest witnesses
         ${transactional}
         hot-row reads reference large hand-over cycles wound-wait ${steered}
+        routes planned thresholds
         truetime-leap truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
@@ -85,6 +86,15 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "paxos-slow")  # Five simulated minutes for each seed.
     set(first 1-4 1)
     set(more 5-40 2)
+  elseif(scenario STREQUAL "routes")
+    set(first 1-24 1)
+    set(more 25-150 4)
+  elseif(scenario STREQUAL "planned")
+    set(first 1-16 1)
+    set(more 17-80 4)
+  elseif(scenario STREQUAL "thresholds")  # One seed for each of its workloads.
+    set(first 1-6 1)
+    set(more 7-36 2)
   elseif(scenario STREQUAL "paxos-rest")
     set(first 1-12 1)
     set(more 13-100 4)

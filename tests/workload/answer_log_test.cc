@@ -114,6 +114,74 @@ TEST_F(AnswerLogTest, ExistenceOutlastsAnUpdateButNoDeletion) {
   }
 }
 
+TEST_F(AnswerLogTest, AnAttemptThatAbortsSeesAllBeforeItsBeginning) {
+  Show(log_.Begin(/*process=*/1, Time(25)), Says("a", "1"));
+  EXPECT_EQ(BrokenRule(), "TX-EXTERNAL");
+}
+
+TEST_F(AnswerLogTest, NoAnswerIsNewerThanTheGatewaySays) {
+  const auto reader = Begin();
+  log_.Answered(reader, Says("b", std::nullopt));
+  log_.Confirmed(reader, Time(30), /*newest=*/Time(19));
+  EXPECT_EQ(BrokenRule(), "TX-READ-SET");
+}
+
+TEST_F(AnswerLogTest, AWriteThatIsUndoneStillConflicts) {
+  const auto reader = Begin();
+  Show(reader, Says("b", std::nullopt));
+  Commit(Begin(), 40, {{"b", "3"}});
+  Commit(Begin(), 50, {{"b", std::nullopt}});
+  Commit(reader, 60);
+  EXPECT_EQ(BrokenRule(), "TX-READ-SET");
+}
+
+TEST_F(AnswerLogTest, AReadOfOneColumnSaysNothingOfTheOther) {
+  Commit(Begin(), 21, {{"d", "1/1"}});
+  for (const auto& [column, rule] : {std::pair(0, ""), std::pair(1, "TX-EXTERNAL")}) {
+    Answer answer = Says("d", "1/2");
+    answer.columns = MaskOf(column);
+    log_.AnsweredAt(answer, Time(22));
+    EXPECT_EQ(BrokenRule(), rule);
+  }
+}
+
+// A leader of all keys, which either has every lock or none.
+class FakeLeader final : public DueLocks::Leader {
+ public:
+  FakeLeader(bool holds, int64_t writes_above) : holds_(holds) {
+    serves = true;
+    floor = runtime::Timestamp(writes_above);
+  }
+  bool Holds(const txn::TransactionId&, const txn::Lock&) const override { return holds_; }
+  bool Commits(const txn::TransactionId&) const override { return false; }
+
+ private:
+  const bool holds_;
+};
+
+TEST_F(AnswerLogTest, ACommitNeedsItsLockOrAFloorAlthoughNobodyWrites) {
+  const auto commit_after = [this](int64_t floor, bool locks_again) {
+    const txn::TransactionId id{Time(1), runtime::NodeId(1), commits_ + 1};
+    const auto reader = Begin();
+    log_.dues().Add(reader, id, {txn::PointRange("a")}, DueLocks::From::kRead, Time(30));
+    log_.dues().Show(FakeLeader(/*holds=*/false, floor), Time(31));
+    log_.dues().Show(FakeLeader(locks_again, 100), Time(32));
+    Commit(reader, 40);
+    return BrokenRule();
+  };
+  EXPECT_EQ(commit_after(40, /*locks_again=*/false), "");
+  EXPECT_EQ(commit_after(39, /*locks_again=*/true), "");
+  EXPECT_EQ(commit_after(39, /*locks_again=*/false), "TX-READ-SET");
+}
+
+TEST_F(AnswerLogTest, NoLeaderMayWriteBelowASnapshot) {
+  log_.AnsweredAt(Says("a", "2"), Time(40));
+  log_.dues().Show(FakeLeader(/*holds=*/false, 40), Time(30));
+  EXPECT_EQ(BrokenRule(), "");
+  log_.dues().Show(FakeLeader(/*holds=*/false, 39), Time(31));
+  EXPECT_EQ(BrokenRule(), "TX-SAFE-TIME");
+}
+
 TEST_F(AnswerLogTest, AReaderSeesItsOwnWrites) {
   Show(Begin(), log_.OfPage({.range = {"a", "b"}}, {}, {{"a", std::nullopt}}));
   EXPECT_EQ(BrokenRule(), "");

@@ -51,9 +51,14 @@ std::vector<Answer> AnswerLog::OfKeys(const std::vector<storage::Key>& keys,
   return answers;
 }
 
-Answer AnswerLog::OfPage(const txn::ScanQuery& query, const txn::ScanPage& page,
-                         const Writes& own) {
-  Answer answer{.range = CoveredBy(query, page), .rows = page.rows};
+Answer AnswerLog::OfPage(const txn::ScanQuery& query, const txn::ScanPage& page, const Writes& own,
+                         bool filtered) {
+  Answer answer{.range = CoveredBy(query, page),
+                .rows = page.rows,
+                .columns = query.columns,
+                .filtered = filtered};
+  if (page.rows.size() > query.rows_max) Wrong("scan: a page has more rows than its limit");
+  if (page.rest && !query.range.Contains(*page.rest)) Wrong("scan: its rest leaves its range");
   if (query.backward) std::ranges::reverse(answer.rows);
   for (size_t i = 0; i < answer.rows.size(); ++i) {
     const storage::Key& key = answer.rows[i].key;
@@ -70,7 +75,8 @@ Answer AnswerLog::WithoutOwn(Answer answer, const Writes& own) {
     const auto& [key, value] = *write;
     const auto row = std::ranges::find(answer.rows, key, &txn::ScannedRow::key);
     const bool found = row != answer.rows.end();
-    if (found != value.has_value() || (found && !answer.only_existence && row->value != *value)) {
+    const bool expected = value && (!answer.filtered || PassesFilter(*value));
+    if (found != expected || (found && !answer.only_existence && row->value != *value)) {
       Wrong(absl::StrCat("own writes: a transaction reads that ", DescribeAnswer(answer, key),
                          ", and has written otherwise"));
     }
@@ -89,14 +95,18 @@ void AnswerLog::Answered(AttemptId attempt, Answer answer) {
   attempts_[attempt].answers.push_back(std::move(answer));
 }
 
-void AnswerLog::Confirmed(AttemptId attempt, Timestamp now) {
-  attempts_[attempt].confirmations.push_back({attempts_[attempt].answers.size(), now});
+void AnswerLog::Confirmed(AttemptId attempt, Timestamp now, Timestamp newest) {
+  attempts_[attempt].confirmations.push_back(
+      {attempts_[attempt].answers.size(), now, newest, dues_.LowestGap(attempt)});
 }
 
 void AnswerLog::HoldsThrough(AttemptId attempt, Timestamp through) {
   std::vector<Confirmation>& confirmations = attempts_[attempt].confirmations;
   if (confirmations.empty()) return;
-  confirmations.back().through = std::max(confirmations.back().through, through);
+  Confirmation next = confirmations.back();
+  next.gap = dues_.LowestGap(attempt);
+  next.through = through;
+  confirmations.push_back(std::move(next));
 }
 
 void AnswerLog::ReliesOn(AttemptId attempt, Answer answer) {
@@ -109,17 +119,20 @@ void AnswerLog::Commits(AttemptId attempt, const txn::TransactionId& id, Writes 
 }
 
 void AnswerLog::Committed(const txn::TransactionId& id, Timestamp timestamp) {
+  dues_.Committed(id, timestamp);
   if (commits_.try_emplace(id, timestamp).first->second == timestamp) return;
   Wrong(absl::StrCat("TX-ONCE: transaction ", ToText(id), " has two commit timestamps"));
 }
 
 void AnswerLog::AnsweredAt(Answer answer, Timestamp at) {
+  if (answer.own.empty()) dues_.AddSnapshot(answer.range, at);
   snapshots_.emplace_back(std::move(answer), at);
 }
 
 void AnswerLog::FoundVersions(storage::KeyRange range, Timestamp after, Timestamp through,
                               std::vector<storage::KeyVersion> versions) {
   std::erase_if(versions, [this](const auto& version) { return left_out_.contains(version.key); });
+  dues_.AddSnapshot(range, through);
   windows_.push_back({std::move(range), after, through, std::move(versions)});
 }
 
@@ -128,6 +141,9 @@ void AnswerLog::FoundChange(storage::Key key, Timestamp since, bool deletion) {
 }
 
 void AnswerLog::Refused(const absl::Status& error) {
+  if (faultless_ && (absl::IsUnavailable(error) || absl::IsUnknown(error))) {
+    Wrong(absl::StrCat("LIVENESS: without any fault, a client gets ", error.ToString()));
+  }
   switch (error.code()) {
     case absl::StatusCode::kOk:
     case absl::StatusCode::kAborted:
@@ -197,6 +213,59 @@ absl::Status AnswerLog::JudgeCommit(const TrueVersions& truth, AttemptId id, Tim
   return absl::OkStatus();
 }
 
+absl::Status AnswerLog::JudgeTimes(const TrueVersions& truth, AttemptId id) const {
+  const Attempt& attempt = attempts_[id];
+  Periods periods = {{attempt.begun, Timestamp::Max()}};
+  const auto who = [&attempt] { return absl::StrCat("process ", attempt.process); };
+  size_t next = 0;
+  for (const Confirmation& confirmation : attempt.confirmations) {
+    for (; next < confirmation.answers; ++next) {
+      const Answer& answer = attempt.answers[next];
+      const std::optional<storage::Key> key = truth.Narrow(answer, id, &periods);
+      if (!key) continue;
+      return Contradiction("TX-EXTERNAL",
+                           absl::StrCat(who(), " learns that ", DescribeAnswer(answer, *key),
+                                        " after its transaction has begun"));
+    }
+    const Timestamp from = periods.front().from;
+    if (from > std::max(attempt.begun, confirmation.newest)) {
+      return Contradiction("TX-READ-SET",
+                           absl::StrCat(who(), " is told that it has read nothing above ",
+                                        confirmation.newest.nanoseconds()));
+    }
+    const Timestamp needed = std::max(from, confirmation.through);
+    if (confirmation.gap && confirmation.gap->floor < needed) {
+      return confirmation.gap->Violation("TX-TRUE-READS", who() + " is shown a state", needed);
+    }
+  }
+  return absl::OkStatus();
+}
+
+absl::Status AnswerLog::JudgeUntouched(const TrueVersions& truth, AttemptId id,
+                                       Timestamp at) const {
+  const Attempt& attempt = attempts_[id];
+  size_t next = 0;
+  for (const Confirmation& confirmation : attempt.confirmations) {
+    for (; next < confirmation.answers; ++next) {
+      const Answer& answer = attempt.answers[next];
+      const bool admits_updates =
+          answer.columns != txn::kAllColumns || (answer.only_existence && !answer.rows.empty());
+      for (const storage::KeyVersion& version :
+           truth.Between(answer.range, confirmation.at, at - runtime::Duration(1))) {
+        const bool is_update = version.value && version.previous;
+        if ((admits_updates && is_update) || std::ranges::binary_search(answer.own, version.key)) {
+          continue;
+        }
+        return Contradiction(
+            "TX-READ-SET",
+            absl::StrCat("process ", attempt.process, " commits at ", at.nanoseconds(),
+                         " as if nobody had written ", version.key, " since its read"));
+      }
+    }
+  }
+  return absl::OkStatus();
+}
+
 absl::Status AnswerLog::JudgeLoneAnswers(const TrueVersions& truth) const {
   for (const auto& [answer, at] : snapshots_) {
     Periods periods = OnlyAt(at);
@@ -239,7 +308,11 @@ absl::Status AnswerLog::Judge() const {
     RETURN_IF_ERROR(JudgeConfirmed(truth, id, Timestamp::Min()));
   }
   RETURN_IF_ERROR(JudgeLoneAnswers(truth));
-  return wrong_;
+  RETURN_IF_ERROR(wrong_);
+  // The remaining violations need not show in any value, so they are reported last.
+  for (const auto& [at, id] : commits) RETURN_IF_ERROR(JudgeUntouched(truth, id, at));
+  for (AttemptId id = 0; id < attempts_.size(); ++id) RETURN_IF_ERROR(JudgeTimes(truth, id));
+  return dues_.status();
 }
 
 }  // namespace workload

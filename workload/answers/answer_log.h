@@ -3,8 +3,10 @@
 // The rules follow from the answers alone, whatever ground the gateway had for a read:
 //
 // - TX-TRUE-READS: at each answer, all that an attempt has been shown was true at one timestamp
-//   that has passed. That holds even if the attempt fails later.
-// - TX-READ-SET: all that a transaction has read is true at its commit timestamp.
+//   that has passed, since the attempt began. No version in it is above the newest that the attempt
+//   is told of, or lies in a gap of its locks (due_locks.h). That holds even if it fails later.
+// - TX-READ-SET: all that a transaction has read is true at its commit timestamp. No other
+//   transaction has written it since the answer, even if that write was undone by a third.
 // - TX-EXTERNAL, TX-CHANGES: a snapshot shows exactly the versions of its timestamp.
 // - TX-ONCE: an attempt commits at most once, and never after it was told that it has failed.
 //
@@ -31,6 +33,7 @@
 #include "storage/store/version_scan.h"
 #include "txn/kernel/rows.h"
 #include "txn/kernel/transaction_id.h"
+#include "workload/answers/due_locks.h"
 #include "workload/answers/true_versions.h"
 
 namespace workload {
@@ -46,15 +49,18 @@ class AnswerLog {
   // that the reader sees its `own` writes.
   std::vector<Answer> OfKeys(const std::vector<storage::Key>& keys, const txn::Values& values,
                              const Writes& own, bool only_existence = false);
-  Answer OfPage(const txn::ScanQuery& query, const txn::ScanPage& page, const Writes& own);
+  Answer OfPage(const txn::ScanQuery& query, const txn::ScanPage& page, const Writes& own,
+                bool filtered = false);
 
   // --- Attempts; `now` is the true time ---
 
   AttemptId Begin(int64_t process, runtime::Timestamp now);
   // Records an answer that the client may use only after Confirmed(), or by its commit.
   void Answered(AttemptId attempt, Answer answer);
-  // Records that the client may use all its answers so far.
-  void Confirmed(AttemptId attempt, runtime::Timestamp now);
+  // Records that the client may use all its answers so far, and that no version in them is said to
+  // be above `newest`.
+  void Confirmed(AttemptId attempt, runtime::Timestamp now,
+                 runtime::Timestamp newest = runtime::Timestamp::Max());
   // Records that the confirmed answers are said to stay true at least until `through`.
   void HoldsThrough(AttemptId attempt, runtime::Timestamp through);
   // Records an answer that must be true only at the commit timestamp.
@@ -76,6 +82,11 @@ class AnswerLog {
   void FoundChange(storage::Key key, runtime::Timestamp since, bool deletion);
   // Records the error of a call. No tolerated fault explains a code such as INTERNAL.
   void Refused(const absl::Status& error);
+  // Declares that nothing fails. A call may then only lose a conflict, or be ended by its client.
+  void ExpectNoFault() { faultless_ = true; }
+
+  // Its readers are the attempts.
+  DueLocks& dues() { return dues_; }
 
   absl::Status Judge() const;
 
@@ -84,6 +95,8 @@ class AnswerLog {
   struct Confirmation {
     size_t answers;
     runtime::Timestamp at;
+    runtime::Timestamp newest;
+    std::optional<DueLocks::Gap> gap;  // The lowest at that time.
     runtime::Timestamp through = runtime::Timestamp::Min();
   };
   struct Attempt {
@@ -117,6 +130,10 @@ class AnswerLog {
   absl::Status JudgeConfirmed(const TrueVersions& truth, AttemptId id,
                               runtime::Timestamp from) const;
   absl::Status JudgeCommit(const TrueVersions& truth, AttemptId id, runtime::Timestamp at) const;
+  // Judges the times of the confirmed answers, which JudgeConfirmed() has found true.
+  absl::Status JudgeTimes(const TrueVersions& truth, AttemptId id) const;
+  // Looks for a write between an answer and the commit at `at`.
+  absl::Status JudgeUntouched(const TrueVersions& truth, AttemptId id, runtime::Timestamp at) const;
   absl::Status JudgeLoneAnswers(const TrueVersions& truth) const;
 
   std::set<storage::Key> left_out_;
@@ -125,6 +142,8 @@ class AnswerLog {
   std::vector<std::pair<Answer, runtime::Timestamp>> snapshots_;
   std::vector<Window> windows_;
   std::vector<Change> changes_;
+  DueLocks dues_;
+  bool faultless_ = false;
   absl::Status wrong_;  // The first violation that needs no true versions.
 };
 

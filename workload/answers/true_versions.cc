@@ -3,9 +3,35 @@
 #include <algorithm>
 #include <iterator>
 
+#include "absl/strings/str_split.h"
+
 namespace workload {
 
 using runtime::Timestamp;
+
+namespace {
+
+// Whether a row with the value `truth` agrees with the answer, which has `told` for it.
+bool Agrees(const Answer& answer, const std::string* told,
+            const std::optional<std::string>& truth) {
+  if (!truth || (answer.filtered && !PassesFilter(*truth))) return told == nullptr;
+  if (told == nullptr) return false;
+  if (answer.only_existence || *told == *truth) return true;
+  const std::vector<absl::string_view> ours = absl::StrSplit(*told, '/');
+  const std::vector<absl::string_view> theirs = absl::StrSplit(*truth, '/');
+  if (answer.columns == txn::kAllColumns || ours.size() != theirs.size()) return false;
+  for (size_t i = 0; i < ours.size(); ++i) {
+    if ((answer.columns & MaskOf(static_cast<int>(i))) != 0 && ours[i] != theirs[i]) return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+bool PassesFilter(absl::string_view value) {
+  const absl::string_view first = value.substr(0, value.find('/'));
+  return first.empty() || first.back() % 3 != 1;
+}
 
 void TrueVersions::Add(Writer writer, Timestamp committed, const Writes& writes) {
   for (const auto& [key, value] : writes) {
@@ -16,7 +42,7 @@ void TrueVersions::Add(Writer writer, Timestamp committed, const Writes& writes)
 }
 
 Periods TrueVersions::WhenIs(const Versions& versions, const std::string* value,
-                             bool only_existence, Writer reader, const Periods& periods) {
+                             const Answer& answer, Writer reader, const Periods& periods) {
   const auto is_own = [reader](const Version& one) {
     return reader != kNobody && one.writer == reader;
   };
@@ -27,8 +53,7 @@ Periods TrueVersions::WhenIs(const Versions& versions, const std::string* value,
     while (at != versions.end() && at->timestamp < period.until) {
       auto next = std::next(at);
       if (next != versions.end() && is_own(*next)) ++next;
-      const bool same =
-          value == nullptr ? !at->value : at->value && (only_existence || *at->value == *value);
+      const bool same = Agrees(answer, value, at->value);
       const Timestamp end = next == versions.end() ? Timestamp::Max() : next->timestamp;
       const Period both{std::max(period.from, at->timestamp), std::min(period.until, end)};
       if (same && both.from < both.until) kept.push_back(both);
@@ -48,7 +73,7 @@ std::optional<storage::Key> TrueVersions::Narrow(const Answer& answer, Writer re
     if (row != answer.rows.end() && row->key < key) break;
     const bool found = row != answer.rows.end() && row->key == key;
     const std::string* const value = found ? &(row++)->value : nullptr;
-    *periods = WhenIs(versions, value, answer.only_existence, reader, *periods);
+    *periods = WhenIs(versions, value, answer, reader, *periods);
     if (periods->empty()) return key;
   }
   if (row == answer.rows.end()) return std::nullopt;

@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "runtime/time.h"
 #include "storage/key_range.h"
 #include "storage/store/version_scan.h"
@@ -28,7 +29,14 @@ struct Answer {
   bool only_existence = false;             // The values of the rows say nothing.
   // The sorted keys of which it says nothing, because the reader has written them.
   std::vector<storage::Key> own = {};
+  txn::ColumnMask columns = txn::kAllColumns;  // It says nothing of the others.
+  bool filtered = false;                       // It has only the rows that pass the filter.
 };
+
+// The columns of a value are its fields between slashes.
+inline txn::ColumnMask MaskOf(int column) { return txn::ColumnMask{2} << column; }
+// The filter of a scan drops about a third of the rows, by their first column.
+bool PassesFilter(absl::string_view value);
 
 // The timestamps from `from` up to, but without, `until`.
 struct Period {
@@ -63,7 +71,7 @@ class TrueVersions {
   using Versions = std::vector<Version>;  // Oldest first. The first is a deletion at Min().
 
   // Keeps the periods in which the row had `value`, or was absent if that is null.
-  static Periods WhenIs(const Versions& versions, const std::string* value, bool only_existence,
+  static Periods WhenIs(const Versions& versions, const std::string* value, const Answer& answer,
                         Writer reader, const Periods& periods);
 
   std::map<storage::Key, Versions> rows_;
