@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "runtime/threshold.h"
 #include "txn/kernel/stamp.h"
 
 namespace txn {
@@ -12,7 +13,7 @@ namespace {
 
 // Beyond this number of shared or of exclusive locks, a commit counts as having that kind of lock
 // on all keys of its shard.
-constexpr size_t kOnlyLockedMax = 64;
+constexpr runtime::Threshold kOnlyLockedMax{64, 1};
 
 // The check of a foreign key promises no order.
 bool FollowsFreedLock(const Lock& next, const Lock& freed) {

@@ -32,6 +32,7 @@ void RunExternalScenario(simulated::Universe* universe);
 void RunReferenceScenario(simulated::Universe* universe);
 void RunLargeScenario(simulated::Universe* universe);
 void RunHugeScenario(simulated::Universe* universe);
+void RunThresholdsScenario(simulated::Universe* universe);
 void RunHandOverScenario(simulated::Universe* universe);
 void RunRebalanceScenario(simulated::Universe* universe);
 void RunWitnessesScenario(simulated::Universe* universe);
@@ -45,6 +46,8 @@ Scenario ReshapeFaultsScenario();
 Scenario ForgetScenario();
 Scenario ClocksScenario();
 Scenario ReadsScenario();
+Scenario RoutesScenario();
+Scenario PlannedScenario();
 
 }  // namespace simulation
 
