@@ -23,8 +23,8 @@ endif()
 find_library(JEMALLOC jemalloc REQUIRED)
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM)
-  # Cache keys use relative paths, so all clones and the copies made by scripts/planted share
-  # compiled objects (for precompiled headers, see cmake/Precompiled.cmake). CCACHE_DEPEND avoids a
+  # Cache keys use relative paths, so all clones share compiled objects
+  # (for precompiled headers, see cmake/Precompiled.cmake). CCACHE_DEPEND avoids a
   # separate preprocessor run on a cache miss.
   # The compiler runs a tenth faster with jemalloc on huge pages.
   set(launcher

@@ -211,8 +211,8 @@ endfunction()
 # Builds a GoogleTest binary and registers each of its tests with CTest. A test's labels are LABELS
 # and its folder under tests/. The label `threads` marks tests that run real threads. SERIAL is for
 # tests that measure time or keep the cores busy: CTest runs them alone. Tests whose names match
-# LONG run only in scripts/test --long. A suite of random walks in SLICES runs only the given seeds,
-# such as 1-10, and all its seeds in scripts/test --long.
+# LONG get the label `long`. A suite of random walks in SLICES runs only the given seeds,
+# such as 1-10, and all its seeds in a long test.
 function(add_isochron_test name)
   cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS;SLICES" ${ARGN})
   if(TEST_UNPARSED_ARGUMENTS)

@@ -4,59 +4,14 @@ if(NOT ISOCHRON_SANITIZE)
   add_subdirectory(house_rules)
 endif()
 if(NOT ISOCHRON_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL "Release")
-  # scripts/test makes these builds beforehand. The thread sanitizer runs the threaded tests, and
-  # the address sanitizer runs the simulation. --preset asan and --preset tsan run whole suites.
+  # scripts/test makes this build beforehand. --preset asan and --preset tsan run whole suites.
   set(threads ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/tsan --output-on-failure
               --no-tests=error --label-regex ^threads$)
   add_test(NAME sanitizer.threads COMMAND ${threads} --label-exclude "^(storage|cluster)$")
-  add_test(NAME sanitizer.threads.cluster COMMAND ${threads} --label-regex ^cluster$)
-  add_test(NAME sanitizer.threads.storage COMMAND ${threads} --label-regex ^storage$)
   set_tests_properties(sanitizer.threads PROPERTIES LABELS sanitizer TIMEOUT 1200)
-  set_tests_properties(sanitizer.threads.storage sanitizer.threads.cluster
-                       PROPERTIES LABELS "sanitizer;long" TIMEOUT 1200)
-  # A minute of each fuzzer; scripts/fuzz runs them for longer.
-  file(GLOB fuzzers CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/fuzz/*_fuzz.cc)
-  foreach(fuzzer ${fuzzers})
-    cmake_path(GET fuzzer STEM fuzzer)
-    add_test(NAME fuzz.${fuzzer} COMMAND ${CMAKE_SOURCE_DIR}/scripts/fuzz --seconds 60 ${fuzzer})
-    set_tests_properties(fuzz.${fuzzer} PROPERTIES LABELS "fuzz;long" TIMEOUT 1200)
-  endforeach()
-  if(TARGET isochron)
-    foreach(part RANGE 1 4)
-      add_test(
-        NAME sanitizer.same_in_every_build.${part}
-        COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/same_in_every_build.py
-                $<TARGET_FILE:isochron> ${CMAKE_SOURCE_DIR}/build/fuzz/cli/isochron ${part}/4
-                runtime,truetime,truetime-liar:1-100 storage,paxos,paxos-reconfig,paxos-liar:1-12
-                bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:1-3
-                paxos-witness,witnesses:1-3)
-      set_tests_properties(
-        sanitizer.same_in_every_build.${part}
-        PROPERTIES LABELS "sanitizer;long" TIMEOUT 2400 ENVIRONMENT "${ISOCHRON_TEST_ENVIRONMENT}")
-    endforeach()
-    # Instrumented frames are large, so the deepest calls of routines need a larger stack.
-    add_test(NAME sanitizer.sql
-             COMMAND prlimit --stack=67108864:
-                     ${CMAKE_CTEST_COMMAND} --test-dir ${CMAKE_SOURCE_DIR}/build/fuzz
-                     --output-on-failure --no-tests=error --parallel 2 --label-exclude ^long$
-                     --tests-regex "^sql_(session|wire)_test")
-    set_tests_properties(sanitizer.sql PROPERTIES LABELS "sanitizer;long" TIMEOUT 3600
-                                                  RUN_SERIAL TRUE)
-    # A few of the bugs; scripts/planted without arguments plants them all. A slice records its
-    # catches, so the next one takes other bugs.
-    add_test(NAME planted.slice.1 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
-    add_test(NAME planted.slice.2 COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --oldest 4)
-    foreach(part RANGE 1 3)
-      add_test(NAME planted.explorer.${part}
-               COMMAND ${CMAKE_SOURCE_DIR}/scripts/planted --explorer ${part}/3)
-    endforeach()
-    set_tests_properties(
-      planted.slice.1 planted.slice.2 planted.explorer.1 planted.explorer.2 planted.explorer.3
-      PROPERTIES LABELS "planted;long" TIMEOUT 3600 RUN_SERIAL TRUE)
-  endif()
 endif()
 
-# The tests with the label `threads`: those that sanitizer.threads runs, and those of --long too.
+# The tests with the label `threads`: those that sanitizer.threads runs, and all of them.
 add_custom_target(threads)
 add_custom_target(all_threads)
 
@@ -74,6 +29,7 @@ endfunction()
 
 add_subdirectory(applications)
 add_subdirectory(bench)
+add_subdirectory(checks)
 add_subdirectory(cli)
 add_subdirectory(cluster)
 add_subdirectory(demo)

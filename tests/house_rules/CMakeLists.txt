@@ -13,7 +13,7 @@ set_tests_properties(
   house_rules.patches house_rules.sources.itself
   PROPERTIES LABELS house_rules TIMEOUT 3600)
 
-# Sources compile alone: those that changed last, and with --long all sources and headers.
+# Sources compile alone: those that changed last, and in the deep checks all sources and headers.
 set(alone ${Python3_EXECUTABLE} -B ${here}/alone.py ${CMAKE_BINARY_DIR})
 add_test(NAME house_rules.sources COMMAND ${alone} --most 40)
 set_tests_properties(house_rules.sources PROPERTIES LABELS alone TIMEOUT 3600 RUN_SERIAL TRUE)
@@ -23,14 +23,13 @@ foreach(part RANGE 1 8)
                                                               RUN_SERIAL TRUE)
 endforeach()
 
-# clang-tidy checks the C++ that CI has not seen yet, and with --long all that is new since the last
-# release. Move `linted` on only to a commit of main on which CI has passed.
-set(linted 8d991679)
+# clang-tidy checks the C++ that is new since scripts/test last passed, as tests/checked.txt has it.
+# The deep checks take all that is new since the last release.
 add_library(own_code_only MODULE own_code_only.cc)
 target_include_directories(own_code_only SYSTEM PRIVATE /usr/lib/llvm-19/include)
 target_link_libraries(own_code_only PRIVATE isochron_compile isochron_warnings)
 target_compile_options(own_code_only PRIVATE -O0 -fno-rtti)
-add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --since ${linted})
+add_test(NAME house_rules.tidy COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --untested)
 set_tests_properties(house_rules.tidy PROPERTIES LABELS tidy TIMEOUT 3600 RUN_SERIAL TRUE)
 foreach(part RANGE 1 12)
   add_test(NAME house_rules.tidy.deep.${part} COMMAND ${CMAKE_SOURCE_DIR}/scripts/tidy --deep

@@ -110,6 +110,8 @@ Task<absl::Status> CheckAgain(CheckContext context, PendingChecks::Constraint co
 
 }  // namespace
 
+void PendingChecks::RollBackTo(const Saved& saved) { state_ = Unpack<Mark>(saved); }
+
 bool PendingChecks::IsDeferred(const Constraint& constraint, Deferral declared) const {
   if (declared == Deferral::kNotDeferrable) return false;
   const auto named = state_.deferred.find(constraint);

@@ -82,7 +82,7 @@ class PendingChecks : public TransactionPart {
   void HideValues() { hides_values_ = true; }
 
   Saved Save() override { return state_; }
-  void RollBackTo(const Saved& saved) override { state_ = Unpack<Mark>(saved); }
+  void RollBackTo(const Saved& saved) override;
   bool HasCommitWork(CommitStage stage) const override {
     return stage == CommitStage::kRows && !empty();
   }

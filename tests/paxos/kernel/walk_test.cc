@@ -1,6 +1,7 @@
 // Random walks of a group of kernels (walk.h). ISOCHRON_WALK_SEEDS=FROM-TO selects the seeds;
 // ISOCHRON_WALK_TRACE=MICROSECONDS prints all events from that time on.
 #include "tests/paxos/kernel/walk.h"
+#include "tests/walk_seeds.h"
 
 #include <gtest/gtest.h>
 
@@ -25,8 +26,8 @@ void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current
 
 void WalkAll(const WalkOptions& options) {
   std::signal(SIGABRT, SayTheSeed);
-  uint64_t from = 1;
-  uint64_t to = kSeeds;
+  uint64_t from = tests::SeedOffset() + 1;
+  uint64_t to = tests::SeedOffset() + kSeeds;
   if (const char* const seeds = std::getenv("ISOCHRON_WALK_SEEDS")) {
     ASSERT_EQ(std::sscanf(seeds, "%lu-%lu", &from, &to), 2) << seeds;
   }

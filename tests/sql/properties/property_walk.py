@@ -88,10 +88,13 @@ def main(test: Callable[[Walk], None], seeds: int, must_reach: Sequence[str]) ->
 
     A run of at least `seeds` seeds also fails if a text of `must_reach` is in no line of
     Walk.reached. So a change of the planner cannot silently leave an algorithm untested.
+    ISOCHRON_SEED_OFFSET is added to the seeds. Those may miss a text by chance, which is no fault.
     """
     if len(sys.argv) != 2:
         sys.exit(f"usage: {sys.argv[0]} ISOCHRON")
     first, last = map(int, os.environ.get("ISOCHRON_WALK_SEEDS", f"1-{seeds}").split("-"))
+    offset = int(os.environ.get("ISOCHRON_SEED_OFFSET", 0))
+    first, last = first + offset, last + offset
     chosen = range(first, last + 1)
     reached: set[str] = set()
     with contextlib.ExitStack() as stack:
@@ -102,6 +105,6 @@ def main(test: Callable[[Walk], None], seeds: int, must_reach: Sequence[str]) ->
         if not all(_passes(node, seed, test, reached) for seed in chosen):
             sys.exit(1)
     missed = [text for text in must_reach if not any(text in line for line in reached)]
-    if missed and len(chosen) >= seeds:
+    if missed and len(chosen) >= seeds and not offset:
         sys.exit(f"no seed reached: {', '.join(missed)}")
     print(f"seeds {first}-{last} passed")

@@ -8,6 +8,7 @@
 
 #include "tests/trials.h"
 #include "tests/txn/kernel/lock_walk.h"
+#include "tests/walk_seeds.h"
 
 namespace txn {
 namespace {
@@ -22,8 +23,8 @@ void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current
 
 TEST(LockWalk, MatchesTheModel) {
   std::signal(SIGABRT, SayTheSeed);
-  uint64_t from = 1;
-  uint64_t to = kSeeds;
+  uint64_t from = tests::SeedOffset() + 1;
+  uint64_t to = tests::SeedOffset() + kSeeds;
   if (const char* const seeds = std::getenv("ISOCHRON_WALK_SEEDS")) {
     ASSERT_EQ(std::sscanf(seeds, "%lu-%lu", &from, &to), 2) << seeds;
   }

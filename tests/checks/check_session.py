@@ -1,0 +1,234 @@
+"""CheckSession: builds what some deep checks need, runs them on all cores, and records them.
+
+Each result goes into the ledger at once, so a session that is stopped loses only the checks that
+were running. One session at a time may work in a checkout.
+"""
+
+import fcntl
+import math
+import os
+import shutil
+import signal
+import time
+from collections.abc import Callable
+from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from bug_hunt import BugHunt, Verdict
+from build_graph import BuildGraph
+from check_kinds import WHOLE_RUN, kind_of
+from ledger import LEDGER, ROOT, History, Line, Refused, read_ledger, write_ledger
+from long_tests import SKIPPED_CASES, LongTests
+from patched_build import PatchedBuild
+from planted_bugs import all_bugs, bug_of_check
+from runner import TIMED_OUT, Runner, Stopped
+from staleness import Standing, concerns
+
+FOLDER = ROOT / "build/checks"
+RELEASE = ROOT / "build/release"
+PASSED, FAILED, SKIPPED, STOPPED = "passed", "FAILED", "skipped", "stopped"
+EVERYTHING = "*"  # The resource of a test that must run alone.
+
+
+@dataclass(frozen=True)
+class Result:
+    check: str
+    state: str
+    seconds: float
+    seed: int
+    output: str = ""
+    verdict: Verdict | None = None  # Of a planted bug.
+
+
+def lock_checkout() -> int:
+    """The lock lasts until the process ends."""
+    FOLDER.mkdir(parents=True, exist_ok=True)
+    lock = os.open(FOLDER / "lock", os.O_CREAT | os.O_RDWR)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:
+        raise Refused("deep checks are running in this checkout already.") from None
+    return lock
+
+
+class CheckSession:
+    def __init__(self, report: Callable[[Result], None], minutes: float | None = None,
+                 seed: int | None = None) -> None:
+        lock_checkout()
+        shutil.rmtree(FOLDER / "scratch", ignore_errors=True)
+        (FOLDER / "scratch").mkdir()
+        self.report, self.given_seed = report, seed
+        self.cores = len(os.sched_getaffinity(0))
+        self.deadline = time.monotonic() + minutes * 60 if minutes else math.inf
+        self.history = History()
+        self.seed = self.history.seed()
+        self.uncommitted = self.history.uncommitted()  # It only grows.
+        self.results: list[Result] = []
+        self.unrecorded = 0
+        self.interrupted = False
+        self.runner = Runner()
+        for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGALRM):
+            signal.signal(number, self._stop)
+        signal.setitimer(signal.ITIMER_REAL, minutes * 60 if minutes else 0)
+
+    def _stop(self, number: int, _frame: object) -> None:
+        self.interrupted |= number != signal.SIGALRM
+        self.runner.stop()
+
+    def run(self, wanted: list[Standing]) -> None:
+        """Runs as many as fit into the time, and prefers the first."""
+        waiting = list(wanted)
+        try:
+            while chosen := self._choose(waiting):
+                waiting = [one for one in waiting if one not in chosen]
+                # The other builds are dear, so the checks that need none go first.
+                for preset in sorted({kind_of(one.check).other_build[:1] for one in chosen}):
+                    self._run_stage([one for one in chosen
+                                     if kind_of(one.check).other_build[:1] == preset])
+        except Stopped:
+            pass
+        finally:
+            self.runner.stop()
+        if self.unrecorded:
+            print(f"{LEDGER} lacks {self.unrecorded} of these results, because "
+                  f"{min(concerns(WHOLE_RUN, self.uncommitted))} is not committed.")
+
+    def _fits(self, one: Standing) -> bool:
+        return time.monotonic() + one.seconds <= self.deadline
+
+    def _choose(self, waiting: list[Standing]) -> list[Standing]:
+        chosen = []
+        left = (self.deadline - time.monotonic()) * self.cores
+        for one in waiting:
+            if self._fits(one) and one.seconds <= left:
+                chosen.append(one)
+                left -= one.seconds
+        return chosen
+
+    def build(self, preset: str, *targets: str) -> None:
+        command = [str(ROOT / "scripts/build"), preset, *targets]
+        if targets and self.runner.run(command, ROOT, shown=True).status != 0:
+            raise Refused(f"the preset {preset} does not build.")
+
+    def _build_for(self, checks: list[str], hunt: BugHunt) -> None:
+        graph, tests = hunt.graph, LongTests(RELEASE)
+        targets = {target for check in checks for target in kind_of(check).targets}
+        for check in checks:
+            if bug := bug_of_check(check):
+                targets.add(hunt.program_of(check, bug))
+                continue
+            named = {os.path.relpath(word, RELEASE) for test in tests.of_check[check]
+                     for word in test.command if word.startswith("/")}
+            targets |= {one for one in named if "LINKER" in graph.targets.get(one, "")}
+            if (program := check.partition(".")[0]).endswith("_test"):
+                targets.add(program)
+        self.build("release", *sorted(targets))
+        if other := kind_of(checks[0]).other_build:
+            self.build(other[0], *sorted({target for check in checks
+                                          for target in kind_of(check).other_build[1:]}))
+
+    def _run_stage(self, chosen: list[Standing]) -> None:
+        waiting = list(filter(self._fits, chosen))
+        if not waiting:
+            return
+        self.build("release", "build.ninja")
+        build = PatchedBuild(BuildGraph(RELEASE), all_bugs().values(), FOLDER / "pieces",
+                             self.runner)
+        hunt = BugHunt(build, FOLDER / "scratch")
+        self._build_for([one.check for one in waiting], hunt)
+        tests = LongTests(RELEASE)
+
+        def resources(check: str) -> set[str]:
+            all_properties = [test.properties for test in tests.of_check.get(check, [])]
+            return {name for properties in all_properties for name in
+                    ([EVERYTHING] if properties.get("RUN_SERIAL") else
+                     properties.get("RESOURCE_LOCK", []))}
+
+        def place(one: Standing) -> tuple[bool, tuple[str, ...]]:
+            # Bugs in neighbouring files share their pieces, and tests that run alone come last.
+            bug = bug_of_check(one.check)
+            return EVERYTHING in resources(one.check), bug.files if bug else ()
+
+        waiting.sort(key=place)
+        running: dict[Future[Result], set[str]] = {}
+        with ThreadPoolExecutor(self.cores) as pool:
+            try:
+                while running or (waiting and not self.runner.stopped):
+                    for one in list(waiting):
+                        held, needed = set().union(*running.values()), resources(one.check)
+                        if len(running) == self.cores or EVERYTHING in held or self.runner.stopped:
+                            break
+                        if not (needed & held or (EVERYTHING in needed and running)):
+                            waiting.remove(one)
+                            if self._fits(one):
+                                running[pool.submit(self._run_check, one, tests, hunt)] = needed
+                    # Signal handlers run only when this thread wakes.
+                    for done in wait(running, 0.5, FIRST_COMPLETED).done:
+                        del running[done]
+                        self._record(done.result())
+            except BaseException:
+                self.runner.stop()
+                raise
+
+    def _run_check(self, one: Standing, tests: LongTests, hunt: BugHunt) -> Result:
+        # A failure keeps its seed, so that other seeds cannot hide it.
+        seed = next(seed for seed in (self.given_seed, one.line.failed_seed, self.seed)
+                    if seed is not None)
+        started = time.monotonic()
+        bug = bug_of_check(one.check)
+        try:
+            if bug:
+                verdict = hunt.judge(one.check, bug)
+                return Result(one.check, PASSED if verdict.caught else FAILED, verdict.seconds,
+                              seed, verdict.remark, verdict)
+            state, output = self._run_tests(one.check, tests, seed)
+        except Stopped:
+            if bug:  # Its time may have gone into shared pieces.
+                return Result(one.check, STOPPED, 0, seed)
+            state, output = STOPPED, ""
+        return Result(one.check, state, time.monotonic() - started, seed, output)
+
+    def _run_tests(self, check: str, tests: LongTests, seed: int) -> tuple[str, str]:
+        kind = kind_of(check)
+        if not tests.of_check.get(check):
+            if not kind.everywhere:
+                return SKIPPED, "This machine cannot run it."
+            return FAILED, "There is no such test. scripts/check --sync updates the ledger."
+        output = ""
+        for test in tests.of_check[check]:
+            if not test.command:
+                return FAILED, f"The program of {test.name} is missing."
+            offset = {"ISOCHRON_SEED_OFFSET": str(seed if kind.seeded else 0)}
+            done = self.runner.run(test.command, Path(test.properties["WORKING_DIRECTORY"]),
+                                   environment=test.environment() | offset,
+                                   timeout=test.properties.get("TIMEOUT"))
+            output += done.output + "\nIt ran out of time.\n" * (done.status == TIMED_OUT)
+            if done.status == test.properties.get("SKIP_RETURN_CODE"):
+                return SKIPPED, output
+            if done.status != 0:
+                return FAILED, output
+        return SKIPPED if SKIPPED_CASES.search(output) and not kind.skips_cases else PASSED, output
+
+    def _record(self, result: Result) -> None:
+        self.results.append(result)
+        self.uncommitted |= self.history.uncommitted()
+        lines = read_ledger()
+        old, seconds = lines.get(result.check, Line()), math.ceil(result.seconds)
+        new = old
+        if result.state == PASSED:
+            # Other seeds do not show that a failure is mended.
+            unmended = kind_of(result.check).seeded and old.failed_seed not in (None, result.seed)
+            new = old if unmended else Line(self.history.head[:12], seconds)
+        elif result.state == FAILED:
+            new = replace(old, failed_seed=result.seed)
+        elif result.state == STOPPED and seconds > (old.seconds or kind_of(result.check).seconds):
+            new = replace(old, seconds=seconds)  # It takes at least this long.
+        if concerns(result.check, self.uncommitted):
+            self.unrecorded += result.state in (PASSED, FAILED)
+        elif new != old:
+            write_ledger(lines | {result.check: new})
+        self.report(result)
+
+    def count(self, state: str) -> int:
+        return sum(result.state == state for result in self.results)
