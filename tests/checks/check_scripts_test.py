@@ -36,7 +36,7 @@ endforeach()
     "tests/releases/make_fixture.py":
         "import sys\nLEVEL = 9\nopen(f'tests/releases/{sys.argv[2]}.tar.xz', 'w').close()\n",
     "truetime/clock.txt": "".join(f"line {number}\n" for number in range(50)),
-    "docs/page.md": "A page.\n",
+    "examples/README.md": "A page.\n",
     LEDGER: "",
 }
 # The real one would enter a Debian 12 root, and show the build's progress.
@@ -124,7 +124,7 @@ class Checks(Repository):
                            "scripts.test 0123456789ab 1\n")
         self.run_("git", "mv", "truetime/clock.txt", "truetime/moved.txt")
         self.write("workload/new.cc", "1\n2\n")
-        self.write("docs/page.md", "1\n2\n3\n4\n")
+        self.write("examples/README.md", "1\n2\n3\n4\n")
         self.commit()
         self.assertRegex(self.run_("scripts/check", "--list"),
                          "scripts.test .* not in this history\n.*demo.c .* 5 lines .*\n"

@@ -38,7 +38,7 @@ class Result:
     seconds: float
     seed: int
     output: str = ""
-    verdict: Verdict | None = None  # Of a planted bug.
+    verdict: Verdict | None = None  # Only a planted bug has one.
 
 
 def lock_checkout() -> int:

@@ -30,7 +30,8 @@ class Bug:
         """The code around the bug, and the code that must catch it."""
         test = self.fields.get("Test")
         catchers = [os.path.dirname(test)] if test else ["simulation", "workload"]
-        return (f"{PATCHES}/{self.patch.name}", *map(os.path.dirname, self.files), *catchers)
+        around = [os.path.dirname(file) for file in self.files]
+        return (f"{PATCHES}/{self.patch.name}", *around, *catchers)
 
 
 def read_bug(patch: Path) -> Bug:

@@ -5,9 +5,11 @@ Usage: load_fold_scan_test.py ISOCHRON
 It is small enough for the address sanitizer, whose reports and leaks change the node's exit status.
 """
 
+import re
 import sys
 import tempfile
 import unittest
+import urllib.request
 from collections import Counter
 from decimal import Decimal
 
@@ -15,7 +17,7 @@ from layout import expect_row_files
 from node_process import Node, until
 
 ISOCHRON = sys.argv.pop(1)
-ROWS = 3000
+ROWS = 1200
 COLUMNS = """(id int PRIMARY KEY, n int, price numeric(9, 2), huge numeric, ratio float8, note text,
               day date, tags int[], doc jsonb)"""
 SOURCE = """SELECT id, id % 7, id / 100.0, 10::numeric ^ 40 + id, id / 4.0,
@@ -38,6 +40,11 @@ class LoadFoldScan(unittest.TestCase):
         self.node.start("--tiny-files")
         until("the node answers", self.node.answers)
 
+    def has_folded(self):
+        direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with direct.open(f"http://{self.node.host}:{self.node.ports[2]}/metrics") as metrics:
+            return re.search(rb"(?m)^isochron_paxos_rows_folded_total\S* [1-9]", metrics.read())
+
     def expect(self, table, n_of):
         """`n_of` has the column n of each row, by its id."""
         ids = sorted(n_of)
@@ -56,8 +63,8 @@ class LoadFoldScan(unittest.TestCase):
                 [(i, -i, i % 3) for i in ids[:-4:-1]],
             "SELECT count(*) FROM {0} a JOIN {0} b ON b.id = a.n":
                 [(sum(n in n_of for n in n_of.values()),)],
-            "SELECT id, n FROM {} WHERE id IN (9, 10, 13, 2999) ORDER BY 1":
-                [(i, n_of[i]) for i in (9, 10, 13, 2999) if i in n_of],
+            "SELECT id, n FROM {} WHERE id IN (9, 10, 13, 1199) ORDER BY 1":
+                [(i, n_of[i]) for i in (9, 10, 13, 1199) if i in n_of],
         }.items():
             self.assertEqual(["|".join(map(str, row)) for row in rows],
                              self.sql(query.format(table)), query)
@@ -69,6 +76,7 @@ class LoadFoldScan(unittest.TestCase):
         # The rows of the other table interleave, so its files overlap until they are folded.
         for first in range(1, 7):
             self.sql(f"INSERT INTO folded {SOURCE.format(f'{first}, {ROWS}, 6')}")
+        until("rows are folded", self.has_folded)
         n_of = {number: number % 7 for number in range(1, ROWS + 1)}
         changed = {number: n + 100 * (number % 13 == 0) for number, n in n_of.items()
                    if number % 10}

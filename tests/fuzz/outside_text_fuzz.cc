@@ -1,6 +1,7 @@
 // Fuzzes the readers of texts that come from users and other programs, and that no session parses
 // as SQL: connection strings, the addresses and replies of S3, configuration files, the shell's
-// commands, dumps and workload scripts. None of these readers does any I/O.
+// commands, dumps, workload scripts and the control files of extensions. None of these readers does
+// any I/O.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -18,6 +19,7 @@
 #include "runtime/real/objects/bucket_replies.h"
 #include "server/monitor/figures.h"
 #include "sql/audit/audit_record.h"
+#include "sql/commands/extensions/control_file.h"
 #include "sql/history/snapshot_name.h"
 #include "sql/subscriptions/connection_string.h"
 #include "sql/syntax/secret_text.h"
@@ -80,6 +82,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   TryAsBucketText(text);
   TryAsScript(text);
   TryAsConfig(text);
+  sql::ExtensionControl control;
+  std::ignore = sql::ParseControlFile("a.control", text, &control);
   std::ignore = cli::ParseRoundTrips(text);
   std::ignore = server::ParseMetrics(text);
   std::ignore = sql::ParseSnapshotName(text);

@@ -1,22 +1,35 @@
 // Fuzzes the small records that a node stores: entries of the key journal, events of the change
-// stream, audit records, jobs, lease marks and the history of metrics. Any bytes must give a record
-// or an error. A record that is encoded again must read back alike.
+// stream, audit records, jobs, lease marks, the history of metrics, the extents of row files, sets
+// of ranges, the records of vector indexes, definitions and the directory. Any bytes must give a
+// record or an error. A record that is encoded again must read back alike.
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <tuple>
+#include <vector>
 
+#include "cluster/records.h"
+#include "paxos/records.h"
 #include "runtime/check.h"
 #include "server/monitor/heat.h"
 #include "server/monitor/history.h"
 #include "sql/audit/audit_record.h"
+#include "sql/catalog/centroid_tree.h"
+#include "sql/catalog/records/catalog_records.h"
 #include "sql/catalog/records/record_level.h"
+#include "sql/coordination/advisory_queue.h"
 #include "sql/exec/stream_events.h"
+#include "sql/expression/vectors/grown_leaves.h"
+#include "sql/expression/vectors/vector_index.h"
 #include "sql/jobs/job_rows.h"
 #include "sql/liveness/liveness_rows.h"
 #include "sql/system/bulk_job.h"
 #include "sql/system/schema_job.h"
+#include "storage/key_set.h"
+#include "storage/store/damage.h"
+#include "storage/store/extent_set.h"
 #include "storage/store/key_list.h"
+#include "storage/store/stored_key.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "txn/shard/journal_reader.h"
 
@@ -61,6 +74,50 @@ void TryAsAuditRecord(const std::string& bytes) {
   CHECK(sql::AuditLine(*record).find('\n') == std::string::npos);
 }
 
+void TryAsFileRecord(const std::string& bytes) {
+  const absl::StatusOr<storage::Extents> extents = storage::DecodeFileRecord(bytes, 1);
+  if (!extents.ok()) return;
+  const storage::ExtentSet set(*extents);
+  CHECK(set.layers().size() == 1) << "the extents of one file do not overlap";
+  std::vector<storage::KeyRange> ranges;
+  for (const auto& extent : *extents) {
+    CHECK(set.CoverAt(extent->keys).keys == extent->keys);
+    ranges.push_back(extent->keys);
+  }
+  const auto again =
+      storage::DecodeFileRecord(storage::EncodeFileRecord(*extents->front()->file, ranges), 1);
+  CHECK(again.ok() && again->size() == extents->size());
+}
+
+void TryAsKeySet(const std::string& bytes) {
+  const absl::StatusOr<storage::KeySet> set = storage::KeySet::Decode({"a", "z"}, bytes);
+  if (!set.ok()) return;
+  CHECK(*storage::KeySet::Decode(set->span(), set->EncodeInner()) == *set);
+  for (const storage::KeyRange& range : *set) CHECK(!range.empty() && set->Contains(range));
+}
+
+void TryAsVectorRecord(const std::string& bytes) {
+  std::ignore = sql::VectorIndex::DecodeAddress(bytes);
+  std::ignore = sql::GrownLeaves::DecodeCentroid(bytes, 2);
+  if (const auto grown = sql::GrownLeaves::DecodeDirectory(bytes); grown.ok()) {
+    for (const sql::GrownLeaves::Leaf& leaf : grown->leaves) CHECK(grown->Find(leaf.number));
+    CHECK(sql::GrownLeaves::DecodeDirectory(grown->EncodeDirectory()).ok());
+  }
+  const auto tree = sql::CentroidTree::Decode(bytes);
+  if (!tree.ok()) return;
+  for (const sql::CentroidTree::Branch& branch : (*tree)->branches)
+    CHECK(branch.first_leaf < branch.end_leaf && branch.end_leaf <= (*tree)->leaves.size());
+  for (const sql::CentroidTree::Leaf& leaf : (*tree)->leaves)
+    CHECK(leaf.centroid.size() == (*tree)->dimensions());
+}
+
+void TryAsDefinition(const std::string& bytes) {
+  std::ignore = sql::DecodeVersion(bytes);
+  std::ignore = sql::DecodeRemoved(bytes);
+  if (const auto object = sql::DecodeObject(bytes); object.ok())
+    CHECK(sql::DecodeObject(sql::EncodeObject(**object)).ok());
+}
+
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
@@ -69,6 +126,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   TryAsJournalEntry(bytes);
   TryAsEvent(bytes);
   TryAsAuditRecord(bytes);
+  TryAsFileRecord(bytes);
+  TryAsKeySet(bytes);
+  TryAsVectorRecord(bytes);
+  TryAsDefinition(bytes);
+  std::ignore = storage::DecodeDamage(bytes);
+  std::ignore = storage::DecodeGroupRecord(bytes);
+  std::ignore = paxos::DecodeChild(bytes);
+  std::ignore = cluster::DirectoryFromBytes(bytes);
+  std::ignore = sql::DecodeAdvisoryKey(bytes);
+  std::ignore = sql::DecodeAdvisoryQueue(bytes);
   std::ignore = sql::DecodeJob(bytes);
   std::ignore = sql::DecodeJobSchedule(bytes);
   std::ignore = sql::BulkJob::Decode(bytes);

@@ -1,5 +1,7 @@
 // Fuzzes the input of every type and its arrays, as text and in binary. Any bytes must give a value
 // or an ordinary error. A value must print and read back alike, in both forms.
+//
+// Few inputs are the binary form of anything. So each value that a text gives is also forged.
 #include <cstddef>
 #include <cstdint>
 #include <regex>
@@ -8,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
 #include "runtime/check.h"
+#include "runtime/random.h"
 #include "sql/types/error.h"
 #include "sql/types/format.h"
 #include "sql/types/internal_error.h"
@@ -39,6 +42,19 @@ void CheckInput(const Type& type, const absl::StatusOr<Datum>& value) {
   }
 }
 
+void ForgeBinaryForm(const Type& type, const Datum& value, runtime::Random* random) {
+  std::string binary = ToBinary(type, value);
+  if (binary.empty()) return;
+  constexpr uint8_t kEdges[] = {0, 1, 2, 0x7f, 0x80, 0xff};
+  const size_t at = random->Next() % binary.size();
+  if (random->Chance(0.2)) {
+    binary.resize(at);
+  } else {
+    binary[at] = static_cast<char>(kEdges[random->Next() % sizeof(kEdges)]);
+  }
+  CheckInput(type, Guarded([&] { return FromBinary(type, binary); }));
+}
+
 // The others have no values, or need a definition.
 bool HasInput(TypeId id) {
   return id != TypeId::kUnknown && id != TypeId::kVoid && id != TypeId::kRecord &&
@@ -48,12 +64,18 @@ bool HasInput(TypeId id) {
 void TryAllTypes(const std::string& bytes) {
   // The wire protocol passes on only texts in UTF-8.
   const bool is_text = FromBinary(kTextType, bytes).ok();
+  uint64_t seed = 0;
+  for (const char byte : bytes) seed = (31 * seed) + static_cast<uint8_t>(byte);
+  runtime::Random random(seed);
   for (int number = 0; number <= static_cast<int>(kLastTypeId); ++number) {
     const Type element{static_cast<TypeId>(number)};
     if (!HasInput(element.id)) continue;
     for (const Type& type : {element, ArrayTypeOf(element)}) {
-      if (is_text) CheckInput(type, Guarded([&] { return FromText(type, bytes, {}); }));
       CheckInput(type, Guarded([&] { return FromBinary(type, bytes); }));
+      if (!is_text) continue;
+      const absl::StatusOr<Datum> value = Guarded([&] { return FromText(type, bytes, {}); });
+      CheckInput(type, value);
+      if (value.ok()) ForgeBinaryForm(type, *value, &random);
     }
   }
 }

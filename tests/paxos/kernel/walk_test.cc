@@ -1,7 +1,6 @@
 // Random walks of a group of kernels (walk.h). ISOCHRON_WALK_SEEDS=FROM-TO selects the seeds;
 // ISOCHRON_WALK_TRACE=MICROSECONDS prints all events from that time on.
 #include "tests/paxos/kernel/walk.h"
-#include "tests/walk_seeds.h"
 
 #include <gtest/gtest.h>
 
@@ -9,6 +8,8 @@
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
+
+#include "tests/walk_seeds.h"
 
 namespace paxos {
 namespace {
