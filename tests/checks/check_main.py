@@ -2,6 +2,7 @@
 
 import argparse
 import shlex
+import signal
 import sys
 from fnmatch import fnmatchcase
 
@@ -71,6 +72,7 @@ def main() -> int:
         return 0
     listed = select(flags.patterns)
     if flags.list or flags.stalest:
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # The reader may be `head`.
         print(summary(listed))
         print_standings(listed if flags.list else [one for one in listed if one.due][:5])
         return 0

@@ -1,6 +1,7 @@
 """The driver of scripts/planted, which validates the flags."""
 
 import argparse
+import signal
 import sys
 
 from check_session import FAILED, CheckSession, Result
@@ -40,6 +41,7 @@ def main() -> int:
     parser.add_argument("--oldest", type=int)
     flags = parser.parse_args()
     if flags.list:
+        signal.signal(signal.SIGPIPE, signal.SIG_DFL)  # The reader may be `head`.
         print_row("rule", "bug", "anomaly", "seeds")
         for bug in all_bugs().values():
             print_bug(bug, bug.fields["Anomaly"], bug.fields["Seeds"])
