@@ -300,8 +300,8 @@ endfunction()
 # Builds a GoogleTest binary and registers each of its tests with CTest. A test's labels are LABELS
 # and its folder under tests/. The label `threads` marks tests that run real threads. SERIAL is for
 # tests that measure time or keep the cores busy: CTest runs them alone. Tests whose names match
-# LONG run only in scripts/test --long. A suite of random walks in SLICES runs only the given seeds,
-# such as 1-10, and all its seeds in scripts/test --long.
+# LONG get the label `long`. A suite of random walks in SLICES runs only the given seeds,
+# such as 1-10, and all its seeds in a long test.
 function(add_isochron_test name)
   cmake_parse_arguments(TEST "SERIAL" "TIMEOUT;LONG" "SOURCES;LINK;LABELS;SLICES" ${ARGN})
   if(TEST_UNPARSED_ARGUMENTS)
@@ -376,12 +376,12 @@ function(add_isochron_fuzzer name)
   endif()
   add_executable(${name} ${name}.cc)
   target_link_libraries(${name} PRIVATE isochron_compile isochron_warnings ${FUZZER_LINK})
+  make_cold(${name})
   if(ISOCHRON_FUZZ)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
     add_dependencies(fuzzers ${name})
     return()
   endif()
-  make_cold(${name})
   target_link_libraries(${name} PRIVATE fuzz_mutate_main runtime)
   add_test(NAME mutations.${name}
            COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/examples/${name}.txt 1 ${FUZZER_MUTATIONS})

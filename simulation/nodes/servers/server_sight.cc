@@ -6,12 +6,13 @@
 namespace simulation {
 
 NodeHosts ServerNode::Sight() const {
-  server::Node* const server = node();
+  server::Node* const server = node() != nullptr ? node() : stopping();
   if (server == nullptr || founding_.is_second) return {};
   NodeHosts sight{.gateways = {&server->gateway().core()}};
   for (cluster::ShardLoop* const loop : server->loops().all()) {
-    sight.hosts.push_back({loop->host(), &loop->shards()});
+    if (loop->host() != nullptr) sight.hosts.push_back({loop->host(), &loop->shards()});
   }
+  if (node() == nullptr) return sight;  // Its sessions' gateways are being closed.
   for (sql::Database* const database : server->front().session_databases()) {
     const txn::GatewayCore* const gateway = &database->core().gateway().core();
     if (gateway != sight.gateways.front()) sight.gateways.push_back(gateway);

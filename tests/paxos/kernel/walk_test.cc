@@ -9,6 +9,8 @@
 #include <cstdlib>
 #include <iostream>
 
+#include "tests/walk_seeds.h"
+
 namespace paxos {
 namespace {
 
@@ -25,8 +27,8 @@ void SayTheSeed(int) { std::fprintf(stderr, "in the walk of seed %lu\n", current
 
 void WalkAll(const WalkOptions& options) {
   std::signal(SIGABRT, SayTheSeed);
-  uint64_t from = 1;
-  uint64_t to = kSeeds;
+  uint64_t from = tests::SeedOffset() + 1;
+  uint64_t to = tests::SeedOffset() + kSeeds;
   if (const char* const seeds = std::getenv("ISOCHRON_WALK_SEEDS")) {
     ASSERT_EQ(std::sscanf(seeds, "%lu-%lu", &from, &to), 2) << seeds;
   }
