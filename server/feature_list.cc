@@ -11,6 +11,7 @@
 #include "server/features.h"
 #include "sql/backup/features.h"
 #include "sql/catalog/features.h"
+#include "sql/check/features.h"
 #include "sql/coordination/features.h"
 #include "sql/define/features.h"
 #include "sql/flashback/features.h"

@@ -13,7 +13,6 @@ inline constexpr Feature kMonitorCalls{Level::k2, "a survey of other nodes"};
 inline constexpr Feature kMetricsHistory{Level::k2, "the history of metrics"};
 
 // Release 0.3.0.
-inline constexpr Feature kStoreAddresses{Level::k3, "a session token or a style of address"};
 inline constexpr Feature kUsageCounts{Level::k3, "the usage counts of other nodes"};
 
 }  // namespace runtime::feature

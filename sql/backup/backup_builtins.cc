@@ -21,7 +21,6 @@
 #include "runtime/deadline.h"
 #include "runtime/sleep.h"
 #include "runtime/status_macros.h"
-#include "server/features.h"
 #include "sql/audit/auditing.h"
 #include "sql/backup/backup_job.h"
 #include "sql/backup/backup_service.h"

@@ -9,6 +9,7 @@ namespace runtime::feature {
 
 // Release 0.3.0.
 inline constexpr Feature kBackupScopes{Level::k3, "a backup's scope by identity"};
+inline constexpr Feature kStoreAddresses{Level::k3, "a session token or a style of address"};
 
 // Release 0.4.0.
 inline constexpr Feature kOidRebuilds{Level::k4, "a rebuild for the new OIDs of a restore"};

@@ -8,7 +8,6 @@
 namespace runtime::feature {
 
 // Release 0.3.0.
-inline constexpr Feature kCheckJob{Level::k3, "a check of indexes and replicas"};
 inline constexpr Feature kJobLogins{Level::k3, "the session user of a job"};
 
 }  // namespace runtime::feature

@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "runtime/cluster_level.h"
+#include "sql/check/features.h"
 #include "sql/jobs/features.h"
-#include "sql/system/features.h"
 
 namespace runtime {
 namespace {

@@ -18,6 +18,7 @@
 #include "sql/frame/results/first_value.h"
 #include "sql/frame/session_hooks.h"
 #include "sql/frame/shared/loop_shared.h"
+#include "sql/frame/transaction/sql_transaction.h"
 #include "sql/session/database.h"
 #include "sql/session/session.h"
 #include "sql/views/catalog_builtins.h"
