@@ -7,7 +7,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "runtime/json_text.h"
+#include "runtime/base/json_text.h"
 
 namespace bench {
 namespace {

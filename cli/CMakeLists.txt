@@ -98,7 +98,7 @@ add_floor(
     migrate/late_writes.cc
     migrate/differences.cc
     migrate/inventory.cc
-  FLOORS runtime runtime/real truetime sql/types sql/backup server workload/checker workload/sql
+  FLOORS runtime runtime/real truetime sql/engine/types sql/services/backup server workload/checker workload/sql
          cli/common
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)

@@ -23,8 +23,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/edit_distance.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/edit_distance.h"
+#include "runtime/base/status_macros.h"
 #include "workload/checker/utf8.h"
 
 namespace cli {

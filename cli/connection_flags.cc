@@ -10,7 +10,7 @@
 #include "cli/common/command.h"
 #include "cli/common/parse.h"
 #include "cli/common/printable.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -3,7 +3,7 @@
 #define CLUSTER_CALLS_H_
 
 #include "cluster/service.pb.h"
-#include "runtime/rpc.h"
+#include "runtime/world/rpc.h"
 
 namespace cluster {
 

@@ -21,8 +21,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/directory/directory.h"
-#include "runtime/release.h"
-#include "storage/store/whole_file.h"
+#include "runtime/levels/release.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace cluster {
 

@@ -9,15 +9,16 @@ include(Units)
 
 set(ISOCHRON_FLOORS
     runtime runtime/real runtime/simulated truetime storage paxos txn cluster shardmaster
-    sql/types sql/syntax
-    sql/catalog sql/liveness sql/history sql/jobs
-    sql/rows sql/print sql/expression sql/plan sql/exec sql/define sql/migration
-    sql/roles sql/views sql/coordination sql/frame sql/commands sql/system sql/session sql/wire
-    sql/audit sql/check sql/changes sql/subscriptions sql/standby sql/backup sql/flashback
-    sql/extensions sql/assembly
-    server/http server workload/checker workload/keys workload/sql
-    simulation/explorer simulation/playground simulation/protocol simulation/nodes
-    cli/common cli/simulator cli cli/paper cli/reference cli/application)
+    sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/liveness sql/engine/history
+    sql/engine/jobs sql/engine/rows sql/engine/print sql/engine/expression sql/engine/plan
+    sql/engine/exec sql/engine/define sql/engine/migration sql/engine/roles sql/engine/views
+    sql/engine/coordination sql/engine/frame sql/engine/commands sql/engine/system
+    sql/engine/session sql/engine/wire
+    sql/services/audit sql/services/check sql/services/changes sql/services/subscriptions
+    sql/services/standby sql/services/backup sql/services/flashback sql/extensions sql/assembly
+    server/http server workload/checker workload/keys workload/sql simulation/explorer
+    simulation/playground simulation/protocol simulation/nodes cli/common cli/simulator cli
+    cli/paper cli/reference cli/application)
 
 # Cold floors do little work for each statement and each row, so the preset `release` does not
 # optimise them. The files that match ISOCHRON_HOT_SOURCES are optimised even within a cold
@@ -25,49 +26,51 @@ set(ISOCHRON_FLOORS
 # A developer who often rebuilds other floors can list those too, with -DISOCHRON_COLD_FLOORS.
 if(NOT DEFINED ISOCHRON_COLD_FLOORS)
   set(ISOCHRON_COLD_FLOORS
-      sql/liveness sql/history sql/jobs sql/audit sql/flashback sql/standby sql/subscriptions
-      sql/backup sql/print sql/define sql/roles sql/views sql/commands cluster shardmaster
-      server/http server workload/keys workload/sql simulation/playground simulation/protocol
-      simulation/nodes cli sql/check sql/coordination sql/changes sql/system sql/assembly)
+      cluster shardmaster sql/engine/liveness sql/engine/history sql/engine/jobs sql/engine/print
+      sql/engine/define sql/engine/roles sql/engine/views sql/engine/coordination
+      sql/engine/commands sql/engine/system sql/services/audit sql/services/check
+      sql/services/changes sql/services/subscriptions sql/services/standby sql/services/backup
+      sql/services/flashback sql/assembly server/http server workload/keys workload/sql
+      simulation/playground simulation/protocol simulation/nodes cli)
   # Instrumented code is so slow to optimise that these floors would double the build's time.
   if(ISOCHRON_SANITIZE MATCHES address)
     list(APPEND ISOCHRON_COLD_FLOORS
-         sql/catalog sql/plan sql/migration sql/frame sql/session sql/wire sql/expression sql/exec
-         sql/extensions)
+         sql/engine/catalog sql/engine/expression sql/engine/plan sql/engine/exec
+         sql/engine/migration sql/engine/frame sql/engine/session sql/engine/wire sql/extensions)
   endif()
 endif()
 # A pattern also matches in the subfolders of its folder.
 set(ISOCHRON_HOT_SOURCES
     cli/import/*.cc
-    sql/commands/copy/*.cc
-    sql/commands/cursors/*.cc
-    sql/commands/interpreter/*.cc
-    sql/commands/commands.cc
-    sql/commands/transaction_control.cc
+    sql/engine/commands/copy/*.cc
+    sql/engine/commands/cursors/*.cc
+    sql/engine/commands/interpreter/*.cc
+    sql/engine/commands/commands.cc
+    sql/engine/commands/transaction_control.cc
     cluster/loops/shard_map_copy.cc
     cluster/directory/shard_table.cc
     shardmaster/gauge.cc
     # nextval() runs for each inserted row.
-    sql/coordination/sequences.cc
-    sql/system/sequences.cc
+    sql/engine/coordination/sequences.cc
+    sql/engine/system/sequences.cc
     # These handle each row of a backup, a restore, a check, a stream or a subscription.
-    sql/backup/file_format.cc
-    sql/backup/pieces.cc
-    sql/backup/row_translator.cc
-    sql/backup/worker.cc
-    sql/check/index_check.cc
-    sql/changes/change_reader.cc
-    sql/changes/change_sorter.cc
-    sql/changes/change_stream.cc
-    sql/changes/json_output.cc
-    sql/changes/pgoutput.cc
-    sql/changes/standby_feed.cc
-    sql/subscriptions/stream_reader.cc
-    sql/subscriptions/apply/row_changes.cc
-    sql/subscriptions/apply/table_applier.cc
-    sql/standby/apply/key_writer.cc
+    sql/services/backup/file_format.cc
+    sql/services/backup/pieces.cc
+    sql/services/backup/row_translator.cc
+    sql/services/backup/worker.cc
+    sql/services/check/index_check.cc
+    sql/services/changes/change_reader.cc
+    sql/services/changes/change_sorter.cc
+    sql/services/changes/change_stream.cc
+    sql/services/changes/json_output.cc
+    sql/services/changes/pgoutput.cc
+    sql/services/changes/standby_feed.cc
+    sql/services/subscriptions/stream_reader.cc
+    sql/services/subscriptions/apply/row_changes.cc
+    sql/services/subscriptions/apply/table_applier.cc
+    sql/services/standby/apply/key_writer.cc
     # The audit trail looks at each plan.
-    sql/audit/auditing.cc
+    sql/services/audit/auditing.cc
     # The simulator's watchers run at every event.
     simulation/*_watcher.cc
     simulation/*_watchers.cc
@@ -162,6 +165,13 @@ function(take_hot_sources out sources target precompiled)
   set(${sources} ${${sources}} PARENT_SCOPE)
 endfunction()
 
+# The names of targets leave out the part of SQL: `sql/engine/plan` becomes `sql_plan`.
+function(target_of_floor out folder)
+  string(REGEX REPLACE "^sql/(engine|services)/" "sql/" folder ${folder})
+  string(REPLACE "/" "_" target ${folder})
+  set(${out} ${target} PARENT_SCOPE)
+endfunction()
+
 function(add_floor folder)
   cmake_parse_arguments(FLOOR "EXCEPTIONS" "" "SOURCES;PROTOS;FLOORS;PACKAGES" ${ARGN})
   if(FLOOR_UNPARSED_ARGUMENTS)
@@ -171,7 +181,7 @@ function(add_floor folder)
   if(height EQUAL -1)
     message(FATAL_ERROR "add_floor(${folder}): not a floor of the house (see ISOCHRON_FLOORS)")
   endif()
-  string(REPLACE "/" "_" target ${folder})
+  target_of_floor(target ${folder})
   set(hot_sources)
   set(precompiled isochron_precompiled)
   if(FLOOR_EXCEPTIONS)
@@ -203,7 +213,7 @@ function(add_floor folder)
     if(below_height EQUAL -1 OR below_height GREATER_EQUAL height)
       message(FATAL_ERROR "add_floor(${folder}): ${below} is not a floor below it")
     endif()
-    string(REPLACE "/" "_" below_target ${below})
+    target_of_floor(below_target ${below})
     target_link_libraries(${target} PUBLIC ${below_target})
   endforeach()
   if(FLOOR_PROTOS)

@@ -3,7 +3,7 @@
 # can hide a missing include, so tests/house_rules/includes.py checks for those.
 #
 # The first two have a twin, *_frame, which adds the project's headers that the upper floors of SQL
-# share. Only the units that read sql/frame/frame.h anyway use it, so a changed header rebuilds few
+# share. Only the units that read sql/engine/frame/frame.h anyway use it, so a changed header rebuilds few
 # units that do not include it. clang-tidy and the check of single sources use the plain variant.
 
 # CMake would mark the precompiled headers as the system's, which would hide the warnings in ours.
@@ -26,12 +26,12 @@ set(ISOCHRON_PRECOMPILED
     <absl/strings/numbers.h> <absl/strings/str_split.h> <absl/time/time.h> <leveldb/db.h>
     <google/protobuf/generated_enum_reflection.h> <google/protobuf/io/coded_stream.h>)
 
-set(ISOCHRON_FRAME_HEADER sql/frame/frame.h)
+set(ISOCHRON_FRAME_HEADER sql/engine/frame/frame.h)
 set(ISOCHRON_FRAME_PRECOMPILED
     ${ISOCHRON_FRAME_HEADER}
-    sql/catalog/privileges.h
-    sql/frame/run_statement.h
-    txn/gateway/range_reader.h)
+    sql/engine/catalog/rights/privileges.h
+    sql/engine/frame/run_statement.h
+    txn/gateway/snapshots/range_reader.h)
 
 # An upgrade of the system may rename a library, and gives its files old dates, which Ninja ignores.
 # So each change of the packages configures the build again, and that removes the stale objects.

@@ -49,7 +49,7 @@ def with_gaps(lab: dict[str, Any], solved: int) -> dict[str, str]:
             gap = f'\n  // Part {number}: your code replaces this.\n'
             gap += f'  CHECK(false) << "{head.partition("(")[0]}() is not written yet";\n'
             texts[name] = texts[name][: match.start(1)] + gap + texts[name][match.end(1) :]
-    check = '#include "runtime/check.h"\n'
+    check = '#include "runtime/base/check.h"\n'
     return {
         name: text if check in text else text.replace("\nnamespace ", f"{check}\nnamespace ", 1)
         for name, text in texts.items()

@@ -27,9 +27,9 @@
 #include "paxos/records.h"
 #include "paxos/signal.h"
 #include "paxos/state_machine.h"
-#include "runtime/event.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/store/apply_batch.h"
 
 namespace paxos {

@@ -4,7 +4,7 @@
 
 #include "paxos/paxos.pb.h"
 #include "paxos/routing.h"
-#include "runtime/rpc.h"
+#include "runtime/world/rpc.h"
 
 namespace paxos {
 

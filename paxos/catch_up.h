@@ -7,7 +7,7 @@
 
 #include "absl/status/status.h"
 #include "paxos/kernel/ballot.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 
 namespace storage {

@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/paxos.pb.h"
 #include "paxos/records.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace paxos {
 namespace {

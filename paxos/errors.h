@@ -13,7 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/entry.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 #include "storage/ids.h"
 
 namespace paxos {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/repair/generation_writer.h"
-#include "storage/store/generation.h"
+#include "storage/store/guards/generation.h"
 
 namespace paxos {
 namespace {

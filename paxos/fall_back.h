@@ -18,7 +18,7 @@
 #include "paxos/records.h"
 #include "paxos/store_rescue.h"
 #include "storage/repair/salvage.h"
-#include "storage/store/damage.h"
+#include "storage/store/guards/damage.h"
 #include "storage/store/store.h"
 
 namespace paxos {

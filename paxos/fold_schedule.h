@@ -11,11 +11,11 @@
 #include <cstdint>
 #include <optional>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
 #include "storage/key_set.h"
 #include "storage/store/row_file_options.h"
-#include "storage/store/work_step.h"
+#include "storage/store/upkeep/work_step.h"
 
 namespace paxos {
 

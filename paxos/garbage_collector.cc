@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "paxos/instruments.h"
-#include "runtime/check.h"
-#include "runtime/executor.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/world.h"
 #include "storage/store/store.h"
 
 namespace paxos {

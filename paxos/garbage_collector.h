@@ -1,5 +1,5 @@
 // GarbageCollector: deletes a group's row versions that can no longer be read, and folds its cold
-// rows into row files (storage/store/fold.h).
+// rows into row files (storage/store/upkeep/fold.h).
 //
 // Place:       owned by a Group. The host calls Collect() and Fold() periodically.
 // Cost:        a pass scans all rows, but frees at most one version per write since the last pass.
@@ -24,11 +24,11 @@
 #include "absl/status/statusor.h"
 #include "paxos/fold_schedule.h"
 #include "paxos/group_home.h"
-#include "runtime/event.h"
-#include "runtime/task.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
-#include "storage/store/work_step.h"
+#include "storage/store/upkeep/work_step.h"
 
 namespace paxos {
 

@@ -9,12 +9,12 @@
 #include "paxos/errors.h"
 #include "paxos/features.h"
 #include "paxos/instruments.h"
-#include "runtime/check.h"
-#include "runtime/cluster_level.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/metrics/log.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

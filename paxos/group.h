@@ -41,8 +41,8 @@
 #include "paxos/log_meter.h"
 #include "paxos/signal.h"
 #include "paxos/state_machine.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/ids.h"
 #include "storage/room.h"
 

@@ -5,13 +5,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/host_core.h"
-#include "runtime/blocking.h"
-#include "runtime/check.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
-#include "storage/store/generation.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
+#include "storage/store/guards/generation.h"
 
 namespace paxos {
 namespace {

@@ -36,7 +36,7 @@
 #include "paxos/group.h"
 #include "paxos/host_options.h"
 #include "paxos/state_machine.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 
 namespace runtime {

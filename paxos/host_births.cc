@@ -13,10 +13,10 @@
 
 #include "paxos/host_core.h"
 #include "paxos/records.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

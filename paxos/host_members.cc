@@ -7,12 +7,12 @@
 #include "paxos/errors.h"
 #include "paxos/host_core.h"
 #include "paxos/records.h"
-#include "runtime/check.h"
-#include "runtime/host_table.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/host_table.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

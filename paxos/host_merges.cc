@@ -7,9 +7,9 @@
 
 #include "paxos/host_core.h"
 #include "paxos/records.h"
-#include "runtime/host_table.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/host_table.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 

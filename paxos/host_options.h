@@ -11,7 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/kernel/options.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/log/log_store.h"
 #include "storage/store/store.h"
 

@@ -6,13 +6,13 @@
 #include "paxos/catch_up.h"
 #include "paxos/host_core.h"
 #include "paxos/records.h"
-#include "runtime/check.h"
-#include "runtime/experiments.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

@@ -18,12 +18,12 @@
 
 #include "paxos/features.h"
 #include "paxos/host_core.h"
-#include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef PAXOS_INSTRUMENTS_H_
 #define PAXOS_INSTRUMENTS_H_
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 
 namespace paxos {
 

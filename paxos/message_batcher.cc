@@ -7,7 +7,7 @@
 #include "paxos/paxos.pb.h"
 #include "paxos/routing.h"
 #include "paxos/support_keeper.h"
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 
 namespace paxos {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "paxos/instruments.h"
 #include "paxos/kernel/message.h"
-#include "runtime/network.h"
+#include "runtime/world/network.h"
 #include "storage/ids.h"
 
 namespace isochron::paxos {

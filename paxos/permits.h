@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "runtime/event.h"
-#include "runtime/status_macros.h"
-#include "runtime/task.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
 
 namespace paxos {
 

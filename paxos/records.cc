@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/store/store.h"
 
 namespace paxos {

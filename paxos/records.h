@@ -13,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/entry.h"
 #include "paxos/kernel/hard_state.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 

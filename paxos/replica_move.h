@@ -18,8 +18,8 @@
 #include "paxos/group_home.h"
 #include "paxos/kernel/hard_state.h"
 #include "paxos/permits.h"
-#include "runtime/executor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
 #include "storage/log/log_store.h"
 
 namespace paxos {

@@ -2,7 +2,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/host_table.h"
+#include "runtime/world/host_table.h"
 
 namespace paxos {
 namespace {

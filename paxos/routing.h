@@ -14,10 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/executor.h"
-#include "runtime/network.h"
-#include "runtime/rpc.h"
-#include "runtime/task.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
+#include "runtime/world/rpc.h"
 
 namespace paxos {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "paxos/records.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/sleep.h"
 
 namespace paxos {
 namespace {

@@ -18,8 +18,8 @@
 #include "paxos/group_home.h"
 #include "paxos/instruments.h"
 #include "paxos/signal.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/log/log_store.h"
 
 namespace paxos {

@@ -3,8 +3,8 @@
 #define PAXOS_SIGNAL_H_
 
 #include "absl/status/status.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/cancel_scope.h"
 
 namespace paxos {
 

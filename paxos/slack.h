@@ -11,7 +11,7 @@
 
 #include <algorithm>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace paxos {
 

@@ -8,12 +8,12 @@
 #include "paxos/instruments.h"
 #include "paxos/paxos.pb.h"
 #include "paxos/records.h"
-#include "runtime/blocking.h"
-#include "runtime/executor.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
-#include "storage/store/range_snapshot.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/world.h"
+#include "storage/store/snapshots/range_snapshot.h"
 #include "storage/store/store.h"
 
 namespace paxos {

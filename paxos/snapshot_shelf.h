@@ -16,7 +16,7 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/group_home.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace isochron::paxos {
 class FetchSnapshotReply;

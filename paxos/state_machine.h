@@ -23,7 +23,7 @@
 #include "absl/status/status.h"
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/entry.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 #include "storage/store/apply_batch.h"

@@ -5,9 +5,9 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/repair/generation_writer.h"
-#include "storage/store/generation.h"
+#include "storage/store/guards/generation.h"
 #include "storage/store/read_errors.h"
 
 namespace paxos {

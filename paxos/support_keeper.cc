@@ -8,12 +8,12 @@
 #include "paxos/instruments.h"
 #include "paxos/message_batcher.h"
 #include "paxos/routing.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/format.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/world.h"
+#include "runtime/base/format.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 
 namespace paxos {
 namespace {

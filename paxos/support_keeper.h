@@ -29,10 +29,10 @@
 #include "paxos/kernel/support.h"
 #include "paxos/paxos.pb.h"
 #include "paxos/slack.h"
-#include "runtime/network.h"
-#include "runtime/round_trip.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/round_trip.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 
 namespace paxos {
 

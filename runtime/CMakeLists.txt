@@ -1,9 +1,9 @@
 add_floor(
   runtime
-  SOURCES cancel_scope.cc check.cc event.cc executor.cc format.cc
-          host_table.cc log.cc metrics.cc random.cc
-          task_scope.cc unsynced_logs.cc relay/envelope.cc relay/relay_network.cc relay/routes.cc
-          interrupt.cc release.cc cluster_level.cc geography.cc heap_limit.cc recycled.cc
+  SOURCES tasks/cancel_scope.cc base/check.cc tasks/event.cc tasks/executor.cc base/format.cc
+          world/host_table.cc metrics/log.cc metrics/metrics.cc base/random.cc
+          tasks/task_scope.cc world/unsynced_logs.cc relay/envelope.cc relay/relay_network.cc relay/routes.cc
+          tasks/interrupt.cc levels/release.cc levels/cluster_level.cc base/geography.cc tasks/heap_limit.cc base/recycled.cc
           admission/gate.cc admission/throttle.cc admission/kernel/admission_queue.cc
           admission/kernel/shares.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable
@@ -11,7 +11,7 @@ add_floor(
 
 # Only this file contains the release's number, so a new number recompiles nothing else.
 file(CONFIGURE OUTPUT release_number.cc CONTENT [[
-#include "runtime/release.h"
+#include "runtime/levels/release.h"
 const char* runtime::ReleaseNumber() { return "@PROJECT_VERSION@"; }
 ]] @ONLY)
 target_sources(runtime PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/release_number.cc)

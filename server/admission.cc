@@ -10,15 +10,15 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cluster/data_directory.h"
-#include "runtime/deadline.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/process/text_log.h"
 #include "runtime/real/sockets/socket_listener.h"
 #include "runtime/real/tls/join_secret.h"
 #include "runtime/real/tls/keyring.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "server/real_node.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace server {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/world.h"
+#include "runtime/world/world.h"
 
 namespace server {
 

@@ -1,10 +1,10 @@
 #include "server/certificate_watch.h"
 
-#include "runtime/blocking.h"
-#include "runtime/log.h"
-#include "runtime/metrics.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/tls/keyring.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
 
 namespace server {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/sockets/client_listener.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace server {
 

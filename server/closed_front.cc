@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "cluster/calls.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "server/http/node_pages.h"
-#include "sql/types/error.h"
-#include "sql/wire/client_channel.h"
-#include "sql/wire/startup.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/wire/client_channel.h"
+#include "sql/engine/wire/startup.h"
 
 namespace server {
 

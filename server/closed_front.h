@@ -8,11 +8,11 @@
 #include <memory>
 #include <string>
 
-#include "runtime/byte_stream.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/byte_stream.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "server/http/http_server.h"
 
 namespace server {

@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "cluster/directory/shard_directory.h"
-#include "runtime/network.h"
+#include "runtime/world/network.h"
 #include "server/node_views.h"
 #include "server/shard_views.h"
-#include "sql/plan/system_view.h"
+#include "sql/engine/plan/system_view.h"
 
 namespace isochron::server {
 class ShowRequest;

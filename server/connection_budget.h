@@ -9,7 +9,7 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "sql/wire/server.h"
+#include "sql/engine/wire/server.h"
 
 namespace server {
 

@@ -2,10 +2,10 @@
 
 #include <chrono>
 
-#include "runtime/log.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
 #include "runtime/real/process/text_log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/sleep.h"
 
 namespace server {
 

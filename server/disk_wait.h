@@ -5,7 +5,7 @@
 #define SERVER_DISK_WAIT_H_
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "server/node.h"
 
 namespace server {

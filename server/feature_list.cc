@@ -1,4 +1,4 @@
-// Lists the features of all floors by level (runtime/features.h). No code reads the lists. They
+// Lists the features of all floors by level (runtime/levels/features.h). No code reads the lists. They
 // show what a finalize turns on, and the compiler checks that a released feature keeps its level.
 #include <algorithm>
 #include <array>
@@ -6,20 +6,20 @@
 
 #include "cluster/features.h"
 #include "paxos/features.h"
-#include "runtime/features.h"
-#include "runtime/release.h"
+#include "runtime/levels/features.h"
+#include "runtime/levels/release.h"
 #include "server/features.h"
-#include "sql/backup/features.h"
-#include "sql/catalog/features.h"
-#include "sql/check/features.h"
-#include "sql/coordination/features.h"
-#include "sql/define/features.h"
-#include "sql/flashback/features.h"
-#include "sql/frame/features.h"
-#include "sql/history/features.h"
-#include "sql/jobs/features.h"
-#include "sql/migration/features.h"
-#include "sql/system/features.h"
+#include "sql/engine/catalog/features.h"
+#include "sql/engine/coordination/features.h"
+#include "sql/engine/define/features.h"
+#include "sql/engine/frame/features.h"
+#include "sql/engine/history/features.h"
+#include "sql/engine/jobs/features.h"
+#include "sql/engine/migration/features.h"
+#include "sql/engine/system/features.h"
+#include "sql/services/backup/features.h"
+#include "sql/services/check/features.h"
+#include "sql/services/flashback/features.h"
 #include "storage/features.h"
 #include "txn/features.h"
 

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 
-#include "runtime/deadline.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "sql/session/guests.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/session/guests.h"
 #include "txn/gateway/gateway.h"
 
 namespace server {

@@ -13,14 +13,14 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "server/regions.h"
-#include "sql/session/database.h"
+#include "sql/engine/session/database.h"
 
 namespace isochron::sql {
 class ForwardReply;

@@ -5,9 +5,9 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
-#include "runtime/cluster_level.h"
-#include "runtime/json_text.h"
-#include "runtime/world.h"
+#include "runtime/base/json_text.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/world/world.h"
 #include "server/http/node_pages.h"
 #include "server/off_loop.h"
 #include "sql/assembly/assembly.h"

@@ -12,8 +12,8 @@
 
 #include "absl/status/status.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/byte_stream.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/byte_stream.h"
 #include "server/console/console.h"
 #include "server/experiments/faults.h"
 #include "server/forward_service.h"
@@ -22,10 +22,10 @@
 #include "server/node_views.h"
 #include "server/regions.h"
 #include "server/session_loops.h"
-#include "sql/audit/audit_trail.h"
-#include "sql/backup/backup_service.h"
-#include "sql/session/database.h"
-#include "sql/wire/server.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/wire/server.h"
+#include "sql/services/audit/audit_trail.h"
+#include "sql/services/backup/backup_service.h"
 #include "txn/gateway/gateway.h"
 
 namespace server {

@@ -4,12 +4,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/founding/founding.h"
-#include "runtime/blocking.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/listen_address.h"
-#include "runtime/status_macros.h"
+#include "runtime/world/blocking.h"
 #include "server/admission.h"
-#include "sql/catalog/key_space.h"
+#include "sql/engine/catalog/key_space.h"
 
 namespace server {
 

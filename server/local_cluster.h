@@ -14,8 +14,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/geography.h"
-#include "runtime/time.h"
+#include "runtime/base/geography.h"
+#include "runtime/base/time.h"
 #include "server/real_node.h"
 
 namespace server {

@@ -2,7 +2,7 @@
 #ifndef SERVER_NODE_BUILTINS_H_
 #define SERVER_NODE_BUILTINS_H_
 
-#include "sql/catalog/builtins.h"
+#include "sql/engine/catalog/builtins/builtins.h"
 
 namespace server {
 

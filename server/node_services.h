@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/executor.h"
-#include "runtime/run_on.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/run_on.h"
 #include "server/cluster_views.h"
 #include "server/debug/node_reports.h"
 #include "server/experiments/faults.h"
@@ -16,7 +16,7 @@
 #include "server/monitor/session_calls.h"
 #include "server/node_builtins.h"
 #include "server/sharding/shard_functions.h"
-#include "sql/frame/shared/database_options.h"
+#include "sql/engine/frame/shared/database_options.h"
 
 namespace server {
 

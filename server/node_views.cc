@@ -13,13 +13,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
-#include "runtime/clocks.h"
-#include "runtime/executor.h"
-#include "runtime/run_on.h"
-#include "runtime/when.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/clocks.h"
 #include "server/off_loop.h"
 #include "server/sql_values.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "txn/leader/shard.h"
 
 namespace server {

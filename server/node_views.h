@@ -14,11 +14,11 @@
 #include <vector>
 
 #include "cluster/loops/shard_loops.h"
-#include "runtime/world.h"
+#include "runtime/world/world.h"
 #include "server/regions.h"
 #include "server/slow_statements.h"
-#include "sql/session/database.h"
-#include "sql/types/datum.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/types/datum.h"
 #include "truetime/truetime.h"
 #include "txn/kernel/lock_table.h"
 #include "txn/leader/shard_server.h"

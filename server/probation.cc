@@ -8,9 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "cluster/data_directory.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/file_names.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace server {
 namespace {

@@ -22,8 +22,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
 
 namespace leveldb {
 class Env;

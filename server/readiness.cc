@@ -12,7 +12,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sql/catalog/key_space.h"
+#include "sql/engine/catalog/key_space.h"
 #include "storage/faults.h"
 
 namespace server {

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "cluster/directory/directory.h"
 #include "cluster/directory/shard_table.h"
-#include "runtime/metrics.h"
-#include "sql/catalog/catalog.h"
+#include "runtime/metrics/metrics.h"
+#include "sql/engine/catalog/catalog.h"
 
 namespace server {
 

@@ -27,15 +27,15 @@
 #include "runtime/real/sockets/client_listener.h"
 #include "runtime/real/threads/cores.h"
 #include "runtime/real/tls/tls_options.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "server/admission.h"
 #include "server/closed_front.h"
 #include "server/connection_budget.h"
 #include "server/node.h"
 #include "server/node_sizes.h"
 #include "server/probation.h"
-#include "sql/exec/spill/workspace.h"
-#include "sql/wire/access_rules.h"
+#include "sql/engine/exec/spill/workspace.h"
+#include "sql/engine/wire/access_rules.h"
 
 namespace server {
 

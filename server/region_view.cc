@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/sleep.h"
-#include "sql/catalog/local_reads.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/catalog/layout/local_reads.h"
 
 namespace server {
 namespace {

@@ -6,9 +6,9 @@
 
 #include "cluster/directory/shard_directory.h"
 #include "cluster/loops/shard_loops.h"
-#include "runtime/task.h"
-#include "sql/catalog/leases/region_lease.h"
-#include "sql/catalog/leases/versioned_catalog.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/catalog/leases/region_lease.h"
+#include "sql/engine/catalog/leases/versioned_catalog.h"
 
 namespace server {
 

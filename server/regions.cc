@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "runtime/clocks.h"
-#include "runtime/rpc.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/rpc.h"
 #include "server/regions.pb.h"
 #include "server/sql_values.h"
 

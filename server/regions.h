@@ -16,11 +16,11 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/geography.h"
-#include "runtime/rpc.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/geography.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/rpc.h"
 #include "server/experiments/network_switch.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace isochron::server {
 class RegionProbe;

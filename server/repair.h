@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/world.h"
 
 namespace server {
 

@@ -14,9 +14,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/loops/shard_loops.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "sql/frame/shared/counted_tables.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
+#include "sql/engine/frame/shared/counted_tables.h"
 #include "txn/calls/shard_map.h"
 
 namespace isochron::server {

@@ -3,11 +3,11 @@
 #include <string>
 #include <utility>
 
-#include "runtime/run_on.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
-#include "sql/frame/shared/counted_tables.h"
-#include "sql/migration/table_shards.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/world.h"
+#include "sql/engine/frame/shared/counted_tables.h"
+#include "sql/engine/migration/table_shards.h"
 
 namespace server {
 

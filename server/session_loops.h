@@ -15,8 +15,8 @@
 #include "cluster/directory/shard_directory.h"
 #include "cluster/loops/shard_loops.h"
 #include "cluster/loops/shard_map_copy.h"
-#include "runtime/task.h"
-#include "sql/session/database.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/session/database.h"
 #include "txn/gateway/gateway.h"
 
 namespace server {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "paxos/store_rescue.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/store/stored_key.h"
 #include "txn/shard/outcome_records.h"
 #include "txn/shard/shard_records.h"

@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/master.h"
-#include "sql/catalog/catalog.h"
-#include "sql/types/datum.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/types/datum.h"
 
 namespace server {
 

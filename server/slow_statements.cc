@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "runtime/executor.h"
+#include "runtime/tasks/executor.h"
 #include "server/sql_values.h"
-#include "sql/types/text/utf8.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace server {
 namespace {

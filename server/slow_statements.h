@@ -9,9 +9,9 @@
 #include <memory>
 #include <vector>
 
-#include "runtime/world.h"
-#include "sql/session/database.h"
-#include "sql/types/datum.h"
+#include "runtime/world/world.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/types/datum.h"
 
 namespace server {
 

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <limits>
 
-#include "runtime/time.h"
-#include "sql/types/datum.h"
+#include "runtime/base/time.h"
+#include "sql/engine/types/datum.h"
 
 namespace server {
 

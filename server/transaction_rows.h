@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace server {
 

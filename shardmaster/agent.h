@@ -12,8 +12,8 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/host.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
 #include "shardmaster/gauge.h"
 #include "shardmaster/loop_changer.h"
 #include "txn/leader/shard_server.h"

@@ -4,13 +4,13 @@
 #include <utility>
 
 #include "paxos/group.h"
-#include "runtime/blocking.h"
-#include "runtime/executor.h"
-#include "runtime/rest.h"
-#include "runtime/sleep.h"
-#include "runtime/world.h"
-#include "storage/store/range_survey.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/rest.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/world.h"
 #include "storage/store/store.h"
+#include "storage/store/upkeep/range_survey.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/shard/shard_machine.h"
 

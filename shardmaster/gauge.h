@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "paxos/host.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "shardmaster/kernel/shard_load.h"
 
 namespace shardmaster {

@@ -7,9 +7,9 @@
 #include "cluster/calls.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
-#include "runtime/deadline.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/world/world.h"
 
 namespace shardmaster {
 

@@ -13,10 +13,10 @@
 
 #include "absl/status/status.h"
 #include "cluster/loops/shard_loops.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 
 namespace shardmaster {
 

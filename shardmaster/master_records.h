@@ -4,7 +4,7 @@
 
 #include "cluster/master.pb.h"
 #include "cluster/service.pb.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/shard_load.h"

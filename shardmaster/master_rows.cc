@@ -3,10 +3,10 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/key_encoding.h"
 #include "storage/key_space.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace shardmaster {
 

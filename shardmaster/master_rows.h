@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "cluster/master.pb.h"
 #include "paxos/permits.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/gateway.h"
 
 namespace shardmaster {

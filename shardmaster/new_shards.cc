@@ -8,15 +8,15 @@
 #include "cluster/calls.h"
 #include "cluster/directory/records.h"
 #include "cluster/founding/shard_numbers.h"
-#include "runtime/executor.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/world.h"
 #include "shardmaster/kernel/decide.h"
 #include "storage/key_encoding.h"
 #include "storage/key_space.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace shardmaster {
 

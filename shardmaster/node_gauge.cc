@@ -4,10 +4,10 @@
 #include <chrono>
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/when.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/gateway_core.h"
 

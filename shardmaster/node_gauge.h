@@ -8,8 +8,8 @@
 #include <functional>
 #include <vector>
 
-#include "runtime/processor_time.h"
-#include "runtime/task.h"
+#include "runtime/metrics/processor_time.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/node_meter.h"
 
 namespace runtime {

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <map>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "shardmaster/kernel/node_load.h"
 #include "txn/kernel/shard_uses.h"
 

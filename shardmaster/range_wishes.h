@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/kernel/picture.h"
 #include "storage/key_range.h"
 

@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "cluster/service.pb.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/leader/shard_server.h"
 
 namespace shardmaster {

@@ -4,7 +4,7 @@
 #define SHARDMASTER_WANTS_H_
 
 #include "cluster/master.pb.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "shardmaster/kernel/picture.h"
 #include "shardmaster/range_wishes.h"
 

@@ -3,8 +3,8 @@
 #include <leveldb/env.h>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "storage/store/whole_file.h"
+#include "runtime/base/status_macros.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace storage {
 

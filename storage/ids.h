@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 
 namespace storage {
 

@@ -1,6 +1,6 @@
 #include "storage/key_space.h"
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/key_encoding.h"
 
 namespace storage {

@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
-#include "runtime/clocks.h"
-#include "runtime/datagrams.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/datagrams.h"
 #include "truetime/kernel/leap_smear.h"
 
 namespace truetime {

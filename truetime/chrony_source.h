@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/world.h"
+#include "runtime/world/world.h"
 #include "truetime/chrony_protocol.h"
 #include "truetime/source.h"
 

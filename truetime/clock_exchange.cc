@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "runtime/executor.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
 
 namespace truetime {
 namespace {

@@ -15,11 +15,11 @@
 #include <cstddef>
 #include <vector>
 
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/time.h"
-#include "runtime/world.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "truetime/kernel/contradiction_detector.h"
 
 namespace truetime {

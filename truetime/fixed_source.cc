@@ -1,6 +1,6 @@
 #include "truetime/fixed_source.h"
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace truetime {
 

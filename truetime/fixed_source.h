@@ -10,7 +10,7 @@
 #include <atomic>
 #include <string>
 
-#include "runtime/world.h"
+#include "runtime/world/world.h"
 #include "truetime/source.h"
 
 namespace truetime {

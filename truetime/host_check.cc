@@ -11,7 +11,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 
 namespace truetime {
 

@@ -6,7 +6,7 @@
 #include <optional>
 #include <ostream>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace truetime {
 

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
+#include "runtime/world/experiments.h"
 
 namespace truetime {
 

@@ -13,9 +13,9 @@
 #include <set>
 #include <utility>
 
-#include "runtime/metrics.h"
-#include "runtime/network.h"
-#include "runtime/world.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "truetime/kernel/contradiction_detector.h"
 #include "truetime/taint_list.h"
 

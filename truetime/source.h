@@ -9,9 +9,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/clocks.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/clocks.h"
 #include "truetime/interval.h"
 
 namespace truetime {

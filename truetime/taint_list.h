@@ -15,7 +15,7 @@
 #include <deque>
 #include <memory>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace truetime {
 

@@ -4,14 +4,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/clocks.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/metrics.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/experiments.h"
 
 namespace truetime {
 

@@ -35,12 +35,12 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "truetime/clock_state.h"
 #include "truetime/interval.h"
 #include "truetime/kernel/clock_function.h"

@@ -1,9 +1,9 @@
-// The features of this floor that wait for a level of the cluster (runtime/features.h).
+// The features of this floor that wait for a level of the cluster (runtime/levels/features.h).
 #ifndef TXN_FEATURES_H_
 #define TXN_FEATURES_H_
 
-#include "runtime/features.h"
-#include "runtime/release.h"
+#include "runtime/levels/features.h"
+#include "runtime/levels/release.h"
 
 namespace runtime::feature {
 

@@ -4,7 +4,7 @@
 #define BENCH_LOOPS_LOOP_LOAD_H_
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "server/node.h"
 
 namespace bench {

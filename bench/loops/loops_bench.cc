@@ -9,9 +9,9 @@
 #include "bench/loops/loop_load.h"
 #include "bench/paxos/folder.h"
 #include "cluster/founding/arrival.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/real_world.h"
-#include "runtime/status_macros.h"
 #include "truetime/fixed_source.h"
 #include "txn/gateway/first_error.h"
 

@@ -14,10 +14,10 @@
 #include "bench/paxos/latencies.h"
 #include "bench/paxos/values.h"
 #include "bench/report.h"
-#include "runtime/check.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
+#include "runtime/base/check.h"
 #include "runtime/real/real_world.h"
+#include "runtime/tasks/event.h"
+#include "runtime/world/network.h"
 
 namespace bench {
 namespace {

@@ -7,9 +7,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/report.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/when.h"
 
 namespace bench {
 namespace {

@@ -9,9 +9,9 @@
 #include "bench/paxos/load.h"
 #include "bench/paxos/parts.h"
 #include "bench/paxos/put_machine.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
 #include "storage/store/store.h"
 #include "storage/store/view.h"
 

@@ -21,8 +21,8 @@
 #include "bench/paxos/etcd_transfers.h"
 #include "bench/paxos/values.h"
 #include "bench/report.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

@@ -3,7 +3,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "bench/paxos/etcd.pb.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace bench {
 namespace {

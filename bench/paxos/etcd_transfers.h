@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace bench {
 

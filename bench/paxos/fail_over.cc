@@ -6,7 +6,7 @@
 #include "bench/paxos/node_process.h"
 #include "bench/paxos/parts.h"
 #include "paxos/host_options.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

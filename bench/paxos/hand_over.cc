@@ -7,12 +7,12 @@
 #include "bench/paxos/put_machine.h"
 #include "bench/paxos/values.h"
 #include "paxos/errors.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace bench {
 namespace {

@@ -9,7 +9,7 @@
 #include "bench/paxos/load.h"
 #include "bench/paxos/parts.h"
 #include "bench/paxos/process.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

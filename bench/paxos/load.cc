@@ -9,8 +9,8 @@
 #include "bench/paxos/values.h"
 #include "paxos/errors.h"
 #include "paxos/group.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace bench {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/status/statusor.h"
 #include "bench/paxos/latencies.h"
 #include "bench/paxos/node.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 
 namespace bench {

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "bench/paxos/put_machine.h"
-#include "runtime/deadline.h"
-#include "runtime/network.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/world/network.h"
 
 namespace bench {
 namespace {

@@ -16,10 +16,10 @@
 #include "cli/commands/bench_command.h"
 #include "cli/common/command.h"
 #include "paxos/errors.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 
 namespace bench {
 namespace {

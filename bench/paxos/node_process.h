@@ -14,9 +14,9 @@
 #include "absl/status/statusor.h"
 #include "bench/paxos/folder.h"
 #include "bench/processes/child_process.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
 #include "runtime/real/real_world.h"
+#include "runtime/tasks/event.h"
+#include "runtime/world/network.h"
 
 namespace bench {
 

@@ -8,7 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/string_view.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace bench {
 namespace {

@@ -1,7 +1,7 @@
 #include "bench/paxos/put_machine.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace bench {
 namespace {

@@ -8,7 +8,7 @@
 #include "bench/paxos/etcd.h"
 #include "bench/paxos/load.h"
 #include "bench/paxos/parts.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <memory>
 
 #include "paxos/state_machine.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace paxos {
 class Host;

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_format.h"
 #include "absl/strings/string_view.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace bench {
 

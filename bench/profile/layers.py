@@ -18,9 +18,9 @@ KERNEL = "kernel"
 OTHER = "other"
 # The first layer with a matching prefix has a source or a shared library.
 LAYERS = {
-    "wire protocol": ("sql/wire/",),
-    "parser and planner": ("sql/syntax/", "sql/plan/"),
-    "executor": ("sql/exec/", "sql/expression/", "sql/rows/", "sql/types/"),
+    "wire protocol": ("sql/engine/wire/",),
+    "parser and planner": ("sql/engine/syntax/", "sql/engine/plan/"),
+    "executor": ("sql/engine/exec/", "sql/engine/expression/", "sql/engine/rows/", "sql/engine/types/"),
     "session": ("sql/",),
     "gateway": ("txn/gateway/", "txn/calls/", "cluster/"),
     "locks and row cache": (

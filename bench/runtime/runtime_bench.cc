@@ -15,13 +15,13 @@
 #include "bench/bench_main.h"
 #include "bench/report.h"
 #include "bench/runtime/raw_grpc.h"
-#include "runtime/check.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/random.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
 #include "runtime/real/real_world.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 
 namespace bench {
 namespace {

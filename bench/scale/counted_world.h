@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "runtime/forwarding_world.h"
-#include "runtime/network.h"
+#include "runtime/world/forwarding_world.h"
+#include "runtime/world/network.h"
 
 namespace bench {
 

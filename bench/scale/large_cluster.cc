@@ -16,12 +16,12 @@
 #include "cluster/calls.h"
 #include "cluster/founding/founding.h"
 #include "paxos/group.h"
-#include "runtime/blocking.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/status_macros.h"
+#include "runtime/world/blocking.h"
 #include "server/node.h"
 #include "simulation/protocol/frame/simulated_source.h"
-#include "sql/catalog/key_space.h"
+#include "sql/engine/catalog/key_space.h"
 
 namespace bench {
 namespace {

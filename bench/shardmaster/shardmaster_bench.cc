@@ -8,7 +8,7 @@
 #include "absl/strings/str_format.h"
 #include "bench/bench_main.h"
 #include "bench/report.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/decide.h"
 #include "txn/kernel/load_meter.h"
 

@@ -6,9 +6,9 @@
 
 #include "bench/bench_main.h"
 #include "bench/report.h"
-#include "runtime/network.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/network.h"
 
 namespace simulated {
 namespace {

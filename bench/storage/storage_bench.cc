@@ -12,11 +12,11 @@
 #include "absl/strings/str_format.h"
 #include "bench/bench_main.h"
 #include "bench/report.h"
-#include "runtime/blocking.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/real_world.h"
-#include "runtime/status_macros.h"
-#include "storage/store/range_snapshot.h"
+#include "runtime/world/blocking.h"
+#include "storage/store/snapshots/range_snapshot.h"
 #include "storage/store/store.h"
 
 namespace {

@@ -14,8 +14,8 @@
 #include "bench/txn/workloads.h"
 #include "cli/commands/bench_command.h"
 #include "cli/common/command.h"
-#include "runtime/json_text.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/json_text.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

@@ -15,7 +15,7 @@
 #include "bench/txn/workloads.h"
 #include "cli/commands/bench_command.h"
 #include "cli/common/command.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace bench {
 namespace {

@@ -9,8 +9,8 @@
 #include "absl/status/statusor.h"
 #include "bench/paxos/latencies.h"
 #include "bench/paxos/node.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 
 namespace bench {
 

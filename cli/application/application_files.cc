@@ -15,7 +15,7 @@
 #include "absl/strings/strip.h"
 #include "cli/import/text_file.h"
 #include "cli/shell/statement_splitter.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

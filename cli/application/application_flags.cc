@@ -12,7 +12,7 @@
 #include "cli/application/recorded_scripts.h"
 #include "cli/common/parse.h"
 #include "cli/shell/user_programs.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/nodes/application/application_run.h"
 
 namespace cli {

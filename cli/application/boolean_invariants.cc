@@ -10,10 +10,10 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/status_macros.h"
-#include "sql/syntax/expression.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/statement.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/syntax/trees/expression.h"
+#include "sql/engine/syntax/trees/statement.h"
 #include "workload/sql/script/script.h"
 
 namespace cli {

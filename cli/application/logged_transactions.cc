@@ -18,9 +18,9 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "cli/import/text_file.h"
-#include "sql/syntax/lexeme.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/statement.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/syntax/scanning/lexeme.h"
+#include "sql/engine/syntax/trees/statement.h"
 #include "workload/sql/script/script.h"
 
 namespace cli {

@@ -25,8 +25,8 @@
 #include "cli/common/printable.h"
 #include "cli/shell/user_programs.h"
 #include "cli/terminal/result_table.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/nodes/application/user_session.h"
 #include "workload/sql/script/value.h"
 

@@ -11,7 +11,7 @@
 #include "cli/common/printable.h"
 #include "cli/common/terminal.h"
 #include "cli/simulator/shape_flags.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/nodes/application/breach_film.h"
 
 namespace cli {

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/objects/object_stores.h"
 #include "runtime/real/real_world.h"
-#include "runtime/status_macros.h"
 #include "server/real_node.h"
-#include "sql/backup/inspection.h"
+#include "sql/services/backup/inspection.h"
 
 namespace cli {
 

@@ -13,9 +13,9 @@
 #include "cli/common/terminal.h"
 #include "cli/terminal/timeline_chart.h"
 #include "cli/terminal/timeline_summary.h"
-#include "runtime/status_macros.h"
-#include "runtime/time.h"
-#include "sql/frame/settings/exact_time.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/time.h"
+#include "sql/engine/frame/settings/exact_time.h"
 
 namespace cli {
 namespace {

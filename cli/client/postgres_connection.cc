@@ -12,15 +12,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/blocking.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/socket_watch.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
-#include "sql/types/error.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/world.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

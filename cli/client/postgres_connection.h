@@ -15,7 +15,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cli/client/sql_target.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "workload/sql/sql_connection.h"
 
 struct pg_result;  // libpq's PGresult.

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/client/sql_target.h"
 #include "cli/common/printable.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

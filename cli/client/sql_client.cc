@@ -19,7 +19,7 @@
 #include "cli/client/server_progress.h"
 #include "cli/common/terminal.h"
 #include "cli/terminal/keyboard.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "cli/client/sql_target.h"
 #include "cli/terminal/result_table.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

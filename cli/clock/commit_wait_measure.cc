@@ -11,7 +11,7 @@
 #include "cli/common/terminal.h"
 #include "cli/plot/samples.h"
 #include "cli/terminal/stopwatch.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "workload/sql/own_tables.h"
 
 namespace cli {

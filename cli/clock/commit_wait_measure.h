@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/client/sql_client.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "cli/common/parse.h"
 #include "cli/terminal/chart.h"
-#include "runtime/format.h"
-#include "runtime/json_text.h"
+#include "runtime/base/format.h"
+#include "runtime/base/json_text.h"
 
 namespace cli {
 namespace {

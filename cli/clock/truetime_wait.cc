@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <memory>
 
-#include "runtime/clocks.h"
-#include "runtime/deadline.h"
-#include "runtime/status_macros.h"
-#include "runtime/task.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/clocks.h"
 #include "truetime/fixed_source.h"
 #include "truetime/truetime.h"
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "runtime/base/time.h"
 #include "runtime/real/real_world.h"
-#include "runtime/time.h"
 
 namespace cli {
 

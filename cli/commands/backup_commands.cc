@@ -23,8 +23,8 @@
 #include "cli/common/printable.h"
 #include "cli/connection_flags.h"
 #include "cli/terminal/progress_line.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/common/command.h"
 #include "cli/common/parse.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

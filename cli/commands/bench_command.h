@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

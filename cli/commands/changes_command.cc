@@ -19,11 +19,11 @@
 #include "cli/common/command.h"
 #include "cli/common/printable.h"
 #include "cli/connection_flags.h"
-#include "runtime/status_macros.h"
-#include "sql/changes/lsn.h"
-#include "sql/changes/stream_messages.h"
-#include "sql/frame/settings/exact_time.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/frame/settings/exact_time.h"
+#include "sql/engine/types/error.h"
+#include "sql/services/changes/lsn.h"
+#include "sql/services/changes/stream_messages.h"
 
 namespace cli {
 namespace {

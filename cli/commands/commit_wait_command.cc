@@ -15,7 +15,7 @@
 #include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
 #include "cli/result_file.h"
-#include "runtime/json_text.h"
+#include "runtime/base/json_text.h"
 
 namespace cli {
 namespace {

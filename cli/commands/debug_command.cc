@@ -13,7 +13,7 @@
 #include "cli/common/printable.h"
 #include "cli/connection_flags.h"
 #include "cli/debug/gather_debug.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 namespace {

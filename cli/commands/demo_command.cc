@@ -17,9 +17,9 @@
 #include "cli/demo/demo_folder.h"
 #include "cli/demo/supervisor.h"
 #include "cli/shell/run_shell.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/process/server_process.h"
-#include "runtime/status_macros.h"
 #include "server/local_cluster.h"
 
 namespace cli {

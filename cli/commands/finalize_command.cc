@@ -9,7 +9,7 @@
 #include "cli/common/command.h"
 #include "cli/common/printable.h"
 #include "cli/connection_flags.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 namespace {

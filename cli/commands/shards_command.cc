@@ -11,7 +11,7 @@
 #include "cli/common/terminal.h"
 #include "cli/connection_flags.h"
 #include "cli/terminal/shard_chart.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

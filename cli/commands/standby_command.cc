@@ -13,7 +13,7 @@
 #include "cli/common/printable.h"
 #include "cli/connection_flags.h"
 #include "cli/terminal/progress_line.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

@@ -26,14 +26,14 @@
 #include "cli/common/region_flags.h"
 #include "cli/common/terminal.h"
 #include "cli/config_file.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/process/output_queue.h"
 #include "runtime/real/process/server_process.h"
 #include "runtime/real/process/service_manager.h"
-#include "runtime/status_macros.h"
 #include "server/real_node.h"
-#include "sql/syntax/secret_text.h"
-#include "sql/wire/access_rules.h"
+#include "sql/engine/syntax/scanning/secret_text.h"
+#include "sql/engine/wire/access_rules.h"
 #include "workload/checker/utf8.h"
 
 namespace cli {

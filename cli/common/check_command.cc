@@ -12,7 +12,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/common/command.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "workload/checker/check.h"
 #include "workload/checker/history_format.h"
 #include "workload/checker/report.h"

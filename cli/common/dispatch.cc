@@ -7,8 +7,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/edit_distance.h"
-#include "runtime/release.h"
+#include "runtime/base/edit_distance.h"
+#include "runtime/levels/release.h"
 
 namespace cli {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "cli/common/parse.h"
-#include "runtime/format.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

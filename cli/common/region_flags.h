@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/common/command.h"
-#include "runtime/geography.h"
+#include "runtime/base/geography.h"
 
 namespace cli {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

@@ -11,10 +11,10 @@
 #include "absl/strings/str_split.h"
 #include "server/debug/redaction.h"
 #include "server/node_builtins.h"
-#include "sql/catalog/builtins.h"
-#include "sql/catalog/table.h"
-#include "sql/syntax/secret_text.h"
-#include "sql/syntax/statement_shape.h"
+#include "sql/engine/catalog/builtins/builtins.h"
+#include "sql/engine/catalog/objects/table.h"
+#include "sql/engine/syntax/scanning/secret_text.h"
+#include "sql/engine/syntax/scanning/statement_shape.h"
 
 namespace cli {
 namespace {

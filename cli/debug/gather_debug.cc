@@ -15,10 +15,10 @@
 #include "cli/debug/debug_views.h"
 #include "cli/debug/tar_file.h"
 #include "cli/terminal/result_table.h"
-#include "runtime/release.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/release.h"
 #include "server/debug/redaction.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 namespace {

@@ -11,8 +11,8 @@
 #include "absl/strings/strip.h"
 #include "absl/strings/substitute.h"
 #include "cli/common/parse.h"
-#include "runtime/geography.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/geography.h"
+#include "runtime/base/status_macros.h"
 #include "server/experiments/supervisor.h"
 #include "server/real_node.h"
 

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "server/real_node.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace cli {
 namespace {

@@ -14,7 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "cli/common/terminal.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -13,8 +13,8 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/socket_address.h"
-#include "runtime/status_macros.h"
 #include "server/experiments/supervisor.h"
 
 namespace cli {

@@ -12,7 +12,7 @@
 #include "cli/import/table_body.h"
 #include "cli/import/table_sample.h"
 #include "cli/import/text_file.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

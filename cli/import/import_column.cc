@@ -5,7 +5,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "cli/import/text_file.h"
-#include "sql/types/numbers/decimal.h"
+#include "sql/engine/types/numbers/decimal.h"
 
 namespace cli {
 

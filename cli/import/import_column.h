@@ -10,7 +10,7 @@
 #include "absl/strings/string_view.h"
 #include "cli/import/column_survey.h"
 #include "cli/import/sheet.h"
-#include "sql/types/type.h"
+#include "sql/engine/types/type.h"
 
 namespace cli {
 

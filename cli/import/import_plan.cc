@@ -12,7 +12,7 @@
 #include "cli/import/notations.h"
 #include "cli/import/text_file.h"
 #include "cli/import/value_changes.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

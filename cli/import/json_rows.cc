@@ -14,7 +14,7 @@
 #include "cli/import/notations.h"
 #include "cli/import/sheet.h"
 #include "cli/import/text_file.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

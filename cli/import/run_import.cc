@@ -19,7 +19,7 @@
 #include "cli/common/terminal.h"
 #include "cli/import/text_file.h"
 #include "cli/terminal/progress_line.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

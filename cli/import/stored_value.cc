@@ -11,11 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_split.h"
-#include "runtime/status_macros.h"
-#include "sql/types/datum.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/numbers/decimal.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/numbers/decimal.h"
 
 namespace cli {
 

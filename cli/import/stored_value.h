@@ -6,7 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/type.h"
+#include "sql/engine/types/type.h"
 
 namespace cli {
 

@@ -9,7 +9,7 @@
 #include "cli/import/notations.h"
 #include "cli/import/text_file.h"
 #include "cli/import/totals.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

@@ -15,9 +15,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/status_macros.h"
-#include "sql/types/text/utf8.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace cli {
 

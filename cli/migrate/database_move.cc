@@ -21,7 +21,7 @@
 #include "cli/migrate/source_check.h"
 #include "cli/migrate/write_guard.h"
 #include "cli/terminal/progress_line.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

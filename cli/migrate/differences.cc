@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/inventory.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

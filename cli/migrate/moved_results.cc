@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/client/sql_client.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

@@ -14,8 +14,8 @@
 #include "absl/strings/strip.h"
 #include "cli/migrate/dump_dialect.h"
 #include "cli/shell/statement_splitter.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

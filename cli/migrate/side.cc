@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "cli/shell/user_programs.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

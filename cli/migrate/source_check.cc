@@ -3,7 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/migrate/contents.h"
 #include "cli/migrate/write_guard.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

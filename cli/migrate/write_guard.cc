@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
 #include "cli/migrate/contents.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 

@@ -9,10 +9,10 @@
 #include "cli/common/terminal.h"
 #include "cli/paper/step.h"
 #include "cli/plot/samples.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "server/real_node.h"
 
 namespace cli {

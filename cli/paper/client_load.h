@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_format.h"
 #include "cli/paper/experiments.h"
 #include "cli/paper/testbed.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace table6 {

@@ -5,8 +5,8 @@
 #include "cli/common/terminal.h"
 #include "cli/paper/experiments.h"
 #include "cli/paper/step.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/status_macros.h"
 #include "simulation/protocol/frame/simulated_source.h"
 #include "truetime/truetime.h"
 

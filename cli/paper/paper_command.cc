@@ -17,9 +17,9 @@
 #include "cli/paper/experiments.h"
 #include "cli/result_file.h"
 #include "cli/terminal/stopwatch.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/release.h"
 #include "runtime/real/process/server_process.h"
-#include "runtime/release.h"
-#include "runtime/status_macros.h"
 
 namespace cli {
 namespace {

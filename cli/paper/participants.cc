@@ -4,7 +4,7 @@
 #include "cli/paper/experiments.h"
 #include "cli/paper/step.h"
 #include "cli/paper/testbed.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace table4 {

@@ -6,7 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/json_text.h"
+#include "runtime/base/json_text.h"
 
 namespace cli {
 namespace {

@@ -11,8 +11,8 @@
 #include "cli/common/terminal.h"
 #include "cli/paper/step.h"
 #include "cli/terminal/stopwatch.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

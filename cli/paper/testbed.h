@@ -19,7 +19,7 @@
 #include "cli/client/sql_client.h"
 #include "cli/demo/supervisor.h"
 #include "cli/paper/client_load.h"
-#include "runtime/geography.h"
+#include "runtime/base/geography.h"
 
 namespace cli {
 

@@ -9,7 +9,7 @@
 #include <numeric>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

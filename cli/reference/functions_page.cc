@@ -13,7 +13,7 @@
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
 #include "server/node_builtins.h"
-#include "sql/expression/function_library.h"
+#include "sql/engine/expression/function_library.h"
 
 namespace cli {
 namespace {

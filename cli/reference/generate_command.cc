@@ -15,7 +15,7 @@
 #include "cli/common/command.h"
 #include "cli/reference/reference_pages.h"
 #include "cli/result_file.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

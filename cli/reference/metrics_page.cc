@@ -12,12 +12,12 @@
 #include "absl/strings/strip.h"
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
-#include "runtime/metrics.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/metrics.h"
 #include "server/certificate_watch.h"
 #include "server/local_cluster.h"
-#include "sql/jobs/job_metrics.h"
-#include "sql/subscriptions/apply/subscription_metrics.h"
+#include "sql/engine/jobs/job_metrics.h"
+#include "sql/services/subscriptions/apply/subscription_metrics.h"
 
 namespace cli {
 namespace {

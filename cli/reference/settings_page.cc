@@ -5,7 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
-#include "sql/frame/settings/setting_table.h"
+#include "sql/engine/frame/settings/setting_table.h"
 
 namespace cli {
 namespace {

@@ -9,8 +9,8 @@
 #include "cli/reference/markdown.h"
 #include "cli/reference/reference_pages.h"
 #include "server/node_builtins.h"
-#include "sql/plan/system_view.h"
-#include "sql/types/type.h"
+#include "sql/engine/plan/system_view.h"
+#include "sql/engine/types/type.h"
 
 namespace cli {
 namespace {

@@ -10,8 +10,8 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "cli/shell/user_programs.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 namespace {

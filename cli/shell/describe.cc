@@ -10,7 +10,7 @@
 #include "absl/strings/strip.h"
 #include "absl/strings/substitute.h"
 #include "cli/client/sql_client.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -7,7 +7,7 @@
 #include "cli/common/terminal.h"
 #include "cli/shell/shell.h"
 #include "cli/shell/user_programs.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -16,7 +16,7 @@
 #include "cli/common/printable.h"
 #include "cli/shell/shell_commands.h"
 #include "cli/shell/user_programs.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

@@ -11,7 +11,7 @@
 #include "cli/demo/demo_control.h"
 #include "cli/shell/describe.h"
 #include "cli/shell/shell_commands.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 

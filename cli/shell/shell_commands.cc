@@ -22,7 +22,7 @@
 #include "cli/shell/sql_help.h"
 #include "cli/shell/user_programs.h"
 #include "cli/terminal/keyboard.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cli {
 namespace {

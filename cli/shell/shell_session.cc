@@ -14,8 +14,8 @@
 #include "cli/terminal/keyboard.h"
 #include "cli/terminal/progress_line.h"
 #include "cli/terminal/stopwatch.h"
-#include "runtime/status_macros.h"
-#include "sql/types/text/utf8.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace cli {
 namespace {

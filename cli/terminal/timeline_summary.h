@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cli/terminal/timeline_chart.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace cli {
 

@@ -12,9 +12,9 @@
 #include <string>
 
 #include "cluster/directory/shard_table.h"
-#include "runtime/release.h"
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
+#include "runtime/levels/release.h"
 #include "storage/ids.h"
 
 namespace cluster {

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "paxos/codec.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cluster {
 

@@ -8,14 +8,14 @@
 #include "cluster/calls.h"
 #include "cluster/directory/neighbours.h"
 #include "cluster/directory/records.h"
-#include "runtime/addressee.h"
-#include "runtime/backoff.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/addressee.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 
 namespace cluster {
 

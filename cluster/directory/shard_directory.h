@@ -26,10 +26,10 @@
 #include "absl/status/statusor.h"
 #include "cluster/directory/directory.h"
 #include "cluster/directory/directory_journal.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 #include "txn/calls/shard_map.h"
 
 namespace runtime {

@@ -9,14 +9,14 @@
 #include "cluster/calls.h"
 #include "cluster/founding/enrolment.h"
 #include "cluster/founding/founding.h"
-#include "runtime/addressee.h"
-#include "runtime/blocking.h"
-#include "runtime/executor.h"
-#include "runtime/network.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/addressee.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 
 namespace cluster {
 

@@ -13,8 +13,8 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/data_directory.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 
 namespace runtime {
 class World;

@@ -7,12 +7,12 @@
 #include "cluster/directory/records.h"
 #include "cluster/founding/row_numbers.h"
 #include "cluster/levels/level_row.h"
-#include "runtime/cluster_level.h"
-#include "runtime/executor.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/world.h"
 #include "storage/key_space.h"
 
 namespace cluster {

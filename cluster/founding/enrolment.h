@@ -15,9 +15,9 @@
 #include "absl/status/statusor.h"
 #include "cluster/data_directory.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 #include "txn/gateway/gateway.h"
 
 namespace isochron::server {

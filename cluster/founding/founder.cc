@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/blocking.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/world.h"
 
 namespace cluster {
 

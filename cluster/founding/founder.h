@@ -15,7 +15,7 @@
 #include "cluster/data_directory.h"
 #include "paxos/host.h"
 #include "paxos/permits.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace cluster {
 

@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_format.h"
 #include "cluster/data_directory.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
 #include "storage/key_space.h"
 
 namespace cluster {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <boost/endian/conversion.hpp>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/key_encoding.h"
 
 namespace cluster {

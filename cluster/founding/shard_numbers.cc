@@ -2,7 +2,7 @@
 
 #include "cluster/directory/records.h"
 #include "cluster/founding/row_numbers.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cluster {
 

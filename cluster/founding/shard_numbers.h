@@ -6,7 +6,7 @@
 
 #include "absl/status/status.h"
 #include "cluster/directory/directory.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/transaction.h"
 
 namespace cluster {

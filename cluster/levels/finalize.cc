@@ -9,14 +9,14 @@
 #include "cluster/calls.h"
 #include "cluster/directory/records.h"
 #include "cluster/levels/level_row.h"
-#include "runtime/cluster_level.h"
-#include "runtime/experiments.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "storage/key_encoding.h"
 #include "storage/key_space.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace cluster {
 

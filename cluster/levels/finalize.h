@@ -15,7 +15,7 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/gateway.h"
 
 namespace cluster {

@@ -19,10 +19,10 @@
 #include "absl/status/statusor.h"
 #include "cluster/data_directory.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 #include "txn/gateway/gateway.h"
 
 namespace isochron::server {

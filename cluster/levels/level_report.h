@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "cluster/directory/shard_directory.h"
-#include "runtime/release.h"
+#include "runtime/levels/release.h"
 
 namespace cluster {
 

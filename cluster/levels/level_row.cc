@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/key_space.h"
 #include "txn/gateway/read_only.h"
 

@@ -7,8 +7,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/master.pb.h"
-#include "runtime/release.h"
-#include "runtime/task.h"
+#include "runtime/levels/release.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/gateway.h"
 #include "txn/gateway/transaction.h"
 

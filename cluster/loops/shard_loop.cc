@@ -5,12 +5,12 @@
 
 #include "cluster/data_directory.h"
 #include "paxos/group.h"
-#include "runtime/blocking.h"
-#include "runtime/deadline.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
-#include "storage/store/whole_file.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/world.h"
+#include "storage/store/guards/whole_file.h"
 #include "txn/shard/vacant_state.h"
 
 namespace cluster {

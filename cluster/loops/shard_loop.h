@@ -14,8 +14,8 @@
 #include "absl/status/status.h"
 #include "cluster/loops/shard_map_copy.h"
 #include "paxos/host.h"
-#include "runtime/executor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
 #include "txn/leader/shard_server.h"
 
 namespace cluster {

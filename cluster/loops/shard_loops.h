@@ -19,11 +19,11 @@
 #include "cluster/directory/shard_directory.h"
 #include "cluster/loops/shard_loop.h"
 #include "paxos/permits.h"
-#include "runtime/event.h"
-#include "runtime/network.h"
-#include "runtime/run_on.h"
-#include "runtime/task_scope.h"
-#include "runtime/when.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/network.h"
 
 namespace cluster {
 

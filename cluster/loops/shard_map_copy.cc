@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
 
 namespace cluster {
 

@@ -12,8 +12,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "txn/calls/shard_map.h"
 
 namespace cluster {

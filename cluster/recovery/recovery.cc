@@ -13,13 +13,13 @@
 #include "cluster/master.pb.h"
 #include "cluster/recovery/recovery_plan.h"
 #include "paxos/records.h"
-#include "runtime/clocks.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/world.h"
 #include "storage/key_space.h"
-#include "storage/store/generation.h"
+#include "storage/store/guards/generation.h"
 
 namespace cluster {
 

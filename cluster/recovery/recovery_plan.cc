@@ -8,7 +8,7 @@
 #include <utility>
 #include <variant>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace cluster {
 

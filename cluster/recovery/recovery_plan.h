@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/recovery/survivor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace cluster {
 

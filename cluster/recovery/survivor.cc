@@ -6,9 +6,9 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/fall_back.h"
 #include "paxos/records.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
-#include "storage/store/generation.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/world.h"
+#include "storage/store/guards/generation.h"
 #include "storage/store/read_errors.h"
 #include "txn/kernel/stamp.h"
 

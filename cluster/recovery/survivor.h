@@ -21,7 +21,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "cluster/data_directory.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/log/log_store.h"
 #include "storage/store/store.h"
 #include "txn/shard/shard_state.h"

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <ostream>
 
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 
 namespace paxos {
 

@@ -15,7 +15,7 @@
 
 #include "absl/status/status.h"
 #include "paxos/kernel/ballot.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 
 namespace paxos {
 

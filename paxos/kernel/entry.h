@@ -9,7 +9,7 @@
 
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/configuration.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 
 namespace paxos {

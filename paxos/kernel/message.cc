@@ -1,6 +1,6 @@
 #include "paxos/kernel/message.h"
 
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 
 namespace paxos {
 namespace {

@@ -2,7 +2,7 @@
 #ifndef PAXOS_KERNEL_MOMENT_H_
 #define PAXOS_KERNEL_MOMENT_H_
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "truetime/interval.h"
 
 namespace paxos {

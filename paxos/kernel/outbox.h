@@ -10,7 +10,7 @@
 
 #include "paxos/kernel/hard_state.h"
 #include "paxos/kernel/message.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 
 namespace paxos {
 

@@ -52,7 +52,7 @@
 #include "paxos/kernel/options.h"
 #include "paxos/kernel/outbox.h"
 #include "paxos/kernel/renewal.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace paxos {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "paxos/kernel/replica.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace paxos {
 

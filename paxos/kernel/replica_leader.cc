@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/kernel/replica.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 
 namespace paxos {
 namespace {

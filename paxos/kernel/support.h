@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <memory>
 
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
 
 namespace paxos {
 

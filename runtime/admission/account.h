@@ -16,10 +16,10 @@
 #include <utility>
 
 #include "runtime/admission/kernel/priority.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/executor.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
 
 namespace runtime {
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/event.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/event.h"
 
 namespace runtime {
 namespace {

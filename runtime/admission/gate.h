@@ -17,9 +17,9 @@
 #include "absl/status/status.h"
 #include "runtime/admission/kernel/admission_queue.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/executor.h"
-#include "runtime/metrics.h"
-#include "runtime/task.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
 
 namespace runtime {
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/cleanup/cleanup.h"
-#include "runtime/done.h"
-#include "runtime/pacer.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/done.h"
+#include "runtime/tasks/pacer.h"
+#include "runtime/tasks/sleep.h"
 
 namespace runtime {
 

@@ -19,9 +19,9 @@
 #include "absl/status/status.h"
 #include "runtime/admission/account.h"
 #include "runtime/admission/kernel/priority.h"
-#include "runtime/blocking.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/blocking.h"
 
 namespace runtime {
 

@@ -7,9 +7,11 @@
 #include <random>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/cluster_level.h"
-#include "runtime/metrics.h"
+#include "runtime/base/check.h"
+#include "runtime/base/stack.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/files/host_files.h"
 #include "runtime/real/network/real_network.h"
 #include "runtime/real/process/host_clocks.h"
@@ -21,8 +23,6 @@
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/mutex.h"
 #include "runtime/real/threads/real_throttle.h"
-#include "runtime/stack.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

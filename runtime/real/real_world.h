@@ -9,7 +9,7 @@
 //              progress with UNAVAILABLE and joins every thread. To let tasks finish gracefully,
 //              close their scopes first.
 // Concurrency: call Create(), RunUntilDone() and the destructor outside all loops. For the rest see
-//              runtime/world.h. A process may hold several worlds, one per node.
+//              runtime/world/world.h. A process may hold several worlds, one per node.
 #ifndef RUNTIME_REAL_REAL_WORLD_H_
 #define RUNTIME_REAL_REAL_WORLD_H_
 
@@ -23,12 +23,12 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/log.h"
-#include "runtime/processor_time.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/processor_time.h"
 #include "runtime/real/tls/tls_options.h"
-#include "runtime/task.h"
-#include "runtime/when.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/world.h"
 
 namespace real {
 

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/network.h"
+#include "runtime/world/network.h"
 
 namespace runtime {
 

@@ -21,11 +21,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/forwarding_world.h"
-#include "runtime/host_table.h"
-#include "runtime/network.h"
 #include "runtime/relay/envelope.h"
 #include "runtime/relay/routes.h"
+#include "runtime/world/forwarding_world.h"
+#include "runtime/world/host_table.h"
+#include "runtime/world/network.h"
 
 namespace runtime {
 

@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/when.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/experiments.h"
 
 namespace runtime {
 namespace {

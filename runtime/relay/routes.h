@@ -25,13 +25,13 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/metrics.h"
-#include "runtime/network.h"
-#include "runtime/round_trip.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/base/round_trip.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 
 namespace runtime {
 

@@ -13,9 +13,9 @@
 #include <functional>
 #include <utility>
 
-#include "runtime/clocks.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
+#include "runtime/world/clocks.h"
 
 namespace simulated {
 

@@ -14,9 +14,9 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "runtime/cancel_scope.h"
 #include "runtime/simulated/simulated_executor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/task.h"
 
 namespace simulated {
 

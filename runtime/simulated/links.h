@@ -13,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/geography.h"
-#include "runtime/random.h"
+#include "runtime/base/geography.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
 
 namespace simulated {

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "runtime/check.h"
-#include "runtime/scratch.h"
+#include "runtime/base/check.h"
+#include "runtime/world/scratch.h"
 
 namespace simulated {
 

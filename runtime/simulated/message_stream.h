@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/network.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/wire.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
 
 namespace simulated {
 

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/cluster_level.h"
-#include "runtime/metrics.h"
+#include "runtime/base/check.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/simulated_blocking.h"
 #include "runtime/simulated/simulated_env.h"
 #include "runtime/simulated/simulated_experiments.h"

@@ -21,7 +21,7 @@
 #include <memory>
 #include <vector>
 
-#include "runtime/processor_time.h"
+#include "runtime/metrics/processor_time.h"
 #include "runtime/simulated/clock_model.h"
 #include "runtime/simulated/recorder.h"
 #include "runtime/simulated/simulated_datagrams.h"
@@ -29,7 +29,7 @@
 #include "runtime/simulated/simulated_executor.h"
 #include "runtime/simulated/simulated_network.h"
 #include "runtime/simulated/time_daemon.h"
-#include "runtime/world.h"
+#include "runtime/world/world.h"
 
 namespace simulated {
 

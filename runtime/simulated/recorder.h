@@ -6,11 +6,11 @@
 #include <cstdint>
 
 #include "absl/strings/string_view.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
 #include "runtime/simulated/running_hash.h"
 #include "runtime/simulated/trace.h"
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
 
 namespace simulated {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "absl/functional/any_invocable.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
 
 namespace simulated {

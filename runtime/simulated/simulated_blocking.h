@@ -11,7 +11,7 @@
 #include <deque>
 
 #include "runtime/admission/throttle.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/scheduler.h"
 #include "runtime/simulated/simulated_disk.h"

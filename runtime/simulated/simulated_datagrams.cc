@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
+#include "runtime/tasks/deadline.h"
 
 namespace simulated {
 namespace {

@@ -11,10 +11,10 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/datagrams.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/scheduler.h"
+#include "runtime/world/datagrams.h"
 
 namespace simulated {
 

@@ -5,7 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace simulated {
 namespace {

@@ -31,7 +31,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
 
 namespace simulated {

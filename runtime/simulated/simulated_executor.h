@@ -19,10 +19,10 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/functional/function_ref.h"
-#include "runtime/borrow.h"
-#include "runtime/executor.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
+#include "runtime/tasks/borrow.h"
+#include "runtime/tasks/executor.h"
 
 namespace simulated {
 

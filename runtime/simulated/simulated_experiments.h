@@ -13,9 +13,9 @@
 #include <string>
 #include <utility>
 
-#include "runtime/experiments.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/recorder.h"
+#include "runtime/world/experiments.h"
 
 namespace simulated {
 

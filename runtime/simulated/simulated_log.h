@@ -2,7 +2,7 @@
 #ifndef RUNTIME_SIMULATED_SIMULATED_LOG_H_
 #define RUNTIME_SIMULATED_SIMULATED_LOG_H_
 
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
 #include "runtime/simulated/recorder.h"
 
 namespace simulated {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/tear_down.h"
+#include "runtime/base/check.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/tear_down.h"
 
 namespace simulated {
 namespace {

@@ -1,4 +1,4 @@
-// SimulatedNetwork: the network endpoint of one incarnation of a node. See runtime/network.h for
+// SimulatedNetwork: the network endpoint of one incarnation of a node. See runtime/world/network.h for
 // the guarantees and links.h for the faults.
 //
 // Calls:       request, reply and cancellation are one transmission each. After a lost request or
@@ -18,12 +18,12 @@
 #include <string>
 #include <vector>
 
-#include "runtime/clocks.h"
-#include "runtime/metrics.h"
-#include "runtime/network.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/message_stream.h"
 #include "runtime/simulated/wire.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/network.h"
 
 namespace simulated {
 

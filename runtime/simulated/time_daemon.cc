@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "absl/status/status.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace simulated {
 namespace {

@@ -13,7 +13,7 @@
 #include <cstdint>
 
 #include "absl/status/statusor.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/clock_model.h"
 #include "runtime/simulated/recorder.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 
 namespace simulated {
 

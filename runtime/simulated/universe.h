@@ -27,16 +27,16 @@
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/geography.h"
-#include "runtime/random.h"
+#include "runtime/base/geography.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/simulated/recorder.h"
 #include "runtime/simulated/scheduler.h"
 #include "runtime/simulated/simulated_executor.h"
 #include "runtime/simulated/simulated_experiments.h"
 #include "runtime/simulated/wire.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace simulated {
 

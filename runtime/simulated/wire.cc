@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/addressee.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/simulated/simulated_network.h"
+#include "runtime/world/addressee.h"
 
 namespace simulated {
 

@@ -43,7 +43,7 @@ class Wire {
   // with UNAVAILABLE, and their handlers are cancelled.
   void BreakConnection(NodeId a, NodeId b);
   // Gives `listener` the address under which other nodes know `peer`. `peer` is a permanently lost
-  // node or a placeholder (runtime/addressee.h).
+  // node or a placeholder (runtime/world/addressee.h).
   void GiveAddress(NodeId peer, NodeId listener) { listeners_[peer] = listener; }
 
   // Called by SimulatedNetwork.

@@ -21,8 +21,8 @@
 #include "server/experiments/faults.h"
 #include "server/http/http_server.h"
 #include "server/monitor/monitor.h"
-#include "sql/catalog/catalog.h"
-#include "sql/wire/access_rules.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/wire/access_rules.h"
 
 namespace server {
 

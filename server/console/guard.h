@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "cluster/directory/directory.h"
 #include "server/http/http_messages.h"
-#include "sql/wire/access_rules.h"
+#include "sql/engine/wire/access_rules.h"
 
 namespace server {
 

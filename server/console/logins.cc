@@ -6,15 +6,15 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/blocking.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/catalog.h"
-#include "sql/roles/scram.h"
-#include "sql/session/database.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/roles/scram.h"
+#include "sql/engine/session/database.h"
 
 namespace server {
 

@@ -15,11 +15,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/world.h"
 #include "server/console/sql_box.h"
-#include "sql/wire/secrets.h"
+#include "sql/engine/wire/secrets.h"
 
 namespace server {
 

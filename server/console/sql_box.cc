@@ -5,13 +5,13 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/executor.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/catalog.h"
-#include "sql/session/database.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
 
 namespace server {
 

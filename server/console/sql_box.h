@@ -10,8 +10,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
-#include "sql/session/session.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/session/session.h"
 
 namespace server {
 

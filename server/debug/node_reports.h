@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
-#include "sql/plan/system_view.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
+#include "sql/engine/plan/system_view.h"
 
 namespace isochron::server {
 class NodeReport;

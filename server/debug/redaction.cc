@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/log.h"
-#include "sql/syntax/secret_text.h"
-#include "sql/syntax/statement_shape.h"
+#include "runtime/metrics/log.h"
+#include "sql/engine/syntax/scanning/secret_text.h"
+#include "sql/engine/syntax/scanning/statement_shape.h"
 
 namespace server {
 namespace {

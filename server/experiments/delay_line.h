@@ -12,8 +12,8 @@
 #include <string>
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/network.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/network.h"
 
 namespace server {
 

@@ -4,10 +4,10 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/clocks.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/clocks.h"
 #include "server/experiments/delay_line.h"
 
 namespace server {

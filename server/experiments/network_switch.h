@@ -17,8 +17,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/forwarding_world.h"
-#include "runtime/network.h"
+#include "runtime/world/forwarding_world.h"
+#include "runtime/world/network.h"
 
 namespace server {
 

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/datagrams.h"
+#include "runtime/world/datagrams.h"
 
 namespace server {
 

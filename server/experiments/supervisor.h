@@ -10,8 +10,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/world.h"
 
 namespace server {
 

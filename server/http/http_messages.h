@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/byte_stream.h"
+#include "runtime/world/byte_stream.h"
 
 namespace server {
 

@@ -17,10 +17,10 @@
 #include <memory>
 #include <string>
 
-#include "runtime/byte_stream.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/byte_stream.h"
 #include "server/http/http_messages.h"
 
 namespace server {

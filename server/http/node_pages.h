@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "runtime/metrics.h"
-#include "runtime/task.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/task.h"
 #include "server/http/http_server.h"
 
 namespace server {

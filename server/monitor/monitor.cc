@@ -7,21 +7,21 @@
 #include <utility>
 
 #include "cluster/directory/neighbours.h"
-#include "runtime/blocking.h"
-#include "runtime/clocks.h"
-#include "runtime/cluster_level.h"
-#include "runtime/log.h"
-#include "runtime/metrics.h"
-#include "runtime/rpc.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/rpc.h"
 #include "server/features.h"
 #include "server/monitor/history.h"
 #include "server/off_loop.h"
-#include "sql/exec/spill/workspace.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "storage/store/whole_file.h"
+#include "sql/engine/exec/spill/workspace.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace server {
 

@@ -20,14 +20,14 @@
 
 #include "cluster/directory/shard_directory.h"
 #include "paxos/permits.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/world.h"
 #include "server/cluster_views.h"
 #include "server/monitor/figures.h"
 #include "server/monitor/heat.h"
 #include "shardmaster/master.h"
-#include "sql/session/database.h"
+#include "sql/engine/session/database.h"
 
 namespace isochron::server {
 class Survey;

@@ -10,21 +10,21 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/run_on.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/run_on.h"
 #include "server/debug/node_reports.h"
 #include "server/monitor/history.h"
 #include "server/monitor/statement_views.h"
 #include "server/node_services.h"
 #include "server/sql_values.h"
-#include "sql/catalog/oids.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/run_statement.h"
-#include "sql/rows/row_codec.h"
-#include "sql/system/backends.h"
-#include "sql/system/sizes.h"
-#include "sql/views/catalog_builtins.h"
-#include "sql/views/view_rows.h"
+#include "sql/engine/catalog/oids.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/run_statement.h"
+#include "sql/engine/rows/row_codec.h"
+#include "sql/engine/system/backends.h"
+#include "sql/engine/system/sizes.h"
+#include "sql/engine/views/catalog_builtins.h"
+#include "sql/engine/views/view_rows.h"
 
 namespace server {
 

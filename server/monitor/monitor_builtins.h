@@ -3,7 +3,7 @@
 #ifndef SERVER_MONITOR_MONITOR_BUILTINS_H_
 #define SERVER_MONITOR_MONITOR_BUILTINS_H_
 
-#include "sql/catalog/builtins.h"
+#include "sql/engine/catalog/builtins/builtins.h"
 
 namespace server {
 

@@ -13,11 +13,11 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/directory/shard_directory.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "server/monitor/monitor.pb.h"
-#include "sql/session/database.h"
+#include "sql/engine/session/database.h"
 
 namespace server {
 

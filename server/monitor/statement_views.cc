@@ -7,16 +7,16 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/run_on.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/run_on.h"
 #include "server/monitor/statements_reply.h"
 #include "server/node_services.h"
 #include "server/sql_values.h"
-#include "sql/catalog/oids.h"
-#include "sql/catalog/rights.h"
-#include "sql/frame/frame.h"
-#include "sql/types/numbers/decimal.h"
-#include "sql/views/view_rows.h"
+#include "sql/engine/catalog/oids.h"
+#include "sql/engine/catalog/rights/rights.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/types/numbers/decimal.h"
+#include "sql/engine/views/view_rows.h"
 
 namespace server {
 

@@ -3,8 +3,8 @@
 #ifndef SERVER_MONITOR_STATEMENT_VIEWS_H_
 #define SERVER_MONITOR_STATEMENT_VIEWS_H_
 
-#include "sql/expression/registry.h"
-#include "sql/plan/system_view.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/plan/system_view.h"
 
 namespace server {
 

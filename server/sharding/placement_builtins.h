@@ -3,7 +3,7 @@
 #ifndef SERVER_SHARDING_PLACEMENT_BUILTINS_H_
 #define SERVER_SHARDING_PLACEMENT_BUILTINS_H_
 
-#include "sql/expression/registry.h"
+#include "sql/engine/expression/registry.h"
 
 namespace server {
 

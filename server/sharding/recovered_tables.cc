@@ -7,11 +7,11 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/catalog.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/records/catalog_records.h"
-#include "sql/rows/key_names.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/records/catalog_records.h"
+#include "sql/engine/rows/key_names.h"
 #include "storage/coding.h"
 #include "txn/kernel/lock.h"
 

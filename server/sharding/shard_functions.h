@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/master.h"
-#include "sql/catalog/catalog.h"
+#include "sql/engine/catalog/catalog.h"
 
 namespace server {
 

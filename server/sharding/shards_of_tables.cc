@@ -4,10 +4,10 @@
 #include <string>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "server/sharding/table_wishes.h"
 #include "shardmaster/kernel/by_hand.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace server {
 

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/master.h"
 #include "shardmaster/new_shards.h"
-#include "sql/migration/table_shards.h"
+#include "sql/engine/migration/table_shards.h"
 
 namespace server {
 

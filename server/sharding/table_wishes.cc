@@ -5,12 +5,12 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/local_reads.h"
-#include "sql/catalog/placement_uses.h"
-#include "sql/define/placements/storage_parameters.h"
-#include "sql/rows/row_family.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/local_reads.h"
+#include "sql/engine/catalog/layout/placement_uses.h"
+#include "sql/engine/define/placements/storage_parameters.h"
+#include "sql/engine/rows/row_family.h"
 #include "storage/key_encoding.h"
 
 namespace server {

@@ -12,9 +12,9 @@
 
 #include "absl/status/statusor.h"
 #include "cluster/master.pb.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "shardmaster/range_wishes.h"
-#include "sql/catalog/catalog.h"
+#include "sql/engine/catalog/catalog.h"
 
 namespace server {
 

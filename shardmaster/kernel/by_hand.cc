@@ -8,7 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "shardmaster/kernel/ledger.h"
 #include "shardmaster/kernel/members.h"
 

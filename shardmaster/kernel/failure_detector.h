@@ -11,7 +11,7 @@
 #ifndef SHARDMASTER_KERNEL_FAILURE_DETECTOR_H_
 #define SHARDMASTER_KERNEL_FAILURE_DETECTOR_H_
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace shardmaster {
 

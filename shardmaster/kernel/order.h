@@ -9,7 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/ballot.h"
 #include "paxos/kernel/configuration.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
 

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "paxos/kernel/configuration.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 #include "shardmaster/kernel/named_placement.h"
 #include "shardmaster/kernel/node_load.h"
 #include "shardmaster/kernel/shard_load.h"

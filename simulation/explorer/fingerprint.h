@@ -16,7 +16,7 @@
 #include <variant>
 
 #include "absl/numeric/int128.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace simulation::explorer {
 

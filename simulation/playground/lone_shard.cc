@@ -8,7 +8,7 @@
 #include <variant>
 
 #include "absl/strings/numbers.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/store/apply_batch.h"
 
 namespace simulation::playground {

@@ -15,8 +15,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/geography.h"
-#include "runtime/time.h"
+#include "runtime/base/geography.h"
+#include "runtime/base/time.h"
 
 namespace simulated {
 class Universe;

@@ -1,11 +1,11 @@
 #include "sql/assembly/assembly.h"
 
 #include "sql/assembly/session_builtins.h"
-#include "sql/audit/registration.h"
-#include "sql/changes/registration.h"
-#include "sql/check/registration.h"
-#include "sql/standby/registration.h"
-#include "sql/subscriptions/registration.h"
+#include "sql/services/audit/registration.h"
+#include "sql/services/changes/registration.h"
+#include "sql/services/check/registration.h"
+#include "sql/services/standby/registration.h"
+#include "sql/services/subscriptions/registration.h"
 
 namespace sql {
 

@@ -4,7 +4,7 @@
 #ifndef SQL_ASSEMBLY_ASSEMBLY_H_
 #define SQL_ASSEMBLY_ASSEMBLY_H_
 
-#include "sql/frame/shared/services.h"
+#include "sql/engine/frame/shared/services.h"
 
 namespace sql {
 

@@ -1,13 +1,13 @@
 #include "sql/assembly/session_builtins.h"
 
-#include "sql/audit/registration.h"
-#include "sql/changes/registration.h"
-#include "sql/check/registration.h"
-#include "sql/expression/functions/commit_timestamp.h"
-#include "sql/standby/registration.h"
-#include "sql/subscriptions/registration.h"
-#include "sql/system/system_tables.h"
-#include "sql/views/catalog_builtins.h"
+#include "sql/engine/expression/functions/commit_timestamp.h"
+#include "sql/engine/system/system_tables.h"
+#include "sql/engine/views/catalog_builtins.h"
+#include "sql/services/audit/registration.h"
+#include "sql/services/changes/registration.h"
+#include "sql/services/check/registration.h"
+#include "sql/services/standby/registration.h"
+#include "sql/services/subscriptions/registration.h"
 
 namespace sql {
 

@@ -2,11 +2,11 @@
 #ifndef SQL_ASSEMBLY_SESSION_BUILTINS_H_
 #define SQL_ASSEMBLY_SESSION_BUILTINS_H_
 
-#include "sql/catalog/builtins.h"
+#include "sql/engine/catalog/builtins/builtins.h"
 
 namespace sql {
 
-// CatalogBuiltins(), and the tables of sql/system and of the services. The order of the tables
+// CatalogBuiltins(), and the tables of sql/engine/system and of the services. The order of the tables
 // gives the functions their OIDs.
 const Builtins& SessionBuiltins();
 

@@ -1,4 +1,5 @@
 // The list of all built-in extensions.
+#include "sql/engine/types/extension_registrar.h"
 #include "sql/extensions/citext/extension.h"
 #include "sql/extensions/cube/extension.h"
 #include "sql/extensions/fuzzystrmatch/extension.h"
@@ -16,7 +17,6 @@
 #include "sql/extensions/uuid/extension.h"
 #include "sql/extensions/vectors/extension.h"
 #include "sql/extensions/xml/extension.h"
-#include "sql/types/extension_registrar.h"
 
 namespace sql {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/files/block_bytes.h"
 #include "storage/files/field.h"
 #include "storage/files/row_cutter.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <memory>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/files/file_limits.h"
 
 namespace storage {

@@ -5,7 +5,7 @@
 #include <cstddef>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace storage {
 

@@ -6,8 +6,8 @@
 #include <array>
 #include <bit>
 
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/coding.h"
 #include "storage/files/file_limits.h"
 

@@ -3,7 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/crc32c.h"
 #include "storage/files/file_limits.h"
 #include "storage/files/key_filter.h"

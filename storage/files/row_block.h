@@ -22,7 +22,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/files/block_bytes.h"
 #include "storage/files/block_outline.h"
 

@@ -4,8 +4,8 @@
 #include <cstring>
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 
 namespace storage {

@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/files/block_builder.h"
 #include "storage/files/builder_options.h"
 #include "storage/files/file_index.h"

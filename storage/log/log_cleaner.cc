@@ -3,15 +3,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/blocking.h"
-#include "runtime/check.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
-#include "runtime/time.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/base/time.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_recovery.h"
 

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/world.h"
 #include "storage/log/log_committer.h"
 #include "storage/log/log_index.h"
 #include "storage/log/log_store.h"

@@ -4,16 +4,16 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/backoff.h"
-#include "runtime/blocking.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
-#include "runtime/time.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/time.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 
 namespace storage {
 namespace {

@@ -1,8 +1,8 @@
 #include "storage/log/log_format.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 

@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 
 namespace storage {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <array>
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "storage/log/log_store.h"
 
 namespace storage {

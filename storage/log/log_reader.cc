@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/coding.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_segment.h"

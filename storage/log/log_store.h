@@ -40,7 +40,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 
 namespace runtime {

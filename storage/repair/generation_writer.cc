@@ -2,8 +2,8 @@
 
 #include <leveldb/iterator.h>
 
-#include "runtime/status_macros.h"
-#include "storage/store/file_rows.h"
+#include "runtime/base/status_macros.h"
+#include "storage/store/extents/file_rows.h"
 #include "storage/store/stored_groups.h"
 
 namespace storage {

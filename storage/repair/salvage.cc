@@ -7,14 +7,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/log/write_ahead_log.h"
 #include "storage/store/database.h"
-#include "storage/store/file_opener.h"
+#include "storage/store/extents/file_opener.h"
+#include "storage/store/guards/write_chain.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_key.h"
-#include "storage/store/write_chain.h"
 
 namespace storage {
 namespace {

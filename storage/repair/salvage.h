@@ -24,8 +24,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "storage/repair/table_walk.h"
-#include "storage/store/damage.h"
-#include "storage/store/manifest.h"
+#include "storage/store/guards/damage.h"
+#include "storage/store/guards/manifest.h"
 #include "storage/store/row_file_options.h"
 
 namespace storage {

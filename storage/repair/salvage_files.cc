@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/repair/salvage.h"
-#include "storage/store/extent_set.h"
-#include "storage/store/file_opener.h"
-#include "storage/store/file_rows.h"
-#include "storage/store/merged_iterator.h"
+#include "storage/store/extents/extent_set.h"
+#include "storage/store/extents/file_opener.h"
+#include "storage/store/extents/file_rows.h"
+#include "storage/store/extents/merged_iterator.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_key.h"
 

@@ -5,11 +5,11 @@
 #include <leveldb/table_builder.h>
 
 #include "absl/status/status.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 #include "storage/store/database.h"
-#include "storage/store/manifest.h"
+#include "storage/store/guards/manifest.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_key.h"
 

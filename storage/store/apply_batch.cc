@@ -2,12 +2,12 @@
 
 #include <algorithm>
 
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/coding.h"
-#include "storage/store/extent_set.h"
-#include "storage/store/file_rows.h"
+#include "storage/store/extents/extent_set.h"
+#include "storage/store/extents/file_rows.h"
 #include "storage/store/stored_key.h"
 
 namespace storage {

@@ -26,10 +26,10 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
-#include "storage/store/file_edit.h"
+#include "storage/store/extents/file_edit.h"
 #include "storage/store/key_list.h"
 #include "storage/store/stored_key.h"
 

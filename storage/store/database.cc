@@ -11,14 +11,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/log/write_ahead_log.h"
-#include "storage/store/key_order.h"
-#include "storage/store/manifest.h"
-#include "storage/store/memory_overlay.h"
-#include "storage/store/row_files.h"
+#include "storage/store/extents/row_files.h"
+#include "storage/store/guards/key_order.h"
+#include "storage/store/guards/manifest.h"
+#include "storage/store/guards/memory_overlay.h"
 
 namespace storage {
 namespace {

@@ -18,17 +18,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/unsynced_logs.h"
+#include "runtime/world/unsynced_logs.h"
 #include "storage/ids.h"
 #include "storage/store/apply_batch.h"
-#include "storage/store/damage.h"
-#include "storage/store/dead_stretches.h"
-#include "storage/store/manifest_twins.h"
+#include "storage/store/guards/damage.h"
+#include "storage/store/guards/manifest_twins.h"
+#include "storage/store/guards/write_chain.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/row_file_options.h"
+#include "storage/store/scans/dead_stretches.h"
 #include "storage/store/stored_key.h"
 #include "storage/store/view.h"
-#include "storage/store/write_chain.h"
 
 namespace leveldb {
 class Cache;

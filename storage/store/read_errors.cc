@@ -11,7 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "storage/log/write_ahead_log.h"
 #include "storage/store/database.h"
-#include "storage/store/file_opener.h"
+#include "storage/store/extents/file_opener.h"
 
 namespace storage {
 namespace {

@@ -8,7 +8,7 @@
 #include <chrono>
 #include <cstddef>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace storage {
 

@@ -7,20 +7,20 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/backoff.h"
-#include "runtime/blocking.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
-#include "runtime/world.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "storage/store/database.h"
-#include "storage/store/generation.h"
-#include "storage/store/manifest.h"
-#include "storage/store/range_work.h"
+#include "storage/store/guards/generation.h"
+#include "storage/store/guards/manifest.h"
 #include "storage/store/read_errors.h"
 #include "storage/store/stored_groups.h"
+#include "storage/store/upkeep/range_work.h"
 
 namespace storage {
 namespace {

@@ -39,17 +39,17 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/event.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/row_file_options.h"
 #include "storage/store/stored_key.h"
+#include "storage/store/upkeep/work_step.h"
 #include "storage/store/view.h"
-#include "storage/store/work_step.h"
 
 namespace leveldb {
 class Cache;

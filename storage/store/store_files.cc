@@ -4,19 +4,19 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/blocking.h"
-#include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "storage/features.h"
 #include "storage/store/database.h"
-#include "storage/store/file_rows.h"
-#include "storage/store/fold.h"
-#include "storage/store/row_files.h"
+#include "storage/store/extents/file_rows.h"
+#include "storage/store/extents/row_files.h"
 #include "storage/store/store.h"
+#include "storage/store/upkeep/fold.h"
 
 namespace storage {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace storage {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
 #include "storage/key_encoding.h"

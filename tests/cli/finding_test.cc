@@ -5,7 +5,7 @@
 
 #include "absl/status/status.h"
 #include "cli/paper/step.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace cli {
 namespace {

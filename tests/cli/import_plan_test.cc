@@ -14,7 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "cli/import/sheet.h"
-#include "sql/types/modifier.h"
+#include "sql/engine/types/modifier.h"
 
 namespace cli {
 namespace {

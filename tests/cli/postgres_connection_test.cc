@@ -10,9 +10,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/client_listener.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/runtime/real/test_world.h"
 #include "workload/sql/sql_trouble.h"
 

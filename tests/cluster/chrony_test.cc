@@ -12,13 +12,13 @@
 #include <vector>
 
 #include "bench/processes/chrony_pair.h"
-#include "runtime/clocks.h"
-#include "runtime/datagrams.h"
-#include "runtime/deadline.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/real_world.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/datagrams.h"
 #include "truetime/chrony_source.h"
 #include "truetime/truetime.h"
 

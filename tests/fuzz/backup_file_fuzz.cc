@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
-#include "sql/backup/file_format.h"
+#include "runtime/base/check.h"
+#include "sql/services/backup/file_format.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace sql::backup {

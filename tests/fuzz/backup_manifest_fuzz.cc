@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "runtime/object_store.h"
+#include "runtime/base/check.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
-#include "sql/backup/archive.h"
-#include "sql/backup/chain.h"
-#include "sql/backup/file_format.h"
-#include "sql/backup/pieces.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/object_store.h"
+#include "sql/services/backup/archive.h"
+#include "sql/services/backup/chain.h"
+#include "sql/services/backup/file_format.h"
+#include "sql/services/backup/pieces.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace sql::backup {

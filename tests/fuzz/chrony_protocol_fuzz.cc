@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "truetime/chrony_protocol.h"
 
 namespace {

@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "sql/roles/scram.h"
-#include "sql/wire/client_messages.h"
-#include "sql/wire/message_buffer.h"
-#include "sql/wire/startup.h"
+#include "runtime/base/check.h"
+#include "sql/engine/roles/scram.h"
+#include "sql/engine/wire/client_messages.h"
+#include "sql/engine/wire/message_buffer.h"
+#include "sql/engine/wire/startup.h"
 
 namespace {
 

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
-#include "sql/catalog/catalog.h"
-#include "sql/rows/block_decoder.h"
-#include "sql/rows/row_codec.h"
-#include "sql/rows/sql_cutter.h"
-#include "sql/types/format.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/rows/block_decoder.h"
+#include "sql/engine/rows/row_codec.h"
+#include "sql/engine/rows/sql_cutter.h"
+#include "sql/engine/types/format.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/storage/row_file_rig.h"
 

@@ -5,12 +5,12 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/pacer.h"
-#include "runtime/task.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/internal_error.h"
+#include "runtime/base/check.h"
+#include "runtime/tasks/pacer.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/internal_error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

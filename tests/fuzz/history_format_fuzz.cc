@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "workload/checker/check.h"
 #include "workload/checker/history_format.h"
 #include "workload/checker/report.h"

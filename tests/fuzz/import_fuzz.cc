@@ -6,8 +6,8 @@
 
 #include "cli/import/import_plan.h"
 #include "cli/import/sheet.h"
-#include "runtime/check.h"
-#include "sql/types/format.h"
+#include "runtime/base/check.h"
+#include "sql/engine/types/format.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace cli {

@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/key_encoding.h"
 #include "storage/store/stored_key.h"
 

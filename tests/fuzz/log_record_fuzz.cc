@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/crc32c.h"
 #include "storage/log/log_format.h"
 #include "storage/log/log_index.h"

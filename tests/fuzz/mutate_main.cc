@@ -14,8 +14,8 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace {

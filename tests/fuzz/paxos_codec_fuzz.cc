@@ -7,7 +7,7 @@
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
 #include "paxos/records.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace paxos {
 namespace {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/relay/envelope.h"
-#include "sql/exec/scan/scan_program.h"
-#include "sql/rows/sql_cutter.h"
+#include "sql/engine/exec/scan/scan_program.h"
+#include "sql/engine/rows/sql_cutter.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/storage/row_file_rig.h"
 #include "txn/calls/packed_rows.h"

@@ -4,10 +4,10 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/check.h"
-#include "sql/catalog/catalog.h"
-#include "sql/catalog/records/catalog_records.h"
-#include "sql/rows/row_codec.h"
+#include "runtime/base/check.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/catalog/records/catalog_records.h"
+#include "sql/engine/rows/row_codec.h"
 
 namespace {
 

@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
-#include "sql/rows/sql_cutter.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "sql/engine/rows/sql_cutter.h"
 #include "tests/fuzz/fuzz_target.h"
 #include "tests/storage/row_file_rig.h"
 

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "txn/shard/commands.h"
 #include "txn/shard/outcome_records.h"
 #include "txn/shard/shard_records.h"

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
-#include "storage/store/snapshot_chunk.h"
+#include "storage/store/snapshots/snapshot_chunk.h"
 #include "storage/store/stored_key.h"
 
 namespace {

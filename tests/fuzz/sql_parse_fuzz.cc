@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/check.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
+#include "runtime/base/check.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text(data, data + size);

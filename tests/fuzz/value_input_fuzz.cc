@@ -9,12 +9,12 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/escaping.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/internal_error.h"
-#include "sql/types/type.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/internal_error.h"
+#include "sql/engine/types/type.h"
 #include "tests/fuzz/fuzz_target.h"
 
 namespace sql {

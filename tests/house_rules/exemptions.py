@@ -13,9 +13,9 @@ class Exemption(NamedTuple):
 
 
 EXEMPTIONS: List[Exemption] = [
-    Exemption("runtime/blocking.h", {"thread"}, "work that takes long lets other threads go first"),
+    Exemption("runtime/world/blocking.h", {"thread"}, "work that takes long lets other threads go first"),
     Exemption(
-        "runtime/metrics.cc",
+        "runtime/metrics/metrics.cc",
         {"lock"},
         "metrics are made from any loop; the lock guards their registry only",
     ),
@@ -30,7 +30,7 @@ EXEMPTIONS: List[Exemption] = [
         "a view on any thread takes LevelDB's snapshot and the list of files in one step",
     ),
     Exemption(
-        "runtime/random.h",
+        "runtime/base/random.h",
         {"randomness"},
         "an engine that is all seed; the seed comes from the World",
     ),
@@ -39,13 +39,13 @@ EXEMPTIONS: List[Exemption] = [
         {"randomness"},
         "users ask for secrets, which no seed may predict; no scenario calls these functions",
     ),
-    Exemption("runtime/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
+    Exemption("runtime/base/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
     Exemption(
         "tests/cluster/failing_disk.cc",
         {"environment", "file"},
         "replaces the system calls below the World of a real node",
     ),
-    Exemption("runtime/task.h", {"detached-task"}, "where Task and its promise are made"),
+    Exemption("runtime/tasks/task.h", {"detached-task"}, "where Task and its promise are made"),
     Exemption(
         "truetime/kernel/contradiction_detector.h",
         {"kernel"},
@@ -116,7 +116,7 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/commands/changes_command.cc", {"sleep"}, "pauses before it connects again"),
     Exemption("cli/migrate/side.cc", {"sleep", "thread"}, "pauses between polls of two servers"),
     Exemption("cli/reference/generate_command.cc", {"file"}, "writes the manual pages"),
-    Exemption("sql/types/time/zone_list.cc", {"environment", "file"}, "lists the time zones"),
+    Exemption("sql/engine/types/time/zone_list.cc", {"environment", "file"}, "lists the time zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
     Exemption("cli/commands/launcher.cc", {"file", "thread"}, "builds and starts another program"),
     Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),

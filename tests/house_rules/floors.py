@@ -11,19 +11,23 @@ STRANGERS = [("runtime/real", "runtime/simulated"), ("server", "workload/keys"),
 
 # The subfolders (rooms) of each floor, lowest first.
 ROOMS = {
+    "runtime": ["base", "tasks", "levels", "metrics", "world"],
     "runtime/real": ["threads", "process", "files", "tls", "sockets", "network", "objects"],
     "storage": ["log", "files", "store", "repair"],
+    "storage/store": ["guards", "extents", "scans", "upkeep", "snapshots"],
+    "txn/gateway": ["writes", "snapshots", "shortcuts", "read_write"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
     "cluster": ["directory", "loops", "levels", "founding", "recovery"],
-    "sql/types": ["text", "numbers", "time", "json", "containers"],
-    "sql/catalog": ["records", "leases"],
-    "sql/define": ["placements", "routines", "rights", "tables"],
-    "sql/expression": ["batches", "patterns", "vectors", "terms", "casts", "functions", "json",
+    "sql/engine/types": ["text", "numbers", "time", "json", "containers"],
+    "sql/engine/syntax": ["trees", "scanning", "conversion"],
+    "sql/engine/catalog": ["objects", "layout", "rights", "builtins", "records", "leases"],
+    "sql/engine/define": ["placements", "routines", "rights", "tables"],
+    "sql/engine/expression": ["batches", "patterns", "vectors", "terms", "casts", "functions", "json",
                        "resolver"],
-    "sql/plan": ["bind", "optimize", "write"],
-    "sql/exec": ["spill", "scan", "join", "group", "write"],
-    "sql/frame": ["results", "settings", "shared", "transaction"],
-    "sql/commands": ["copy", "cursors", "plpgsql", "interpreter"],
+    "sql/engine/plan": ["trees", "conditions", "estimates", "bind", "optimize", "explain", "write"],
+    "sql/engine/exec": ["spill", "scan", "join", "group", "write"],
+    "sql/engine/frame": ["results", "settings", "shared", "transaction"],
+    "sql/engine/commands": ["copy", "cursors", "plpgsql", "interpreter"],
     "sql/extensions": ["geometry", "cube", "spatial", "ltree", "intarray", "hstore", "citext",
                        "search", "trigrams", "fuzzystrmatch", "vectors", "xml", "pgcrypto", "uuid",
                        "tablefunc", "triggers", "small"],
@@ -70,7 +74,7 @@ LIBRARY_HOMES = [
 # Further floors that may include one header. World::files() returns a leveldb::Env, so code that
 # reads files needs that interface.
 HEADER_HOMES = {
-    "leveldb/env.h": {"runtime", "truetime", "sql/audit", "sql/commands"},
+    "leveldb/env.h": {"runtime", "truetime", "sql/services/audit", "sql/engine/commands"},
     "leveldb/status.h": {"truetime"},
 }
 
@@ -144,9 +148,12 @@ def check_floors(source: Source, floors: Sequence[str]) -> Iterator[Violation]:
 
 
 def check_rooms(source: Source) -> Iterator[Violation]:
-    """A room includes no room of its floor that is above it."""
-    floor = floor_of(source.path, list(ROOMS))
-    rooms = [f"{floor}/{room}" for room in ROOMS[floor]] if floor else []
+    """A room includes no room of the same folder that is above it. Rooms may have rooms."""
+    for folder, names in ROOMS.items():
+        yield from _check_order(source, [f"{folder}/{name}" for name in names])
+
+
+def _check_order(source: Source, rooms: Sequence[str]) -> Iterator[Violation]:
     own = floor_of(source.path, rooms)
     if own is None:
         return
@@ -177,7 +184,7 @@ def check_level_readers(source: Source) -> Iterator[Violation]:
     if not source.path.startswith(("txn/shard/", "txn/kernel/", "paxos/kernel/")):
         return
     for include in source.includes:
-        if include.path == "runtime/cluster_level.h":
+        if include.path == "runtime/levels/cluster_level.h":
             yield Violation(
                 source.path,
                 include.line,

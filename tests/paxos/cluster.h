@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "paxos/host.h"
-#include "runtime/deadline.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "truetime/truetime.h"
 
 namespace paxos {

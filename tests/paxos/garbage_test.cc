@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
+#include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 
 namespace paxos {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "paxos/host.h"
-#include "runtime/cluster_level.h"
+#include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"

@@ -12,8 +12,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/host.h"
-#include "runtime/cluster_level.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "storage/store/generation.h"
+#include "storage/store/guards/generation.h"
 #include "tests/paxos/cluster.h"
 #include "tests/trials.h"
 

@@ -7,7 +7,7 @@
 #include "paxos/calls.h"
 #include "paxos/errors.h"
 #include "paxos/paxos.pb.h"
-#include "runtime/when.h"
+#include "runtime/tasks/when.h"
 #include "storage/store/database.h"
 #include "tests/paxos/cluster.h"
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "paxos/codec.h"
 #include "paxos/paxos.pb.h"
-#include "runtime/cluster_level.h"
+#include "runtime/levels/cluster_level.h"
 #include "tests/paxos/cluster.h"
 
 namespace paxos {

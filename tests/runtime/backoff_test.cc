@@ -1,12 +1,12 @@
 // Tests the pauses between retries.
-#include "runtime/backoff.h"
+#include "runtime/base/backoff.h"
 
 #include <gtest/gtest.h>
 
 #include <chrono>
 
-#include "runtime/random.h"
-#include "runtime/time.h"
+#include "runtime/base/random.h"
+#include "runtime/base/time.h"
 
 namespace runtime {
 

@@ -8,11 +8,11 @@
 #include <map>
 #include <string>
 
-#include "runtime/deadline.h"
-#include "runtime/event.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace runtime {

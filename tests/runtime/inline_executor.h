@@ -5,7 +5,7 @@
 #include <deque>
 #include <utility>
 
-#include "runtime/executor.h"
+#include "runtime/tasks/executor.h"
 
 namespace runtime {
 

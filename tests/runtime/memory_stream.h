@@ -10,11 +10,11 @@
 #include <string>
 #include <utility>
 
-#include "runtime/byte_stream.h"
-#include "runtime/channel.h"
-#include "runtime/check.h"
-#include "runtime/event.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/channel.h"
+#include "runtime/tasks/event.h"
+#include "runtime/world/byte_stream.h"
 
 namespace runtime {
 

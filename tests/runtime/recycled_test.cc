@@ -1,5 +1,5 @@
 // Recycled memory, and tasks that have no frame.
-#include "runtime/recycled.h"
+#include "runtime/base/recycled.h"
 
 #include <gtest/gtest.h>
 
@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/done.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/done.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace runtime {

@@ -1,11 +1,11 @@
 // Tests the levels that releases read, and the check before a new format is used.
-#include "runtime/release.h"
+#include "runtime/levels/release.h"
 
 #include <gtest/gtest.h>
 
-#include "runtime/cluster_level.h"
-#include "sql/check/features.h"
-#include "sql/jobs/features.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/jobs/features.h"
+#include "sql/services/check/features.h"
 
 namespace runtime {
 namespace {

@@ -1,5 +1,5 @@
 // Task, TaskScope, cancellation, deadlines: how coroutines run, wait, end and are stopped.
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,14 +9,14 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/deadline.h"
-#include "runtime/done.h"
-#include "runtime/event.h"
-#include "runtime/one_shot.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
-#include "runtime/when.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/done.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/one_shot.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/tasks/when.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace runtime {

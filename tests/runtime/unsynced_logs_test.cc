@@ -1,5 +1,5 @@
 // Tests which data UnsyncedLogs writes, and when. simulated/disk_test.cc covers crashes.
-#include "runtime/unsynced_logs.h"
+#include "runtime/world/unsynced_logs.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -6,12 +6,12 @@
 #include <sstream>
 #include <type_traits>
 
-#include "runtime/format.h"
-#include "runtime/log.h"
-#include "runtime/metrics.h"
-#include "runtime/random.h"
-#include "runtime/strong_id.h"
-#include "runtime/time.h"
+#include "runtime/base/format.h"
+#include "runtime/base/random.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/metrics.h"
 
 namespace runtime {
 namespace {

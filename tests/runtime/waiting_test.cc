@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/channel.h"
-#include "runtime/event.h"
-#include "runtime/one_shot.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/channel.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/one_shot.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace runtime {

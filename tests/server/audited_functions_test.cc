@@ -7,9 +7,9 @@
 #include <string>
 
 #include "server/node_builtins.h"
-#include "sql/audit/auditing.h"
-#include "sql/expression/function_library.h"
-#include "sql/expression/functions/function_rights.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/expression/functions/function_rights.h"
+#include "sql/services/audit/auditing.h"
 
 namespace server {
 namespace {

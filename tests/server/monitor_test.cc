@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "server/monitor/figures.h"
 #include "server/monitor/history.h"
 

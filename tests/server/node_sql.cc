@@ -6,7 +6,7 @@
 #include <optional>
 #include <utility>
 
-#include "sql/session/session.h"
+#include "sql/engine/session/session.h"
 #include "tests/server/simulated_node.h"
 
 namespace server {

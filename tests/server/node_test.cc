@@ -9,10 +9,10 @@
 #include "cluster/calls.h"
 #include "cluster/levels/finalize.h"
 #include "paxos/group.h"
-#include "runtime/cluster_level.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "server/sharding/shard_functions.h"
-#include "sql/session/session.h"
+#include "sql/engine/session/session.h"
 #include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"
 

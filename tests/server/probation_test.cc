@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/walk_seeds.h"
 
 namespace server {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/log.h"
-#include "sql/syntax/statement_shape.h"
+#include "runtime/metrics/log.h"
+#include "sql/engine/syntax/scanning/statement_shape.h"
 
 namespace server {
 namespace {

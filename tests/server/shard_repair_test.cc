@@ -10,11 +10,11 @@
 #include <optional>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/simulated/simulated_env.h"
 #include "storage/coding.h"
 #include "storage/repair/generation_writer.h"
-#include "storage/store/generation.h"
+#include "storage/store/guards/generation.h"
 #include "storage/store/stored_key.h"
 #include "txn/shard/shard_records.h"
 

@@ -4,9 +4,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/founding/arrival.h"
-#include "runtime/addressee.h"
-#include "runtime/blocking.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/addressee.h"
+#include "runtime/world/blocking.h"
 #include "tests/txn/wide_source.h"
 
 namespace server {

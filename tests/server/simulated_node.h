@@ -7,9 +7,9 @@
 #include <memory>
 #include <string>
 
-#include "runtime/release.h"
+#include "runtime/levels/release.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "server/node.h"
 
 namespace server {

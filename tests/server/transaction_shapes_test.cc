@@ -10,7 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "server/monitor/statements_reply.h"
-#include "sql/frame/shared/statement_counts.h"
+#include "sql/engine/frame/shared/statement_counts.h"
 #include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"
 

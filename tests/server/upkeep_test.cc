@@ -14,7 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/simulated/simulated_disk.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "storage/work_reserve.h"
 #include "tests/server/node_sql.h"
 #include "tests/server/simulated_node.h"

@@ -10,7 +10,7 @@
 #include "cluster/directory/chunked_map.h"
 #include "cluster/directory/directory_journal.h"
 #include "cluster/directory/neighbours.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace cluster {
 namespace {

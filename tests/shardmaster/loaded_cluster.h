@@ -9,7 +9,7 @@
 #include <map>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/order.h"
 #include "shardmaster/kernel/picture.h"
 #include "shardmaster/node_meter.h"

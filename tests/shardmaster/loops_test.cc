@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
 

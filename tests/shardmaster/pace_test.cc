@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
 #include "tests/walk_seeds.h"

@@ -12,7 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/by_hand.h"
 #include "shardmaster/kernel/decide.h"
 #include "shardmaster/kernel/placement_request.h"

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "shardmaster/kernel/decide.h"
 #include "tests/shardmaster/followed_picture.h"
 #include "tests/shardmaster/loaded_cluster.h"

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "storage/store/key_order.h"
+#include "storage/store/guards/key_order.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/run_on.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/session/session.h"
-#include "sql/types/error.h"
+#include "runtime/tasks/run_on.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/session/session.h"
+#include "sql/engine/types/error.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {

@@ -14,14 +14,14 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/check.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/frame/cluster_frame.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/session/session.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/session/session.h"
 
 namespace simulation {
 namespace {

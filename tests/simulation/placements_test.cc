@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {

@@ -13,7 +13,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/simulated/trace.h"
-#include "sql/exec/scan/batch_pass.h"
+#include "sql/engine/exec/scan/batch_pass.h"
 #include "tests/simulation/zoned_cluster.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"

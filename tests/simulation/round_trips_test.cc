@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "sql/catalog/leases/schema_lease.h"
-#include "sql/coordination/sequences.h"
+#include "sql/engine/catalog/leases/schema_lease.h"
+#include "sql/engine/coordination/sequences.h"
 #include "tests/simulation/zoned_cluster.h"
 
 namespace simulation {
@@ -238,7 +238,7 @@ TEST_F(RoundTrips, NobodySeesAnAdvisoryLockAfterItsRelease) {
   EXPECT_EQ(zones_.Ask(2, "SET lock_timeout = '5s'; SELECT 1 FROM pg_advisory_xact_lock(1)"), "1");
 }
 
-// --- Reads for many rows (sql/exec/read_ahead.h) ---
+// --- Reads for many rows (sql/engine/exec/read_ahead.h) ---
 
 // User i has the posts i, 2000 + i and 4000 + i, and each post has one note with the same id.
 class TripsForManyRows : public RoundTrips {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "sql/types/internal_error.h"
+#include "sql/engine/types/internal_error.h"
 
 namespace sql {
 namespace {

@@ -14,9 +14,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "runtime/random.h"
-#include "storage/store/dead_stretches.h"
-#include "storage/store/key_order.h"
+#include "runtime/base/random.h"
+#include "storage/store/guards/key_order.h"
+#include "storage/store/scans/dead_stretches.h"
 #include "storage/store/stored_key.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"

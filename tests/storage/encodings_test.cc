@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "storage/coding.h"
 #include "storage/crc32c.h"
+#include "storage/store/guards/write_chain.h"
 #include "storage/store/stored_key.h"
-#include "storage/store/write_chain.h"
 
 namespace storage {
 namespace {

@@ -17,7 +17,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace storage {
 namespace {

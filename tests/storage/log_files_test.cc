@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/run_on.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/log/log_store.h"
 #include "tests/runtime/real/test_world.h"
 

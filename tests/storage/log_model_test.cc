@@ -11,8 +11,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/storage/log_rig.h"
 #include "tests/trials.h"
 

@@ -10,12 +10,12 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/check.h"
-#include "runtime/metrics.h"
+#include "runtime/base/check.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/node_world.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/log/log_store.h"
 
 namespace storage {

@@ -1,6 +1,6 @@
 // Tests that a snapshot copies a range exactly between simulated machines, despite crashes and
 // repeated, corrupt or foreign chunks (PX-SNAPSHOT).
-#include "storage/store/range_snapshot.h"
+#include "storage/store/snapshots/range_snapshot.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "storage/store/snapshot_chunk.h"
+#include "runtime/base/random.h"
+#include "storage/store/snapshots/snapshot_chunk.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/trials.h"

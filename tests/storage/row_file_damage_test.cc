@@ -1,7 +1,7 @@
 // Tests that a row file with wrong bytes gives DATA_LOSS, also if its checksums are right.
 #include <gtest/gtest.h>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "storage/files/row_file.h"
 #include "tests/storage/row_file_rig.h"
 #include "tests/trials.h"

@@ -11,7 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "storage/files/key_filter.h"
 #include "tests/storage/row_file_rig.h"
 #include "tests/trials.h"

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "storage/files/row_file_builder.h"
-#include "storage/store/extent_set.h"
-#include "storage/store/range_scan.h"
-#include "storage/store/version_scan.h"
+#include "storage/store/extents/extent_set.h"
+#include "storage/store/scans/range_scan.h"
+#include "storage/store/scans/version_scan.h"
 
 namespace storage {
 namespace {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
-#include "runtime/time.h"
+#include "runtime/base/random.h"
+#include "runtime/base/time.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/row_file_options.h"
 #include "storage/store/view.h"

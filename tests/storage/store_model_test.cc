@@ -10,8 +10,8 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/storage/row_model.h"
 #include "tests/storage/store_rig.h"
 #include "tests/walk_seeds.h"

@@ -1,5 +1,5 @@
 // Pages of versions end within one key's history, and among keys that have not changed.
-#include "storage/store/version_scan.h"
+#include "storage/store/scans/version_scan.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 
 #include <cmath>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/truetime/chrony_packets.h"
 
 namespace truetime {

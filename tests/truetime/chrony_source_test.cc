@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/task_scope.h"
-#include "runtime/when.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/tasks/when.h"
 #include "tests/truetime/chrony_packets.h"
 #include "tests/truetime/fake_world.h"
 #include "truetime/kernel/interval_clock.h"

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace truetime {
 namespace {

@@ -9,14 +9,14 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/check.h"
-#include "runtime/clocks.h"
-#include "runtime/datagrams.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/metrics.h"
-#include "runtime/random.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "runtime/metrics/log.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/datagrams.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace truetime {

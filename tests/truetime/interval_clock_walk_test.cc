@@ -2,7 +2,7 @@
 // also TT-CONTAINS unless a reading has violated its bound.
 #include <gtest/gtest.h>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "truetime/kernel/interval_clock.h"
 
 namespace truetime {

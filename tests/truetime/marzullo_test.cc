@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace truetime {
 namespace {

@@ -8,9 +8,9 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/clocks.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/clocks.h"
 #include "truetime/fixed_source.h"
 #include "truetime/truetime.h"
 

@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/truetime/fake_world.h"
 #include "truetime/fixed_source.h"
 

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "storage/store/key_order.h"
+#include "storage/store/guards/key_order.h"
 #include "storage/store/store.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/gateway/read_only.h"

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/leader/shard.h"
 

@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/deadline.h"
 #include "tests/txn/transaction_cluster.h"
-#include "txn/gateway/enclosure.h"
+#include "txn/gateway/read_write/enclosure.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/leader/shard.h"
 

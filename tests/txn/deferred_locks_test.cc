@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
+#include "runtime/base/random.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/call_counter.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"

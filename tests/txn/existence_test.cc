@@ -1,7 +1,7 @@
 // Existence locks on rows whose commit is acknowledged, and not yet applied (TX-EXISTS).
 #include <gtest/gtest.h>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "tests/txn/protocol_fixture.h"
 
 namespace txn {

@@ -5,9 +5,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/event.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/gateway/session_errors.h"
 

@@ -11,8 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
-#include "runtime/cluster_level.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/leader/shard.h"
 

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "storage/store/guards/key_order.h"
 #include "storage/store/key_list.h"
-#include "storage/store/key_order.h"
 #include "tests/storage/store_rig.h"
 #include "txn/kernel/lock.h"
 #include "txn/shard/coarse_keys.h"

@@ -10,8 +10,8 @@
 #include "gmock/gmock.h"
 #include "gtest/gtest.h"
 #include "paxos/group.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "runtime/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/leader/shard.h"
 

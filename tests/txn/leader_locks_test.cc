@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace txn {

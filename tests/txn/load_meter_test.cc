@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_format.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace txn {
 namespace {

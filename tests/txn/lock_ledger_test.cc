@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "txn/calls/shard_map.h"
-#include "txn/gateway/nearest.h"
+#include "txn/gateway/snapshots/nearest.h"
 
 namespace txn {
 namespace {

@@ -12,9 +12,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/simulated/trace.h"
-#include "runtime/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"
 #include "txn/leader/replica_reads.h"

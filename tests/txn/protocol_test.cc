@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/protocol_fixture.h"
 #include "txn/calls/call_parts.h"
 #include "txn/leader/shard.h"

@@ -1,5 +1,5 @@
 // Tests the order, the limits, the position and the parallel pages of the range reader.
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace txn {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "paxos/group.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "txn/calls/call_parts.h"
 
 namespace txn {

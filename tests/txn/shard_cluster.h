@@ -13,7 +13,7 @@
 
 #include "paxos/host.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "truetime/truetime.h"
 #include "txn/shard/shard_machine.h"
 

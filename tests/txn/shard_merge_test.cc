@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "storage/store/range_snapshot.h"
+#include "storage/store/snapshots/range_snapshot.h"
 #include "tests/txn/shard_cluster.h"
 
 namespace txn::merging {

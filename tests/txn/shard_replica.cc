@@ -6,7 +6,7 @@
 
 #include "absl/strings/escaping.h"
 #include "paxos/records.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace txn {
 ShardReplica::ShardReplica(uint64_t seed, ShardDescriptor founding, size_t recent_outcomes_max)

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "runtime/status_macros.h"
 #include "tests/txn/shard_calls.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"

@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/first_error.h"
-#include "txn/gateway/page_spreader.h"
+#include "txn/gateway/snapshots/page_spreader.h"
 
 namespace txn {
 namespace {

@@ -2,9 +2,9 @@
 
 #include <vector>
 
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
+#include "runtime/base/check.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/wide_source.h"
 
 namespace txn {

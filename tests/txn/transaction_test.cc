@@ -4,9 +4,9 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "tests/txn/transaction_cluster.h"
 #include "txn/gateway/session_errors.h"
 #include "txn/gateway/timeline.h"

@@ -10,8 +10,8 @@
 #include "paxos/store_rescue.h"
 #include "runtime/simulated/simulated_env.h"
 #include "storage/repair/generation_writer.h"
-#include "storage/store/generation.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/generation.h"
+#include "storage/store/guards/whole_file.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"
 

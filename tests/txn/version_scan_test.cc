@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "paxos/group.h"
-#include "runtime/status_macros.h"
-#include "storage/store/key_order.h"
+#include "runtime/base/status_macros.h"
+#include "storage/store/guards/key_order.h"
 #include "tests/txn/transaction_cluster.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace txn {
 namespace {

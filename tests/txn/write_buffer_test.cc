@@ -1,6 +1,6 @@
 // Tests WriteBuffer and PageMaker with examples, and with random walks against a naive model. Set
 // ISOCHRON_WALK_SEEDS=FROM-TO to run more seeds.
-#include "txn/gateway/write_buffer.h"
+#include "txn/gateway/writes/write_buffer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,10 +8,10 @@
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
-#include "txn/gateway/page_maker.h"
+#include "txn/gateway/writes/page_maker.h"
 
 namespace txn {
 namespace {

@@ -29,8 +29,8 @@
 #include <set>
 #include <utility>
 
-#include "runtime/network.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/world/network.h"
 #include "truetime/interval.h"
 #include "truetime/kernel/clock_function.h"
 

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/format.h"
+#include "runtime/base/check.h"
+#include "runtime/base/format.h"
 #include "truetime/kernel/leap_smear.h"
 
 namespace truetime {

@@ -10,7 +10,7 @@
 #include "runtime/admission/account.h"
 #include "runtime/admission/kernel/priority.h"
 #include "runtime/admission/kernel/shares.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace txn::wire {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 
 namespace txn::wire {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/kernel/ballot.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "txn/calls/packed_rows.h"
 #include "txn/calls/read_rows.h"
 #include "txn/kernel/lock.h"

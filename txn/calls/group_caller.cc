@@ -3,10 +3,10 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
-#include "runtime/experiments.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 
 namespace txn {
 

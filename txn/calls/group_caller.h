@@ -22,10 +22,10 @@
 #include <utility>
 
 #include "absl/status/statusor.h"
-#include "runtime/backoff.h"
-#include "runtime/executor.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/world.h"
 #include "storage/ids.h"
 #include "txn/calls/calls.h"
 #include "txn/calls/leader_watch.h"

@@ -15,10 +15,10 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/cancel_scope.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
-#include "runtime/world.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/world.h"
 #include "storage/ids.h"
 #include "txn/calls/shard_map.h"
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <utility>
 
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/interrupt.h"
 #include "storage/files/row_block.h"
 #include "txn/kernel/row_cache.h"
 

@@ -13,8 +13,8 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
-#include "runtime/executor.h"
-#include "storage/store/range_scan.h"
+#include "runtime/tasks/executor.h"
+#include "storage/store/scans/range_scan.h"
 #include "txn/calls/row_program.h"
 
 namespace txn {

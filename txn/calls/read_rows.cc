@@ -4,9 +4,9 @@
 #include <iterator>
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/executor.h"
 #include "txn/calls/program_page.h"
 #include "txn/shard/shard_machine.h"
 

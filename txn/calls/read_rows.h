@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/blocking.h"
-#include "runtime/task.h"
-#include "storage/store/version_scan.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/blocking.h"
+#include "storage/store/scans/version_scan.h"
 #include "storage/store/view.h"
 #include "txn/calls/row_program.h"
 #include "txn/kernel/rows.h"

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/executor.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/strong_id.h"
-#include "runtime/task.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/executor.h"
 #include "txn/calls/calls.h"
 
 namespace txn {

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/network.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
 #include "txn/service.pb.h"
 
 namespace txn {

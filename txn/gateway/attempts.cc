@@ -6,10 +6,10 @@
 
 #include "absl/strings/cord.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/backoff.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/world.h"
 #include "txn/gateway/gateway_core.h"
 
 namespace txn {

@@ -17,7 +17,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/gateway.h"
 
 namespace txn {

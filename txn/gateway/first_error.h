@@ -2,7 +2,7 @@
 //
 //   CO_RETURN_IF_ERROR(co_await AllOrFirstError(std::move(tasks)));
 //
-// As with runtime/when.h, no task is still running when it returns.
+// As with runtime/tasks/when.h, no task is still running when it returns.
 #ifndef TXN_GATEWAY_FIRST_ERROR_H_
 #define TXN_GATEWAY_FIRST_ERROR_H_
 
@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/executor.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace txn {
 

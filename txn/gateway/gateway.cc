@@ -4,13 +4,13 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "txn/gateway/attempts.h"
 #include "txn/gateway/gateway_core.h"
-#include "txn/gateway/newest_nearby.h"
-#include "txn/gateway/read_write.h"
+#include "txn/gateway/read_write/read_write.h"
 #include "txn/gateway/session_errors.h"
-#include "txn/gateway/snapshot_reads.h"
+#include "txn/gateway/snapshots/newest_nearby.h"
+#include "txn/gateway/snapshots/snapshot_reads.h"
 
 namespace txn {
 

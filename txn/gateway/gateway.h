@@ -26,8 +26,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "storage/files/builder_options.h"
 #include "storage/ids.h"
 #include "txn/gateway/read_only.h"

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "paxos/kernel/ballot.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "txn/calls/shard_map.h"
 #include "txn/kernel/lock.h"

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
-#include "storage/store/version_scan.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "storage/store/scans/version_scan.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/transaction.h"
 

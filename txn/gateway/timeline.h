@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 
 namespace txn {

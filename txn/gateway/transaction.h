@@ -30,8 +30,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "txn/calls/row_program.h"
 #include "txn/gateway/read_point.h"

@@ -4,7 +4,7 @@
 #include <array>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "txn/kernel/key_head.h"
 
 namespace txn {

@@ -15,7 +15,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
 
 namespace txn {

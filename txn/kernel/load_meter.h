@@ -17,7 +17,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
 
 namespace txn {

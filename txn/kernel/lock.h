@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 #include "storage/key_range.h"
 #include "txn/kernel/lock_mode.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/transaction_id.h"
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/container/inlined_vector.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/kernel/transaction_id.h"

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 
 namespace txn {
 namespace {

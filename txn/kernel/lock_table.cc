@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace txn {
 

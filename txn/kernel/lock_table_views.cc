@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <map>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "txn/kernel/lock_table.h"
 
 namespace txn {

@@ -3,7 +3,7 @@
 #include <limits>
 
 #include "absl/hash/hash.h"
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 #include "txn/kernel/key_head.h"
 
 namespace txn {

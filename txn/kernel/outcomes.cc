@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace txn {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace txn {

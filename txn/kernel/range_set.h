@@ -8,7 +8,7 @@
 #include <map>
 #include <utility>
 
-#include "runtime/recycled.h"
+#include "runtime/base/recycled.h"
 #include "txn/kernel/lock.h"
 
 namespace txn {

@@ -17,7 +17,7 @@
 #include <optional>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/range_set.h"

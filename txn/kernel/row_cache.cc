@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "absl/container/inlined_vector.h"
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 
 namespace txn {
 namespace {

@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/store/view.h"
 #include "txn/kernel/cache_tree.h"
 #include "txn/kernel/lock.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "paxos/kernel/ballot.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "txn/calls/call_parts.h"
 #include "txn/kernel/lock.h"

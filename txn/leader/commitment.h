@@ -15,7 +15,7 @@
 #include "absl/status/statusor.h"
 #include "paxos/group.h"
 #include "paxos/signal.h"
-#include "runtime/event.h"
+#include "runtime/tasks/event.h"
 #include "truetime/interval.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/kernel/prepared_table.h"

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/experiments.h"
 #include "txn/calls/call_parts.h"
 #include "txn/leader/commitment.h"
 

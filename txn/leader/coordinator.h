@@ -31,8 +31,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "txn/leader/commit_calls.h"
 #include "txn/leader/outcome_sender.h"
 #include "txn/leader/participant.h"

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/format.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/experiments.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/commitment.h"
 #include "txn/leader/coordinator.h"

@@ -7,9 +7,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/experiments.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/world/experiments.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"
 #include "txn/features.h"

@@ -27,8 +27,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "txn/leader/leader_locks.h"
 #include "txn/leader/shard_context.h"
 #include "txn/service.pb.h"

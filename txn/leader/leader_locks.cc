@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/event.h"
-#include "runtime/executor.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/executor.h"
 #include "txn/shard/refusal.h"
 
 namespace txn {

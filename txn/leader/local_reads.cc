@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "runtime/experiments.h"
-#include "runtime/network.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/network.h"
 
 namespace txn {
 

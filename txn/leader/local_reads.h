@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
 #include "txn/leader/shard_context.h"
 

@@ -13,7 +13,7 @@
 
 #include "absl/status/statusor.h"
 #include "paxos/kernel/ballot.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "txn/calls/read_rows.h"
 #include "txn/kernel/lock.h"

@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/experiments.h"
 
 namespace txn {
 

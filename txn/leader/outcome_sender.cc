@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "runtime/executor.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
 #include "txn/calls/calls.h"
 #include "txn/shard/wire.h"
 

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "storage/ids.h"
 #include "txn/kernel/outcomes.h"
 #include "txn/leader/shard_context.h"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "runtime/experiments.h"
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
+#include "runtime/world/experiments.h"
 #include "txn/leader/participant.h"
 
 namespace txn {

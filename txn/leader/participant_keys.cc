@@ -4,10 +4,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"

@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/experiments.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 #include "txn/calls/calls.h"
 #include "txn/leader/participant.h"
 #include "txn/shard/errors.h"

@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 #include "txn/kernel/stamp.h"
 
 namespace txn {

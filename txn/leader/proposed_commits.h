@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "paxos/signal.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/store/view.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/prepared_table.h"

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "runtime/admission/account.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "txn/calls/bills.h"
 #include "txn/calls/call_parts.h"
 #include "txn/calls/calls.h"

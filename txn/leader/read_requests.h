@@ -4,7 +4,7 @@
 #define TXN_LEADER_READ_REQUESTS_H_
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/calls/row_program.h"
 #include "txn/leader/replica_reads.h"
 #include "txn/service.pb.h"

@@ -19,9 +19,9 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/strong_id.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "storage/store/view.h"
 #include "txn/calls/read_rows.h"

@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/errors.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "txn/shard/wire.h"
 
 namespace txn {

@@ -10,9 +10,9 @@
 
 #include <memory>
 
-#include "runtime/event.h"
-#include "runtime/task.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
+#include "runtime/tasks/task_scope.h"
 #include "txn/leader/coordinator.h"
 #include "txn/leader/participant.h"
 #include "txn/leader/reshaping.h"

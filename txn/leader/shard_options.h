@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
 #include "txn/calls/group_caller.h"
 #include "txn/calls/row_program.h"

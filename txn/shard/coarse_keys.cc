@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "absl/strings/string_view.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/key_encoding.h"
 #include "storage/store/key_list.h"
 #include "txn/kernel/lock.h"

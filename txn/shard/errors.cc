@@ -1,7 +1,7 @@
 #include "txn/shard/errors.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/shard/refusal.h"
 

@@ -1,6 +1,6 @@
 // HistoryBound: the oldest timestamp that a node's replicas must keep readable (TX-HOLD).
 //
-// Owner:       the node. Its HistoryKeeper (sql/history) sets it, and all its shards read it. They
+// Owner:       the node. Its HistoryKeeper (sql/engine/history) sets it, and all its shards read it. They
 //              collect nothing until it is first set.
 // Concurrency: any thread.
 #ifndef TXN_SHARD_HISTORY_BOUND_H_
@@ -10,7 +10,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace txn {
 

@@ -8,8 +8,8 @@
 #include <limits>
 #include <ranges>
 
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/store/key_list.h"
 #include "txn/journal.pb.h"
 #include "txn/kernel/lock.h"

@@ -18,10 +18,10 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "storage/key_range.h"
-#include "storage/store/version_scan.h"
+#include "storage/store/scans/version_scan.h"
 #include "storage/store/view.h"
 
 namespace txn {

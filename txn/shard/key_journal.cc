@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/store/key_list.h"
 #include "txn/kernel/lock.h"
 #include "txn/shard/coarse_keys.h"

@@ -21,7 +21,7 @@
 
 #include "absl/status/status.h"
 #include "paxos/state_machine.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "storage/store/apply_batch.h"
 #include "storage/store/store.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <limits>
 
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "storage/coding.h"
 #include "txn/shard/shard_records.h"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <memory>
 
-#include "runtime/blocking.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/blocking.h"
 #include "storage/files/file_index.h"
 #include "storage/files/row_file.h"
 #include "storage/files/row_file_builder.h"

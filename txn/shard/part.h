@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/coding.h"
 #include "storage/files/builder_options.h"
 #include "storage/key_range.h"

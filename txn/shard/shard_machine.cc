@@ -4,11 +4,11 @@
 #include <variant>
 
 #include "runtime/admission/throttle.h"
-#include "runtime/check.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/status_macros.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "truetime/truetime.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/shard/errors.h"

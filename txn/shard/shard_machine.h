@@ -25,7 +25,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/state_machine.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "storage/store/store.h"
 #include "txn/kernel/load_meter.h"
 #include "txn/kernel/prepared_table.h"

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/experiments.h"
-#include "runtime/threshold.h"
-#include "runtime/world.h"
+#include "runtime/base/check.h"
+#include "runtime/base/threshold.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/world.h"
 #include "txn/kernel/lock_conflict.h"
 #include "txn/kernel/stamp.h"
 #include "txn/shard/shard_machine.h"

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "storage/store/version_scan.h"
+#include "storage/store/scans/version_scan.h"
 #include "storage/store/view.h"
 #include "txn/kernel/lock.h"
 #include "txn/shard/journal_reader.h"

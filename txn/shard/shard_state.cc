@@ -6,10 +6,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/records.h"
-#include "runtime/check.h"
-#include "runtime/format.h"
-#include "runtime/status_macros.h"
-#include "runtime/threshold.h"
+#include "runtime/base/check.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "txn/kernel/stamp.h"
 #include "txn/shard/shard_records.h"
 

@@ -4,7 +4,7 @@
 #include <limits>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "txn/shard/part.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"

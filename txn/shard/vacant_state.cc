@@ -4,7 +4,7 @@
 #include <limits>
 #include <string>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/store/stored_key.h"
 #include "txn/shard/shard_records.h"
 #include "txn/shard/wire.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 
 namespace txn::wire {

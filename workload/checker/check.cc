@@ -5,7 +5,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "workload/checker/append_analysis.h"
 #include "workload/checker/cycles.h"
 #include "workload/checker/mixed_graph.h"

@@ -5,8 +5,8 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/json_text.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/json_text.h"
+#include "runtime/base/status_macros.h"
 #include "workload/checker/edn_reader.h"
 #include "workload/checker/event_decoder.h"
 #include "workload/checker/history_builder.h"

@@ -6,8 +6,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "runtime/json_text.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/json_text.h"
+#include "runtime/base/status_macros.h"
 
 namespace checker {
 namespace {

@@ -6,14 +6,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/executor.h"
-#include "runtime/experiments.h"
-#include "runtime/format.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "txn/gateway/gateway_core.h"
-#include "txn/gateway/range_reader.h"
-#include "txn/gateway/sorted_rows.h"
+#include "txn/gateway/snapshots/range_reader.h"
+#include "txn/gateway/writes/sorted_rows.h"
 
 namespace workload {
 namespace {

@@ -20,7 +20,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "txn/calls/shard_map.h"
 #include "txn/gateway/read_only.h"
 #include "txn/gateway/transaction.h"

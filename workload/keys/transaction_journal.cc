@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/format.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
 #include "workload/checker/report.h"
 
 namespace workload {

@@ -1,6 +1,6 @@
 #include "workload/keys/transaction_workload.h"
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "workload/keys/answers/varied_reads.h"
 #include "workload/keys/transactions/appends.h"
 #include "workload/keys/transactions/bank.h"

@@ -20,8 +20,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
 #include "txn/gateway/gateway.h"
 #include "workload/keys/key_space.h"
 #include "workload/keys/transaction_journal.h"

@@ -8,5 +8,5 @@ add_floor(
           administration/sql_migrations.cc administration/sql_rights.cc administration/sql_schema.cc
           script/expression.cc script/functions.cc script/script.cc script/value.cc
           tpcc/conditions.cc tpcc/draws.cc tpcc/mix.cc tpcc/population.cc tpcc/terminal.cc
-  FLOORS runtime sql/types workload/checker
+  FLOORS runtime sql/engine/types workload/checker
   PACKAGES absl::status absl::statusor absl::strings absl::str_format)

@@ -3,7 +3,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace workload {
 namespace {

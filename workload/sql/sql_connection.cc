@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace workload {
 

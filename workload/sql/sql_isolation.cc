@@ -1,6 +1,6 @@
 #include "workload/sql/sql_isolation.h"
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace workload {
 

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
 #include "workload/checker/history.h"
 #include "workload/sql/sql_connection.h"
 

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/executor.h"
-#include "runtime/format.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/format.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/types/error.h"
 
 namespace workload {
 

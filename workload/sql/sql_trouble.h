@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 
 namespace workload {

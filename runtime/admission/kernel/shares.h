@@ -17,8 +17,8 @@
 #include <utility>
 
 #include "runtime/admission/kernel/priority.h"
-#include "runtime/processor_time.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/metrics/processor_time.h"
 
 namespace runtime {
 

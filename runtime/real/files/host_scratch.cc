@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 

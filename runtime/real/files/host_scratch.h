@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/scratch.h"
+#include "runtime/world/scratch.h"
 
 namespace real {
 

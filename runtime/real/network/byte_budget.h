@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "runtime/real/threads/mutex.h"
 #include "runtime/real/threads/remote_waiter.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace real {
 

@@ -8,8 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/network.h"
 #include "runtime/real/network/network_metrics.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

@@ -6,8 +6,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/addressee.h"
 #include "runtime/real/tls/tls_errors.h"
+#include "runtime/world/addressee.h"
 
 namespace real {
 

@@ -19,13 +19,13 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/clocks.h"
 #include "runtime/real/network/network_metrics.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/threads/hand_over.h"
 #include "runtime/real/threads/outstanding.h"
 #include "runtime/real/threads/remote_waiter.h"
 #include "runtime/real/threads/stamps.h"
+#include "runtime/world/clocks.h"
 
 namespace real {
 

@@ -5,7 +5,7 @@
 #ifndef RUNTIME_REAL_NETWORK_GRPC_LOG_H_
 #define RUNTIME_REAL_NETWORK_GRPC_LOG_H_
 
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
 
 namespace real {
 

@@ -7,11 +7,11 @@
 
 #include <utility>
 
-#include "runtime/addressee.h"
 #include "runtime/real/network/connection_settings.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/threads/hand_over.h"
 #include "runtime/real/tls/credentials.h"
+#include "runtime/world/addressee.h"
 
 namespace real {
 namespace {

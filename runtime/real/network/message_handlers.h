@@ -10,10 +10,10 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/flat_hash_map.h"
-#include "runtime/network.h"
 #include "runtime/real/network/network_metrics.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/mutex.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

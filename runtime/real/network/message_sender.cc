@@ -5,14 +5,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/backoff.h"
-#include "runtime/deadline.h"
+#include "runtime/base/backoff.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/network/shared_call.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/peer.pb.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 
 namespace real {
 namespace {

@@ -33,15 +33,15 @@
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/blocking.h"
-#include "runtime/event.h"
-#include "runtime/log.h"
-#include "runtime/network.h"
+#include "runtime/metrics/log.h"
 #include "runtime/real/network/byte_budget.h"
 #include "runtime/real/network/network_metrics.h"
 #include "runtime/real/network/peer_stream.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/network.h"
 
 namespace isochron::runtime {
 class Batch;

@@ -8,7 +8,7 @@
 
 #include "absl/base/thread_annotations.h"
 #include "absl/container/btree_map.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/network/served_method.h"
 #include "runtime/real/threads/mutex.h"
 

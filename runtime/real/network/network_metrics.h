@@ -4,7 +4,7 @@
 
 #include <cstddef>
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 
 namespace real {
 

@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/network/peer_stream.h"
 #include "runtime/real/network/served_stream.h"
 #include "runtime/real/threads/socket_watch.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
 
 namespace real {
 namespace {

@@ -12,13 +12,13 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/network/serving.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/socket_listener.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace real {
 

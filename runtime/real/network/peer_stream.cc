@@ -9,14 +9,14 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/addressee.h"
-#include "runtime/check.h"
-#include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/world/addressee.h"
 
 namespace real {
 namespace {

@@ -24,13 +24,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/blocking.h"
-#include "runtime/clocks.h"
-#include "runtime/network.h"
 #include "runtime/real/sockets/socket_stream.h"
 #include "runtime/real/threads/stamps.h"
 #include "runtime/real/tls/keyring.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/network.h"
 
 namespace google::protobuf {
 class MessageLite;

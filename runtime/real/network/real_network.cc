@@ -8,14 +8,14 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/synchronization/mutex.h"
-#include "runtime/addressee.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/network/connection_settings.h"
 #include "runtime/real/network/self_call.h"
 #include "runtime/real/network/shared_call.h"
 #include "runtime/real/tls/credentials.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/world/addressee.h"
 
 namespace real {
 namespace {

@@ -23,7 +23,6 @@
 #include "absl/base/thread_annotations.h"
 #include "absl/container/btree_map.h"
 #include "absl/status/statusor.h"
-#include "runtime/network.h"
 #include "runtime/real/network/byte_budget.h"
 #include "runtime/real/network/call_slots.h"
 #include "runtime/real/network/client_call.h"
@@ -34,6 +33,7 @@
 #include "runtime/real/network/method_table.h"
 #include "runtime/real/network/peer_listener.h"
 #include "runtime/real/tls/tls_options.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/tear_down.h"
+#include "runtime/base/check.h"
+#include "runtime/tasks/tear_down.h"
 
 namespace real {
 

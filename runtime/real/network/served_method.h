@@ -19,9 +19,9 @@
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/statusor.h"
-#include "runtime/network.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

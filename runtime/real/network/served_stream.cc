@@ -5,13 +5,13 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/network/wire.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/threads/by_loop.h"
 #include "runtime/real/threads/remote_waiter.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 
 namespace real {
 namespace {

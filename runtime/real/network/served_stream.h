@@ -21,11 +21,11 @@
 #include "absl/container/btree_map.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/event.h"
 #include "runtime/real/network/peer_stream.h"
 #include "runtime/real/network/served_method.h"
 #include "runtime/real/network/serving.h"
-#include "runtime/task.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
 
 namespace isochron::runtime {
 class Batch;

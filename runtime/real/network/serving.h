@@ -4,12 +4,12 @@
 
 #include <cstddef>
 
-#include "runtime/network.h"
 #include "runtime/real/network/call_slots.h"
 #include "runtime/real/network/message_handlers.h"
 #include "runtime/real/network/method_table.h"
 #include "runtime/real/network/network_metrics.h"
 #include "runtime/real/network/peer_stream.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

@@ -16,9 +16,9 @@
 #include <string>
 
 #include "absl/status/statusor.h"
+#include "runtime/base/time.h"
 #include "runtime/real/network/message_sender.h"
 #include "runtime/real/threads/remote_waiter.h"
-#include "runtime/time.h"
 
 namespace real {
 

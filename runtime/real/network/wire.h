@@ -11,7 +11,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "runtime/network.h"
+#include "runtime/world/network.h"
 
 namespace isochron::runtime {
 class Stamp;

@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/object_store.h"
+#include "runtime/world/object_store.h"
 
 namespace real {
 

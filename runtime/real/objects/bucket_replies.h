@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/object_store.h"
+#include "runtime/world/object_store.h"
 
 namespace real {
 

@@ -16,12 +16,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
-#include "runtime/interrupt.h"
-#include "runtime/object_store.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/objects/bucket_address.h"
 #include "runtime/real/objects/bucket_replies.h"
 #include "runtime/real/objects/object_stores.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "runtime/world/object_store.h"
 
 namespace real {
 

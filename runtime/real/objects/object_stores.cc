@@ -16,9 +16,9 @@
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "runtime/object_store.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/status_macros.h"
+#include "runtime/world/object_store.h"
 
 namespace real {
 namespace {

@@ -12,7 +12,7 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "runtime/object_store.h"
+#include "runtime/world/object_store.h"
 
 namespace real {
 

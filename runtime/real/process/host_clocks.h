@@ -5,7 +5,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "runtime/clocks.h"
+#include "runtime/world/clocks.h"
 
 namespace real {
 

@@ -21,7 +21,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/threads/mutex.h"
 #include "runtime/real/threads/thread_name.h"

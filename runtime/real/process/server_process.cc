@@ -6,7 +6,7 @@
 #include <csignal>
 #include <cstdio>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/process/output_queue.h"
 
 namespace real {

@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "absl/strings/str_join.h"
-#include "runtime/metrics.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/process/output_queue.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 

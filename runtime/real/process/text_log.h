@@ -14,7 +14,7 @@
 #include <string>
 
 #include "absl/status/statusor.h"
-#include "runtime/log.h"
+#include "runtime/metrics/log.h"
 #include "runtime/real/threads/mutex.h"
 
 namespace runtime {

@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/socket_stream.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

@@ -14,10 +14,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/byte_stream.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/socket_listener.h"
 #include "runtime/real/sockets/socket_stream.h"
+#include "runtime/world/byte_stream.h"
 
 namespace real {
 

@@ -6,12 +6,12 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/executor.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
 
 namespace real {
 namespace {

@@ -15,9 +15,9 @@
 #include <memory>
 
 #include "absl/status/status.h"
-#include "runtime/event.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/task.h"
 
 namespace real {
 

@@ -6,9 +6,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/socket_address.h"
 #include "runtime/real/sockets/socket_stream.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 

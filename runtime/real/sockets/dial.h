@@ -5,9 +5,9 @@
 #include <memory>
 
 #include "absl/status/statusor.h"
-#include "runtime/blocking.h"
-#include "runtime/dialer.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/dialer.h"
 
 namespace real {
 

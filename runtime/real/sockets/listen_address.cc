@@ -8,8 +8,8 @@
 #include <memory>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/socket_address.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

@@ -15,12 +15,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/sockets/socket_address.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/socket_watch.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
 
 namespace real {
 namespace {

@@ -6,7 +6,7 @@
 #ifndef RUNTIME_REAL_SOCKETS_LOCAL_DATAGRAMS_H_
 #define RUNTIME_REAL_SOCKETS_LOCAL_DATAGRAMS_H_
 
-#include "runtime/datagrams.h"
+#include "runtime/world/datagrams.h"
 
 namespace real {
 

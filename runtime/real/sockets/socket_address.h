@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/blocking.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/blocking.h"
 
 namespace real {
 

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/sockets/listen_address.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

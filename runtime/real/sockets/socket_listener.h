@@ -12,7 +12,7 @@
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/sockets/socket_stream.h"
 #include "runtime/real/threads/socket_watch.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace real {
 

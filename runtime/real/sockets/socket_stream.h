@@ -14,12 +14,12 @@
 #include <string>
 #include <utility>
 
-#include "runtime/byte_stream.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/sockets/connection_limit.h"
 #include "runtime/real/sockets/socket_address.h"
 #include "runtime/real/threads/socket_watch.h"
 #include "runtime/real/tls/tls_session.h"
+#include "runtime/world/byte_stream.h"
 
 namespace real {
 

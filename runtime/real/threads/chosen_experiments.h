@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/experiments.h"
+#include "runtime/world/experiments.h"
 
 namespace real {
 

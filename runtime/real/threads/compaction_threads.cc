@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/threads/thread_name.h"
 
 namespace real {

@@ -15,8 +15,8 @@
 #include "absl/base/thread_annotations.h"
 #include "runtime/admission/kernel/priority.h"
 #include "runtime/admission/throttle.h"
+#include "runtime/base/time.h"
 #include "runtime/real/threads/mutex.h"
-#include "runtime/time.h"
 
 namespace real {
 

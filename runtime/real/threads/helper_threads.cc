@@ -6,11 +6,11 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/pacer.h"
+#include "runtime/base/check.h"
 #include "runtime/real/threads/loop.h"
 #include "runtime/real/threads/remote_waiter.h"
 #include "runtime/real/threads/thread_name.h"
+#include "runtime/tasks/pacer.h"
 
 namespace real {
 namespace {

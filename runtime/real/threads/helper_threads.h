@@ -20,8 +20,8 @@
 #include "absl/base/thread_annotations.h"
 #include "runtime/admission/kernel/priority.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/executor.h"
 #include "runtime/real/threads/mutex.h"
+#include "runtime/tasks/executor.h"
 
 namespace real {
 

@@ -14,11 +14,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
+#include "runtime/base/stack.h"
 #include "runtime/real/threads/session_thread.h"
 #include "runtime/real/threads/socket_watch.h"
 #include "runtime/real/threads/thread_name.h"
-#include "runtime/stack.h"
 
 namespace real {
 namespace {

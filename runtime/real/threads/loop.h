@@ -33,13 +33,13 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/borrow.h"
-#include "runtime/executor.h"
-#include "runtime/heap_limit.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/threads/mutex.h"
 #include "runtime/real/threads/patient_sockets.h"
+#include "runtime/tasks/borrow.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/heap_limit.h"
 
 namespace real {
 

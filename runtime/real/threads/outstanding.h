@@ -3,7 +3,7 @@
 #define RUNTIME_REAL_THREADS_OUTSTANDING_H_
 
 #include "absl/base/thread_annotations.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/threads/mutex.h"
 
 namespace real {

@@ -14,8 +14,8 @@
 #include "absl/base/thread_annotations.h"
 #include "runtime/admission/kernel/shares.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/metrics.h"
-#include "runtime/processor_time.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/metrics/processor_time.h"
 #include "runtime/real/threads/mutex.h"
 
 namespace real {

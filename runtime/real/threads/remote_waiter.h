@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/cancel_scope.h"
 #include "runtime/real/threads/by_loop.h"
 #include "runtime/real/threads/loop.h"
+#include "runtime/tasks/cancel_scope.h"
 
 namespace real {
 

@@ -1,7 +1,7 @@
 // SessionThread: one thread of a session loop, and what interrupt checks do on it.
 //
 // A stack cannot move to another thread, but a loop can. When one item of work has run too long,
-// its thread releases the loop at the next check (runtime/interrupt.h), and a spare thread becomes
+// its thread releases the loop at the next check (runtime/tasks/interrupt.h), and a spare thread becomes
 // the loop's *resident*: the one that polls its descriptors. Self-contained work then continues in
 // parallel, until it needs the loop again. Other work queues for the loop at once. When the item
 // has ended, its thread becomes a spare. Short work pays at most one clock reading per check.
@@ -18,12 +18,12 @@
 
 #include "absl/status/status.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/heap_limit.h"
-#include "runtime/pacer.h"
+#include "runtime/base/time.h"
 #include "runtime/real/threads/cores.h"
 #include "runtime/real/threads/loop.h"
-#include "runtime/time.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/heap_limit.h"
+#include "runtime/tasks/pacer.h"
 
 namespace real {
 

@@ -15,8 +15,8 @@
 #include <cstdint>
 
 #include "absl/status/status.h"
-#include "runtime/event.h"
 #include "runtime/real/threads/loop.h"
+#include "runtime/tasks/event.h"
 
 namespace real {
 

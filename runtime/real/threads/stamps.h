@@ -8,8 +8,8 @@
 #include <optional>
 
 #include "absl/base/thread_annotations.h"
-#include "runtime/network.h"
 #include "runtime/real/threads/mutex.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

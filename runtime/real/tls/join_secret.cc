@@ -15,7 +15,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/tls/openssl_parts.h"
 #include "runtime/real/tls/secret.h"

@@ -1,9 +1,9 @@
 #include "runtime/real/tls/keyring.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/tls/join_secret.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

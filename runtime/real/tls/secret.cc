@@ -2,7 +2,7 @@
 
 #include <sys/random.h>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace real {
 

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/tls/openssl_parts.h"
-#include "runtime/status_macros.h"
 
 namespace real {
 namespace {

@@ -17,8 +17,8 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "runtime/dialer.h"
 #include "runtime/real/tls/tls_files.h"
+#include "runtime/world/dialer.h"
 
 namespace real {
 

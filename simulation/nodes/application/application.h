@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "workload/sql/script/script.h"
 
 namespace simulation {

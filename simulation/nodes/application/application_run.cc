@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/application/invariants.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/frame/cluster_frame.h"

@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/protocol/story/camera.h"
 #include "simulation/protocol/story/captions.h"
 

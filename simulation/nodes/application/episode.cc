@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace simulation {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/application/episode.h"
 
 namespace simulation {

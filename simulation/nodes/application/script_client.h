@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/application/application.h"
 #include "simulation/nodes/application/user_session.h"
 

@@ -9,7 +9,7 @@
 #include <string>
 
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/servers/session_connection.h"
 
 namespace simulation {

@@ -10,9 +10,9 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
-#include "runtime/executor.h"
-#include "runtime/object_store.h"
 #include "runtime/simulated/simulated_executor.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/world/object_store.h"
 
 namespace simulation {
 namespace {

@@ -8,9 +8,9 @@
 #include <memory>
 #include <string>
 
-#include "runtime/object_store.h"
-#include "runtime/random.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/random.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/world/object_store.h"
 
 namespace simulation {
 

@@ -20,17 +20,17 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/experiments.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "simulation/nodes/overload/queue_history.h"
 #include "simulation/nodes/overload/watched_session.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/node_client.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "sql/session/database.h"
+#include "sql/engine/session/database.h"
 
 namespace simulation {
 

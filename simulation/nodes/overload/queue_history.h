@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "runtime/admission/kernel/priority.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 
 namespace simulation {
 

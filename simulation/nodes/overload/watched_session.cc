@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/session/database.h"
-#include "sql/types/error.h"
+#include "runtime/base/check.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/types/error.h"
 
 namespace simulation {
 namespace {

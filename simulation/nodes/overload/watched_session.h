@@ -12,12 +12,12 @@
 
 #include "absl/status/status.h"
 #include "runtime/admission/account.h"
+#include "runtime/base/time.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/overload/queue_history.h"
-#include "sql/frame/shared/node_shared.h"
-#include "sql/session/session.h"
+#include "sql/engine/frame/shared/node_shared.h"
+#include "sql/engine/session/session.h"
 
 namespace simulation {
 

@@ -16,13 +16,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace simulation {
 

@@ -14,15 +14,15 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "sql/frame/settings/exact_time.h"
-#include "sql/history/holds.h"
-#include "sql/types/error.h"
+#include "sql/engine/frame/settings/exact_time.h"
+#include "sql/engine/history/holds.h"
+#include "sql/engine/types/error.h"
 
 namespace simulation {
 

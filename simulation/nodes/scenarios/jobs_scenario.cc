@@ -9,14 +9,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/session/database.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/session/database.h"
 
 namespace simulation {
 

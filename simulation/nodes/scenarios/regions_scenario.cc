@@ -15,8 +15,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/scenarios/scenario_list.h"
 #include "simulation/nodes/servers/schema_leftovers.h"
 #include "simulation/nodes/servers/server_cluster.h"
@@ -27,7 +27,7 @@
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
 #include "simulation/protocol/story/testimony.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "workload/sql/transactions/sql_bank.h"
 #include "workload/sql/transactions/sql_moves.h"
 

@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "simulation/nodes/serial/repertoire.h"
 
 namespace simulation::serial {

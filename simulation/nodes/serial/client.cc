@@ -9,12 +9,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/check.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/session_connection.h"
-#include "sql/frame/settings/exact_time.h"
-#include "sql/types/error.h"
+#include "sql/engine/frame/settings/exact_time.h"
+#include "sql/engine/types/error.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace simulation::serial {

@@ -17,9 +17,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/serial/author.h"
 #include "simulation/nodes/serial/history.h"
 #include "simulation/nodes/serial/repertoire.h"

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "runtime/time.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/time.h"
 #include "simulation/nodes/serial/repertoire.h"
-#include "sql/changes/lsn.h"
-#include "sql/frame/settings/exact_time.h"
-#include "sql/history/snapshot_name.h"
+#include "sql/engine/frame/settings/exact_time.h"
+#include "sql/engine/history/snapshot_name.h"
+#include "sql/services/changes/lsn.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace simulation::serial {

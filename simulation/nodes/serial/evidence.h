@@ -4,7 +4,7 @@
 #define SIMULATION_NODES_SERIAL_EVIDENCE_H_
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/serial/history.h"
 #include "workload/sql/sql_connection.h"
 

@@ -8,7 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace simulation::serial {
 

@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "workload/sql/sql_connection.h"
 
 namespace simulation::serial {

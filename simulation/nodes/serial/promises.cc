@@ -9,9 +9,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "runtime/time.h"
-#include "sql/frame/settings/exact_time.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/base/time.h"
+#include "sql/engine/frame/settings/exact_time.h"
 
 namespace simulation::serial {
 

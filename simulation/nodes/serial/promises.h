@@ -4,7 +4,7 @@
 #define SIMULATION_NODES_SERIAL_PROMISES_H_
 
 #include "absl/status/status.h"
-#include "runtime/experiments.h"
+#include "runtime/world/experiments.h"
 #include "simulation/nodes/serial/history.h"
 
 namespace simulation::serial {

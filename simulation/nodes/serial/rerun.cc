@@ -12,13 +12,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/status_macros.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/serial/repertoire.h"
 #include "simulation/nodes/servers/server_cluster.h"
 #include "simulation/nodes/servers/session_connection.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "workload/sql/sql_connection.h"
 
 namespace simulation::serial {

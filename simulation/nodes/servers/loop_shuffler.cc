@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/server_node.h"
 
 namespace simulation {

@@ -11,7 +11,7 @@
 
 #include "paxos/group.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace simulation {
 

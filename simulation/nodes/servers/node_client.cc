@@ -5,7 +5,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/session_connection.h"
 
 namespace simulation {

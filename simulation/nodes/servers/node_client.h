@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 
 namespace simulation {

@@ -6,12 +6,12 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/nodes/servers/server_node.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/records/removals.h"
-#include "sql/session/database.h"
-#include "txn/gateway/range_reader.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/records/removals.h"
+#include "sql/engine/session/database.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace simulation {
 

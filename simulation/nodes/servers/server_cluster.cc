@@ -7,13 +7,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/standstill_watcher.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/pending_work.h"
 #include "simulation/protocol/frame/region_harms.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "txn/gateway/lock_ledger.h"
 
 namespace simulation {

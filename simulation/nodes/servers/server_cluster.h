@@ -18,7 +18,7 @@
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/frame/cluster_frame.h"
 #include "simulation/protocol/frame/nemesis.h"

@@ -14,11 +14,11 @@
 #include "cluster/founding/founding.h"
 #include "runtime/simulated/memory_scratch.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "server/node.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/transactions/lock_sights.h"
-#include "sql/exec/spill/workspace.h"
+#include "sql/engine/exec/spill/workspace.h"
 
 namespace simulation {
 

@@ -1,7 +1,7 @@
 // What the lock invariants see of a complete node. They look after every event, so this file is
 // optimised, and server_node.cc is not.
 #include "simulation/nodes/servers/server_node.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 
 namespace simulation {
 

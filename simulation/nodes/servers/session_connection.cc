@@ -5,16 +5,16 @@
 #include <utility>
 
 #include "absl/strings/numbers.h"
-#include "runtime/check.h"
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/server_node.h"
-#include "sql/session/database.h"
-#include "sql/session/session.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/internal_error.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/session/session.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/internal_error.h"
 
 namespace simulation {
 

@@ -17,7 +17,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/simulated/completion.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 
 namespace sql {

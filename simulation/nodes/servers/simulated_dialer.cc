@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/server_node.h"
 
 namespace simulation {

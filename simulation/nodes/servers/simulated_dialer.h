@@ -6,8 +6,8 @@
 #ifndef SIMULATION_NODES_SERVERS_SIMULATED_DIALER_H_
 #define SIMULATION_NODES_SERVERS_SIMULATED_DIALER_H_
 
-#include "runtime/dialer.h"
 #include "runtime/simulated/universe.h"
+#include "runtime/world/dialer.h"
 
 namespace simulation {
 

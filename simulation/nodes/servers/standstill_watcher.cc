@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/transactions/lock_sights.h"
-#include "sql/catalog/key_space.h"
-#include "txn/gateway/read_write.h"
+#include "sql/engine/catalog/key_space.h"
+#include "txn/gateway/read_write/read_write.h"
 
 namespace simulation {
 

@@ -16,8 +16,8 @@
 #include <optional>
 #include <vector>
 
+#include "runtime/base/time.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/time.h"
 #include "txn/kernel/lock_table.h"
 #include "txn/kernel/transaction_id.h"
 

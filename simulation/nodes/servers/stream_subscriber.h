@@ -16,7 +16,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "sql/changes/stream_messages.h"
+#include "sql/services/changes/stream_messages.h"
 
 namespace simulation {
 

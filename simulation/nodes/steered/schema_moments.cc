@@ -12,9 +12,9 @@
 #include "simulation/protocol/paxos/paxos_harms.h"
 #include "simulation/protocol/steered/aimed_harms.h"
 #include "simulation/protocol/steered/node_parts.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/records/catalog_records.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/records/catalog_records.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "txn/leader/shard_context.h"
 #include "workload/sql/administration/sql_editions.h"
 

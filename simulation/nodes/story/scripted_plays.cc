@@ -10,7 +10,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "simulation/nodes/story/node_plays.h"
 #include "simulation/nodes/story/stage.h"
 

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "simulation/nodes/story/node_plays.h"
 #include "simulation/nodes/story/stage.h"
 

@@ -12,7 +12,7 @@
 #include <string>
 
 #include "paxos/group.h"
-#include "runtime/release.h"
+#include "runtime/levels/release.h"
 #include "runtime/simulated/universe.h"
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/protocol/frame/cluster_frame.h"

@@ -10,7 +10,7 @@
 
 #include "absl/strings/string_view.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "simulation/protocol/frame/nemesis.h"
 
 namespace simulation {

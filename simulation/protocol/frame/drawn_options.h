@@ -9,7 +9,7 @@
 
 #include "paxos/host_options.h"
 #include "paxos/kernel/configuration.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "txn/gateway/gateway.h"
 #include "txn/leader/shard_options.h"
 

@@ -3,10 +3,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "simulation/protocol/frame/simulated_source.h"
 
 namespace simulation {

@@ -19,7 +19,7 @@
 #include "paxos/kernel/configuration.h"
 #include "paxos/kernel/moment.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "simulation/protocol/frame/host_program.h"
 #include "truetime/clock_exchange.h"
 #include "truetime/truetime.h"

@@ -10,7 +10,7 @@
 #include "paxos/group.h"
 #include "paxos/host.h"
 #include "runtime/simulated/node_world.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "truetime/truetime.h"
 
 namespace simulation {

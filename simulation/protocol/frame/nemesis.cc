@@ -1,7 +1,7 @@
 #include "simulation/protocol/frame/nemesis.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 
 namespace simulation {
 namespace {

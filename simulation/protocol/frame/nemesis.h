@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 
 namespace simulation {
 

@@ -7,8 +7,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/records.h"
-#include "runtime/status_macros.h"
-#include "storage/store/range_scan.h"
+#include "runtime/base/status_macros.h"
+#include "storage/store/scans/range_scan.h"
 
 namespace simulation {
 namespace {

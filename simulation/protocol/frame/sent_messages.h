@@ -13,7 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "paxos/kernel/message.h"
 #include "paxos/kernel/replica.h"
-#include "runtime/strong_id.h"
+#include "runtime/base/strong_id.h"
 #include "storage/ids.h"
 
 namespace isochron::paxos {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "runtime/experiments.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 
 namespace simulation {
 namespace {

@@ -7,9 +7,9 @@
 #include <string>
 #include <utility>
 
-#include "runtime/forwarding_world.h"
-#include "runtime/network.h"
 #include "runtime/simulated/node_world.h"
+#include "runtime/world/forwarding_world.h"
+#include "runtime/world/network.h"
 
 namespace simulation {
 

@@ -3,9 +3,9 @@
 #include <string>
 #include <utility>
 
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/when.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "simulation/protocol/frame/simulated_source.h"
 
 namespace simulation {

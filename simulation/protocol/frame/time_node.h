@@ -8,9 +8,9 @@
 #include <memory>
 #include <vector>
 
-#include "runtime/network.h"
 #include "runtime/simulated/node_world.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 #include "simulation/protocol/frame/time_watchers.h"
 #include "truetime/truetime.h"
 

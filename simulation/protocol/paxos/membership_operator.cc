@@ -8,8 +8,8 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/experiments.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/paxos/paxos_node.h"
 

@@ -11,7 +11,7 @@
 
 #include "paxos/kernel/configuration.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
 #include "simulation/protocol/paxos/paxos_truth.h"
 #include "simulation/protocol/paxos/register_client.h"
 

@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/paxos/membership_operator.h"
 #include "simulation/protocol/paxos/register_client.h"

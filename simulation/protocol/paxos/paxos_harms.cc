@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/host_program.h"
 

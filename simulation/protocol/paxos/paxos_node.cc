@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
 #include "simulation/protocol/paxos/register_machine.h"
 #include "storage/store/store.h"
 

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/experiments.h"
-#include "runtime/network.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/experiments.h"
+#include "runtime/world/network.h"
 
 namespace simulation {
 namespace {

@@ -11,10 +11,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/world.h"
 #include "simulation/protocol/paxos/paxos_truth.h"
 #include "simulation/protocol/paxos/register_protocol.h"
 

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "paxos/errors.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "simulation/protocol/frame/register_command.h"
 #include "storage/ids.h"
 

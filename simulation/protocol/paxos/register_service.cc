@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/deadline.h"
-#include "runtime/experiments.h"
-#include "runtime/random.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/experiments.h"
 #include "simulation/protocol/paxos/register_machine.h"
 #include "storage/store/store.h"
 

@@ -8,9 +8,9 @@
 
 #include "paxos/group.h"
 #include "paxos/host.h"
-#include "runtime/network.h"
-#include "runtime/task.h"
-#include "runtime/world.h"
+#include "runtime/tasks/task.h"
+#include "runtime/world/network.h"
+#include "runtime/world/world.h"
 #include "simulation/protocol/paxos/register_protocol.h"
 #include "truetime/truetime.h"
 

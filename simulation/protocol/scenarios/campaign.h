@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "simulation/protocol/scenario.h"
 
 namespace simulation {

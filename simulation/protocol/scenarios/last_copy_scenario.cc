@@ -18,13 +18,13 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "runtime/experiments.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/experiments.h"
 #include "simulation/protocol/frame/host_node.h"
 #include "simulation/protocol/scenarios/scenario_list.h"
 #include "storage/faults.h"
-#include "storage/store/generation.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/generation.h"
+#include "storage/store/guards/whole_file.h"
 
 namespace simulation {
 namespace {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/scenarios/scenario_list.h"
 #include "simulation/protocol/story/captions.h"

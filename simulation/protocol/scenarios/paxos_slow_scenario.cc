@@ -9,7 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "paxos/group.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/paxos/paxos_cluster.h"
 #include "simulation/protocol/paxos/paxos_harms.h"

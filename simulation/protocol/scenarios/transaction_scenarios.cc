@@ -24,7 +24,7 @@
 #include <array>
 #include <utility>
 
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/nemesis.h"
 #include "simulation/protocol/paxos/paxos_harms.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/threshold.h"
+#include "runtime/base/threshold.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/steering.h"
 #include "simulation/protocol/frame/time_watchers.h"

@@ -2,7 +2,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "simulation/protocol/story/captions.h"
 #include "simulation/protocol/story/group_stage.h"
 #include "simulation/protocol/story/plays.h"

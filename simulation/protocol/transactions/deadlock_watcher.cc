@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "simulation/protocol/transactions/transaction_node.h"
 #include "txn/leader/shard.h"
 

@@ -14,9 +14,9 @@
 #include <string>
 #include <vector>
 
-#include "runtime/network.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/network.h"
 
 namespace leveldb {
 class DB;

@@ -13,7 +13,7 @@
 #include "absl/types/span.h"
 #include "simulation/protocol/transactions/guard_truth.h"
 #include "simulation/protocol/transactions/lock_sights.h"
-#include "txn/gateway/read_write.h"
+#include "txn/gateway/read_write/read_write.h"
 #include "txn/leader/shard.h"
 #include "workload/keys/answers/due_locks.h"
 

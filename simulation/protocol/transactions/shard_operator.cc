@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/deadline.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/transactions/transaction_node.h"
 

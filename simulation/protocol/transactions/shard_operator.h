@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "paxos/group.h"
+#include "runtime/base/time.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/tasks/task.h"
 #include "simulation/protocol/transactions/transaction_truth.h"
 #include "txn/leader/reshaping.h"
 

@@ -1,6 +1,6 @@
 #include "simulation/protocol/transactions/transaction_client.h"
 
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 
 namespace simulation {
 

@@ -2,8 +2,8 @@
 #ifndef SIMULATION_PROTOCOL_TRANSACTIONS_TRANSACTION_CLIENT_H_
 #define SIMULATION_PROTOCOL_TRANSACTIONS_TRANSACTION_CLIENT_H_
 
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "simulation/protocol/transactions/transaction_truth.h"
 #include "workload/keys/transaction_workload.h"
 

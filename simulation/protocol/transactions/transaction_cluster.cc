@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/metrics.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/metrics.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
 #include "simulation/protocol/frame/drawn_options.h"
 #include "simulation/protocol/frame/pending_work.h"
 #include "simulation/protocol/story/testimony.h"

@@ -7,9 +7,9 @@
 #include "absl/strings/str_cat.h"
 #include "cluster/directory/group_record.h"
 #include "paxos/group.h"
-#include "runtime/clocks.h"
-#include "runtime/cluster_level.h"
-#include "runtime/sleep.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/clocks.h"
 #include "simulation/protocol/frame/pending_work.h"
 
 namespace simulation {

@@ -2,15 +2,15 @@
 
 #include <string>
 
-#include "runtime/status_macros.h"
-#include "sql/catalog/extensions.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/functions/aggregates.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/text/folded_text.h"
-#include "sql/types/text/utf8.h"
-#include "sql/types/type_record.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/functions/aggregates.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/text/folded_text.h"
+#include "sql/engine/types/text/utf8.h"
+#include "sql/engine/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -1,10 +1,10 @@
-// The extension citext. The engine has its order (sql/types/text/folded_text.h).
+// The extension citext. The engine has its order (sql/engine/types/text/folded_text.h).
 #ifndef SQL_EXTENSIONS_CITEXT_EXTENSION_H_
 #define SQL_EXTENSIONS_CITEXT_EXTENSION_H_
 
 #include "absl/types/span.h"
-#include "sql/expression/registry.h"
-#include "sql/types/extension_registrar.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/types/extension_registrar.h"
 
 namespace sql {
 

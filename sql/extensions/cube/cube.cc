@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/strings/strip.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/cube/extension.h"
 #include "sql/extensions/geometry/coordinates.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/type_record.h"
 
 namespace sql::geometry {
 namespace {

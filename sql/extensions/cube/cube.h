@@ -8,7 +8,7 @@
 #include <cstddef>
 
 #include "absl/container/inlined_vector.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql::geometry {
 

@@ -6,14 +6,14 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/cube/cube.h"
 #include "sql/extensions/cube/extension.h"
 #include "sql/extensions/geometry/shape.h"
-#include "sql/types/error.h"
 
 namespace sql::geometry {
 namespace {

@@ -1,8 +1,8 @@
 #include "sql/extensions/fuzzystrmatch/extension.h"
 
-#include "sql/catalog/extensions.h"
-#include "sql/expression/resolver/corrected_functions.h"
-#include "sql/expression/wrap.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/expression/resolver/corrected_functions.h"
+#include "sql/engine/expression/wrap.h"
 #include "sql/extensions/fuzzystrmatch/metaphone.h"
 
 namespace sql {

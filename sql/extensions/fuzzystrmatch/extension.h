@@ -2,8 +2,8 @@
 #ifndef SQL_EXTENSIONS_FUZZYSTRMATCH_EXTENSION_H_
 #define SQL_EXTENSIONS_FUZZYSTRMATCH_EXTENSION_H_
 
-#include "sql/expression/registry.h"
-#include "sql/types/extension_registrar.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/types/extension_registrar.h"
 
 namespace sql {
 

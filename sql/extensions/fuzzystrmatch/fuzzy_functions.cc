@@ -7,14 +7,14 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/text/utf8.h"
 #include "sql/extensions/fuzzystrmatch/double_metaphone.h"
 #include "sql/extensions/fuzzystrmatch/extension.h"
 #include "sql/extensions/fuzzystrmatch/metaphone.h"
-#include "sql/types/error.h"
-#include "sql/types/text/utf8.h"
 
 namespace sql {
 namespace {

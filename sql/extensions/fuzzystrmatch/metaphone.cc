@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace sql::metaphone {
 namespace {

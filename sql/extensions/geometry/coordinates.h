@@ -14,9 +14,9 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/error.h"
-#include "sql/types/numbers/number_text.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/numbers/number_text.h"
 
 namespace sql::geometry {
 

@@ -3,14 +3,14 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/functions/records.h"
-#include "sql/expression/resolver/subscripts.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/resolver/subscripts.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/geometry/shape.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/error.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/functional/function_ref.h"
-#include "runtime/interrupt.h"
-#include "sql/types/plain_values.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/plain_values.h"
 
 namespace sql::geometry {
 namespace {

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "absl/strings/ascii.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/type_record.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/geometry/coordinates.h"
 #include "sql/extensions/geometry/extension.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/type_record.h"
-#include "sql/types/value_limit.h"
 
 namespace sql::geometry {
 namespace {

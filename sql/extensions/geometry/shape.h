@@ -10,8 +10,8 @@
 
 #include "absl/container/inlined_vector.h"
 #include "absl/status/statusor.h"
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/type.h"
 
 namespace sql::geometry {
 

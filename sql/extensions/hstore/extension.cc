@@ -3,17 +3,17 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
-#include "sql/catalog/extensions.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/functions/records.h"
-#include "sql/expression/resolver/subscripts.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/functions/records.h"
+#include "sql/engine/expression/resolver/subscripts.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/hstore/hstore.h"
 #include "sql/extensions/hstore/hstore_functions.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/error.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

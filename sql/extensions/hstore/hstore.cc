@@ -6,10 +6,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/text/utf8.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace sql {
 namespace {

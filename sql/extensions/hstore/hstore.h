@@ -10,8 +10,8 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/datum.h"
-#include "sql/types/json/jsonb.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/json/jsonb.h"
 
 namespace sql {
 

@@ -9,17 +9,17 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/strings/ascii.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/containers/array_shape.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/json/json_text.h"
+#include "sql/engine/types/type_definition.h"
 #include "sql/extensions/hstore/extension.h"
 #include "sql/extensions/hstore/hstore.h"
-#include "sql/types/containers/array_shape.h"
-#include "sql/types/error.h"
-#include "sql/types/json/json_text.h"
-#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {

@@ -3,7 +3,7 @@
 #define SQL_EXTENSIONS_HSTORE_HSTORE_FUNCTIONS_H_
 
 #include "absl/status/statusor.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql {
 

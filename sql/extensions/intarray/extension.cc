@@ -9,12 +9,12 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "sql/catalog/extensions.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/ltree/boolean_query.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/error.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -9,17 +9,17 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/function_library.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/containers/array_shape.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/intarray/extension.h"
 #include "sql/extensions/ltree/boolean_query.h"
-#include "sql/types/containers/array_shape.h"
-#include "sql/types/error.h"
-#include "sql/types/value_limit.h"
 
 namespace sql::intarray {
 namespace {

@@ -10,8 +10,8 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/datum.h"
-#include "sql/types/format.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/format.h"
 
 namespace sql {
 

@@ -3,8 +3,8 @@
 #define SQL_EXTENSIONS_LTREE_EXTENSION_H_
 
 #include "absl/types/span.h"
-#include "sql/expression/registry.h"
-#include "sql/types/extension_registrar.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/types/extension_registrar.h"
 
 namespace sql {
 

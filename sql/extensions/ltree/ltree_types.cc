@@ -1,9 +1,9 @@
 // The records of the types of ltree (type_record.h).
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/ltree/boolean_query.h"
 #include "sql/extensions/ltree/extension.h"
 #include "sql/extensions/ltree/ltree.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -6,10 +6,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/terms/distinct_list.h"
-#include "sql/expression/terms/value_terms.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/terms/distinct_list.h"
+#include "sql/engine/expression/terms/value_terms.h"
 #include "sql/extensions/ltree/ltree.h"
 
 namespace sql::ltree {

@@ -5,8 +5,8 @@
 #ifndef SQL_EXTENSIONS_LTREE_PATH_TERMS_H_
 #define SQL_EXTENSIONS_LTREE_PATH_TERMS_H_
 
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/terms/value_terms.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/terms/value_terms.h"
 
 namespace sql::ltree {
 

@@ -10,16 +10,16 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/blocking.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/blocking.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/text/utf8.h"
 #include "sql/extensions/pgcrypto/ciphers.h"
 #include "sql/extensions/pgcrypto/extension.h"
 #include "sql/extensions/pgcrypto/pgp_message.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/types/error.h"
-#include "sql/types/text/utf8.h"
 
 namespace sql {
 

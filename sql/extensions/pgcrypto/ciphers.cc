@@ -5,10 +5,10 @@
 
 #include <memory>
 
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
-#include "sql/types/value_limit.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/value_limit.h"
 
 namespace sql {
 

@@ -5,9 +5,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "sql/expression/wrap.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/pgcrypto/extension.h"
-#include "sql/types/error.h"
 
 namespace sql {
 namespace {

@@ -10,13 +10,13 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/blocking.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/pgcrypto/ciphers.h"
 #include "sql/extensions/pgcrypto/extension.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/types/error.h"
 
 namespace sql {
 

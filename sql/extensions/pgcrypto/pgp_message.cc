@@ -12,11 +12,11 @@
 
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/pgcrypto/ciphers.h"
-#include "sql/types/error.h"
-#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {

@@ -7,14 +7,14 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/letters.h"
-#include "sql/expression/registered.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/letters.h"
+#include "sql/engine/expression/registered.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/search/tsvector.h"
 #include "sql/extensions/search/word_lists.h"
-#include "sql/types/error.h"
 
 namespace sql::search {
 namespace {

@@ -9,9 +9,9 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/catalog/text_search.h"
-#include "sql/expression/evaluate.h"
-#include "sql/expression/function.h"
+#include "sql/engine/catalog/objects/text_search.h"
+#include "sql/engine/expression/evaluate.h"
+#include "sql/engine/expression/function.h"
 #include "sql/extensions/search/tokenizer.h"
 
 namespace sql::search {

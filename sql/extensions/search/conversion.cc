@@ -6,8 +6,8 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/strip.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/letters.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/letters.h"
 #include "sql/extensions/search/tsquery.h"
 
 namespace sql::search {

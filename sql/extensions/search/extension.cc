@@ -1,9 +1,9 @@
 #include "sql/extensions/search/extension.h"
 
-#include "sql/catalog/extensions.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/search/lexeme_terms.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 

@@ -10,12 +10,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/numbers/number_text.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/search/matching.h"
-#include "sql/types/error.h"
-#include "sql/types/numbers/number_text.h"
-#include "sql/types/value_limit.h"
 
 namespace sql::search {
 namespace {

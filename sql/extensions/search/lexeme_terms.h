@@ -4,8 +4,8 @@
 
 #include <cstddef>
 
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/terms/value_terms.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/terms/value_terms.h"
 
 namespace sql {
 

@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "runtime/interrupt.h"
+#include "runtime/tasks/interrupt.h"
 
 namespace sql::search {
 namespace {

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/wrap.h"
 #include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/rewrite.h"
 #include "sql/extensions/search/tsquery.h"

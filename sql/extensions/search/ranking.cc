@@ -6,13 +6,13 @@
 #include <tuple>
 #include <vector>
 
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/matching.h"
-#include "sql/types/error.h"
 
 namespace sql::search {
 namespace {

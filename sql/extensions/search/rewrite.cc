@@ -7,8 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "sql/engine/types/error.h"
 #include "sql/extensions/search/tsquery.h"
-#include "sql/types/error.h"
 
 namespace sql::search {
 namespace {

@@ -3,7 +3,7 @@
 #define SQL_EXTENSIONS_SEARCH_REWRITE_H_
 
 #include "absl/status/statusor.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql::search {
 

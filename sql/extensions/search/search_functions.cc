@@ -8,19 +8,19 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/exec/trigger_call.h"
-#include "sql/expression/registered.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/exec/trigger_call.h"
+#include "sql/engine/expression/registered.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/frame/run_statement.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_definition.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/search/conversion.h"
 #include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/rewrite.h"
 #include "sql/extensions/search/tsquery.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/frame/run_statement.h"
-#include "sql/types/error.h"
-#include "sql/types/type_definition.h"
-#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {

@@ -3,13 +3,13 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/tsquery.h"
 #include "sql/extensions/search/tsvector.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

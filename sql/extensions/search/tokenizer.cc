@@ -6,7 +6,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
-#include "sql/expression/letters.h"
+#include "sql/engine/expression/letters.h"
 
 namespace sql::search {
 namespace {

@@ -8,7 +8,7 @@
 #include <optional>
 
 #include "absl/strings/string_view.h"
-#include "sql/catalog/text_search.h"
+#include "sql/engine/catalog/objects/text_search.h"
 
 namespace sql::search {
 

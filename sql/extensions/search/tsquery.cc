@@ -9,12 +9,12 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/stack_depth.h"
+#include "sql/engine/types/text/utf8.h"
 #include "sql/extensions/search/tsvector.h"
-#include "sql/types/error.h"
-#include "sql/types/stack_depth.h"
-#include "sql/types/text/utf8.h"
 
 namespace sql::search {
 namespace {

@@ -13,7 +13,7 @@
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql::search {
 

@@ -8,10 +8,10 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
-#include "sql/types/text/utf8.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace sql::search {
 namespace {

@@ -14,7 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql::search {
 

@@ -6,15 +6,15 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/search/extension.h"
 #include "sql/extensions/search/lexeme_terms.h"
 #include "sql/extensions/search/matching.h"
-#include "sql/types/error.h"
 
 namespace sql::search {
 namespace {

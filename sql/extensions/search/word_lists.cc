@@ -6,7 +6,7 @@
 #include "absl/container/flat_hash_map.h"
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_split.h"
-#include "sql/expression/letters.h"
+#include "sql/engine/expression/letters.h"
 
 namespace sql::search {
 namespace {
@@ -20,7 +20,7 @@ struct StopWordList {
 
 // The lists of the Snowball project (snowballstem.org, BSD licence; by Martin Porter,
 // Richard Boulton and contributors), in the selection that PostgreSQL 15 ships.
-// HasStopWords() in sql/catalog/text_search.h must know each language.
+// HasStopWords() in sql/engine/catalog/objects/text_search.h must know each language.
 constexpr StopWordList kStopWordLists[] = {
     {"danish",
      "ad af alle alt anden at blev blive bliver da de dem den denne der deres det dette dig "

@@ -1,7 +1,7 @@
 #include "sql/extensions/small/extension.h"
 
-#include "sql/catalog/extensions.h"
-#include "sql/rows/index_classes.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/rows/index_classes.h"
 
 namespace sql {
 
@@ -37,7 +37,7 @@ void RegisterInspections(ExtensionRegistrar* to) {
 }
 
 void RegisterAccessMethods(ExtensionRegistrar* to) {
-  // The engine names the classes of these two after each type (sql/rows/index_classes.h).
+  // The engine names the classes of these two after each type (sql/engine/rows/index_classes.h).
   to->Add(
       Extension{.name = "btree_gin", .version = "1.3", .comment = "scalar columns in GIN indexes"});
   to->Add(Extension{.name = "btree_gist",

@@ -6,17 +6,17 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/status_macros.h"
-#include "sql/catalog/rights.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/functions/object_lookup.h"
-#include "sql/expression/functions/object_text.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/catalog/rights/rights.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/expression/functions/object_text.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/rows/row_codec.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/small/extension.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/rows/row_codec.h"
-#include "sql/types/error.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql::relation_scans {
 namespace {

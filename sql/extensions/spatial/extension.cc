@@ -1,10 +1,10 @@
 #include "sql/extensions/spatial/extension.h"
 
+#include "sql/engine/rows/extent.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/cube/extension.h"
 #include "sql/extensions/geometry/extension.h"
 #include "sql/extensions/spatial/spatial_extent.h"
-#include "sql/rows/extent.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 

@@ -2,7 +2,7 @@
 #ifndef SQL_EXTENSIONS_SPATIAL_EXTENSION_H_
 #define SQL_EXTENSIONS_SPATIAL_EXTENSION_H_
 
-#include "sql/types/extension_registrar.h"
+#include "sql/engine/types/extension_registrar.h"
 
 namespace sql {
 

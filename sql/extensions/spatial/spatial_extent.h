@@ -1,4 +1,4 @@
-// The extents (sql/rows/extent.h) of shapes and cubes, which have up to three axes.
+// The extents (sql/engine/rows/extent.h) of shapes and cubes, which have up to three axes.
 //
 //   key of a value:  [axes and level, its lower corner on the Z-order curve]
 //
@@ -12,8 +12,8 @@
 
 #include <vector>
 
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/type.h"
 #include "storage/key_encoding.h"
 
 namespace sql {

@@ -1,6 +1,6 @@
 #include "sql/extensions/tablefunc/extension.h"
 
-#include "sql/catalog/extensions.h"
+#include "sql/engine/catalog/builtins/extensions.h"
 
 namespace sql {
 namespace {

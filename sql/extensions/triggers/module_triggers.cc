@@ -7,15 +7,15 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/status_macros.h"
-#include "sql/exec/trigger_call.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/function_library.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/exec/trigger_call.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_definition.h"
+#include "sql/engine/types/value_coding.h"
 #include "sql/extensions/triggers/extension.h"
-#include "sql/frame/frame.h"
-#include "sql/types/error.h"
-#include "sql/types/type_definition.h"
-#include "sql/types/value_coding.h"
 
 namespace sql::module_triggers {
 namespace {

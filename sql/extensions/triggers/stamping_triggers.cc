@@ -7,12 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
-#include "sql/exec/trigger_call.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/exec/trigger_call.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/type_definition.h"
 #include "sql/extensions/triggers/extension.h"
-#include "sql/frame/frame.h"
-#include "sql/types/error.h"
-#include "sql/types/type_definition.h"
 
 namespace sql {
 namespace {

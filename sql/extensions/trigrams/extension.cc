@@ -1,8 +1,8 @@
 #include "sql/extensions/trigrams/extension.h"
 
-#include "sql/catalog/extensions.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/rows/index_classes.h"
 #include "sql/extensions/trigrams/trigrams.h"
-#include "sql/rows/index_classes.h"
 
 namespace sql {
 

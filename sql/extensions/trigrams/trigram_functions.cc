@@ -8,14 +8,14 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_format.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/trigrams/extension.h"
 #include "sql/extensions/trigrams/trigrams.h"
-#include "sql/types/error.h"
-#include "sql/types/value_limit.h"
 
 namespace sql::search {
 namespace {

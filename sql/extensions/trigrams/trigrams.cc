@@ -4,12 +4,12 @@
 #include <string>
 #include <utility>
 
-#include "runtime/interrupt.h"
-#include "sql/expression/function.h"
-#include "sql/expression/letters.h"
-#include "sql/expression/patterns/regex_pattern.h"
-#include "sql/expression/terms/distinct_list.h"
-#include "sql/expression/terms/value_terms.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/expression/letters.h"
+#include "sql/engine/expression/patterns/regex_pattern.h"
+#include "sql/engine/expression/terms/distinct_list.h"
+#include "sql/engine/expression/terms/value_terms.h"
 #include "sql/extensions/search/tsquery.h"
 
 namespace sql {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "sql/expression/terms/term_query.h"
-#include "sql/expression/terms/value_terms.h"
+#include "sql/engine/expression/terms/term_query.h"
+#include "sql/engine/expression/terms/value_terms.h"
 
 namespace sql {
 
@@ -21,7 +21,7 @@ struct Trigram {
 
 // Lists the trigrams in the order of the text.
 std::vector<Trigram> TrigramsOf(absl::string_view text);
-// Returns their sorted, distinct codes. It stops early at an interrupt (runtime/interrupt.h).
+// Returns their sorted, distinct codes. It stops early at an interrupt (runtime/tasks/interrupt.h).
 std::vector<uint32_t> TrigramSetOf(absl::string_view text);
 
 Terms TermsOfTrigrams(size_t column, const Type& type, const Datum& value);

@@ -5,13 +5,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/functions/random_uuid.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/functions/random_uuid.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/time/calendar.h"
 #include "sql/extensions/pgcrypto/digests.h"
 #include "sql/extensions/uuid/extension.h"
-#include "sql/types/time/calendar.h"
 
 namespace sql {
 namespace {

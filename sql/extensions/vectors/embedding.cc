@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
-#include "sql/types/numbers/number_text.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/numbers/number_text.h"
 #include "storage/coding.h"
 
 namespace sql {

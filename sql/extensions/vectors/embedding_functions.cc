@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/registry.h"
-#include "sql/expression/vectors/distances.h"
-#include "sql/expression/wrap.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/vectors/distances.h"
+#include "sql/engine/expression/wrap.h"
+#include "sql/engine/types/error.h"
 #include "sql/extensions/vectors/embedding.h"
 #include "sql/extensions/vectors/extension.h"
-#include "sql/types/error.h"
 
 namespace sql {
 namespace vectors {

@@ -4,12 +4,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sql/catalog/extensions.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/vectors/vector_index.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/vectors/vector_index.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/vectors/embedding.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -1,10 +1,10 @@
-// The extension vector. The engine has its indexes (sql/expression/vectors/vector_index.h).
+// The extension vector. The engine has its indexes (sql/engine/expression/vectors/vector_index.h).
 #ifndef SQL_EXTENSIONS_VECTORS_EXTENSION_H_
 #define SQL_EXTENSIONS_VECTORS_EXTENSION_H_
 
 #include "absl/types/span.h"
-#include "sql/expression/registry.h"
-#include "sql/types/extension_registrar.h"
+#include "sql/engine/expression/registry.h"
+#include "sql/engine/types/extension_registrar.h"
 
 namespace sql {
 

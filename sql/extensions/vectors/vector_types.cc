@@ -14,13 +14,13 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/numbers/number_text.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/vectors/embedding.h"
 #include "sql/extensions/vectors/extension.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/numbers/number_text.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace vector_types {

@@ -1,7 +1,7 @@
 #include "sql/extensions/xml/extension.h"
 
-#include "sql/expression/casts/casts.h"
-#include "sql/types/type_record.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/types/type_record.h"
 
 namespace sql {
 

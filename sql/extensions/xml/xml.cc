@@ -13,13 +13,13 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/types/span.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/binary_format.h"
+#include "sql/engine/types/type_record.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/xml/extension.h"
 #include "sql/extensions/xml/xml_parser.h"
-#include "sql/types/binary_format.h"
-#include "sql/types/type_record.h"
-#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {

@@ -1,14 +1,14 @@
 // The functions of the type xml. The parser turns XMLELEMENT and its relatives into calls of them
-// (sql/syntax/convert_xml.cc).
+// (sql/engine/syntax/conversion/convert_xml.cc).
 #ifndef SQL_EXTENSIONS_XML_XML_FUNCTIONS_H_
 #define SQL_EXTENSIONS_XML_XML_FUNCTIONS_H_
 
 #include <string>
 
 #include "absl/status/status.h"
-#include "sql/expression/evaluate.h"
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "sql/engine/expression/evaluate.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/type.h"
 
 namespace sql {
 

@@ -25,13 +25,13 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
-#include "runtime/interrupt.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/text/utf8.h"
+#include "sql/engine/types/value_limit.h"
 #include "sql/extensions/xml/xml.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/text/utf8.h"
-#include "sql/types/value_limit.h"
 
 namespace sql {
 namespace {

@@ -10,7 +10,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 namespace sql {
 

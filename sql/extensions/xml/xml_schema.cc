@@ -10,9 +10,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
-#include "sql/catalog/extensions.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/types/modifier.h"
 #include "sql/extensions/xml/xml.h"
-#include "sql/types/modifier.h"
 
 namespace sql::xml_export {
 namespace {

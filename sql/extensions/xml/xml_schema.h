@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "sql/catalog/table.h"
-#include "sql/expression/evaluate.h"
-#include "sql/types/type_definition.h"
+#include "sql/engine/catalog/objects/table.h"
+#include "sql/engine/expression/evaluate.h"
+#include "sql/engine/types/type_definition.h"
 
 namespace sql::xml_export {
 

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace one_slot {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace paxos {
 namespace {

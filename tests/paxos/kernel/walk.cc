@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <sstream>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace paxos {
 namespace {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/paxos/kernel/node.h"
 #include "tests/paxos/kernel/watchers.h"
 

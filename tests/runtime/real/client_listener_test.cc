@@ -16,9 +16,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/file_descriptor.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/deadline.h"
 #include "tests/runtime/real/certificates.h"
 #include "tests/runtime/real/test_world.h"
 

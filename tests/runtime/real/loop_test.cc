@@ -18,14 +18,14 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/blocking.h"
-#include "runtime/deadline.h"
-#include "runtime/event.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/threads/socket_watch.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "runtime/world/blocking.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

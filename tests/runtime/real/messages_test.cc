@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
-#include "runtime/metrics.h"
-#include "runtime/network.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/real_world.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/world/network.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

@@ -10,7 +10,7 @@
 #include <fstream>
 #include <string>
 
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/process/server_process.h"
 

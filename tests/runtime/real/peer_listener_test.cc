@@ -9,11 +9,11 @@
 #include <memory>
 #include <string>
 
-#include "runtime/network.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/peer.pb.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/sockets/socket_address.h"
+#include "runtime/world/network.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

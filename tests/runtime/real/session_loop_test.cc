@@ -8,14 +8,14 @@
 
 #include "runtime/admission/account.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/blocking.h"
-#include "runtime/borrow.h"
-#include "runtime/deadline.h"
-#include "runtime/interrupt.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/real/threads/cores.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/borrow.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/interrupt.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/metrics.h"
-#include "runtime/network.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/sockets/socket_address.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/network.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/network.h"
+#include "runtime/base/check.h"
 #include "runtime/real/real_world.h"
+#include "runtime/world/network.h"
 
 namespace real {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "runtime/network.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/tls/keyring.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/network.h"
 #include "tests/runtime/real/certificates.h"
 #include "tests/runtime/real/test_world.h"
 

@@ -17,13 +17,13 @@
 #include <thread>
 #include <utility>
 
-#include "runtime/clocks.h"
-#include "runtime/datagrams.h"
-#include "runtime/experiments.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/real/file_descriptor.h"
 #include "runtime/real/real_world.h"
 #include "runtime/real/sockets/socket_address.h"
+#include "runtime/world/clocks.h"
+#include "runtime/world/datagrams.h"
+#include "runtime/world/experiments.h"
 #include "tests/runtime/real/test_world.h"
 
 namespace real {

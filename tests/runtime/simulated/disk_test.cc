@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/simulated_disk.h"
 #include "runtime/simulated/simulated_env.h"
-#include "runtime/unsynced_logs.h"
+#include "runtime/world/unsynced_logs.h"
 
 namespace simulated {
 namespace {

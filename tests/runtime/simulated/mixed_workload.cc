@@ -7,12 +7,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/network.h"
-#include "runtime/random.h"
-#include "runtime/run_on.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/network.h"
 
 namespace simulated {
 namespace {

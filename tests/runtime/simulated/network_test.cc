@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/deadline.h"
-#include "runtime/event.h"
 #include "runtime/simulated/simulated_network.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/sleep.h"
 
 namespace simulated {
 namespace {

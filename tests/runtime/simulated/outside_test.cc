@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/blocking.h"
-#include "runtime/datagrams.h"
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/world/blocking.h"
+#include "runtime/world/datagrams.h"
 
 namespace simulated {
 namespace {

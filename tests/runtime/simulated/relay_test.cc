@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/relay/relay_network.h"
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/tasks/sleep.h"
 
 namespace runtime {
 namespace {

@@ -9,14 +9,14 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/channel.h"
-#include "runtime/deadline.h"
-#include "runtime/event.h"
-#include "runtime/experiments.h"
-#include "runtime/log.h"
-#include "runtime/run_on.h"
-#include "runtime/sleep.h"
-#include "runtime/when.h"
+#include "runtime/metrics/log.h"
+#include "runtime/tasks/channel.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/event.h"
+#include "runtime/tasks/run_on.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
+#include "runtime/world/experiments.h"
 
 namespace simulated {
 namespace {

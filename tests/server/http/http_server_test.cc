@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "server/http/node_pages.h"
 #include "tests/runtime/inline_executor.h"
 #include "tests/runtime/memory_stream.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "simulation/playground/chapters.h"
 #include "simulation/playground/run.h"
 

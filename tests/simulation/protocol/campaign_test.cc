@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "runtime/simulated/universe.h"
-#include "runtime/sleep.h"
+#include "runtime/tasks/sleep.h"
 #include "simulation/protocol/rules.h"
 #include "simulation/protocol/story/narrator.h"
 #include "simulation/protocol/story/plays.h"

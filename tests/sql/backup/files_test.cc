@@ -10,9 +10,9 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "sql/backup/pieces.h"
-#include "sql/catalog/key_space.h"
+#include "runtime/base/random.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/services/backup/pieces.h"
 
 namespace sql::backup {
 namespace {

@@ -1,11 +1,11 @@
 // Catalogs, their key space and their records.
-#include "sql/catalog/catalog.h"
+#include "sql/engine/catalog/catalog.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/records/catalog_records.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/records/catalog_records.h"
 #include "txn/calls/shard_map.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // ObjectSet against a plain map, and what a change of it copies.
-#include "sql/catalog/object_set.h"
+#include "sql/engine/catalog/object_set.h"
 
 #include <gtest/gtest.h>
 
@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace sql {
 namespace {

@@ -1,12 +1,12 @@
 // The level of a record follows from its fields, and an unknown field needs the newest.
-#include "sql/catalog/records/record_level.h"
+#include "sql/engine/catalog/records/record_level.h"
 
 #include <gtest/gtest.h>
 
 #include <functional>
 #include <string>
 
-#include "sql/catalog/catalog.pb.h"
+#include "sql/engine/catalog/catalog.pb.h"
 
 namespace sql {
 namespace {

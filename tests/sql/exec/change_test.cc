@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/rows/row_codec.h"
+#include "sql/engine/rows/row_codec.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
-#include "sql/exec/spill/column_sorter.h"
-#include "sql/exec/spill/workspace.h"
-#include "sql/types/value_coding.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/exec/spill/column_sorter.h"
+#include "sql/engine/exec/spill/workspace.h"
+#include "sql/engine/types/value_coding.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace sql {

@@ -1,6 +1,6 @@
 // Joins of interleaved tables at the shards give the results of the same tables without
 // interleaving.
-#include "sql/plan/family_join.h"
+#include "sql/engine/plan/family_join.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

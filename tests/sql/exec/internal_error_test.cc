@@ -1,13 +1,13 @@
 // A broken invariant ends its statement only. Tests break one by running a plan with a parameter
 // of the wrong type, which a session never does.
-#include "sql/types/internal_error.h"
+#include "sql/engine/types/internal_error.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/exec/statement_runner.h"
 #include "tests/sql/no_internal_errors.h"
 

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "runtime/random.h"
-#include "sql/plan/bind/table_expression.h"
+#include "runtime/base/random.h"
+#include "sql/engine/plan/bind/table_expression.h"
 #include "tests/sql/exec/plan_builder.h"
 #include "tests/sql/exec/statement_runner.h"
 

@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "tests/sql/exec/statement_runner.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql {
 namespace {

@@ -10,9 +10,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "sql/exec/column_keys.h"
-#include "sql/exec/key_table.h"
-#include "sql/exec/spill/workspace.h"
+#include "sql/engine/exec/column_keys.h"
+#include "sql/engine/exec/key_table.h"
+#include "sql/engine/exec/spill/workspace.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

@@ -4,10 +4,10 @@
 #include <optional>
 #include <utility>
 
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "sql/exec/scan/scan_program.h"
-#include "sql/rows/sql_cutter.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/exec/scan/scan_program.h"
+#include "sql/engine/rows/sql_cutter.h"
 #include "storage/files/row_file.h"
 #include "storage/files/row_file_builder.h"
 

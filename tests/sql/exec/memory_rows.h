@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "sql/exec/row_access.h"
+#include "sql/engine/exec/row_access.h"
 
 namespace sql {
 

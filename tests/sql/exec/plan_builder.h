@@ -7,9 +7,9 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/check.h"
-#include "sql/expression/function.h"
-#include "sql/plan/plan.h"
+#include "runtime/base/check.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/plan/trees/plan.h"
 
 namespace sql {
 

@@ -1,14 +1,14 @@
 // Tests RowAccess in transactions and snapshots of a simulated cluster, whose three shards are
 // split at the keys "h" and "p".
-#include "sql/exec/row_access.h"
+#include "sql/engine/exec/row_access.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/types/error.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

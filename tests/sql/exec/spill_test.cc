@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "sql/exec/spill/workspace.h"
+#include "sql/engine/exec/spill/workspace.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

@@ -4,13 +4,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
-#include "sql/plan/step_parts.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/plan/trees/step_parts.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
 
 namespace sql {
 

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/random.h"
-#include "sql/catalog/catalog.h"
-#include "sql/exec/execute.h"
-#include "sql/plan/planner.h"
+#include "runtime/base/random.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/exec/execute.h"
+#include "sql/engine/plan/planner.h"
 #include "tests/runtime/inline_executor.h"
 #include "tests/sql/exec/memory_rows.h"
 

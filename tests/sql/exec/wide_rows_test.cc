@@ -5,7 +5,7 @@
 #include <string>
 
 #include "runtime/simulated/memory_scratch.h"
-#include "sql/exec/spill/workspace.h"
+#include "sql/engine/exec/spill/workspace.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

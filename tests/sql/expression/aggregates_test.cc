@@ -6,11 +6,11 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/function.h"
-#include "sql/expression/function_library.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {

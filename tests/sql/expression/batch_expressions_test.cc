@@ -1,5 +1,5 @@
 // Compares the evaluation of batches with the row evaluator.
-#include "sql/expression/batches/batch_expressions.h"
+#include "sql/engine/expression/batches/batch_expressions.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -14,17 +14,17 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cancel_scope.h"
-#include "runtime/task_scope.h"
-#include "sql/expression/array_search.h"
-#include "sql/expression/batches/batch_run.h"
-#include "sql/expression/batches/function_loop.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/expression/evaluator.h"
-#include "sql/expression/function_library.h"
-#include "sql/expression/patterns/like.h"
-#include "sql/types/error.h"
-#include "sql/types/internal_error.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/expression/array_search.h"
+#include "sql/engine/expression/batches/batch_run.h"
+#include "sql/engine/expression/batches/function_loop.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/expression/evaluator.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/expression/patterns/like.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/internal_error.h"
 #include "tests/runtime/inline_executor.h"
 #include "tests/sql/expression/column_drawer.h"
 #include "tests/sql/expression/sql_reader.h"

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/match.h"
-#include "sql/types/time/time_zone.h"
+#include "sql/engine/types/time/time_zone.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {

@@ -9,10 +9,10 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "sql/expression/batches/column_builder.h"
-#include "sql/types/format.h"
-#include "sql/types/time/calendar.h"
+#include "runtime/base/check.h"
+#include "sql/engine/expression/batches/column_builder.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/time/calendar.h"
 
 namespace sql {
 namespace {

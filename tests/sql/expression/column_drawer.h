@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
-#include "sql/expression/batches/column_values.h"
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "runtime/base/random.h"
+#include "sql/engine/expression/batches/column_values.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/type.h"
 
 namespace sql {
 

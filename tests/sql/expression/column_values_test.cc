@@ -1,5 +1,5 @@
 // Tests that columns keep their values exactly, and order and hash them as Datums do.
-#include "sql/expression/batches/column_values.h"
+#include "sql/engine/expression/batches/column_values.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "sql/expression/batches/batch_order.h"
-#include "sql/expression/batches/column_batch.h"
-#include "sql/expression/batches/column_builder.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/text/collation.h"
+#include "sql/engine/expression/batches/batch_order.h"
+#include "sql/engine/expression/batches/column_batch.h"
+#include "sql/engine/expression/batches/column_builder.h"
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/text/collation.h"
 #include "tests/sql/expression/column_drawer.h"
 #include "tests/trials.h"
 

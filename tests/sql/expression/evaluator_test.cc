@@ -1,5 +1,5 @@
 // Tests that an evaluation stops only at the steps that it reaches, and goes on from there.
-#include "sql/expression/evaluator.h"
+#include "sql/engine/expression/evaluator.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,12 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/cancel_scope.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
-#include "sql/expression/function.h"
-#include "sql/expression/shared_operands.h"
-#include "sql/types/format.h"
+#include "runtime/tasks/cancel_scope.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/expression/shared_operands.h"
+#include "sql/engine/types/format.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace sql {

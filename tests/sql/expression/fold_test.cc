@@ -3,9 +3,9 @@
 
 #include <string>
 
-#include "sql/expression/evaluate.h"
-#include "sql/expression/function.h"
-#include "sql/expression/program.h"
+#include "sql/engine/expression/evaluate.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/expression/program.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Compares aggregates over columns with accumulators that get one row after the other.
-#include "sql/expression/batches/group_states.h"
+#include "sql/engine/expression/batches/group_states.h"
 
 #include <gtest/gtest.h>
 
@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "sql/expression/batches/simd_loops.h"
-#include "sql/expression/function_library.h"
+#include "sql/engine/expression/batches/simd_loops.h"
+#include "sql/engine/expression/function_library.h"
 #include "tests/sql/expression/column_drawer.h"
 #include "tests/trials.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {

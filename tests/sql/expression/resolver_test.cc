@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "sql/expression/function.h"
-#include "sql/types/error.h"
+#include "sql/engine/expression/function.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/expression/sql_reader.h"
 
 namespace sql {

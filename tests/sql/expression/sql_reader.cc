@@ -11,14 +11,14 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
-#include "sql/expression/casts/casts.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/modifier.h"
-#include "sql/views/catalog_builtins.h"
+#include "runtime/base/check.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/expression/casts/casts.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/modifier.h"
+#include "sql/engine/views/catalog_builtins.h"
 
 namespace sql {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/catalog/catalog.h"
-#include "sql/expression/evaluate.h"
-#include "sql/expression/expression.h"
-#include "sql/expression/function.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/expression/evaluate.h"
+#include "sql/engine/expression/expression.h"
+#include "sql/engine/expression/function.h"
 
 namespace sql {
 

@@ -5,11 +5,11 @@
 #include <functional>
 
 #include "sql/assembly/session_builtins.h"
-#include "sql/catalog/extensions.h"
-#include "sql/expression/function_library.h"
-#include "sql/rows/index_classes.h"
-#include "sql/types/extension_registrar.h"
-#include "sql/types/type_record.h"
+#include "sql/engine/catalog/builtins/extensions.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/rows/index_classes.h"
+#include "sql/engine/types/extension_registrar.h"
+#include "sql/engine/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -8,9 +8,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "sql/engine/types/plain_values.h"
+#include "sql/engine/types/type_record.h"
 #include "sql/extensions/cube/cube.h"
-#include "sql/types/plain_values.h"
-#include "sql/types/type_record.h"
 
 namespace sql {
 namespace {

@@ -1,5 +1,5 @@
 // Tests the arithmetic on which vector indexes rely.
-#include "sql/expression/vectors/vector_index.h"
+#include "sql/engine/expression/vectors/vector_index.h"
 
 #include <gtest/gtest.h>
 
@@ -9,12 +9,12 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
-#include "sql/expression/batches/simd_loops.h"
-#include "sql/expression/vectors/clustering.h"
-#include "sql/expression/vectors/distances.h"
+#include "runtime/base/random.h"
+#include "sql/engine/expression/batches/simd_loops.h"
+#include "sql/engine/expression/vectors/clustering.h"
+#include "sql/engine/expression/vectors/distances.h"
+#include "sql/engine/types/format.h"
 #include "sql/extensions/vectors/embedding.h"
-#include "sql/types/format.h"
 
 namespace sql::vectors {
 namespace {

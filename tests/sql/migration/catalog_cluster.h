@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "runtime/check.h"
-#include "sql/catalog/leases/versioned_catalog.h"
+#include "runtime/base/check.h"
+#include "sql/engine/catalog/leases/versioned_catalog.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

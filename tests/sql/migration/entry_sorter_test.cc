@@ -1,5 +1,5 @@
 // Tests the external sort of a build's entries against std::sort.
-#include "sql/migration/entry_sorter.h"
+#include "sql/engine/migration/entry_sorter.h"
 
 #include <gtest/gtest.h>
 
@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "runtime/task_scope.h"
-#include "sql/exec/spill/workspace.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/exec/spill/workspace.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace sql {

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "sql/catalog/key_space.h"
+#include "sql/engine/catalog/key_space.h"
 #include "storage/key_encoding.h"
 #include "tests/sql/migration/schema_cluster.h"
 #include "tests/walk_seeds.h"

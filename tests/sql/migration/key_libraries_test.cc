@@ -13,13 +13,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/cluster_level.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/features.h"
-#include "sql/expression/library_versions.h"
-#include "sql/migration/commits.h"
-#include "sql/migration/transaction_catalog.h"
-#include "sql/types/text/collation.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/catalog/features.h"
+#include "sql/engine/expression/library_versions.h"
+#include "sql/engine/migration/commits.h"
+#include "sql/engine/migration/transaction_catalog.h"
+#include "sql/engine/types/text/collation.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {

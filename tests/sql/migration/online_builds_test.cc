@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/deadline.h"
+#include "runtime/levels/cluster_level.h"
 #include "runtime/simulated/trace.h"
-#include "runtime/sleep.h"
-#include "sql/expression/functions/object_text.h"
+#include "runtime/tasks/deadline.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/expression/functions/object_text.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {

@@ -3,8 +3,8 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/task_scope.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 #include "tests/sql/migration/schema_cluster.h"
 
 namespace sql {

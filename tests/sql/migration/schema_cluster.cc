@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "sql/assembly/assembly.h"
-#include "sql/catalog/key_space.h"
-#include "sql/exec/scan/scan_program.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/exec/scan/scan_program.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

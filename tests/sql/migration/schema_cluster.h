@@ -12,8 +12,8 @@
 #include <memory>
 #include <string>
 
-#include "sql/migration/table_shards.h"
-#include "sql/session/database.h"
+#include "sql/engine/migration/table_shards.h"
+#include "sql/engine/session/database.h"
 #include "tests/sql/migration/catalog_cluster.h"
 
 namespace sql {

@@ -1,6 +1,6 @@
 // Tests that every transaction uses the definitions in force at its timestamp (SC-VERSIONED), with
 // and without a schema lease (SC-LEASE, SC-SHORT-LEASE).
-#include "sql/catalog/leases/schema_lease.h"
+#include "sql/engine/catalog/leases/schema_lease.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
-#include "sql/migration/transaction_catalog.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/migration/transaction_catalog.h"
 #include "tests/sql/migration/schema_cluster.h"
 #include "tests/sql/session/sql_cluster.h"
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "sql/syntax/parse.h"
+#include "sql/engine/syntax/parse.h"
 #include "tests/sql/plan/planner_story.h"
 
 namespace sql {

@@ -8,13 +8,13 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
 #include "sql/assembly/session_builtins.h"
-#include "sql/plan/bind/type_name.h"
-#include "sql/plan/explain.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
+#include "sql/engine/plan/bind/type_name.h"
+#include "sql/engine/plan/explain/explain.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
 
 namespace sql {
 namespace {

@@ -10,10 +10,10 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "sql/catalog/catalog.h"
-#include "sql/plan/planner.h"
-#include "sql/plan/table_sizes.h"
-#include "sql/syntax/schema_statement.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/plan/estimates/table_sizes.h"
+#include "sql/engine/plan/planner.h"
+#include "sql/engine/syntax/trees/schema_statement.h"
 
 namespace sql {
 

@@ -1,5 +1,5 @@
 // Tests SCRAM-SHA-256: the example of RFC 7677, PostgreSQL's verifier format and invalid messages.
-#include "sql/roles/scram.h"
+#include "sql/engine/roles/scram.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
-#include "sql/roles/saslprep.h"
-#include "sql/types/error.h"
+#include "sql/engine/roles/saslprep.h"
+#include "sql/engine/types/error.h"
 
 namespace sql {
 namespace {

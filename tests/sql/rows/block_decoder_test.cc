@@ -1,5 +1,5 @@
 // Tests that SQL rows survive row files, and that their columns equal those of the row decoder.
-#include "sql/rows/block_decoder.h"
+#include "sql/engine/rows/block_decoder.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,10 +8,10 @@
 #include <set>
 
 #include "absl/strings/str_cat.h"
-#include "sql/rows/column_coding.h"
-#include "sql/rows/sql_cutter.h"
-#include "sql/types/numbers/decimal.h"
-#include "sql/types/text/blanks.h"
+#include "sql/engine/rows/column_coding.h"
+#include "sql/engine/rows/sql_cutter.h"
+#include "sql/engine/types/numbers/decimal.h"
+#include "sql/engine/types/text/blanks.h"
 #include "tests/sql/rows/random_rows.h"
 #include "tests/storage/row_file_rig.h"
 #include "tests/trials.h"

@@ -1,10 +1,10 @@
 // Tests that encoded keys sort in the same order as their SQL values.
-#include "sql/rows/key_datum.h"
+#include "sql/engine/rows/key_datum.h"
 
 #include <gtest/gtest.h>
 
-#include "sql/types/enum_value.h"
-#include "sql/types/format.h"
+#include "sql/engine/types/enum_value.h"
+#include "sql/engine/types/format.h"
 #include "tests/sql/rows/random_rows.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Tests the human-readable names of keys and key ranges.
-#include "sql/rows/key_names.h"
+#include "sql/engine/rows/key_names.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +7,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/catalog/key_space.h"
-#include "sql/rows/row_codec.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/rows/row_codec.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace sql {

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "sql/types/format.h"
-#include "sql/types/numbers/decimal.h"
-#include "sql/types/text/utf8.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/numbers/decimal.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace sql {
 namespace {

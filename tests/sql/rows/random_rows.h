@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
-#include "sql/catalog/table.h"
-#include "sql/types/datum.h"
-#include "sql/types/type.h"
+#include "runtime/base/random.h"
+#include "sql/engine/catalog/objects/table.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/type.h"
 
 namespace sql {
 

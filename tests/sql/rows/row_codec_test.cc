@@ -1,5 +1,5 @@
 // Tests that rows and index entries survive encoding and decoding.
-#include "sql/rows/row_codec.h"
+#include "sql/engine/rows/row_codec.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,11 +8,11 @@
 #include <map>
 #include <numeric>
 
-#include "sql/catalog/key_space.h"
-#include "sql/rows/column_coding.h"
-#include "sql/rows/row_family.h"
-#include "sql/types/modifier.h"
-#include "sql/types/numbers/decimal.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/rows/column_coding.h"
+#include "sql/engine/rows/row_family.h"
+#include "sql/engine/types/modifier.h"
+#include "sql/engine/types/numbers/decimal.h"
 #include "tests/sql/rows/random_rows.h"
 
 namespace sql {

@@ -9,9 +9,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/cluster_level.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

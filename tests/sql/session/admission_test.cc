@@ -9,9 +9,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/admission/throttle.h"
-#include "runtime/metrics.h"
+#include "runtime/metrics/metrics.h"
 #include "runtime/simulated/memory_scratch.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Tests the search for deadlocks among advisory locks against one that lists every wait.
-#include "sql/coordination/advisory_queue.h"
+#include "sql/engine/coordination/advisory_queue.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace sql {
 namespace {

@@ -1,5 +1,5 @@
 // Tests the bounds of the audit trail, and its background work.
-#include "sql/audit/audit_trail.h"
+#include "sql/services/audit/audit_trail.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,11 +13,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
-#include "sql/audit/audit_rows.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
+#include "sql/services/audit/audit_rows.h"
 #include "storage/file_names.h"
-#include "storage/store/whole_file.h"
+#include "storage/store/guards/whole_file.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

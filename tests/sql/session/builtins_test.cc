@@ -9,9 +9,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "sql/assembly/session_builtins.h"
-#include "sql/catalog/key_space.h"
-#include "sql/expression/function_library.h"
-#include "sql/plan/system_view.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/expression/function_library.h"
+#include "sql/engine/plan/system_view.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

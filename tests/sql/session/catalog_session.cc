@@ -5,16 +5,16 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/task_scope.h"
 #include "sql/assembly/session_builtins.h"
-#include "sql/catalog/privileges.h"
-#include "sql/plan/definition_binder.h"
-#include "sql/plan/planner.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
-#include "sql/views/catalog_builtins.h"
+#include "sql/engine/catalog/rights/privileges.h"
+#include "sql/engine/plan/definitions/definition_binder.h"
+#include "sql/engine/plan/planner.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/views/catalog_builtins.h"
 
 namespace sql {
 namespace {

@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
-#include "sql/catalog/catalog.h"
-#include "sql/exec/execute.h"
-#include "sql/expression/evaluate.h"
+#include "runtime/base/random.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/exec/execute.h"
+#include "sql/engine/expression/evaluate.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace sql {

@@ -15,10 +15,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/cluster_level.h"
-#include "sql/catalog/catalog.h"
-#include "sql/rows/row_codec.h"
-#include "sql/types/error.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/rows/row_codec.h"
+#include "sql/engine/types/error.h"
 #include "storage/store/store.h"
 #include "tests/sql/session/sql_cluster.h"
 

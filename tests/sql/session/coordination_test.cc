@@ -1,5 +1,5 @@
 // Sequences, advisory locks and notifications across simulated nodes, some of which are cut off.
-#include "sql/coordination/coordination.h"
+#include "sql/engine/coordination/coordination.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,8 +8,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/walk_seeds.h"
 

@@ -1,4 +1,4 @@
-#include "sql/commands/copy/copy_format.h"
+#include "sql/engine/commands/copy/copy_format.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace sql {
 namespace {

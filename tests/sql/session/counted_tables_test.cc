@@ -1,5 +1,5 @@
 // Tests when tables are counted and which sizes the planner sees.
-#include "sql/frame/shared/counted_tables.h"
+#include "sql/engine/frame/shared/counted_tables.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -8,8 +8,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/walk_seeds.h"
 

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/cluster_level.h"
-#include "sql/rows/sql_cutter.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/rows/sql_cutter.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/catalog/key_space.h"
-#include "sql/types/error.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/txn/call_counter.h"
 

@@ -14,8 +14,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
 #include "paxos/group.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

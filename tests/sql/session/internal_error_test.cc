@@ -1,11 +1,11 @@
 // A node counts the statements that end with an internal error.
-#include "sql/types/internal_error.h"
+#include "sql/engine/types/internal_error.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/types/error.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/no_internal_errors.h"
 #include "tests/sql/session/sql_cluster.h"
 

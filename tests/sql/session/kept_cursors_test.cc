@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "sql/catalog/key_space.h"
-#include "sql/types/error.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "txn/gateway/session_errors.h"
 

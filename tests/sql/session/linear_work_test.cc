@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/exec/work_meter.h"
 #include "tests/sql/session/sql_cluster.h"
 

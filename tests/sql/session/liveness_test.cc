@@ -12,16 +12,16 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/cluster_level.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/frame/shared/temporary_schemas.h"
-#include "sql/history/history_keeper.h"
-#include "sql/liveness/node_lease.h"
-#include "sql/migration/claims.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/temporary_schemas.h"
+#include "sql/engine/history/history_keeper.h"
+#include "sql/engine/liveness/node_lease.h"
+#include "sql/engine/migration/claims.h"
+#include "sql/engine/types/error.h"
 #include "storage/key_encoding.h"
 #include "tests/sql/session/sql_cluster.h"
 

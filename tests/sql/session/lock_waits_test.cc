@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

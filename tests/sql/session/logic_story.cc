@@ -8,9 +8,9 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "sql/frame/settings/setting_table.h"
-#include "sql/types/error.h"
+#include "runtime/base/check.h"
+#include "sql/engine/frame/settings/setting_table.h"
+#include "sql/engine/types/error.h"
 
 namespace sql {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

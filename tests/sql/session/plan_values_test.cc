@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/substitute.h"
-#include "sql/frame/shared/loop_shared.h"
+#include "sql/engine/frame/shared/loop_shared.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -11,8 +11,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/substitute.h"
-#include "runtime/cluster_level.h"
-#include "sql/types/error.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/logic_story.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/told_file.h"

@@ -13,8 +13,8 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/task.h"
-#include "sql/types/error.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -11,10 +11,10 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/task.h"
-#include "sql/catalog/key_space.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/frame/transaction/lock_marks.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/frame/transaction/lock_marks.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {

@@ -10,11 +10,11 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/release.h"
-#include "runtime/strong_id.h"
-#include "runtime/task.h"
-#include "sql/frame/transaction/lock_marks.h"
+#include "runtime/base/strong_id.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/levels/release.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/frame/transaction/lock_marks.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {

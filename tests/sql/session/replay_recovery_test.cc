@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "sql/catalog/key_space.h"
-#include "sql/frame/shared/learned_locks.h"
-#include "sql/frame/shared/learned_locks_keeper.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/types/error.h"
+#include "runtime/tasks/sleep.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/frame/shared/learned_locks.h"
+#include "sql/engine/frame/shared/learned_locks_keeper.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "sql/frame/shared/learned_locks.h"
-#include "sql/frame/transaction/block_log.h"
-#include "sql/types/error.h"
+#include "sql/engine/frame/shared/learned_locks.h"
+#include "sql/engine/frame/transaction/block_log.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/replay_fixture.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Each rewrite of the planner has queries whose plans it changes, and whose results it keeps.
-#include "sql/plan/rewrites.h"
+#include "sql/engine/plan/rewrites.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -12,7 +12,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

@@ -1,6 +1,6 @@
 // Rights where PostgreSQL's answers cannot be copied: how a cluster comes to enforce them, logins,
 // snapshots and concurrent changes (SC-RIGHTS).
-#include "sql/catalog/rights.h"
+#include "sql/engine/catalog/rights/rights.h"
 
 #include <gtest/gtest.h>
 
@@ -14,9 +14,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "runtime/cluster_level.h"
-#include "sql/session/session.h"
-#include "sql/types/error.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/session/session.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 
 namespace sql {

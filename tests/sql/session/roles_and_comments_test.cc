@@ -10,12 +10,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/cluster_level.h"
-#include "runtime/random.h"
-#include "runtime/status_macros.h"
-#include "sql/catalog/key_space.h"
-#include "sql/catalog/records/legacy_rows.h"
-#include "sql/types/error.h"
+#include "runtime/base/random.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/records/legacy_rows.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/session/sql_cluster.h"
 #include "tests/walk_seeds.h"
 

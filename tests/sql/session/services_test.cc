@@ -1,5 +1,5 @@
 // Runs the engine without the product's services, and tests when it calls its hooks.
-#include "sql/frame/shared/services.h"
+#include "sql/engine/frame/shared/services.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,17 +11,17 @@
 #include <variant>
 #include <vector>
 
-#include "runtime/done.h"
-#include "sql/exec/scan/scan_program.h"
-#include "sql/frame/frame.h"
-#include "sql/frame/observer.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/frame/session_hooks.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/frame/transaction/sql_transaction.h"
-#include "sql/session/database.h"
-#include "sql/session/session.h"
-#include "sql/views/catalog_builtins.h"
+#include "runtime/tasks/done.h"
+#include "sql/engine/exec/scan/scan_program.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/observer.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/frame/session_hooks.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/frame/transaction/sql_transaction.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/session/session.h"
+#include "sql/engine/views/catalog_builtins.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

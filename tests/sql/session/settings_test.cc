@@ -1,11 +1,11 @@
-#include "sql/frame/settings/settings.h"
+#include "sql/engine/frame/settings/settings.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "sql/frame/settings/exact_time.h"
-#include "sql/frame/settings/setting_table.h"
-#include "sql/types/error.h"
+#include "sql/engine/frame/settings/exact_time.h"
+#include "sql/engine/frame/settings/setting_table.h"
+#include "sql/engine/types/error.h"
 
 namespace sql {
 namespace {

@@ -4,19 +4,19 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 #include "sql/assembly/assembly.h"
 #include "sql/assembly/session_builtins.h"
-#include "sql/exec/scan/scan_program.h"
-#include "sql/frame/results/first_value.h"
-#include "sql/frame/run_statement.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/text_template.h"
-#include "sql/types/format.h"
-#include "sql/views/catalog_builtins.h"
+#include "sql/engine/exec/scan/scan_program.h"
+#include "sql/engine/frame/results/first_value.h"
+#include "sql/engine/frame/run_statement.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/syntax/scanning/text_template.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/views/catalog_builtins.h"
 
 namespace sql {
 

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "sql/session/database.h"
-#include "sql/session/session.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/session/session.h"
 #include "tests/txn/transaction_cluster.h"
 
 namespace sql {

@@ -7,18 +7,18 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task.h"
-#include "sql/catalog/key_space.h"
-#include "sql/frame/shared/loop_shared.h"
-#include "sql/migration/commits.h"
-#include "sql/migration/transaction_catalog.h"
-#include "sql/standby/standby_rows.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/migration/commits.h"
+#include "sql/engine/migration/transaction_catalog.h"
+#include "sql/engine/types/error.h"
+#include "sql/services/standby/standby_rows.h"
 #include "storage/key_encoding.h"
 #include "tests/sql/session/sql_cluster.h"
-#include "txn/gateway/range_reader.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql {
 namespace {

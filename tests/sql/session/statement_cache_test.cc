@@ -1,5 +1,5 @@
 // A change of the catalog drops the cached plans that use what it changes, and no others.
-#include "sql/frame/shared/statement_cache.h"
+#include "sql/engine/frame/shared/statement_cache.h"
 
 #include <gtest/gtest.h>
 

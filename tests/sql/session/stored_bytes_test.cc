@@ -7,11 +7,11 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "sql/audit/audit_record.h"
-#include "sql/catalog/catalog.pb.h"
-#include "sql/catalog/records/record_level.h"
-#include "sql/catalog/subscription.h"
-#include "sql/exec/stream_events.h"
+#include "sql/engine/catalog/catalog.pb.h"
+#include "sql/engine/catalog/objects/subscription.h"
+#include "sql/engine/catalog/records/record_level.h"
+#include "sql/engine/exec/stream_events.h"
+#include "sql/services/audit/audit_record.h"
 #include "txn/kernel/stamp.h"
 #include "txn/shard/journal_reader.h"
 

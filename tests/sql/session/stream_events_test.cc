@@ -1,5 +1,5 @@
 // Tests what logic/stream_events.slt cannot show: replays, levels, warnings and costs (CS-EVENT).
-#include "sql/exec/stream_events.h"
+#include "sql/engine/exec/stream_events.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/cluster_level.h"
-#include "runtime/release.h"
-#include "sql/catalog/catalog.h"
-#include "sql/types/format.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/levels/release.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/types/format.h"
 #include "tests/sql/exec/work_meter.h"
 #include "tests/sql/session/replay_fixture.h"
 

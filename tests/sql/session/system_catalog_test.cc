@@ -7,7 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "sql/views/catalog_builtins.h"
+#include "sql/engine/views/catalog_builtins.h"
 #include "tests/sql/session/catalog_session.h"
 
 namespace sql {

@@ -14,9 +14,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/cluster_level.h"
-#include "runtime/random.h"
-#include "sql/types/format.h"
+#include "runtime/base/random.h"
+#include "runtime/levels/cluster_level.h"
+#include "sql/engine/types/format.h"
 #include "tests/sql/session/replay_fixture.h"
 #include "tests/walk_seeds.h"
 

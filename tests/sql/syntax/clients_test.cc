@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
 
 namespace sql::syntax {
 namespace {

@@ -4,8 +4,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
 
 namespace sql::syntax {
 namespace {

@@ -1,4 +1,4 @@
-#include "sql/syntax/fingerprint.h"
+#include "sql/engine/syntax/scanning/fingerprint.h"
 
 #include <gtest/gtest.h>
 

@@ -5,7 +5,7 @@
 
 #include <string>
 
-#include "sql/syntax/statement.h"
+#include "sql/engine/syntax/trees/statement.h"
 
 namespace sql::syntax {
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "sql/syntax/parse.h"
+#include "sql/engine/syntax/parse.h"
 #include "tests/sql/syntax/print.h"
 
 namespace sql::syntax {

@@ -4,10 +4,10 @@
 #include <limits>
 
 #include "absl/strings/str_cat.h"
-#include "sql/syntax/literal_rows.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/schema_statement.h"
-#include "sql/types/error.h"
+#include "sql/engine/syntax/conversion/literal_rows.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/syntax/trees/schema_statement.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/syntax/print.h"
 
 namespace sql::syntax {

@@ -13,8 +13,8 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_split.h"
-#include "sql/syntax/parse.h"
-#include "sql/syntax/resolved.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/syntax/trees/resolved.h"
 
 namespace sql::syntax {
 namespace {

@@ -1,4 +1,4 @@
-#include "sql/syntax/text_template.h"
+#include "sql/engine/syntax/scanning/text_template.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_replace.h"
-#include "sql/syntax/fingerprint.h"
+#include "sql/engine/syntax/scanning/fingerprint.h"
 
 namespace sql::syntax {
 namespace {

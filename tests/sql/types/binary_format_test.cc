@@ -5,7 +5,7 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
-#include "sql/types/format.h"
+#include "sql/engine/types/format.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

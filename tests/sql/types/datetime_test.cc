@@ -1,5 +1,5 @@
 // Dates, times and intervals: PostgreSQL 15's answers in the time zone America/New_York.
-#include "sql/types/time/datetime.h"
+#include "sql/engine/types/time/datetime.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sql/types/time/extract.h"
+#include "sql/engine/types/time/extract.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

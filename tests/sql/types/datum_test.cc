@@ -1,5 +1,5 @@
 // How values compare, hash and sort.
-#include "sql/types/datum.h"
+#include "sql/engine/types/datum.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "sql/types/numbers/decimal.h"
+#include "sql/engine/types/numbers/decimal.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Compares the values and scales of Decimal results with those of PostgreSQL 15.
-#include "sql/types/numbers/decimal.h"
+#include "sql/engine/types/numbers/decimal.h"
 
 #include <gtest/gtest.h>
 

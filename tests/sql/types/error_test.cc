@@ -1,4 +1,4 @@
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 #include <gtest/gtest.h>
 

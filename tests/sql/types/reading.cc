@@ -6,10 +6,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
-#include "sql/types/error.h"
-#include "sql/types/modifier.h"
-#include "sql/types/time/time_zone.h"
+#include "runtime/base/check.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/modifier.h"
+#include "sql/engine/types/time/time_zone.h"
 
 namespace sql {
 

@@ -7,9 +7,9 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "sql/types/datum.h"
-#include "sql/types/format.h"
-#include "sql/types/type.h"
+#include "sql/engine/types/datum.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/type.h"
 
 namespace sql {
 

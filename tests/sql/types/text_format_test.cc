@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/text/utf8.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/text/utf8.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

@@ -1,10 +1,10 @@
-#include "sql/types/type.h"
+#include "sql/engine/types/type.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sql/types/modifier.h"
+#include "sql/engine/types/modifier.h"
 #include "tests/sql/types/reading.h"
 
 namespace sql {

@@ -1,5 +1,5 @@
 // Tests which access rule applies to a client's address.
-#include "sql/wire/access_rules.h"
+#include "sql/engine/wire/access_rules.h"
 
 #include <gtest/gtest.h>
 

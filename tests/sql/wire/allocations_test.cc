@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "absl/strings/match.h"
-#include "runtime/check.h"
-#include "runtime/recycled.h"
+#include "runtime/base/check.h"
+#include "runtime/base/recycled.h"
 #include "sql/assembly/assembly.h"
-#include "sql/session/database.h"
-#include "sql/wire/server.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/wire/server.h"
 #include "tests/runtime/memory_stream.h"
 #include "tests/sql/exec/work_meter.h"
 #include "tests/sql/wire/message_text.h"

@@ -1,12 +1,12 @@
 // Tests the parsing of valid and malformed message bodies.
-#include "sql/wire/client_messages.h"
+#include "sql/engine/wire/client_messages.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/wire/message_text.h"
 
 namespace sql::wire {

@@ -1,5 +1,5 @@
 // Tests message framing with arbitrary chunks, oversized messages and invalid input.
-#include "sql/wire/message_buffer.h"
+#include "sql/engine/wire/message_buffer.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 #include "tests/sql/wire/message_text.h"
 
 namespace sql::wire {

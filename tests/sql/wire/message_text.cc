@@ -12,8 +12,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
-#include "sql/wire/client_messages.h"
+#include "runtime/base/check.h"
+#include "sql/engine/wire/client_messages.h"
 
 namespace sql::wire {
 namespace {

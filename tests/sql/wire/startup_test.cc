@@ -1,5 +1,5 @@
 // Tests the parsing of the startup parameter "options" (PGOPTIONS).
-#include "sql/wire/startup.h"
+#include "sql/engine/wire/startup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "sql/types/error.h"
+#include "sql/engine/types/error.h"
 
 namespace sql::wire {
 namespace {

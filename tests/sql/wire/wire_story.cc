@@ -13,12 +13,12 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "sql/assembly/assembly.h"
-#include "sql/catalog/records/legacy_rows.h"
-#include "sql/exec/scan/scan_program.h"
-#include "sql/roles/passwords.h"
-#include "sql/roles/scram.h"
+#include "sql/engine/catalog/records/legacy_rows.h"
+#include "sql/engine/exec/scan/scan_program.h"
+#include "sql/engine/roles/passwords.h"
+#include "sql/engine/roles/scram.h"
 #include "tests/sql/wire/message_text.h"
 
 namespace sql::wire {

@@ -10,9 +10,9 @@
 #include <string>
 
 #include "absl/strings/string_view.h"
-#include "runtime/task.h"
-#include "sql/session/database.h"
-#include "sql/wire/server.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/session/database.h"
+#include "sql/engine/wire/server.h"
 #include "tests/runtime/memory_stream.h"
 #include "tests/txn/transaction_cluster.h"
 

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/walk_seeds.h"
 
 namespace txn {

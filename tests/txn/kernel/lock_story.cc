@@ -8,7 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 #include "tests/txn/kernel/lock_watchers.h"
 
 namespace txn {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/txn/kernel/lock_model.h"
 #include "txn/kernel/lock_table.h"
 

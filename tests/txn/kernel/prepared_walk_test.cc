@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
 #include "txn/kernel/prepared_table.h"

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "tests/trials.h"
 #include "tests/walk_seeds.h"
 #include "txn/kernel/range_set.h"

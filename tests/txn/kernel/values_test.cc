@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/container/flat_hash_set.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace txn {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "workload/checker/history.h"
 #include "workload/checker/history_builder.h"
 

@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "workload/checker/check.h"
 #include "workload/checker/report.h"
 

@@ -11,7 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 #include "workload/checker/check.h"
 #include "workload/checker/history_builder.h"
 #include "workload/checker/history_format.h"

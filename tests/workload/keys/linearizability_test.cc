@@ -12,7 +12,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace workload {
 namespace {

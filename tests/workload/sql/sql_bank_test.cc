@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "absl/strings/match.h"
-#include "runtime/task_scope.h"
-#include "sql/types/error.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/types/error.h"
 #include "tests/runtime/inline_executor.h"
 
 namespace workload {

@@ -28,9 +28,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
-#include "storage/store/version_scan.h"
+#include "storage/store/scans/version_scan.h"
 #include "txn/kernel/rows.h"
 #include "txn/kernel/transaction_id.h"
 #include "workload/keys/answers/due_locks.h"

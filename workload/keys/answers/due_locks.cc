@@ -4,7 +4,7 @@
 #include <chrono>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/format.h"
+#include "runtime/base/format.h"
 #include "txn/kernel/lock_conflict.h"
 
 namespace workload {

@@ -20,7 +20,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/ids.h"
 #include "storage/key_set.h"
 #include "txn/kernel/lock.h"

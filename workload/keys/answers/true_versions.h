@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "runtime/time.h"
+#include "runtime/base/time.h"
 #include "storage/key_range.h"
-#include "storage/store/version_scan.h"
+#include "storage/store/scans/version_scan.h"
 #include "txn/kernel/rows.h"
 
 namespace workload {

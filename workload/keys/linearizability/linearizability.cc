@@ -7,7 +7,7 @@
 
 #include "absl/container/flat_hash_set.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace workload {
 namespace {

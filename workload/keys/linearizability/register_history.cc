@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
-#include "runtime/check.h"
+#include "runtime/base/check.h"
 
 namespace workload {
 namespace {

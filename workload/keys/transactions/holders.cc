@@ -1,8 +1,8 @@
 #include "workload/keys/transactions/holders.h"
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
 
 namespace workload {
 

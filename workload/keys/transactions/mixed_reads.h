@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
 #include "workload/keys/recorded.h"
 #include "workload/keys/transaction_workload.h"
 

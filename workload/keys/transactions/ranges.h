@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/keys/recorded.h"
 #include "workload/keys/transaction_workload.h"
 

@@ -6,9 +6,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "txn/gateway/range_reader.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace workload {
 

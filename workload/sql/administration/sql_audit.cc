@@ -6,9 +6,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
 
 namespace workload {
 

@@ -18,9 +18,9 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/random.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace workload {

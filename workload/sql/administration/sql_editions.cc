@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/when.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace workload {

@@ -17,8 +17,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 
 namespace workload {

@@ -8,10 +8,10 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/types/error.h"
 
 namespace workload {
 

@@ -20,8 +20,8 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
+#include "runtime/base/random.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/administration/sql_schema.h"
 #include "workload/sql/sql_trouble.h"
 

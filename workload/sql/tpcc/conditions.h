@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 #include "workload/sql/tpcc/draws.h"
 

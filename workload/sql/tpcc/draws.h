@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "runtime/random.h"
+#include "runtime/base/random.h"
 
 namespace workload::tpcc {
 

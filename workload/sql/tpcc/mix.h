@@ -16,9 +16,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "runtime/random.h"
-#include "runtime/task.h"
-#include "runtime/time.h"
+#include "runtime/base/random.h"
+#include "runtime/base/time.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 #include "workload/sql/tpcc/draws.h"
 

@@ -13,9 +13,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
-#include "runtime/status_macros.h"
-#include "runtime/when.h"
-#include "sql/types/error.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/when.h"
+#include "sql/engine/types/error.h"
 #include "workload/sql/own_tables.h"
 #include "workload/sql/sql_trouble.h"
 

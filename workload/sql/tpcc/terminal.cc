@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_format.h"
-#include "runtime/status_macros.h"
+#include "runtime/base/status_macros.h"
 
 namespace workload::tpcc {
 

@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 #include "workload/sql/tpcc/draws.h"
 

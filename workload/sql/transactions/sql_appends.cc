@@ -7,12 +7,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "runtime/check.h"
-#include "runtime/executor.h"
-#include "runtime/sleep.h"
-#include "runtime/status_macros.h"
-#include "runtime/task_scope.h"
-#include "sql/types/error.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/executor.h"
+#include "runtime/tasks/sleep.h"
+#include "runtime/tasks/task_scope.h"
+#include "sql/engine/types/error.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace workload {

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
-#include "runtime/task.h"
+#include "runtime/tasks/task.h"
 #include "workload/sql/sql_connection.h"
 
 namespace workload {

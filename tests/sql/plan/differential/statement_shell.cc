@@ -7,12 +7,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "runtime/check.h"
-#include "runtime/status_macros.h"
-#include "sql/syntax/parse.h"
-#include "sql/types/error.h"
-#include "sql/types/format.h"
-#include "sql/types/internal_error.h"
+#include "runtime/base/check.h"
+#include "runtime/base/status_macros.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
+#include "sql/engine/types/format.h"
+#include "sql/engine/types/internal_error.h"
 #include "tests/sql/exec/statement_runner.h"
 
 namespace sql {

@@ -1,7 +1,0 @@
-add_floor(
-  sql/coordination
-  SOURCES advisory_locks.cc advisory_queue.cc advisory_waiters.cc held_locks.cc
-          sequence_counter.cc sequences.cc notification_log.cc id_ledger.cc
-  PROTOS sequences.proto advisory.proto
-  FLOORS runtime truetime storage txn sql/types sql/catalog sql/liveness
-  PACKAGES absl::status absl::statusor absl::strings)

@@ -1,0 +1,267 @@
+// Scans of tables and their indexes.
+#include <algorithm>
+#include <limits>
+#include <memory>
+#include <utility>
+
+#include "runtime/base/status_macros.h"
+#include "sql/engine/exec/kept_rows.h"
+#include "sql/engine/exec/read_ahead.h"
+#include "sql/engine/exec/scan/index_reader.h"
+#include "sql/engine/exec/scan/inverted_scan.h"
+#include "sql/engine/exec/scan/long_scan.h"
+#include "sql/engine/exec/scan/nearest_scan.h"
+#include "sql/engine/exec/scan/partition_reader.h"
+#include "sql/engine/exec/scan/shard_work.h"
+#include "sql/engine/exec/spill/kept_buffer.h"
+#include "sql/engine/exec/step.h"
+#include "sql/engine/exec/usage_tally.h"
+#include "sql/engine/expression/batches/column_batch.h"
+#include "sql/engine/types/internal_error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Reads an index page by page. The first page is no larger than the limit and later pages grow,
+// which avoids reading and locking unneeded rows. After a full page, a long scan takes over.
+class ScanCursor final : public Cursor {
+ public:
+  ScanCursor(const ScanPlan* plan, ExecutionContext* context)
+      : plan_(*plan), context_(*context), reader_(plan, context) {
+    reader_.OmitKeys();
+  }
+
+  Task<absl::StatusOr<Batch>> Next() override {
+    if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
+    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    while (!ended()) {
+      Batch batch;
+      if (reader_.has_more() || next_point_ == points_.size()) {
+        CO_ASSIGN_OR_RETURN(batch, co_await Read());
+      } else {
+        CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(TakePoints()));
+        batch = std::move(found.rows);
+      }
+      if (batch.size() > left_) batch.resize(left_);
+      left_ -= batch.size();
+      if (!batch.empty()) co_return batch;
+    }
+    co_return Batch();
+  }
+  Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
+    if (!by_column()) co_return co_await Cursor::NextColumns();
+    CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await long_scan_->NextColumns());
+    if (batch.selected.empty()) ranges_ = {};
+    co_return batch;
+  }
+  bool by_column() const override {
+    return long_scan_ != nullptr && !may_stop_early_ && !ended() && long_scan_->by_column();
+  }
+  bool ended() const override {
+    const bool has_more = reader_.has_more() || next_point_ < points_.size() || !ranges_.done();
+    return begun_ && (left_ == 0 || !has_more);
+  }
+  void Expect(size_t rows) override {
+    page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows);
+    may_stop_early_ = may_stop_early_ || rows < kBatchRows;
+  }
+  // Under a limit, dropping a row would bring another one in.
+  void ExpectMatches(const JoinFilter& filter) override {
+    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
+  }
+  void ExpectTop(const TopRows& top) override {
+    if (plan_.limit == nullptr) hints_.top = top;
+  }
+  void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
+    reader_.Omit(columns, appends_stored);
+  }
+  Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
+    work->scan = &plan_;
+    work->hints = hints_;
+    if (work->rest) work->rest = UnreadParts();
+    const bool can_go_on = work->rest && is_long_ && long_scan_ == nullptr && !reader_.has_more();
+    co_return (!begun_ || can_go_on) && plan_.keys.empty() &&
+        plan_.limit == nullptr&& reader_.covers() && IsShared(plan_.lock) &&
+        !reader_.spans().are_points() && !context_.batch;
+  }
+  bool Rewind() override;
+
+ private:
+  absl::Status Begin();
+  std::vector<txn::KeyRange> UnreadParts() const {
+    const std::vector<txn::KeyRange>& parts = ranges_.parts();
+    return {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()};
+  }
+  void KeepToBatch(std::vector<txn::KeyRange>* ranges);
+  Task<absl::StatusOr<Batch>> Read() {
+    if (reader_.has_more()) return WithLaterRanges(RestOfRead());
+    if (is_long_) return NextOfLongScan();
+    range_ = ranges_.first();
+    return WithLaterRanges(NextPage());
+  }
+  // Lets the first pages of the later ranges travel with a read of the current one.
+  Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
+    if (ahead_ == nullptr || page_rows_ < kBatchRows) return read;
+    return ahead_->Run(range_, ranges_.parts().size(), std::move(read));
+  }
+  void PrepareReadAhead();
+  Task<absl::Status> Rehearse(size_t range, ExecutionContext* context) const;
+  Task<absl::StatusOr<Batch>> RestOfRead() {
+    CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.More());
+    co_return std::move(found.rows);
+  }
+  std::vector<txn::Key> TakePoints();
+  Task<absl::StatusOr<Batch>> NextPage();
+  Task<absl::StatusOr<Batch>> NextOfLongScan();
+  bool MayReadAhead() const;
+
+  const ScanPlan& plan_;
+  ExecutionContext& context_;
+  IndexReader reader_;
+  bool begun_ = false;
+  uint64_t left_ = std::numeric_limits<uint64_t>::max();
+  // The keys or the ranges to read (never both), in scan order.
+  std::vector<txn::Key> points_;
+  txn::UnreadRanges ranges_;
+  size_t next_point_ = 0;
+  size_t range_ = 0;  // The range of the last page.
+  size_t page_rows_ = kBatchRows;
+  bool may_stop_early_ = false;
+  std::unique_ptr<ReadAhead> ahead_;  // Null unless there are several ranges.
+  ScanHints hints_;
+  bool is_long_ = false;
+  CursorPtr long_scan_;
+};
+
+bool ScanCursor::Rewind() {
+  long_scan_.reset();
+  ahead_.reset();
+  reader_.Rewind();
+  begun_ = may_stop_early_ = is_long_ = false;
+  left_ = std::numeric_limits<uint64_t>::max();
+  ClearBuffer(&points_);
+  ranges_ = {};
+  next_point_ = range_ = 0;
+  page_rows_ = kBatchRows;
+  hints_ = {};
+  return true;
+}
+
+absl::Status ScanCursor::Begin() {
+  begun_ = true;
+  ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
+  if (limit) {
+    left_ = *limit;
+    may_stop_early_ = true;
+    page_rows_ = std::clamp<uint64_t>(*limit, 1, page_rows_);
+  }
+  const Evaluation in = On(&context_, nullptr);
+  std::vector<txn::KeyRange> ranges;
+  if (reader_.spans().are_points()) {
+    RETURN_IF_ERROR(reader_.spans().AddPoints(in, &points_));
+    KeepToBatch(&ranges);
+    if (points_.size() > 1) {
+      std::sort(points_.begin(), points_.end());
+      points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
+      if (plan_.backward) std::reverse(points_.begin(), points_.end());
+    }
+    CountScans(context_.rows, plan_, points_.size());
+    return absl::OkStatus();
+  }
+  RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges));
+  KeepToBatch(&ranges);
+  if (ranges.size() > 1) {
+    Unite(&ranges);
+    if (plan_.backward) std::reverse(ranges.begin(), ranges.end());
+    PrepareReadAhead();
+  }
+  CountScans(context_.rows, plan_, ranges.size());
+  ranges_ = txn::UnreadRanges(std::move(ranges));
+  return absl::OkStatus();
+}
+
+void ScanCursor::KeepToBatch(std::vector<txn::KeyRange>* ranges) {
+  const std::optional<BatchRange>& batch = context_.batch;
+  if (!batch || batch->stored != plan_.table->id || plan_.index != &plan_.table->primary()) return;
+  std::erase_if(points_, [&batch](const txn::Key& key) { return !batch->keys.Contains(key); });
+  for (txn::KeyRange& range : *ranges) {  // No range of an index has an open end.
+    range = {std::max(range.start, batch->keys.start), std::min(range.end, batch->keys.end)};
+  }
+  std::erase_if(*ranges, [](const txn::KeyRange& range) { return range.empty(); });
+}
+
+void ScanCursor::PrepareReadAhead() {
+  // FOR UPDATE with a LIMIT must leave the other rows free.
+  const bool locks_all = !may_stop_early_ && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
+  if (plan_.lock != RowLock::kPlain && !locks_all) return;
+  ahead_ = std::make_unique<ReadAhead>(
+      &context_, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); },
+      plan_.lock);
+  if (may_stop_early_) ahead_->Expect(1);
+}
+
+Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context) const {
+  IndexReader reader(&plan_, context);
+  txn::UnreadRanges one({ranges_.parts()[range]});
+  if (one.done()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR((co_await reader.Scan(&one, 1, kBatchRows, plan_.backward)).status());
+  while (reader.has_more()) CO_RETURN_IF_ERROR((co_await reader.More()).status());
+  co_return absl::OkStatus();
+}
+
+std::vector<txn::Key> ScanCursor::TakePoints() {
+  if (points_.size() <= kBatchRows) return std::exchange(points_, {});
+  const auto first = std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_point_));
+  const size_t count = std::min(points_.size() - next_point_, kBatchRows);
+  next_point_ += count;
+  return {first, first + static_cast<ptrdiff_t>(count)};
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
+  CO_ASSIGN_OR_RETURN(IndexReader::Found found,
+                      co_await reader_.Scan(&ranges_, 1, page_rows_, plan_.backward));
+  const bool range_goes_on = ranges_.first() == range_;
+  is_long_ = page_rows_ == kBatchRows && range_goes_on && MayReadAhead();
+  // If most rows pass the filter, twice the missing rows will probably reach the limit.
+  const uint64_t missing = left_ - std::min<uint64_t>(left_, found.rows.size());
+  const bool nearly_done = missing < page_rows_ && 2 * found.rows.size() > page_rows_;
+  // A short first range, as that of (a, b) > (1, 2), says nothing about the filter.
+  const size_t growth = range_ == 0 && !range_goes_on ? 1 : 4;
+  page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : growth * page_rows_, kBatchRows);
+  co_return std::move(found.rows);
+}
+
+bool ScanCursor::MayReadAhead() const {
+  const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
+  return reader_.covers() && !ends_soon && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
+}
+
+Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
+  if (long_scan_ == nullptr) {
+    CO_RETURN_IF_ERROR(Guarded([&] {
+      long_scan_ = OpenLongScan(plan_, UnreadParts(), std::move(hints_),
+                                /*reads_all=*/!may_stop_early_, &context_);
+    }));
+  }
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());
+  if (batch.empty()) ranges_ = {};
+  co_return batch;
+}
+
+}  // namespace
+
+CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
+  if (node.partitions != nullptr) return OpenPartitionScan(node, context);
+  if (node.index->of_vectors()) return OpenNearestScan(node, context);
+  if (node.index->inverted) return OpenInvertedScan(node, context);
+  return std::make_unique<ScanCursor>(&node, context);
+}
+
+CursorPtr OpenStep(const ScanPlan& node, ExecutionContext* context) {
+  return node.hashed != nullptr ? OpenHashedScan(node, context) : OpenScan(node, context);
+}
+
+}  // namespace sql

@@ -1,0 +1,186 @@
+// How a TableWriter treats many keys that ascend: it checks them as one range, and packs new rows.
+#include <algorithm>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/exec/spill/on_cores.h"
+#include "sql/engine/exec/write/constraint_queue.h"
+#include "sql/engine/exec/write/table_writer.h"
+#include "sql/engine/types/internal_error.h"
+#include "txn/gateway/writes/sorted_rows.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// A range lock also blocks writers of the keys in between. So it is used only after this number of
+// keys, which is about when their locks would be escalated anyway (TX-ESCALATE).
+constexpr size_t kKeysBeforeRanges = 20'000;
+// Consecutive keys have none in between. Fewer of them share a request with the other indexes.
+constexpr size_t kConsecutiveKeysMin = 256;
+// Fewer rows are not worth a core of their own.
+constexpr size_t kPackedShareRowsMin = 2048;
+// The limits of the rows that a load should bring to one call.
+constexpr size_t kLoadStepRowsMax = 8192;
+constexpr size_t kLoadStepBytesMax = 1 << 20;
+
+// Whether `count` ascending keys, from that of `first` to that of `last`, leave no gap.
+bool AreConsecutive(const Table& table, const Index& index, const Row& first, const Row& last,
+                    size_t count) {
+  for (size_t i = 0; i + 1 < index.columns.size(); ++i) {
+    const size_t column = index.columns[i].column;
+    if (Compare(table.columns[column].type, first[column], last[column]) != 0) return false;
+  }
+  const size_t column = index.columns.back().column;
+  if (const Type& type = table.columns[column].type; type.array || !IsInteger(type.id))
+    return false;
+  const auto [low, high] = std::minmax({first[column].integer(), last[column].integer()});
+  return static_cast<uint64_t>(high) - static_cast<uint64_t>(low) == count - 1;
+}
+
+}  // namespace
+
+// --- Ranges ---
+
+bool TableWriter::MayLockRange(const Part& part, const Change& first, const Change& last,
+                               size_t count) const {
+  return part.ascending + count >= kKeysBeforeRanges ||
+         (part.primary && count >= kConsecutiveKeysMin &&
+          AreConsecutive(table_, *part.index, *first.after, *last.after, count));
+}
+
+Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, txn::Key first,
+                                                    txn::Key last) const {
+  const txn::ScanQuery query{.range = {std::move(first), storage::KeyAfter(last)}, .rows_max = 1};
+  CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
+                      co_await context_.writes->Scan(query, RowLock::kExclusive));
+  const bool empty = page.rows.empty() && !page.rest;
+  if (!empty) part->ascending = 0;
+  co_return empty;
+}
+
+Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
+  std::vector<Entry*> checked;
+  for (Entry& entry : *entries) {
+    if (entry.part != part || !entry.is_checked) continue;
+    if (!checked.empty() && entry.added->key <= checked.back()->added->key) {
+      part->ascending = 0;
+      co_return absl::OkStatus();
+    }
+    checked.push_back(&entry);
+  }
+  if (checked.empty()) co_return absl::OkStatus();
+  const Entry& first = *checked.front();
+  const Entry& last = *checked.back();
+  const bool locks = MayLockRange(*part, *first.change, *last.change, checked.size());
+  part->ascending += checked.size();
+  if (!locks) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const bool empty,
+                      co_await LockIfEmpty(part, first.added->key, last.added->key));
+  for (Entry* const entry : checked) entry->is_checked = !empty;
+  co_return absl::OkStatus();
+}
+
+// --- Packed rows ---
+
+bool TableWriter::IsLoad(const Changes& changes) const {
+  // The entries of an interleaved index must share the files of the rows around them.
+  return changes.size() > kForeseenLocksMax && !reads_ahead_ && !context_.batch &&
+         std::ranges::none_of(changes, &Change::before) &&
+         std::ranges::none_of(table_.indexes, &Index::interleave_depth);
+}
+
+absl::StatusOr<bool> TableWriter::MayPack(const Part& part, const Changes& changes) const {
+  const IndexRules& rules = part.rows.rules();
+  if (part.index->inverted || part.index->excludes() || rules.predicate != nullptr ||
+      !rules.expressions.empty()) {
+    return false;
+  }
+  // A few keys mostly show that there is no order.
+  constexpr size_t kRowsTried = 8;
+  txn::Key previous;
+  for (size_t i = 0; i < changes.size(); i += changes.size() / kRowsTried) {
+    txn::Key key = part.codec.KeyOf(*changes[i].after);
+    if (key <= previous) return false;
+    previous = std::move(key);
+  }
+  if (!part.primary && !part.index->unique) return true;
+  ASSIGN_OR_RETURN(const PeerIndexes* const peers, PeersOf(part));
+  // REPEATABLE READ also asks whether each key has changed since its snapshot.
+  return peers == nullptr && context_.rows->isolation() != Isolation::kRepeatableRead &&
+         IsUniqueIn(part, *changes.front().after) && IsUniqueIn(part, *changes.back().after) &&
+         MayLockRange(part, changes.front(), changes.back(), changes.size());
+}
+
+Task<absl::StatusOr<txn::SortedRows>> TableWriter::Pack(const Part* part,
+                                                        const Changes* changes) const {
+  std::vector<txn::SortedRows> shares(
+      std::clamp<size_t>(changes->size() / kPackedShareRowsMin, 1, CoresOf(*context_.memory)));
+  const auto encode = [&](size_t share) -> absl::Status {
+    txn::SortedRows rows;
+    StoredRow stored;
+    const size_t end = changes->size() * (share + 1) / shares.size();
+    for (size_t i = changes->size() * share / shares.size(); i < end; ++i) {
+      RETURN_IF_ERROR(runtime::CheckInterrupt());
+      part->codec.EncodeInto(*(*changes)[i].after, &stored);
+      if (!rows.Add(stored.key, stored.value)) return absl::OkStatus();
+    }
+    shares[share] = std::move(rows);
+    return absl::OkStatus();
+  };
+  CO_RETURN_IF_ERROR(co_await RunOnCores(shares.size(), encode));
+  txn::SortedRows all;
+  for (txn::SortedRows& share : shares) {
+    if (share.empty() || !all.Append(std::move(share))) co_return txn::SortedRows();
+  }
+  co_return all;
+}
+
+Task<absl::Status> TableWriter::PackParts(const Changes* changes, PackedParts* packed) {
+  packed->resize(parts_.size());
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    Part& part = parts_[i];
+    CO_ASSIGN_OR_RETURN(const bool packs, Guarded([&] { return MayPack(part, *changes); }));
+    if (!packs) continue;
+    CO_ASSIGN_OR_RETURN(txn::SortedRows rows, co_await Pack(&part, changes));
+    if (!rows.empty() && (part.primary || part.index->unique)) {
+      part.ascending += rows.size();
+      CO_ASSIGN_OR_RETURN(const bool empty, co_await LockIfEmpty(&part, txn::Key(rows.first_key()),
+                                                                 txn::Key(rows.last_key())));
+      if (!empty) continue;
+    }
+    (*packed)[i] = std::move(rows);
+  }
+  co_return absl::OkStatus();
+}
+
+absl::Status TableWriter::WritePacked(const PackedParts& packed) {
+  RowAccess& writes = *context_.writes;
+  size_t bytes = 0;
+  for (size_t i = 0; i < packed.size(); ++i) {
+    const txn::SortedRows& rows = packed[i];
+    if (rows.empty()) continue;
+    if (parts_[i].primary && writes.MayHaveDeleted(rows)) {
+      RETURN_IF_ERROR(rows.ForEach([this](absl::string_view key, absl::string_view) {
+        return marker_.NoteNewKey(txn::Key(key));
+      }));
+    }
+    writes.NoteInsertion(table_.id);
+    RETURN_IF_ERROR(writes.PutAll(rows));
+    bytes += rows.buffer_bytes();
+  }
+  const bool all_packed = bytes > 0 && std::ranges::none_of(packed, &txn::SortedRows::empty);
+  // A generated value may be large although the batch that brings its row is small.
+  const bool may_grow = std::ranges::any_of(table_.columns, &Column::generated);
+  const size_t wanted =
+      all_packed && !may_grow ? kLoadStepBytesMax * packed.front().size() / bytes : 0;
+  rows_wanted_ = static_cast<uint32_t>(std::min(kLoadStepRowsMax, wanted));
+  return absl::OkStatus();
+}
+
+}  // namespace sql

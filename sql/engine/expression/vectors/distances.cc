@@ -1,0 +1,137 @@
+#include "sql/engine/expression/vectors/distances.h"
+
+#include <bit>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+
+#include "sql/engine/expression/batches/run_fastest.h"
+
+namespace sql::vectors {
+namespace {
+
+// The compiler splits these over as many registers as the processor needs.
+constexpr size_t kLanes = 32;
+using FloatLanes [[gnu::vector_size(kLanes * sizeof(float))]] = float;
+using ByteLanes [[gnu::vector_size(kLanes)]] = int8_t;
+
+[[gnu::always_inline]] inline void LoadLanes(const float* from, size_t count, float /*scale*/,
+                                             FloatLanes* to) {
+  *to = FloatLanes{};
+  std::memcpy(to, from, count * sizeof(float));
+}
+
+[[gnu::always_inline]] inline void LoadLanes(const char* from, size_t count, float scale,
+                                             FloatLanes* to) {
+  ByteLanes codes = {};
+  std::memcpy(&codes, from, count);
+  *to = __builtin_convertvector(codes, FloatLanes) * scale;
+}
+
+enum class Summand : uint8_t { kSquaredDifference, kProduct, kAbsoluteDifference };
+
+template <Summand kSummand, typename Element>
+[[gnu::always_inline]] inline void AddLanes(const float* a, const Element* b, size_t count,
+                                            float scale, FloatLanes* sums) {
+  FloatLanes left;
+  FloatLanes right;
+  LoadLanes(a, count, scale, &left);
+  LoadLanes(b, count, scale, &right);
+  if constexpr (kSummand == Summand::kProduct) {
+    left *= right;
+  } else if constexpr (kSummand == Summand::kSquaredDifference) {
+    left -= right;
+    left *= left;
+  } else {
+    left -= right;
+    left = left < 0 ? -left : left;
+  }
+  *sums += left;
+}
+
+template <Summand kSummand, typename Element>
+[[gnu::always_inline]] inline float SumLanes(const float* a, const Element* b, size_t size,
+                                             float scale) {
+  FloatLanes sums = {};
+  size_t done = 0;
+  for (; done + kLanes <= size; done += kLanes)
+    AddLanes<kSummand>(a + done, b + done, kLanes, scale, &sums);
+  if (done < size) AddLanes<kSummand>(a + done, b + done, size - done, scale, &sums);
+  using Four [[gnu::vector_size(4 * sizeof(float))]] = float;
+  Four parts[kLanes / 4];
+  std::memcpy(parts, &sums, sizeof(parts));
+  const Four four = ((parts[0] + parts[2]) + (parts[4] + parts[6])) +
+                    ((parts[1] + parts[3]) + (parts[5] + parts[7]));
+  return (four[0] + four[1]) + (four[2] + four[3]);
+}
+
+template <Summand kSummand, typename Element>
+float FastestSum(FloatSpan a, const Element* b, float scale = 1) {
+  return simd::RunFastest<SumLanes<kSummand, Element>>(a.data(), b, a.size(), scale);
+}
+
+struct BitCounts {
+  int64_t in_both = 0;
+  int64_t in_either = 0;
+};
+
+[[gnu::always_inline]] inline BitCounts CountBits(const char* a, const char* b, size_t bytes) {
+  BitCounts counts;
+  for (size_t at = 0; at < bytes; at += sizeof(uint64_t)) {
+    uint64_t left = 0;
+    uint64_t right = 0;
+    std::memcpy(&left, a + at, sizeof(left));
+    std::memcpy(&right, b + at, sizeof(right));
+    counts.in_both += std::popcount(left & right);
+    counts.in_either += std::popcount(left | right);
+  }
+  return counts;
+}
+
+}  // namespace
+
+float SquaredDistance(FloatSpan a, FloatSpan b) {
+  return FastestSum<Summand::kSquaredDifference>(a, b.data());
+}
+float SquaredDistance(FloatSpan a, float scale, absl::string_view codes) {
+  return FastestSum<Summand::kSquaredDifference>(a, codes.data(), scale);
+}
+
+float InnerProduct(FloatSpan a, FloatSpan b) { return FastestSum<Summand::kProduct>(a, b.data()); }
+float InnerProduct(FloatSpan a, float scale, absl::string_view codes) {
+  return FastestSum<Summand::kProduct>(a, codes.data(), scale);
+}
+
+float TaxicabDistance(FloatSpan a, FloatSpan b) {
+  return FastestSum<Summand::kAbsoluteDifference>(a, b.data());
+}
+float TaxicabDistance(FloatSpan a, float scale, absl::string_view codes) {
+  return FastestSum<Summand::kAbsoluteDifference>(a, codes.data(), scale);
+}
+
+double Norm(FloatSpan a) {
+  double sum = 0;
+  for (const double value : a) sum += value * value;
+  return std::sqrt(sum);
+}
+
+std::string PackBits(absl::string_view digits) {
+  std::string words((digits.size() + 63) / 64 * sizeof(uint64_t), '\0');
+  for (size_t i = 0; i < digits.size(); ++i)
+    words[i / 8] = static_cast<char>(words[i / 8] | (digits[i] - '0') << i % 8);
+  return words;
+}
+
+double HammingDistance(absl::string_view a, absl::string_view b) {
+  const BitCounts counts = simd::RunFastest<CountBits>(a.data(), b.data(), a.size());
+  return static_cast<double>(counts.in_either - counts.in_both);
+}
+
+double JaccardDistance(absl::string_view a, absl::string_view b) {
+  const BitCounts counts = simd::RunFastest<CountBits>(a.data(), b.data(), a.size());
+  if (counts.in_both == 0) return 1;
+  return 1 - static_cast<double>(counts.in_both) / static_cast<double>(counts.in_either);
+}
+
+}  // namespace sql::vectors

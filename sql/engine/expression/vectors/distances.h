@@ -1,0 +1,35 @@
+// The sums behind the distances of vectors, computed with the processor's vector instructions.
+//
+// Every processor adds in the same order and fuses no multiplication, so all get the same bits.
+// The entries of vector indexes depend on that, so the order must never change.
+// Both operands have the same length.
+#ifndef SQL_ENGINE_EXPRESSION_VECTORS_DISTANCES_H_
+#define SQL_ENGINE_EXPRESSION_VECTORS_DISTANCES_H_
+
+#include <string>
+
+#include "absl/strings/string_view.h"
+#include "sql/engine/types/numbers/quantized.h"
+
+namespace sql::vectors {
+
+float SquaredDistance(FloatSpan a, FloatSpan b);
+float InnerProduct(FloatSpan a, FloatSpan b);
+float TaxicabDistance(FloatSpan a, FloatSpan b);
+
+// The same for a second operand that is Quantized.
+float SquaredDistance(FloatSpan a, float scale, absl::string_view codes);
+float InnerProduct(FloatSpan a, float scale, absl::string_view codes);
+float TaxicabDistance(FloatSpan a, float scale, absl::string_view codes);
+
+// It has double precision, and so does not overflow.
+double Norm(FloatSpan a);
+
+// These take bit strings that PackBits() has converted from '0' and '1' to whole words.
+std::string PackBits(absl::string_view digits);
+double HammingDistance(absl::string_view a, absl::string_view b);
+double JaccardDistance(absl::string_view a, absl::string_view b);
+
+}  // namespace sql::vectors
+
+#endif  // SQL_ENGINE_EXPRESSION_VECTORS_DISTANCES_H_

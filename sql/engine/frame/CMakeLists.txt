@@ -1,0 +1,82 @@
+add_floor(
+  sql/engine/frame
+  SOURCES
+    bound_statement.cc
+    builtin_calls.cc
+    diagnosis.cc
+    loop_access.cc
+    forward_coding.cc
+    forwarding.cc
+    frame.cc
+    identity.cc
+    query_run.cc
+    replayer.cc
+    routine_call.cc
+    row_versions.cc
+    run_statement.cc
+    session_sequences.cc
+    session_state.cc
+    transact.cc
+    trigger_calls.cc
+    validity.cc
+    results/held_results.cc
+    results/traced_results.cc
+    settings/exact_time.cc
+    settings/history_settings.cc
+    settings/search_path.cc
+    settings/setting_checks.cc
+    settings/setting_table.cc
+    settings/settings.cc
+    settings/stored_defaults.cc
+    shared/cluster_sessions.cc
+    shared/counted_tables.cc
+    shared/error_names.cc
+    shared/forwarder.cc
+    shared/learned_locks.cc
+    shared/long_texts.cc
+    shared/loop_shared.cc
+    shared/node_shared.cc
+    shared/statement_cache.cc
+    shared/statement_counts.cc
+    shared/statistics_keeper.cc
+    shared/stored_statistics.cc
+    shared/table_sampler.cc
+    shared/temporary_schemas.cc
+    transaction/block_log.cc
+    transaction/channels.cc
+    transaction/commit.cc
+    transaction/large_object.cc
+    transaction/large_object_calls.cc
+    transaction/lock_learner.cc
+    transaction/pending_stamps.cc
+    transaction/read_time.cc
+    transaction/route.cc
+    transaction/sql_transaction.cc
+    transaction/step_inputs.cc
+    transaction/transaction_block.cc
+    transaction/transaction_ids.cc
+    transaction/readers/altered_tables.cc
+    transaction/readers/exported_snapshot.cc
+    transaction/readers/locking_reader.cc
+    transaction/readers/query_snapshot_reader.cc
+    transaction/readers/reader.cc
+    transaction/readers/snapshot_reader.cc
+    transaction/lazy_transaction.cc
+    transaction/transaction_parts.cc
+    transaction/kept_values.cc
+    transaction/lock_marks.cc
+    running_step.cc
+    transaction/remedies.cc
+    transaction/explicit_locks.cc
+    transaction/void_steps.cc
+    shared/learned_locks_keeper.cc
+    passing_rows.cc
+    shared/usage_counts.cc
+    transaction/readers/table_lock_waits.cc
+    cursor_row.cc
+  PROTOS forward.proto
+  FLOORS runtime truetime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/expression
+         sql/engine/plan sql/engine/exec sql/engine/define sql/engine/migration sql/engine/roles sql/engine/views sql/engine/coordination
+         sql/engine/liveness sql/engine/history sql/engine/jobs sql/engine/print
+  PACKAGES absl::flat_hash_map absl::flat_hash_set absl::span absl::status absl::statusor
+           absl::strings OpenSSL::Crypto)

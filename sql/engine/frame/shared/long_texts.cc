@@ -1,0 +1,78 @@
+#include "sql/engine/frame/shared/long_texts.h"
+
+#include <utility>
+#include <vector>
+
+#include "absl/cleanup/cleanup.h"
+#include "absl/strings/str_cat.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/tasks/interrupt.h"
+#include "runtime/world/blocking.h"
+#include "sql/engine/syntax/parse.h"
+#include "sql/engine/types/error.h"
+
+namespace sql {
+
+using runtime::Task;
+
+namespace {
+
+// Texts up to this size are parsed whatever the workspace holds.
+constexpr size_t kUnreservedText = 8 << 20;
+
+// The parser copies a string literal several times, and makes tree nodes of all other text.
+size_t EstimateParserMemory(const std::string& text) {
+  constexpr size_t kPerQuotedByte = 8;
+  constexpr size_t kPerOtherByte = 60;
+  size_t bytes = 0;
+  bool quoted = false;
+  for (const char c : text) {
+    if (c == '\'') quoted = !quoted;
+    bytes += quoted ? kPerQuotedByte : kPerOtherByte;
+  }
+  return bytes;
+}
+
+LongTexts::Parsed ParseWithin(Workspace* workspace, const std::string& text) {
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  const bool reserves =
+      workspace != nullptr && text.size() > kUnreservedText && text.size() <= syntax::kTextMax;
+  const size_t bytes = reserves ? EstimateParserMemory(text) : 0;
+  if (reserves && !workspace->Reserve(bytes)) {
+    return SqlError(
+        {.sqlstate = sqlstate::kOutOfMemory,
+         .message = "out of memory",
+         .detail = absl::StrCat("Parsing the statement needs about ", bytes >> 20, " MB."),
+         .hint = "Load many rows with COPY or with several statements, or raise --sql-memory."});
+  }
+  const absl::Cleanup release = [&] {
+    if (reserves) workspace->Release(bytes);
+  };
+  ASSIGN_OR_RETURN(std::vector<syntax::Statement> statements, syntax::Parse(text));
+  RETURN_IF_ERROR(runtime::CheckInterrupt());  // Frees an unwanted tree on this thread.
+  return MakeParsedText(std::move(statements), &text);
+}
+
+}  // namespace
+
+Task<LongTexts::Parsed> LongTexts::Parse(std::string text) {
+  const auto job = std::make_shared<Job>();
+  parsing_.Spawn(Run(std::move(text), job));
+  if (absl::Status waited = co_await job->ended.Wait(); !waited.ok()) {
+    job->scope.Cancel();
+    co_return waited;
+  }
+  co_return std::move(job->result);
+}
+
+Task<void> LongTexts::Run(std::string text, std::shared_ptr<Job> job) {
+  auto parse = [workspace = workspace_, text = std::move(text)] {
+    return ParseWithin(workspace, text);
+  };
+  job->result = co_await runtime::Under(
+      &job->scope,
+      runtime::RunBlocking(&world_.blocking(), std::move(parse), runtime::Blocks::kForClient));
+  job->ended.Set();
+}
+
+}  // namespace sql

@@ -1,0 +1,212 @@
+#include "sql/engine/frame/transaction/sql_transaction.h"
+
+#include "runtime/base/status_macros.h"
+#include "sql/engine/frame/transaction/commit.h"
+#include "sql/engine/frame/transaction/readers/locking_reader.h"
+#include "sql/engine/frame/transaction/readers/query_snapshot_reader.h"
+#include "sql/engine/frame/transaction/readers/snapshot_reader.h"
+
+namespace sql {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+namespace {
+
+std::unique_ptr<Reader> ChooseReader(TransactionCore* core) {
+  if (core->options.is_snapshot()) return std::make_unique<SnapshotReader>(core);
+  if (core->options.level() == Isolation::kSerializable)
+    return std::make_unique<LockingReader>(core);
+  return std::make_unique<QuerySnapshotReader>(core);
+}
+
+}  // namespace
+
+SqlTransaction::SqlTransaction(SchemaService* schema, const SqlTransactionOptions& options)
+    : core_(schema, options), reader_(ChooseReader(&core_)) {}
+
+SqlTransaction::~SqlTransaction() = default;
+
+ReadTime SqlTransaction::read_time() const {
+  const SqlTransactionOptions& options = core_.options;
+  return options.time.is_past() ? options.time : ReadTime{.at = options.imported};
+}
+
+txn::Transaction& SqlTransaction::underlying() {
+  Begin();
+  return *core_.transaction.get();
+}
+
+std::optional<txn::TransactionId> SqlTransaction::id() const {
+  const txn::Transaction* const transaction = core_.transaction.get();
+  return transaction != nullptr ? std::optional(transaction->id()) : std::nullopt;
+}
+
+const txn::WriteBuffer* SqlTransaction::writes() const {
+  const txn::Transaction* const transaction = core_.transaction.get();
+  return transaction != nullptr ? &transaction->writes() : nullptr;
+}
+
+// --- Statements ---
+
+CatalogTask SqlTransaction::BeginQuery() {
+  queried_ = true;
+  return reader_->BeginQuery();
+}
+
+Task<absl::Status> SqlTransaction::CheckReadsOf(const PlannedStatement* plan) {
+  if (!begun() || (takes_snapshots() && !plan->writes)) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(reader_->CheckSnapshot());
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const sql::Catalog> current, co_await Catalog());
+  // The transaction may have begun after the plan was made.
+  for (const TableId id : plan->relations) {
+    const Table& planned = *plan->catalog->FindTable(id);
+    const Table* const table = current->FindTable(id);
+    if (table != nullptr && table->revision == planned.revision) continue;
+    co_return core_.transaction.NoteLoss(absl::AbortedError(
+        absl::StrCat("table ", planned.name, " was altered or dropped while a cursor was open")));
+  }
+  co_return absl::OkStatus();
+}
+
+// A locking read sees the newest rows, also those that a schema change has written or removed.
+Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
+  const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
+                       HasState(error, sqlstate::kLockNotAvailable) ||
+                       HasState(error, sqlstate::kQueryCancelled);
+  // The error may come from a row that was read ahead, or from a commit that is only proposed. In a
+  // statement that speculates, even a timeout can have such a row's values in its context.
+  if (!absl::IsAborted(error) && (!stopped || core_.transaction.speculates())) {
+    if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
+  }
+  const std::string state = ReportOf(error).sqlstate;
+  const bool about_rows =
+      state.starts_with("22") || state.starts_with("23") || state.starts_with("XX");
+  if (core_.transaction.get() != nullptr && about_rows) {
+    absl::Status refreshed = co_await reader_->RefreshCatalog();
+    if (absl::IsAborted(refreshed)) error = std::move(refreshed);
+  }
+  co_return core_.transaction.NoteLoss(std::move(error));
+}
+
+void SqlTransaction::ExpectSeveral() {
+  core_.several_statements = true;
+  core_.one_read = false;
+}
+
+void SqlTransaction::Speculate(bool may_draw) {
+  if (!core_.several_statements && isolation() != Isolation::kRepeatableRead)
+    core_.transaction.Speculate(may_draw);
+}
+
+void SqlTransaction::ReadAt(const txn::ReadPoint& point) {
+  // A transaction that the next read begins has no writes to hide.
+  if (txn::Transaction* const transaction = core_.transaction.get()) transaction->ReadAt(point);
+}
+
+// --- Parts ---
+
+Migration& SqlTransaction::migration() {
+  if (core_.migration == nullptr) {
+    // An online build takes its first lock late, but must be older than the writers of that time.
+    core_.migration = std::make_unique<Joined<Migration>>(
+        &core_.parts, &core_.schema, &core_.catalog, this, core_.transaction.FixAge());
+  }
+  return *core_.migration;
+}
+
+TransactionIds& SqlTransaction::ids() {
+  if (ids_ == nullptr)
+    ids_ = std::make_unique<Joined<TransactionIds>>(&core_.parts, &core_, reader_.get());
+  return *ids_;
+}
+
+Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(LargeObjectCalls::Method method,
+                                                              LargeObjectCalls::Call call) {
+  std::unique_ptr<SqlTransaction> present;
+  if (read_time().needs_privilege()) {
+    present =
+        std::make_unique<SqlTransaction>(&core_.schema, SqlTransactionOptions{.read_only = true});
+  }
+  call.present = present.get();
+  co_return co_await large_objects_.Run(method, &call);
+}
+
+void SqlTransaction::KeepCursors(std::unique_ptr<TransactionPart> cursors) {
+  cursors_ = std::move(cursors);
+  core_.parts.Add(cursors_.get());
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const FormatOptions* format) {
+  if (core_.transaction.get() == nullptr) {
+    if (channel_commands_.empty()) co_return std::nullopt;
+    co_return co_await CommitChannelCommands();
+  }
+  CommitContext commit{.transaction = core_.transaction.get(),
+                       .rows = this,
+                       .catalog = core_.catalog.current(),
+                       .format = format};
+  absl::Status prepared = co_await PrepareToCommit(&core_, &commit);
+  if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
+  CO_ASSIGN_OR_RETURN(const Timestamp committed, co_await CommitPrepared(&core_, &commit));
+  co_return committed;
+}
+
+Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelCommands() {
+  if (!channel_commands_.notifies()) {
+    CO_RETURN_IF_ERROR(co_await channel_commands_.CommitAlone());
+    co_return std::nullopt;
+  }
+  SqlTransaction writer(&core_.schema, {});
+  writer.channel_commands_ = std::move(channel_commands_);
+  writer.Begin();
+  co_return co_await writer.Commit(/*format=*/nullptr);
+}
+
+// --- The RowAccess interface ---
+
+Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
+  return reader_->Get(std::move(keys), lock);
+}
+
+Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
+  return reader_->Scan(std::move(query), lock);
+}
+
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
+    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+  return reader_->ScanEach(std::move(queries), lock, std::move(program));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::LockExistence(std::vector<txn::Key> keys) {
+  return reader_->LockExistence(std::move(keys));
+}
+
+Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::TryLock(std::vector<txn::Key> keys,
+                                                                RowLock lock) {
+  return reader_->TryLock(std::move(keys), lock);
+}
+
+Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  return reader_->LockUnchanged(std::move(keys), lock);
+}
+
+Task<absl::StatusOr<storage::VersionPage>> SqlTransaction::ScanVersions(
+    storage::VersionQuery query) {
+  return reader_->ScanVersions(std::move(query));
+}
+
+std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+  return reader_->CutAtShards(std::move(ranges));
+}
+
+absl::Status SqlTransaction::Put(txn::Key key, std::string value) {
+  return reader_->Put(std::move(key), std::move(value));
+}
+
+absl::Status SqlTransaction::Delete(txn::Key key) {
+  has_deletions_ = true;
+  return reader_->Delete(std::move(key));
+}
+
+}  // namespace sql

@@ -1,0 +1,47 @@
+add_floor(
+  sql/engine/syntax
+  SOURCES
+    conversion/convert_alter.cc
+    conversion/convert_changes.cc
+    conversion/convert_expression.cc
+    conversion/convert_create_schema.cc
+    conversion/convert_extension.cc
+    conversion/convert_function.cc
+    conversion/convert_query.cc
+    conversion/convert_range.cc
+    conversion/convert_schema.cc
+    conversion/convert_session.cc
+    conversion/convert_statement.cc
+    conversion/convert_table.cc
+    conversion/convert_trigger.cc
+    trees/expression.cc
+    scanning/fingerprint.cc
+    scanning/lexeme.cc
+    conversion/literal_rows.cc
+    scanning/text_template.cc
+    scanning/nesting.cc
+    conversion/object_words.cc
+    conversion/with_order.cc
+    parse.cc
+    trees/resolved.cc
+    trees/schema_statement.cc
+    scanning/pg_tree.cc
+    conversion/convert_role.cc
+    conversion/convert_routine.cc
+    conversion/convert_operator.cc
+    conversion/convert_privilege.cc
+    conversion/convert_publication.cc
+    conversion/convert_utility.cc
+    conversion/convert_maintenance.cc
+    conversion/feature_names.cc
+    scanning/tokens.cc
+    conversion/convert_objects.cc
+    conversion/convert_view.cc
+    conversion/convert_xml.cc
+    scanning/keywords.cc
+    conversion/convert_search.cc
+    scanning/secret_text.cc
+    conversion/convert_subscription.cc
+    scanning/statement_shape.cc
+  FLOORS storage sql/engine/types
+  PACKAGES absl::cleanup absl::span absl::status absl::statusor absl::strings pg_query)

@@ -1,0 +1,48 @@
+// Applier: what a job does with its publisher's stream. TableApplier is that of a subscription.
+//
+// The stream has the frame of pgoutput: each transaction is a Begin, its messages and a Commit.
+// Follow() reads that frame, and the applier gets all messages inside it.
+//
+// Place:       one for each Following, on the loop of the job.
+#ifndef SQL_SERVICES_SUBSCRIPTIONS_APPLY_APPLIER_H_
+#define SQL_SERVICES_SUBSCRIPTIONS_APPLY_APPLIER_H_
+
+#include <string>
+
+#include "absl/status/status.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/services/subscriptions/apply/following.h"
+#include "sql/services/subscriptions/subscription_rows.h"
+
+namespace sql::subscriptions {
+
+// A transaction of the publisher.
+struct SourceTransaction {
+  Lsn commit = 0;        // Errors and SKIP name it by this position.
+  bool skipped = false;  // Its changes are left out, but its descriptions of tables still hold.
+};
+
+class Applier {
+ public:
+  virtual ~Applier() = default;
+
+  // Makes the first copies, before the stream starts. It may move the stored position.
+  virtual runtime::Task<absl::Status> Prepare() = 0;
+  // Returns the options of START_REPLICATION, without the parentheses.
+  virtual std::string StreamOptions() const = 0;
+
+  // One local transaction holds whole source transactions. Each attempt of it calls BeginAttempt(),
+  // Apply() for each message, and EndSource() after each source transaction. A new attempt gets the
+  // same messages again, or only the first ones. `message` lives until the call has ended.
+  virtual void BeginAttempt() = 0;
+  virtual runtime::Task<absl::Status> Apply(Frame* frame, SourceTransaction source,
+                                            const std::string* message) = 0;
+  virtual runtime::Task<absl::Status> EndSource(Frame* frame) = 0;
+  // Tells the applier that the last attempt has committed.
+  virtual void Committed() = 0;
+};
+
+}  // namespace sql::subscriptions
+
+#endif  // SQL_SERVICES_SUBSCRIPTIONS_APPLY_APPLIER_H_

@@ -1,0 +1,81 @@
+// RowChanges: turns the changes of one published table into statements on the local table.
+//
+// Columns are matched by name. Local columns that the publisher lacks get their defaults, and keep
+// their values in an update. A value for a generated column only helps to find a row.
+//
+// Lifetime:    one attempt of a transaction, because it has the local table's definition.
+#ifndef SQL_SERVICES_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_
+#define SQL_SERVICES_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "runtime/tasks/task.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/services/subscriptions/message_fields.h"
+#include "sql/services/subscriptions/offered_tables.h"
+
+namespace sql::subscriptions {
+
+// A published table, as a Relation message of pgoutput describes it.
+struct SourceTable {
+  TableName name;
+  std::vector<std::string> columns = {};
+  std::vector<size_t> identity = {};  // The positions of the columns that find a row.
+  bool has_full_identity = false;
+};
+
+// The values of the source's columns. Nullopt stands for a large one that has not changed.
+using Tuple = std::vector<std::optional<Datum>>;
+
+class RowChanges {
+ public:
+  // `table` is the result of FindTarget().
+  RowChanges(std::shared_ptr<const SourceTable> source, const Table& table);
+
+  TableId table() const { return table_; }
+  const SourceTable& source() const { return *source_; }
+  // Takes a TupleData of pgoutput, and converts its values to the local types.
+  absl::StatusOr<Tuple> TakeTuple(MessageFields* fields, const FormatOptions& format) const;
+
+  runtime::Task<absl::Status> Insert(Frame* frame, std::vector<Tuple> rows) const;
+  // Update() and Delete() return whether the row was there. Of equal rows they change one. `old`
+  // may point to the same tuple as `now`.
+  runtime::Task<absl::StatusOr<bool>> Update(Frame* frame, const Tuple* old,
+                                             const Tuple* now) const;
+  runtime::Task<absl::StatusOr<bool>> Delete(Frame* frame, const Tuple* old) const;
+
+ private:
+  class Statement;
+  struct Target {
+    std::string name;  // The name is quoted.
+    Type type;
+    bool always_identity = false;
+  };
+
+  // Returns the condition that finds the row.
+  absl::StatusOr<std::string> Locate(const Tuple& old, Statement* statement) const;
+  // Updates a row by a delete and an insert, because no UPDATE may set a column GENERATED ALWAYS.
+  runtime::Task<absl::StatusOr<bool>> Replace(Frame* frame, const Tuple* old,
+                                              const Tuple* now) const;
+
+  const std::shared_ptr<const SourceTable> source_;
+  const TableId table_;
+  const std::string name_;           // The local table's name is quoted.
+  const std::string own_rows_;       // This form of the name leaves out the children.
+  std::vector<Target> targets_;      // It has the local column for each of the source's.
+  std::vector<size_t> written_;      // The positions of the targets that are not generated.
+  std::vector<std::string> others_;  // The local columns that the source lacks, unless generated.
+  std::vector<size_t> key_;          // The source's columns by which a row is searched.
+  bool key_is_unique_ = false;
+  bool key_is_incomplete_ = false;  // The publisher has left generated columns out of its key.
+};
+
+}  // namespace sql::subscriptions
+
+#endif  // SQL_SERVICES_SUBSCRIPTIONS_APPLY_ROW_CHANGES_H_

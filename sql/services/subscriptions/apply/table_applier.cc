@@ -1,0 +1,261 @@
+#include "sql/services/subscriptions/apply/table_applier.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "runtime/base/status_macros.h"
+#include "runtime/world/experiments.h"
+#include "sql/engine/catalog/layout/inheritance.h"
+#include "sql/engine/exec/write/pending_checks.h"
+#include "sql/engine/frame/run_statement.h"
+#include "sql/engine/frame/transaction/sql_transaction.h"
+#include "sql/engine/types/error.h"
+#include "sql/services/subscriptions/apply/first_copy.h"
+#include "sql/services/subscriptions/apply/subscription_metrics.h"
+
+namespace sql::subscriptions {
+
+using runtime::Task;
+
+namespace {
+
+constexpr size_t kHeldInsertBytesMax = 64 << 10;
+constexpr uint64_t kIsIdentityColumn = 1;
+constexpr uint64_t kRestartsIdentity = 2;
+
+absl::Status InTable(const RowChanges& target, absl::Status error) {
+  if (error.ok()) return error;
+  const TableName& name = target.source().name;
+  return WithContext(std::move(error), absl::StrCat("table ", name.first, ".", name.second));
+}
+
+bool IsGeneratedForUsers(const Column& column) { return column.generated() && !column.hidden; }
+
+bool HasDeferrableIndex(const Catalog& catalog, const Table& table) {
+  return std::ranges::any_of(catalog.TreeOf(table), [](const Table* each) {
+    return std::ranges::any_of(each->indexes, &Index::deferrable);
+  });
+}
+
+// A publisher of partitions names only the leaves. But TRUNCATE of a referenced table also wants
+// the partitioned tables that refer to it. Returns those whose leaves are all in `emptied`.
+std::set<std::string> ReferringParentsOf(const Catalog& catalog, const std::set<TableId>& emptied) {
+  const auto keeps_no_rows = [&emptied](const Table* table) {
+    return table->partitioning.has_value() || emptied.contains(table->id);
+  };
+  std::set<TableId> seen = emptied;
+  std::set<std::string> names;
+  for (const TableId id : emptied) {
+    const Table* const table = catalog.FindTable(id);
+    const Table* parent = table != nullptr ? catalog.ParentOf(*table) : nullptr;
+    for (; parent != nullptr && seen.insert(parent->id).second;
+         parent = catalog.ParentOf(*parent)) {
+      if (!parent->foreign_keys.empty() &&
+          std::ranges::all_of(catalog.TreeOf(*parent), keeps_no_rows))
+        names.insert(QuoteTable({parent->schema, parent->name}));
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+Task<absl::Status> TableApplier::LoadTables() {
+  const std::unique_ptr<txn::ReadOnly> snapshot =
+      following_.database->core().gateway().BeginReadOnly({});
+  CO_ASSIGN_OR_RETURN(tables_, co_await ReadTables(following_.subscription.id, snapshot.get()));
+  co_return absl::OkStatus();
+}
+
+// The stream does not say which of its columns are generated.
+Task<absl::Status> TableApplier::LoadOfferedTables() {
+  CO_ASSIGN_OR_RETURN(const Publisher::Pointer publisher,
+                      co_await Publisher::Connect(following_.address));
+  CO_ASSIGN_OR_RETURN(offered_,
+                      co_await AskForTables(publisher.get(), following_.subscription.publications));
+  co_return absl::OkStatus();
+}
+
+Task<absl::Status> TableApplier::Prepare() {
+  const auto lacks_copy = [](const auto& entry) {
+    return entry.second.state != SubscribedTable::State::kCopied;
+  };
+  CO_RETURN_IF_ERROR(co_await LoadTables());
+  CO_ASSIGN_OR_RETURN(const std::shared_ptr<const Catalog> catalog,
+                      co_await following_.database->NewestCatalog());
+  std::vector<TableId> waiting;
+  for (const auto& entry : tables_) {
+    if (lacks_copy(entry) && catalog->Find(entry.first) != nullptr) waiting.push_back(entry.first);
+  }
+  if (!waiting.empty()) {
+    CO_RETURN_IF_ERROR(co_await CopyTables(&following_, std::move(waiting)));
+    CO_RETURN_IF_ERROR(co_await LoadTables());
+  }
+  std::erase_if(tables_, lacks_copy);  // A table that still lacks its copy was dropped.
+  const auto generates = [&catalog](const auto& entry) {
+    const Table* const table = catalog->FindTable(entry.first);
+    return table != nullptr && std::ranges::any_of(table->columns, IsGeneratedForUsers);
+  };
+  if (std::ranges::any_of(tables_, generates)) CO_RETURN_IF_ERROR(co_await LoadOfferedTables());
+  co_return absl::OkStatus();
+}
+
+std::string TableApplier::StreamOptions() const {
+  const Subscription& subscription = following_.subscription;
+  return absl::StrCat("proto_version '1', publication_names ",
+                      QuoteConstant(QuoteNames(subscription.publications)),
+                      subscription.binary ? ", binary 'true'" : "");
+}
+
+void TableApplier::BeginAttempt() {
+  new_sources_.clear();
+  open_.clear();
+  inserting_ = nullptr;
+  inserts_.clear();
+  insert_bytes_ = 0;
+  missing_rows_ = 0;
+}
+
+void TableApplier::Committed() {
+  for (const auto& [oid, source] : new_sources_) sources_[oid] = source;
+  if (missing_rows_ == 0) return;
+  MetricsOfSubscription(&following_.world().metrics(), following_.subscription.name)
+      .missing_rows->Add(static_cast<double>(missing_rows_));
+}
+
+absl::Status TableApplier::Describe(MessageFields fields) {
+  const uint64_t oid = fields.Number(4);
+  const auto source = std::make_shared<SourceTable>();
+  source->name.first = std::string(fields.Text());
+  source->name.second = std::string(fields.Text());
+  if (source->name.first.empty()) source->name.first = "pg_catalog";
+  source->has_full_identity = fields.Letter() == 'f';
+  for (uint64_t left = fields.Number(2); left > 0 && fields.ok(); --left) {
+    if (fields.Number(1) & kIsIdentityColumn) source->identity.push_back(source->columns.size());
+    source->columns.emplace_back(fields.Text());
+    fields.Bytes(8);  // The type and its modifier.
+  }
+  new_sources_[oid] = source;
+  open_.erase(oid);
+  return fields.status();
+}
+
+absl::StatusOr<const RowChanges*> TableApplier::Open(Frame* frame, SourceTransaction source,
+                                                     uint64_t oid) {
+  if (source.skipped) return nullptr;
+  const Sources& sources = new_sources_.contains(oid) ? new_sources_ : sources_;
+  const auto described = sources.find(oid);
+  if (described == sources.end()) return UnexpectedMessage();
+  const SourceTable& published = *described->second;
+  ASSIGN_OR_RETURN(const Table* const table, FindTarget(frame->catalog(), published.name, {}));
+  const auto subscribed = tables_.find(table->id);
+  if (subscribed == tables_.end()) return nullptr;
+  // SUB-COPY: the table's copy has this transaction already.
+  if (source.commit < subscribed->second.copied_at) {
+    following_.world().experiments().Probe("sql.subscription_change_in_copy");
+    return nullptr;
+  }
+  if (!open_.contains(oid)) {
+    const auto offered = offered_.find(published.name);
+    const std::vector<std::string> written =
+        offered == offered_.end()
+            ? published.columns
+            : ColumnsToWrite(*table, published.columns, offered->second.generated);
+    RETURN_IF_ERROR(FindTarget(frame->catalog(), published.name, written).status());
+    frame->transaction()->Use(table->id);
+    // One statement of the publisher is many here, and its keys may collide in between.
+    if (HasDeferrableIndex(frame->catalog(), *table)) {
+      RETURN_IF_ERROR(frame->transaction()->pending_checks()->Set(frame->catalog(),
+                                                                  {.names = {}, .deferred = true}));
+    }
+  }
+  return &open_.try_emplace(oid, described->second, *table).first->second;
+}
+
+Task<absl::Status> TableApplier::Flush(Frame* frame) {
+  if (inserts_.empty()) co_return absl::OkStatus();
+  insert_bytes_ = 0;
+  co_return InTable(*inserting_, co_await inserting_->Insert(frame, std::exchange(inserts_, {})));
+}
+
+Task<absl::Status> TableApplier::ChangeRow(Frame* frame, char action, const RowChanges* target,
+                                           MessageFields fields) {
+  const size_t bytes = fields.rest().size();
+  const bool has_old = fields.Letter() != 'N';
+  CO_ASSIGN_OR_RETURN(Tuple first, target->TakeTuple(&fields, frame->format()));
+  if (action == 'I') {
+    inserting_ = target;
+    inserts_.push_back(std::move(first));
+    insert_bytes_ += bytes;
+    co_return absl::OkStatus();
+  }
+  absl::StatusOr<bool> found;
+  if (action == 'D') {
+    found = co_await target->Delete(frame, &first);
+  } else if (has_old) {
+    fields.Letter();
+    CO_ASSIGN_OR_RETURN(const Tuple now, target->TakeTuple(&fields, frame->format()));
+    found = co_await target->Update(frame, &first, &now);
+  } else {
+    found = co_await target->Update(frame, &first, &first);
+  }
+  if (found.ok() && !*found) ++missing_rows_;
+  co_return found.status();
+}
+
+Task<absl::Status> TableApplier::Truncate(Frame* frame, SourceTransaction source,
+                                          MessageFields fields) {
+  const uint64_t count = fields.Number(4);
+  const bool restarts = (fields.Number(1) & kRestartsIdentity) != 0;
+  std::vector<std::string> names;
+  std::set<TableId> emptied;
+  for (uint64_t i = 0; i < count && fields.ok(); ++i) {
+    CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
+    if (target == nullptr) continue;
+    names.push_back(WithoutChildren(*frame->catalog().FindTable(target->table())) +
+                    QuoteTable(target->source().name));
+    emptied.insert(target->table());
+  }
+  if (names.empty() || !fields.ok()) co_return fields.status();
+  for (const std::string& name : ReferringParentsOf(frame->catalog(), emptied))
+    names.push_back(name);
+  // TRUNCATE refuses a table whose keys wait for their check.
+  PendingChecks* const checks = frame->transaction()->pending_checks();
+  if (!checks->empty()) {
+    const CheckContext context{
+        .rows = frame->transaction(), .catalog = &frame->catalog(), .format = &frame->format()};
+    CO_RETURN_IF_ERROR(co_await checks->Run(context, /*all=*/true));
+  }
+  // As in PostgreSQL, it never cascades to tables that the publisher has not named.
+  CO_RETURN_IF_ERROR(co_await RunText(
+      frame,
+      absl::StrCat("TRUNCATE ", absl::StrJoin(names, ", "), restarts ? " RESTART IDENTITY" : ""),
+      nullptr));
+  co_return co_await frame->UseCatalogOfTransaction();
+}
+
+Task<absl::Status> TableApplier::Apply(Frame* frame, SourceTransaction source,
+                                       const std::string* message) {
+  MessageFields fields(*message);
+  const char action = fields.Letter();
+  // Values are converted by the local types, and origins mean nothing here.
+  if (action == 'Y' || action == 'O') co_return absl::OkStatus();
+  if (action == 'R' || action == 'T') {
+    CO_RETURN_IF_ERROR(co_await Flush(frame));
+    if (action == 'R') co_return Describe(fields);
+    co_return co_await Truncate(frame, source, fields);
+  }
+  if (action != 'I' && action != 'U' && action != 'D') co_return UnexpectedMessage();
+  CO_ASSIGN_OR_RETURN(const RowChanges* const target, Open(frame, source, fields.Number(4)));
+  if (target == nullptr) co_return absl::OkStatus();
+  if (action != 'I' || target != inserting_ || insert_bytes_ > kHeldInsertBytesMax)
+    CO_RETURN_IF_ERROR(co_await Flush(frame));
+  co_return InTable(*target, co_await ChangeRow(frame, action, target, fields));
+}
+
+}  // namespace sql::subscriptions

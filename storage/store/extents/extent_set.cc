@@ -1,0 +1,200 @@
+#include "storage/store/extents/extent_set.h"
+
+#include <algorithm>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "runtime/base/status_macros.h"
+#include "storage/coding.h"
+#include "storage/files/row_file.h"
+#include "storage/store/stored_key.h"
+
+namespace storage {
+namespace {
+
+bool StartsEarlier(const std::shared_ptr<const Extent>& a, const std::shared_ptr<const Extent>& b) {
+  return std::tie(a->keys.start, a->file->number) < std::tie(b->keys.start, b->file->number);
+}
+
+bool IsBeforeEnd(const Key& key, const KeyRange& range) {
+  return range.end.empty() || key < range.end;
+}
+
+bool IsCutBy(const Extent& extent, const FileCut& cut) {
+  return cut.file.value_or(extent.file->number) == extent.file->number && !cut.keys.empty() &&
+         cut.keys.start < extent.keys.end && IsBeforeEnd(extent.keys.start, cut.keys);
+}
+
+// Appends what the cuts from `cut` on leave of an extent. Returns whether they take anything.
+bool AppendUncut(const std::shared_ptr<const Extent>& extent,
+                 std::vector<FileCut>::const_iterator cut, std::vector<FileCut>::const_iterator end,
+                 Extents* left) {
+  while (cut != end && !IsCutBy(*extent, *cut)) ++cut;
+  if (cut == end) {
+    left->push_back(extent);
+    return false;
+  }
+  const auto keep = [&](const Key& start, const Key& until) {
+    AppendUncut(std::make_shared<Extent>(extent->file, KeyRange{start, until}), cut + 1, end, left);
+  };
+  if (extent->keys.start < cut->keys.start) keep(extent->keys.start, cut->keys.start);
+  if (!cut->keys.end.empty() && cut->keys.end < extent->keys.end) {
+    keep(cut->keys.end, extent->keys.end);
+  }
+  return true;
+}
+
+void AppendKeyRange(const KeyRange& range, std::string* bytes) {
+  AppendBytes(range.start, bytes);
+  AppendBytes(range.end, bytes);
+}
+
+KeyRange TakeKeyRange(Decoder* decoder) {
+  return {Key(decoder->TakeBytes()), Key(decoder->TakeBytes())};
+}
+
+}  // namespace
+
+StoredFile DescribeFile(const RowFile& file, runtime::Timestamp adopted) {
+  const std::vector<BlockEntry>& blocks = file.blocks();
+  StoredFile stored{.bytes = file.bytes(),
+                    .checksum = file.checksum(),
+                    .adopted = adopted,
+                    .oldest = runtime::Timestamp::Max(),
+                    .newest = runtime::Timestamp::Min(),
+                    .keys = {Key(blocks.front().first_key), KeyAfter(blocks.back().last_key)}};
+  for (const BlockEntry& block : blocks) {
+    stored.oldest = std::min(stored.oldest, block.oldest);
+    stored.newest = std::max(stored.newest, block.newest);
+    stored.rows += block.rows;
+    stored.row_bytes += block.row_bytes;
+  }
+  return stored;
+}
+
+Extent::Extent(std::shared_ptr<const StoredFile> its_file, KeyRange its_keys)
+    : file(std::move(its_file)), keys(std::move(its_keys)), stored(StoredData(keys)) {}
+
+KeyRange Extent::Within(const KeyRange& range) const {
+  return {std::max(keys.start, range.start), IsBeforeEnd(keys.end, range) ? keys.end : range.end};
+}
+
+ExtentSet::ExtentSet(Extents extents) {
+  // An edit leaves nearly all extents in order.
+  const auto unsorted = std::ranges::is_sorted_until(extents, StartsEarlier);
+  std::sort(unsorted, extents.end(), StartsEarlier);
+  all_.reserve(extents.size());
+  std::merge(std::make_move_iterator(extents.begin()), std::make_move_iterator(unsorted),
+             std::make_move_iterator(unsorted), std::make_move_iterator(extents.end()),
+             std::back_inserter(all_), StartsEarlier);
+  for (const std::shared_ptr<const Extent>& extent : all_) {
+    const auto free = std::ranges::find_if(layers_, [&](const Extents& layer) {
+      return layer.back()->keys.end <= extent->keys.start;
+    });
+    (free == layers_.end() ? layers_.emplace_back() : *free).push_back(extent);
+  }
+}
+
+Extents::const_iterator ExtentSet::FirstAfter(const Extents& layer, absl::string_view key) {
+  return std::ranges::partition_point(
+      layer, [key](const auto& extent) { return extent->keys.end <= key; });
+}
+
+Extents ExtentSet::Overlapping(const KeyRange& range) const {
+  Extents found;
+  if (range.empty()) return found;
+  for (const Extents& layer : layers_) {
+    for (auto it = FirstAfter(layer, range.start);
+         it != layer.end() && IsBeforeEnd((*it)->keys.start, range); ++it) {
+      found.push_back(*it);
+    }
+  }
+  if (layers_.size() > 1) std::ranges::sort(found, StartsEarlier);
+  return found;
+}
+
+Cover ExtentSet::CoverAt(const KeyRange& range) const {
+  Cover cover{range, {}};
+  for (const Extents& layer : layers_) {
+    const auto next = FirstAfter(layer, range.start);
+    if (next == layer.end()) continue;
+    const KeyRange& keys = (*next)->keys;
+    const bool has_start = keys.start <= range.start;
+    if (has_start) cover.extents.push_back(*next);
+    const Key& edge = has_start ? keys.end : keys.start;
+    if (IsBeforeEnd(edge, cover.keys)) cover.keys.end = edge;
+  }
+  return cover;
+}
+
+size_t ExtentSet::OverlapIn(KeyRange range) const {
+  size_t most = 0;
+  while (!range.empty()) {
+    Cover cover = CoverAt(range);
+    most = std::max(most, cover.extents.size());
+    if (cover.keys.end.empty()) break;
+    range.start = std::move(cover.keys.end);
+  }
+  return most;
+}
+
+ExtentSet ExtentSet::Edited(const FileEdit& edit, std::map<uint64_t, Changed>* changed) const {
+  Extents left;
+  left.reserve(all_.size() + edit.added.size());
+  for (const std::shared_ptr<const Extent>& extent : all_) {
+    if (AppendUncut(extent, edit.cuts.begin(), edit.cuts.end(), &left)) {
+      changed->emplace(extent->file->number, Changed{extent->file});
+    }
+  }
+  for (const std::shared_ptr<const StoredFile>& file : edit.added) {
+    left.push_back(std::make_shared<Extent>(file, file->keys));
+    changed->emplace(file->number, Changed{file});
+  }
+  ExtentSet edited(std::move(left));
+  for (const std::shared_ptr<const Extent>& extent : edited.all_) {
+    const auto found = changed->find(extent->file->number);
+    if (found != changed->end()) found->second.extents.push_back(extent->keys);
+  }
+  return edited;
+}
+
+std::string EncodeFileRecord(const StoredFile& file, const std::vector<KeyRange>& extents) {
+  std::string bytes;
+  for (const uint64_t number : {file.number, file.bytes, file.rows, file.row_bytes}) {
+    AppendVarint(number, &bytes);
+  }
+  AppendFixed32(file.checksum, &bytes);
+  for (const runtime::Timestamp timestamp : {file.adopted, file.oldest, file.newest}) {
+    AppendFixed64(static_cast<uint64_t>(timestamp.nanoseconds()), &bytes);
+  }
+  AppendKeyRange(file.keys, &bytes);
+  for (const KeyRange& keys : extents) AppendKeyRange(keys, &bytes);
+  return bytes;
+}
+
+absl::StatusOr<Extents> DecodeFileRecord(absl::string_view bytes, uint64_t cache_id) {
+  Decoder decoder(bytes);
+  const auto file = std::make_shared<StoredFile>(StoredFile{.cache_id = cache_id});
+  for (uint64_t* number : {&file->number, &file->bytes, &file->rows, &file->row_bytes}) {
+    *number = decoder.TakeVarint();
+  }
+  file->checksum = decoder.TakeFixed32();
+  for (runtime::Timestamp* timestamp : {&file->adopted, &file->oldest, &file->newest}) {
+    *timestamp = runtime::Timestamp(static_cast<int64_t>(decoder.TakeFixed64()));
+  }
+  file->keys = TakeKeyRange(&decoder);
+  Extents extents;
+  do {
+    KeyRange keys = TakeKeyRange(&decoder);
+    const bool follows = extents.empty() || extents.back()->keys.end <= keys.start;
+    if (keys.empty() || keys.end.empty() || !file->keys.Contains(keys) || !follows) {
+      return absl::DataLossError("the record of a row file has an extent out of its place");
+    }
+    extents.push_back(std::make_shared<Extent>(file, std::move(keys)));
+  } while (!decoder.at_end());
+  RETURN_IF_ERROR(decoder.Finish("the record of a row file"));
+  return extents;
+}
+
+}  // namespace storage

@@ -1,0 +1,56 @@
+// Finds, places and copies the rows of row files. It is internal to storage/.
+//
+// All functions block on the disk. The caller passes their errors to Database::Judge().
+#ifndef STORAGE_STORE_EXTENTS_FILE_ROWS_H_
+#define STORAGE_STORE_EXTENTS_FILE_ROWS_H_
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "absl/functional/function_ref.h"
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "runtime/base/time.h"
+#include "storage/files/row_file.h"
+#include "storage/store/apply_batch.h"
+#include "storage/store/row_file_options.h"
+#include "storage/store/view.h"
+
+namespace storage {
+
+// Visits the versions of `key` that lie in files, from `oldest` through `newest`, in any order.
+absl::Status VisitFileVersions(View* view, absl::string_view key, runtime::Timestamp oldest,
+                               runtime::Timestamp newest, BlockCaching caching,
+                               absl::FunctionRef<void(FileRow)> visit);
+
+// A version that lies between the keys of a block, and is stored elsewhere.
+struct LooseVersion {
+  Key key;
+  Version version;
+};
+// The limit on the size of those that one call reads.
+inline constexpr size_t kLooseBytesMax = 1 << 20;
+// Reads the versions from the iterator's position to before the stored key `end`. Returns nullopt
+// if there are more than `count_max`, or if they are large. The caller checks the iterator.
+absl::StatusOr<std::optional<std::vector<LooseVersion>>> ReadLooseVersions(leveldb::Iterator* it,
+                                                                           absl::string_view end,
+                                                                           size_t count_max);
+
+// Reads the index of a file in memory. Its rows without a timestamp get `adopted`.
+absl::StatusOr<UnplacedFile> OpenUnplaced(std::string bytes, runtime::Timestamp adopted);
+// Writes the files that a batch adopts, and adds them to its edit. A file that the store has
+// already is left out. One that would overlap too many others, or that cannot be made durable,
+// becomes ordinary versions.
+absl::Status PlaceFiles(Database* database, ApplyBatch* batch);
+
+// Makes a file of the first rows of `file` in `*keys`, whose start it advances past them. It takes
+// whole blocks without decoding them, until it has `bytes_max`. Returns "" if there is no row.
+absl::StatusOr<std::string> CopyFileRows(const RowFile& file, const RowFileOptions& options,
+                                         size_t bytes_max, KeyRange* keys);
+
+}  // namespace storage
+
+#endif  // STORAGE_STORE_EXTENTS_FILE_ROWS_H_

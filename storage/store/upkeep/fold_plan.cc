@@ -1,0 +1,300 @@
+#include "storage/store/upkeep/fold_plan.h"
+
+#include <leveldb/iterator.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
+#include "runtime/world/blocking.h"
+#include "storage/store/database.h"
+#include "storage/store/extents/file_rows.h"
+#include "storage/store/extents/row_files.h"
+#include "storage/store/guards/key_order.h"
+#include "storage/store/scans/stretch_finder.h"
+#include "storage/store/stored_key.h"
+
+namespace storage {
+namespace {
+
+// A rewrite must move or delete one in this number of its rows, and find no more hot keys than one
+// in this number of those.
+constexpr uint64_t kFoldGainShare = 16;
+// It is always worth it if one in this number of the files' rows is deleted.
+constexpr uint64_t kFoldDeletedShare = 4;
+// A file is small below this share of the size of a new one.
+constexpr size_t kSmallFileShare = 8;
+constexpr runtime::Threshold kFoldExtentsMax{256, 2};
+constexpr runtime::Threshold kFoldEntriesMax{128 << 10, 16};
+// The limits on the keys that a plan looks up in files.
+constexpr runtime::Threshold kFoldSamplesMax{64, 4};
+constexpr runtime::Threshold kFoldLookupsMax{1024, 2};
+
+class FoldPlanner {
+ public:
+  FoldPlanner(View* view, const KeyRange& range, const FoldRules* rules)
+      : view_(*view),
+        opener_(view->database().row_files().opener()),
+        options_(view->database().file_options()),
+        rules_(*rules),
+        plan_{.keys = range} {}
+
+  absl::StatusOr<FoldPlan> Run() {
+    RETURN_IF_ERROR(view_.database().Judge(EndByFiles()));
+    if (!rules_.makes_files && view_.extents().Overlapping(plan_.keys).empty()) return plan_;
+    ASSIGN_OR_RETURN(leveldb::Iterator* const it, view_.leveldb_iterator(View::Caching::kLeave));
+    const absl::Status counted = CountEntries(it);
+    RETURN_IF_ERROR(view_.IteratorStatus());
+    RETURN_IF_ERROR(view_.database().Judge(counted));
+    RETURN_IF_ERROR(view_.database().Judge(Decide()));
+    return std::move(plan_);
+  }
+
+ private:
+  struct Entry {
+    Key key;
+    runtime::Timestamp timestamp;
+  };
+
+  void EndAt(const Key& end) {
+    if (end > plan_.keys.start && plan_.keys.Contains(end)) plan_.keys.end = end;
+  }
+  bool IsSmall(const Extent& extent) const {
+    return extent.file->row_bytes < options_.fold_bytes / kSmallFileShare;
+  }
+  bool Overlaps(const Extent& extent, const KeyRange& range) const {
+    return view_.extents().Overlapping(extent.Within(range)).size() > 1;
+  }
+
+  // A file that is in good shape has a step of its own. Other files are taken up to a size.
+  absl::Status EndByFiles() {
+    std::vector<std::pair<Key, size_t>> blocks;  // The key after each, and its size.
+    size_t count = 0;
+    for (const auto& extent : view_.extents().Overlapping(plan_.keys)) {
+      if (!plan_.keys.Contains(std::max(extent->keys.start, plan_.keys.start))) break;
+      const bool settled = extent->is_whole() && !IsSmall(*extent) && !Overlaps(*extent, {});
+      if (settled || ++count > kFoldExtentsMax) {
+        EndAt(extent->keys.start > plan_.keys.start ? extent->keys.start : extent->keys.end);
+        break;
+      }
+      ASSIGN_OR_RETURN(const auto file, opener_.Open(*extent->file));
+      const KeyRange keys = extent->Within(plan_.keys);
+      for (size_t i = file->FindBlock(keys.start); i < file->blocks().size(); ++i) {
+        const BlockEntry& block = file->blocks()[i];
+        if (block.first_key >= keys.end) break;
+        blocks.emplace_back(std::min(KeyAfter(block.last_key), keys.end), block.row_bytes);
+      }
+      std::ranges::sort(blocks);
+      size_t bytes = 0;
+      const auto full = std::ranges::find_if(blocks, [&](const auto& block) {
+        return (bytes += block.second) >= options_.fold_bytes;
+      });
+      if (full != blocks.end()) EndAt(full->first);
+    }
+    return absl::OkStatus();
+  }
+
+  // Counts LevelDB's entries, and ends the step earlier if there are many.
+  absl::Status CountEntries(leveldb::Iterator* it) {
+    const KeyRange stored = StoredData(plan_.keys);
+    const uint64_t comparisons = KeyComparisons();
+    std::string prefix;
+    size_t bytes = 0;
+    for (it->Seek(stored.start); it->Valid() && it->key().compare(stored.end) < 0;) {
+      ASSIGN_OR_RETURN(const DataKeyParts parts,
+                       SplitDataKey({it->key().data(), it->key().size()}));
+      if (IsPiecePrefix(parts.prefix)) {
+        it->Seek(StoredPieces(parts.prefix).end);
+        continue;
+      }
+      ASSIGN_OR_RETURN(Key key, KeyOfDataPrefix(parts.prefix));
+      if (bytes >= options_.fold_bytes || plan_.examined >= kFoldEntriesMax) {
+        EndAt(key);
+        break;
+      }
+      prefix.assign(parts.prefix.data(), parts.prefix.size());
+      const size_t size = key.size() + it->value().size();
+      const auto kind = static_cast<VersionKind>(it->value().empty() ? 0 : it->value()[0]);
+      size_t versions = 0;
+      for (; it->Valid() && it->key().starts_with(prefix); it->Next()) ++versions;
+      plan_.examined += versions;
+      if (plan_.examined % kEntriesBetweenPauses == 0) runtime::GiveWay();
+      bytes += size;
+      CountKey({std::move(key), parts.timestamp}, kind, size, versions);
+    }
+    passed_tombstones_ = (KeyComparisons() - comparisons) / kComparisonsPerWeight >=
+                         plan_.examined + view_.database().dead_stretches().heavy();
+    return absl::OkStatus();
+  }
+
+  // `newest` is the newest version that LevelDB has of a key.
+  void CountKey(Entry newest, VersionKind kind, size_t size, size_t versions) {
+    bool in_extent = false;
+    bool may_be_copy = false;
+    bool ends_file = false;
+    bool may_be_replaced = false;  // By a row of a file, above the horizon.
+    for (const Extents& layer : view_.extents().layers()) {
+      const auto extent = ExtentSet::FirstAfter(layer, newest.key);
+      if (extent == layer.end() || newest.key < (*extent)->keys.start) continue;
+      const StoredFile& file = *(*extent)->file;
+      in_extent = true;
+      if (kind != VersionKind::kRow || newest.timestamp > file.newest) continue;
+      may_be_copy = true;
+      may_be_replaced = may_be_replaced || file.newest > rules_.horizon;
+      ends_file =
+          ends_file || newest.key == file.keys.start || KeyAfter(newest.key) == file.keys.end;
+    }
+    if (in_extent && newest.timestamp <= rules_.overdue) Note(newest, &overdue_);
+    if (ends_file) return;
+    if (may_be_copy && newest.timestamp <= rules_.settled) Note(newest, &copies_);
+    const bool movable = kind == VersionKind::kRow && size <= kFileRowBytesMax;
+    const bool is_young = newest.timestamp > rules_.horizon;
+    if (kind == VersionKind::kDeletion && !is_young) {
+      deletions_ += in_extent ? 1 : 0;
+    } else if (newest.timestamp > rules_.cold) {
+      ++plan_.hot;
+    } else if (!movable || (is_young && versions > 1)) {
+      ++plan_.loose;
+    } else if (is_young ? in_extent : may_be_replaced) {
+      SampleDoubtful(std::move(newest));
+    } else {
+      ++movable_;
+      movable_bytes_ += size;
+    }
+  }
+
+  static void Note(const Entry& entry, std::vector<Entry>* list) {
+    if (list->size() < kFoldLookupsMax) list->push_back(entry);
+  }
+
+  // Keeps an even sample.
+  void SampleDoubtful(Entry entry) {
+    if (doubtful_++ % doubtful_stride_ != 0) return;
+    doubtful_samples_.push_back(std::move(entry));
+    if (doubtful_samples_.size() < kFoldSamplesMax) return;
+    for (size_t i = 1; i < kFoldSamplesMax / 2; ++i) {
+      doubtful_samples_[i] = std::move(doubtful_samples_[2 * i]);
+    }
+    doubtful_samples_.resize(kFoldSamplesMax / 2);
+    doubtful_stride_ *= 2;
+  }
+
+  // What the files have of a key.
+  struct InFiles {
+    bool same = false;
+    // The timestamps of the oldest other version, and of the newest.
+    runtime::Timestamp oldest = runtime::Timestamp::Max();
+    std::optional<runtime::Timestamp> newest;
+  };
+  absl::StatusOr<InFiles> LookUp(const Entry& entry) {
+    InFiles found;
+    const auto note = [&](const FileRow& row) {
+      if (row.timestamp == entry.timestamp) {
+        found.same = true;
+      } else {
+        found.oldest = std::min(found.oldest, row.timestamp);
+        found.newest = std::max(found.newest.value_or(row.timestamp), row.timestamp);
+      }
+    };
+    RETURN_IF_ERROR(VisitFileVersions(&view_, entry.key, runtime::Timestamp::Min(),
+                                      runtime::Timestamp::Max(), BlockCaching::kLeave, note));
+    return found;
+  }
+
+  // A row cannot move while a file has another version of it, and reads need both.
+  absl::Status CountDoubtful() {
+    uint64_t free = 0;
+    for (const Entry& entry : doubtful_samples_) {
+      ASSIGN_OR_RETURN(const InFiles found, LookUp(entry));
+      const bool stays = found.newest && std::max(*found.newest, entry.timestamp) > rules_.horizon;
+      free += stays ? 0 : 1;
+    }
+    if (free > 0) free = doubtful_ * free / doubtful_samples_.size();
+    movable_ += free;
+    plan_.loose += doubtful_ - free;
+    return absl::OkStatus();
+  }
+
+  // Counts the rows of files that are clipped, small, or overlap a larger one.
+  absl::Status CountFileRows() {
+    std::vector<std::pair<uint64_t, const Extent*>> sized;
+    const Extents extents = view_.extents().Overlapping(plan_.keys);
+    for (const auto& extent : extents) {
+      ASSIGN_OR_RETURN(const FileShare share,
+                       opener_.Measure(*extent, plan_.keys, FileOpener::Precision::kExact));
+      // The same file may have other extents among the plan's keys, and those may have rows.
+      if (share.rows == 0)
+        plan_.empty_extents.push_back({extent->Within(plan_.keys), extent->file->number});
+      if (share.rows > 0) sized.emplace_back(share.rows, extent.get());
+      file_rows_ += share.rows;
+    }
+    const auto largest =
+        std::ranges::max_element(sized, {}, [](const auto& one) { return one.first; });
+    for (const auto& [rows, extent] : sized) {
+      const bool clipped = !extent->is_whole();
+      const bool overlaps = extent != largest->second && Overlaps(*extent, plan_.keys);
+      const bool joins = sized.size() > 1 && IsSmall(*extent);
+      const runtime::Timestamp newest = extent->file->newest;
+      if (clipped || overlaps || joins)
+        (clipped || newest <= rules_.cold ? movable_ : plan_.hot) += rows;
+      is_overdue_ = is_overdue_ || ((clipped || overlaps) && newest <= rules_.overdue);
+    }
+    return absl::OkStatus();
+  }
+
+  absl::Status Decide() {
+    RETURN_IF_ERROR(CountDoubtful());
+    RETURN_IF_ERROR(CountFileRows());
+    const uint64_t gain = movable_ + deletions_;
+    const bool is_calm = !rules_.short_of_space && gain > 0 && plan_.hot * kFoldGainShare <= gain;
+    if (file_rows_ == 0) {
+      const bool is_enough = movable_bytes_ >= options_.fold_bytes_min;
+      plan_.rewrites = rules_.makes_files && is_calm && is_enough;
+      plan_.loose += deletions_ + (is_enough ? movable_ : 0);
+      return absl::OkStatus();
+    }
+    plan_.rewrites = is_overdue_ || deletions_ * kFoldDeletedShare >= file_rows_ ||
+                     (is_calm && gain * kFoldGainShare >= file_rows_);
+    for (size_t i = 0; i < overdue_.size() && !plan_.rewrites; ++i) {
+      ASSIGN_OR_RETURN(const InFiles found, LookUp(overdue_[i]));
+      // The older of two versions has been garbage since the newer one was written.
+      plan_.rewrites = found.oldest <= rules_.overdue;
+    }
+    for (size_t i = 0; i < copies_.size() && !plan_.rewrites && !passed_tombstones_; ++i) {
+      ASSIGN_OR_RETURN(const InFiles found, LookUp(copies_[i]));
+      if (found.same) plan_.spare_fences.push_back(DataKey(copies_[i].key, copies_[i].timestamp));
+    }
+    plan_.loose += gain - std::min<uint64_t>(gain, plan_.spare_fences.size());
+    return absl::OkStatus();
+  }
+
+  static constexpr uint64_t kEntriesBetweenPauses = 2048;
+
+  View& view_;
+  const FileOpener& opener_;
+  const RowFileOptions& options_;
+  const FoldRules& rules_;
+  FoldPlan plan_;
+  uint64_t file_rows_ = 0;
+  uint64_t movable_ = 0;  // The number of rows that a rewrite would put in a better place.
+  uint64_t movable_bytes_ = 0;
+  uint64_t deletions_ = 0;  // The number of tombstones in extents, at or below the horizon.
+  bool is_overdue_ = false;
+  bool passed_tombstones_ = false;
+  std::vector<Entry> overdue_;
+  std::vector<Entry> copies_;  // Those that a file may have too.
+  // The cold rows of which a file may have another version that reads need.
+  uint64_t doubtful_ = 0;
+  uint64_t doubtful_stride_ = 1;
+  std::vector<Entry> doubtful_samples_;
+};
+
+}  // namespace
+
+absl::StatusOr<FoldPlan> PlanFold(View* view, const KeyRange& range, const FoldRules& rules) {
+  return FoldPlanner(view, range, &rules).Run();
+}
+
+}  // namespace storage
