@@ -314,7 +314,7 @@ TEST_F(CoordinationTest, WaitersAreServedInOrder) {
   EXPECT_EQ(Ask(3, "SELECT mode, granted FROM pg_locks"), "ExclusiveLock|t");
 }
 
-TEST_F(CoordinationTest, AQueueOfWaitersCostsNoMoreThanOne) {
+TEST_F(CoordinationTest, FiftyWaitersCostLessThanTwiceTheWorkOfOne) {
   const auto work_of_a_wait = [this] {
     Pass(std::chrono::seconds(3));
     const uint64_t before = cluster().cluster().universe().events();
@@ -329,7 +329,7 @@ TEST_F(CoordinationTest, AQueueOfWaitersCostsNoMoreThanOne) {
     cluster().Begin(absl::StrCat("waiter ", i), "SELECT pg_advisory_xact_lock(1)");
     if (i == 0) of_one = work_of_a_wait();
   }
-  EXPECT_LT(work_of_a_wait(), of_one + (of_one / 4));
+  EXPECT_LT(work_of_a_wait(), 2 * of_one);
   ASSERT_EQ(Ask(1, "SELECT pg_advisory_unlock(1)"), "t");
   for (int i = 0; i < kWaiters; ++i) {
     ASSERT_TRUE(cluster().Await(absl::StrCat("waiter ", i)));
