@@ -98,8 +98,8 @@ add_floor(
     migrate/late_writes.cc
     migrate/differences.cc
     migrate/inventory.cc
-  FLOORS runtime runtime/real truetime sql/engine/types sql/services/backup server workload/checker workload/sql
-         cli/common
+  FLOORS runtime runtime/real truetime sql/engine/types sql/services/backup server workload/checker
+         workload/sql cli/common
   PACKAGES absl::strings absl::str_format absl::time CLI11::CLI11 nlohmann_json::nlohmann_json
            ${LIBPQ} ${LIBEDIT} ${LIBTOML} ${LIBXLSXWRITER} ZLIB::ZLIB)
 target_include_directories(cli PRIVATE ${LIBPQ_INCLUDE})

@@ -3,8 +3,9 @@
 # can hide a missing include, so tests/house_rules/includes.py checks for those.
 #
 # The first two have a twin, *_frame, which adds the project's headers that the upper floors of SQL
-# share. Only the units that read sql/engine/frame/frame.h anyway use it, so a changed header rebuilds few
-# units that do not include it. clang-tidy and the check of single sources use the plain variant.
+# share. Only the units that read sql/engine/frame/frame.h anyway use it, so a changed header
+# rebuilds few units that do not include it. clang-tidy and the check of single sources use the
+# plain variant.
 
 # CMake would mark the precompiled headers as the system's, which would hide the warnings in ours.
 set(CMAKE_PCH_PROLOGUE "")

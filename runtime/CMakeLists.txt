@@ -2,10 +2,10 @@ add_floor(
   runtime
   SOURCES tasks/cancel_scope.cc base/check.cc tasks/event.cc tasks/executor.cc base/format.cc
           world/host_table.cc metrics/log.cc metrics/metrics.cc base/random.cc
-          tasks/task_scope.cc world/unsynced_logs.cc relay/envelope.cc relay/relay_network.cc relay/routes.cc
-          tasks/interrupt.cc levels/release.cc levels/cluster_level.cc base/geography.cc tasks/heap_limit.cc base/recycled.cc
-          admission/gate.cc admission/throttle.cc admission/kernel/admission_queue.cc
-          admission/kernel/shares.cc
+          tasks/task_scope.cc world/unsynced_logs.cc relay/envelope.cc relay/relay_network.cc
+          relay/routes.cc tasks/interrupt.cc levels/release.cc levels/cluster_level.cc
+          base/geography.cc tasks/heap_limit.cc base/recycled.cc admission/gate.cc
+          admission/throttle.cc admission/kernel/admission_queue.cc admission/kernel/shares.cc
   PACKAGES absl::status absl::statusor absl::str_format absl::strings absl::any_invocable
            absl::cleanup Boost::headers leveldb::leveldb prometheus-cpp::core)
 

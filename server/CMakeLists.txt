@@ -16,9 +16,9 @@ add_floor(
           sharding/recovered_tables.cc sharding/shard_functions.cc sharding/shards_of_tables.cc
           sharding/table_wishes.cc
   PROTOS debug/debug.proto experiments/faults.proto monitor/monitor.proto regions.proto
-  FLOORS runtime runtime/real truetime storage paxos txn sql/engine/types sql/engine/catalog sql/engine/rows sql/engine/exec
-         sql/engine/define sql/engine/migration sql/engine/system sql/engine/session sql/engine/wire cluster shardmaster server/http
-         sql/services/backup
+  FLOORS runtime runtime/real truetime storage paxos txn sql/engine/types sql/engine/catalog
+         sql/engine/rows sql/engine/exec sql/engine/define sql/engine/migration sql/engine/system
+         sql/engine/session sql/engine/wire cluster shardmaster server/http sql/services/backup
          sql/services/flashback sql/assembly
   PACKAGES absl::status absl::statusor absl::strings nlohmann_json::nlohmann_json)
 

@@ -1,5 +1,6 @@
-// Lists the features of all floors by level (runtime/levels/features.h). No code reads the lists. They
-// show what a finalize turns on, and the compiler checks that a released feature keeps its level.
+// Lists the features of all floors by level (runtime/levels/features.h). No code reads the lists.
+// They show what a finalize turns on, and the compiler checks that a released feature keeps its
+// level.
 #include <algorithm>
 #include <array>
 #include <span>

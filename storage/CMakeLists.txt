@@ -9,17 +9,19 @@ add_floor(
           log/log_index.cc log/log_metrics.cc log/log_reader.cc log/log_recovery.cc log/log_scan.cc
           log/log_segment.cc log/log_store.cc log/write_ahead_log.cc
           repair/generation_writer.cc repair/salvage.cc repair/salvage_files.cc repair/table_walk.cc
-          store/scans/block_scan.cc store/extents/extent_set.cc store/extents/file_opener.cc store/extents/file_rows.cc
-          store/upkeep/fold.cc store/upkeep/fold_plan.cc store/extents/merged_iterator.cc store/extents/row_files.cc
-          store/extents/overlapping_rows.cc store/store_files.cc
-          store/apply_batch.cc store/bloom_filter.cc store/guards/damage.cc store/database.cc
-          store/scans/dead_stretches.cc store/guards/generation.cc store/guards/key_order.cc store/scans/key_walk.cc
-          store/guards/manifest.cc store/guards/manifest_twins.cc store/guards/memory_overlay.cc store/scans/range_scan.cc
-          store/snapshots/range_snapshot.cc store/upkeep/range_survey.cc store/upkeep/range_work.cc store/read_errors.cc
-          store/snapshots/snapshot_chunk.cc store/store.cc store/upkeep/store_compaction.cc store/stored_groups.cc
-          store/stored_key.cc store/scans/stretch_finder.cc store/view.cc
-          store/scans/version_scan.cc store/guards/whole_file.cc
-          store/guards/write_chain.cc work_reserve.cc
+          store/scans/block_scan.cc store/extents/extent_set.cc store/extents/file_opener.cc
+          store/extents/file_rows.cc store/upkeep/fold.cc store/upkeep/fold_plan.cc
+          store/extents/merged_iterator.cc store/extents/row_files.cc
+          store/extents/overlapping_rows.cc store/store_files.cc store/apply_batch.cc
+          store/bloom_filter.cc store/guards/damage.cc store/database.cc
+          store/scans/dead_stretches.cc store/guards/generation.cc store/guards/key_order.cc
+          store/scans/key_walk.cc store/guards/manifest.cc store/guards/manifest_twins.cc
+          store/guards/memory_overlay.cc store/scans/range_scan.cc store/snapshots/range_snapshot.cc
+          store/upkeep/range_survey.cc store/upkeep/range_work.cc store/read_errors.cc
+          store/snapshots/snapshot_chunk.cc store/store.cc store/upkeep/store_compaction.cc
+          store/stored_groups.cc store/stored_key.cc store/scans/stretch_finder.cc store/view.cc
+          store/scans/version_scan.cc store/guards/whole_file.cc store/guards/write_chain.cc
+          work_reserve.cc
   FLOORS runtime
   PACKAGES absl::cord absl::status absl::statusor absl::strings absl::str_format leveldb::leveldb
            xxhash zstd)

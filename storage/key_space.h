@@ -2,7 +2,7 @@
 //
 // A key starts with an id of 4 bytes, big-endian:
 //   00000000 kind ...       system rows
-//   id ...                  the users' data; SQL gives each table an id (sql/engine/catalog/key_space.h)
+//   id ...                  the users' data; SQL gives each table an id
 //
 // The ids are divided into kParts parts. A new cluster's shards begin at the starts of parts, so
 // data whose ids lie in different parts uses them without a split.

@@ -20,7 +20,8 @@ OTHER = "other"
 LAYERS = {
     "wire protocol": ("sql/engine/wire/",),
     "parser and planner": ("sql/engine/syntax/", "sql/engine/plan/"),
-    "executor": ("sql/engine/exec/", "sql/engine/expression/", "sql/engine/rows/", "sql/engine/types/"),
+    "executor": ("sql/engine/exec/", "sql/engine/expression/", "sql/engine/rows/",
+                 "sql/engine/types/"),
     "session": ("sql/",),
     "gateway": ("txn/gateway/", "txn/calls/", "cluster/"),
     "locks and row cache": (

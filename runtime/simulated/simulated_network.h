@@ -1,5 +1,5 @@
-// SimulatedNetwork: the network endpoint of one incarnation of a node. See runtime/world/network.h for
-// the guarantees and links.h for the faults.
+// SimulatedNetwork: the network endpoint of one incarnation of a node. See runtime/world/network.h
+// for the guarantees and links.h for the faults.
 //
 // Calls:       request, reply and cancellation are one transmission each. After a lost request or
 //              reply, the caller times out or gets UNAVAILABLE, with equal probability. A call to a

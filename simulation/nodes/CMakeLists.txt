@@ -21,9 +21,9 @@ add_floor(
           overload/overload_scenario.cc overload/queue_history.cc overload/watched_session.cc
           application/application_run.cc application/breach_film.cc application/episode.cc
           application/invariants.cc application/script_client.cc application/user_session.cc
-  FLOORS runtime runtime/simulated truetime storage paxos txn sql/engine/types sql/engine/catalog sql/engine/exec
-         sql/engine/liveness sql/engine/coordination sql/engine/session sql/services/subscriptions server workload/sql
-         simulation/protocol
+  FLOORS runtime runtime/simulated truetime storage paxos txn sql/engine/types sql/engine/catalog
+         sql/engine/exec sql/engine/liveness sql/engine/coordination sql/engine/session
+         sql/services/subscriptions server workload/sql simulation/protocol
   PACKAGES nlohmann_json::nlohmann_json)
 
 add_custom_command(

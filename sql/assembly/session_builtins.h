@@ -6,8 +6,8 @@
 
 namespace sql {
 
-// CatalogBuiltins(), and the tables of sql/engine/system and of the services. The order of the tables
-// gives the functions their OIDs.
+// CatalogBuiltins(), and the tables of sql/engine/system and of the services. The order of the
+// tables gives the functions their OIDs.
 const Builtins& SessionBuiltins();
 
 }  // namespace sql

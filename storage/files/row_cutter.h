@@ -2,7 +2,8 @@
 //
 // Guarantees:  a cutter only gives advice. It decides how small a block is and which columns it
 //              has. Every row comes back exactly, whatever the cutter says, and no reader needs it.
-// Owner:       sql/engine/rows has the cutter of SQL rows. A cutter has no state, and serves any thread.
+// Owner:       sql/engine/rows has the cutter of SQL rows. A cutter has no state, and serves any
+//              thread.
 #ifndef STORAGE_FILES_ROW_CUTTER_H_
 #define STORAGE_FILES_ROW_CUTTER_H_
 

@@ -160,8 +160,8 @@ def check_kernel(source: Source) -> Iterator[Violation]:
         )
     for include in source.includes:
         if re.match(
-            r"runtime/(?:world|executor|network|blocking|datagrams|clocks|task\w*|"
-            r"real/.*|simulated/.*)\.h$",
+            r"runtime/(?:world/(?:world|network|blocking|datagrams|clocks)|"
+            r"tasks/(?:executor|task\w*)|real/.*|simulated/.*)\.h$",
             include.path,
         ):
             yield Violation(

@@ -13,19 +13,20 @@ class Exemption(NamedTuple):
 
 
 EXEMPTIONS: List[Exemption] = [
-    Exemption("runtime/world/blocking.h", {"thread"}, "work that takes long lets other threads go first"),
+    Exemption("runtime/world/blocking.h", {"thread"},
+              "work that takes long lets other threads go first"),
     Exemption(
         "runtime/metrics/metrics.cc",
         {"lock"},
         "metrics are made from any loop; the lock guards their registry only",
     ),
     Exemption(
-        "storage/store/dead_stretches.*",
+        "storage/store/scans/dead_stretches.*",
         {"lock"},
         "reads on any thread share what they find, as they share LevelDB's cache",
     ),
     Exemption(
-        "storage/store/row_files.*",
+        "storage/store/extents/row_files.*",
         {"lock"},
         "a view on any thread takes LevelDB's snapshot and the list of files in one step",
     ),
@@ -39,7 +40,8 @@ EXEMPTIONS: List[Exemption] = [
         {"randomness"},
         "users ask for secrets, which no seed may predict; no scenario calls these functions",
     ),
-    Exemption("runtime/base/stack.h", {"printed-pointer"}, "measures the distance between two frames"),
+    Exemption("runtime/base/stack.h", {"printed-pointer"},
+              "measures the distance between two frames"),
     Exemption(
         "tests/cluster/failing_disk.cc",
         {"environment", "file"},
@@ -116,7 +118,8 @@ EXEMPTIONS: List[Exemption] = [
     Exemption("cli/commands/changes_command.cc", {"sleep"}, "pauses before it connects again"),
     Exemption("cli/migrate/side.cc", {"sleep", "thread"}, "pauses between polls of two servers"),
     Exemption("cli/reference/generate_command.cc", {"file"}, "writes the manual pages"),
-    Exemption("sql/engine/types/time/zone_list.cc", {"environment", "file"}, "lists the time zones"),
+    Exemption("sql/engine/types/time/zone_list.cc", {"environment", "file"},
+              "lists the time zones"),
     Exemption("cli/client/server_progress.cc", {"sleep"}, "polls its socket without waiting"),
     Exemption("cli/commands/launcher.cc", {"file", "thread"}, "builds and starts another program"),
     Exemption("cli/config_file.cc", {"environment", "file"}, "reads --config, and expands ~ in it"),

@@ -105,8 +105,8 @@ class FloorsTest(RuleTest):
         return rules_of(floors.check_floors(Source(path, f'#include "{include}"\n'), FLOORS))
 
     def test_floors_look_only_down(self):
-        self.assertEqual([], self.check("truetime/clock.h", "runtime/base/time.h"))
-        self.assertEqual(["floors"], self.check("runtime/base/time.h", "truetime/clock.h"))
+        self.assertEqual([], self.check("truetime/clock.h", "runtime/time.h"))
+        self.assertEqual(["floors"], self.check("runtime/time.h", "truetime/clock.h"))
         self.assertEqual(["floors"], self.check("truetime/clock.h", "tests/truetime/fake.h"))
         self.assertEqual([], self.check("tests/truetime/clock_test.cc", "simulation/cluster.h"))
 
@@ -146,10 +146,10 @@ class FloorsTest(RuleTest):
         self.assertEqual([], self.check("cli/main.cc", "runtime/real/world.h"))
 
     def test_an_include_needs_a_declared_floor(self):
-        source = Source("truetime/clock.h", '#include "runtime/base/time.h"\n')
+        source = Source("truetime/clock.h", '#include "runtime/time.h"\n')
         self.assertEqual(["floors"], rules_of(floors.check_declared(source, FLOORS, {})))
         self.assertEqual([], list(floors.check_declared(source, FLOORS, {"truetime": ["runtime"]})))
-        far = Source("storage/store.h", '#include "runtime/base/time.h"\n')
+        far = Source("storage/store.h", '#include "runtime/time.h"\n')
         declared = {"storage": ["truetime"], "truetime": ["runtime"]}
         self.assertEqual([], list(floors.check_declared(far, FLOORS, declared)))
 
@@ -415,7 +415,7 @@ class CoroutinesTest(RuleTest):
         for bad in ["Task<void> F();", "co_await F();", '#include "runtime/world/world.h"\n']:
             self.refuses(coroutines.check_kernel, bad, "kernel", path=kernel)
         self.accepts(
-            coroutines.check_kernel, '#include "runtime/base/time.h"\nint F(Timestamp now);', path=kernel
+            coroutines.check_kernel, '#include "runtime/time.h"\nint F(Timestamp now);', path=kernel
         )
         self.accepts(coroutines.check_kernel, "co_await F();", path="txn/leader/participant.cc")
 
@@ -506,7 +506,7 @@ class WordsTest(unittest.TestCase):
 class PagesTest(unittest.TestCase):
     TREE = pages.Tree(
         ["docs/a.md", "docs/b.md", "docs/c.png", "scripts/test", "sql/README.md", "txn/locks.h",
-         "sql/engine/exec/write/update.cc"],
+         "sql/exec/write/update.cc"],
         {"docs/a.md": "# Here\n", "docs/b.md": "## One `f()`: x\n# Two\n# Two\n```\n# Not\n```\n"},
     )
 
@@ -525,10 +525,10 @@ class PagesTest(unittest.TestCase):
             self.assertEqual([], self.links(good), good)
 
     def test_paths_exist(self):
-        for bad in ["`sql/engine/exec/update.cc`", "`gone.h`", "`gone/a.cc`", "`sql/engine/plan/`", "`txn/*.cc`",
+        for bad in ["`sql/exec/update.cc`", "`gone.h`", "`gone/a.cc`", "`sql/plan/`", "`txn/*.cc`",
                     "run `scripts/tset\n--long`", "```\nscripts/tset\n```", "    scripts/tset"]:
             self.assertEqual(["path"], self.paths(bad), bad)
-        for good in ["`sql/engine/exec/write/update.cc`", "`update.cc`", "`txn/*.h`", "`txn/NAME.h`",
+        for good in ["`sql/exec/write/update.cc`", "`update.cc`", "`txn/*.h`", "`txn/NAME.h`",
                      "`scripts/test --long`", "`store/000001`", "`log/`", "`/var/lib/a.h`",
                      "`build/release/cli/isochron`", "`a / b`", "sql/or not"]:
             self.assertEqual([], self.paths(good), good)
@@ -591,7 +591,7 @@ class TreeTest(unittest.TestCase):
             files = {
                 "cmake/Floors.cmake": "set(ISOCHRON_FLOORS runtime truetime)\n",
                 "truetime/CMakeLists.txt": "add_floor(truetime FLOORS runtime)\n",
-                "truetime/clock.cc": '#include "runtime/base/time.h"\nint x = rand();  // TT-NOTHING\n',
+                "truetime/clock.cc": '#include "runtime/time.h"\nint x = rand();  // TT-NOTHING\n',
                 "runtime/time.cc": '#include "truetime/clock.h"\n',
                 "ignored/bad.cc": "int x = rand();\n",
                 ".gitignore": "/ignored/\n",

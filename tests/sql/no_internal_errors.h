@@ -1,5 +1,5 @@
-// Every SQL test fails if it causes an internal error (sql/engine/types/internal_error.h), even if no
-// statement reports it. Linking no_internal_errors.cc installs the check.
+// Every SQL test fails if it causes an internal error (sql/engine/types/internal_error.h), even if
+// no statement reports it. Linking no_internal_errors.cc installs the check.
 #ifndef TESTS_SQL_NO_INTERNAL_ERRORS_H_
 #define TESTS_SQL_NO_INTERNAL_ERRORS_H_
 

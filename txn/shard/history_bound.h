@@ -1,7 +1,7 @@
 // HistoryBound: the oldest timestamp that a node's replicas must keep readable (TX-HOLD).
 //
-// Owner:       the node. Its HistoryKeeper (sql/engine/history) sets it, and all its shards read it. They
-//              collect nothing until it is first set.
+// Owner:       the node. Its HistoryKeeper (sql/engine/history) sets it, and all its shards read
+//              it. They collect nothing until it is first set.
 // Concurrency: any thread.
 #ifndef TXN_SHARD_HISTORY_BOUND_H_
 #define TXN_SHARD_HISTORY_BOUND_H_

@@ -34,7 +34,8 @@ class SqlConnection {
  public:
   virtual ~SqlConnection() = default;
 
-  // Returns one result per statement in `text`. Server errors carry a SQLSTATE (sql/engine/types/error.h).
+  // Returns one result per statement in `text`. Server errors carry a SQLSTATE
+  // (sql/engine/types/error.h).
   // UNAVAILABLE without a SQLSTATE means that the connection is permanently broken, and the
   // statements may or may not have run.
   virtual runtime::Task<absl::StatusOr<std::vector<SqlResult>>> Run(std::string text) = 0;

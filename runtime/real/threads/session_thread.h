@@ -1,10 +1,11 @@
 // SessionThread: one thread of a session loop, and what interrupt checks do on it.
 //
 // A stack cannot move to another thread, but a loop can. When one item of work has run too long,
-// its thread releases the loop at the next check (runtime/tasks/interrupt.h), and a spare thread becomes
-// the loop's *resident*: the one that polls its descriptors. Self-contained work then continues in
-// parallel, until it needs the loop again. Other work queues for the loop at once. When the item
-// has ended, its thread becomes a spare. Short work pays at most one clock reading per check.
+// its thread releases the loop at the next check (runtime/tasks/interrupt.h), and a spare thread
+// becomes the loop's *resident*: the one that polls its descriptors. Self-contained work then
+// continues in parallel, until it needs the loop again. Other work queues for the loop at once.
+// When the item has ended, its thread becomes a spare. Short work pays at most one clock reading
+// per check.
 //
 // Accounts:    checks charge the time of the work to its account (runtime/admission). Work that
 //              owes a rest takes it beside the loop.

@@ -180,8 +180,8 @@ class Catalog {
   // Null if the database compares bytes. It never changes, so this records no use.
   CollationPtr default_collation() const;
 
-  // A cache for data that the planner derives from the tables (sql/engine/plan/bind/table_expression.h).
-  // All its users must share one loop.
+  // A cache for data that the planner derives from the tables
+  // (sql/engine/plan/bind/table_expression.h). All its users must share one loop.
   class Kept {
    public:
     virtual ~Kept() = default;

@@ -2,7 +2,7 @@
 //
 // Storage:     a lock's queue is a row, changed in separate transactions. Unlike a row lock, an
 //              advisory lock therefore survives a change of leader and is never wounded.
-// Lease:       while a node has requests, it keeps one row with a lease (sql/engine/liveness). Another
+// Lease:       while a node has requests, it keeps one row with a lease (liveness/). Another
 //              node that finds it expired deletes that row, which revokes all its locks for good.
 // Fencing:     a revocation commits after the lease's end. A holder commits only up to that time
 //              (Ticket::HeldUntil()), so its writes come before those of the next holder.

@@ -59,5 +59,6 @@ add_floor(
     tables/storage_hints.cc
     tables/triggers.cc
     tables/views.cc
-  FLOORS runtime storage sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/expression sql/engine/plan
+  FLOORS runtime storage sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
+         sql/engine/expression sql/engine/plan
   PACKAGES absl::status absl::statusor absl::strings)

@@ -1,4 +1,5 @@
-// What CREATE, ALTER and DROP SUBSCRIPTION do to the catalog. sql/services/subscriptions does the rest.
+// What CREATE, ALTER and DROP SUBSCRIPTION do to the catalog. sql/services/subscriptions does the
+// rest.
 #include "sql/engine/define/subscriptions.h"
 
 #include <algorithm>

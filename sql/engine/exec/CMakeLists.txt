@@ -29,6 +29,7 @@ add_floor(
           write/table_load.cc
           pacing.cc moved_rows.cc open_partitions.cc stream_events.cc write/peer_indexes.cc
           usage_tally.cc described_row.cc execution.cc vector_upkeep.cc
-  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/expression sql/engine/plan
+  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
+         sql/engine/expression sql/engine/plan
   PACKAGES absl::status absl::statusor absl::strings absl::span absl::flat_hash_map
            absl::flat_hash_set)

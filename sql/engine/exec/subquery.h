@@ -21,8 +21,8 @@
 
 namespace sql {
 
-// Keeps the last result of each subquery, and of each call in sql/engine/plan/kept_calls.h. It serves the
-// next rows if they have the same arguments, and the whole statement if there are none.
+// Keeps the last result of each subquery, and of each call in sql/engine/plan/kept_calls.h. It
+// serves the next rows if they have the same arguments, and the whole statement if there are none.
 class SubqueryRunner final : public Subqueries {
  public:
   // The arguments must outlive this object.

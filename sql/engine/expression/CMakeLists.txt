@@ -52,7 +52,8 @@ add_floor(
           batches/column_batch.cc batches/column_builder.cc batches/column_values.cc
           batches/comparison_loops.cc batches/function_loop.cc batches/group_states.cc
           batches/number_loops.cc batches/batch_order.cc
-  FLOORS runtime sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/print
+  FLOORS runtime sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
+         sql/engine/print
   PACKAGES absl::status absl::statusor absl::strings absl::str_format absl::span absl::flat_hash_map
            absl::flat_hash_set Boost::headers OpenSSL::Crypto absl::function_ref
            absl::fixed_array absl::inlined_vector mpfr stemmer ICU::uc)

@@ -183,7 +183,8 @@ enum FunctionTrait : unsigned {
   kForEveryRole = 1 << 29,
 
   // The body checks a right of its own. The audit trail records these calls, and those of every
-  // function that PUBLIC may not call and that can change something (sql/services/audit/auditing.h).
+  // function that PUBLIC may not call and that can change something
+  // (sql/services/audit/auditing.h).
   kNeedsReplication = 1 << 22,
   kSignalsSession = 1 << 23,
   kAuditsItself = 1 << 26,  // The body writes a fuller record instead.

@@ -56,7 +56,8 @@ struct FunctionTable {
   absl::string_view subject;  // A heading in the manual. Several tables may share one.
   FunctionEntries entries;
   absl::string_view schema = "pg_catalog";
-  // If set, the functions exist only after CREATE EXTENSION (sql/engine/catalog/builtins/extensions.h).
+  // If set, the functions exist only after CREATE EXTENSION
+  // (sql/engine/catalog/builtins/extensions.h).
   absl::string_view extension = {};
   unsigned traits = 0;                           // All its functions have these.
   runtime::Level since = runtime::kOldestLevel;  // No function of it has a lower one.

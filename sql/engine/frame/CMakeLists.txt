@@ -75,8 +75,9 @@ add_floor(
     transaction/readers/table_lock_waits.cc
     cursor_row.cc
   PROTOS forward.proto
-  FLOORS runtime truetime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/expression
-         sql/engine/plan sql/engine/exec sql/engine/define sql/engine/migration sql/engine/roles sql/engine/views sql/engine/coordination
+  FLOORS runtime truetime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog
+         sql/engine/rows sql/engine/expression sql/engine/plan sql/engine/exec sql/engine/define
+         sql/engine/migration sql/engine/roles sql/engine/views sql/engine/coordination
          sql/engine/liveness sql/engine/history sql/engine/jobs sql/engine/print
   PACKAGES absl::flat_hash_map absl::flat_hash_set absl::span absl::status absl::statusor
            absl::strings OpenSSL::Crypto)

@@ -2,9 +2,9 @@
 // (TX-FORWARD, docs/develop/placements.md).
 //
 // The statement begins here, and its Route ends that attempt at the first row of another region.
-// The leader's node then runs it as a guest (sql/engine/session/guests.h), under transaction ids and a
-// coordinator that this node has chosen. If no reply comes, or the client cancels, this node forces
-// the outcome of these ids. It runs the statement itself only if none of them can commit.
+// The leader's node then runs it as a guest (sql/engine/session/guests.h), under transaction ids
+// and a coordinator that this node has chosen. If no reply comes, or the client cancels, this node
+// forces the outcome of these ids. It runs the statement itself only if none of them can commit.
 #ifndef SQL_ENGINE_FRAME_FORWARDING_H_
 #define SQL_ENGINE_FRAME_FORWARDING_H_
 

@@ -1,7 +1,7 @@
 // LoopRows: the way from a running plan to its transaction, which belongs to the session loop.
 //
-// A plan is self-contained (runtime/tasks/interrupt.h), so it may be computing beside the loop. Each call
-// first returns to the loop, and stays there until it has ended.
+// A plan is self-contained (runtime/tasks/interrupt.h), so it may be computing beside the loop.
+// Each call first returns to the loop, and stays there until it has ended.
 #ifndef SQL_ENGINE_FRAME_LOOP_ACCESS_H_
 #define SQL_ENGINE_FRAME_LOOP_ACCESS_H_
 

@@ -3,7 +3,7 @@
 // Place:       owned by the statement, or by a portal or cursor that is fetched in parts. The
 //              transaction must outlive it.
 // Concurrency: the plan is self-contained, so a long Next() computes beside the session's loop.
-// Cursors:     a run that ends without an error leaves them to the plan (sql/engine/exec/execution.h).
+// Cursors:     a run that ends without an error leaves them to the plan (exec/execution.h).
 // Bounds:      see MemoryBudget.
 #ifndef SQL_ENGINE_FRAME_QUERY_RUN_H_
 #define SQL_ENGINE_FRAME_QUERY_RUN_H_

@@ -1,5 +1,5 @@
-// Runs the functions of triggers. Write steps fire most of them (sql/engine/exec/write/table_triggers.h).
-// Those of TRUNCATE and the deferred ones fire from here.
+// Runs the functions of triggers. Write steps fire most of them
+// (sql/engine/exec/write/table_triggers.h). Those of TRUNCATE and the deferred ones fire from here.
 //
 // A trigger is a part of its statement, or of the commit if it is deferred, and is repeated with it
 // (TX-TRIGGERS). All frames here must have a transaction.

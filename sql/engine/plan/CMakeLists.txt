@@ -1,9 +1,9 @@
 add_floor(
   sql/engine/plan
   SOURCES attribute.cc binding.cc definitions/definition_binder.cc definitions/definition_level.cc
-          column_masks.cc estimates/column_shares.cc estimates/statistics.cc definitions/stored_results.cc
-          estimates/estimates.cc explain/explain.cc explain/explain_format.cc key_tests.cc
-          term_tests.cc family_join.cc
+          column_masks.cc estimates/column_shares.cc estimates/statistics.cc
+          definitions/stored_results.cc estimates/estimates.cc explain/explain.cc
+          explain/explain_format.cc key_tests.cc term_tests.cc family_join.cc
           trees/logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
           conditions/date_bounds.cc conditions/partition_pruning.cc
@@ -36,9 +36,11 @@ add_floor(
           optimize/pair_planner.cc optimize/set_planner.cc optimize/unique_rows.cc
           optimize/window_limits.cc optimize/nearest_planner.cc
           trees/step_parts.cc write/routine_reach.cc write/write_order.cc
-          definitions/key_libraries.cc kept_calls.cc estimates/premises.cc bind/hashed_subquery.cc bind/inlined_table.cc
-          optimize/decided_choices.cc optimize/search_joins.cc optimize/sort_planner.cc
-          bind/field_call_binder.cc optimize/whole_keys.cc trees/window_reach.cc
-  FLOORS runtime txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows sql/engine/expression
+          definitions/key_libraries.cc kept_calls.cc estimates/premises.cc bind/hashed_subquery.cc
+          bind/inlined_table.cc optimize/decided_choices.cc optimize/search_joins.cc
+          optimize/sort_planner.cc bind/field_call_binder.cc optimize/whole_keys.cc
+          trees/window_reach.cc
+  FLOORS runtime txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/rows
+         sql/engine/expression
   PACKAGES absl::cleanup absl::status absl::statusor absl::strings
            absl::inlined_vector absl::function_ref)

@@ -1,4 +1,5 @@
-// Prints XMLELEMENT and its relatives, which sql/engine/syntax/conversion/convert_xml.cc has turned into calls.
+// Prints XMLELEMENT and its relatives, which sql/engine/syntax/conversion/convert_xml.cc has turned
+// into calls.
 #include <string>
 #include <variant>
 

@@ -3,8 +3,8 @@
 //   entry:  key [table, index, column, term, key of the row]   value: empty, except for vectors
 //
 // The entries with one term are its posting list. They are sorted by the keys of their rows. A long
-// term is cut, so it may share its list with others. sql/engine/expression/terms says which terms a value
-// has. Format: docs/formats.md, "Rows".
+// term is cut, so it may share its list with others. sql/engine/expression/terms says which terms a
+// value has. Format: docs/formats.md, "Rows".
 #ifndef SQL_ENGINE_ROWS_INVERTED_CODEC_H_
 #define SQL_ENGINE_ROWS_INVERTED_CODEC_H_
 

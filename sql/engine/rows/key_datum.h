@@ -1,6 +1,7 @@
 // Encodes Datums in keys, by mapping SQL types to the few key types of storage/key_encoding.h.
 //
-// The bytes sort in the order of Compare() (sql/engine/types/datum.h), and equal values have equal bytes.
+// The bytes sort in the order of Compare() (sql/engine/types/datum.h), and equal values have equal
+// bytes.
 // A key can therefore lose information: the numeric 1.50 becomes 1.5. KeyHasAll() detects this, and
 // the column is then stored in the row's value as well.
 #ifndef SQL_ENGINE_ROWS_KEY_DATUM_H_

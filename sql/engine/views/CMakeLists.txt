@@ -26,6 +26,6 @@ add_floor(
     dependency_views.cc
           statistics_views.cc
           partition_views.cc
-  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/expression sql/engine/plan sql/engine/exec
-         sql/engine/roles
+  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog
+         sql/engine/expression sql/engine/plan sql/engine/exec sql/engine/roles
   PACKAGES absl::span absl::strings)

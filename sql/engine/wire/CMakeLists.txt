@@ -13,5 +13,6 @@ add_floor(
     server_messages.cc
     startup.cc
     function_call.cc
-  FLOORS runtime sql/engine/types sql/engine/expression sql/engine/roles sql/engine/system sql/engine/session
+  FLOORS runtime sql/engine/types sql/engine/expression sql/engine/roles sql/engine/system
+         sql/engine/session
   PACKAGES absl::status absl::statusor absl::strings OpenSSL::Crypto)

@@ -1,7 +1,8 @@
 // Measures of shapes in the plane, and their relations to each other.
 //
 // Each function takes the types for which shape_functions.cc lists its operator. Long loops stop
-// at an interrupt, so the caller checks for one before it uses a result (runtime/tasks/interrupt.h).
+// at an interrupt, so the caller checks for one before it uses a result
+// (runtime/tasks/interrupt.h).
 #ifndef SQL_EXTENSIONS_GEOMETRY_PLANE_H_
 #define SQL_EXTENSIONS_GEOMETRY_PLANE_H_
 

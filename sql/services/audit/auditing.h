@@ -6,7 +6,7 @@
 //              themselves, before the statement reads.
 // Notes:       calls, refusals and changes of identity wait for no commit (AuditTrail::Note()).
 // Forwarding:  a statement with a record runs on its session's node, which knows the client.
-// Events:      the engine reports them to its observer (sql/engine/frame/observer.h), which is here. The
+// Events:      the engine reports them to its observer (frame/observer.h), which is here. The
 //              functions below are for the other services, which have events of their own.
 // Concurrency: the session's loop.
 #ifndef SQL_SERVICES_AUDIT_AUDITING_H_

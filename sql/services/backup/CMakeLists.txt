@@ -9,8 +9,9 @@ add_floor(
           span_reads.cc rereading.cc recount.cc oid_dependents.cc rerouting.cc shared_sequences.cc
           backup_builtins.cc
   PROTOS backup.proto
-  FLOORS runtime truetime storage paxos txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/history sql/engine/jobs
-         sql/engine/rows sql/engine/expression sql/engine/plan sql/engine/define sql/engine/migration sql/services/check sql/engine/frame sql/engine/session
-         sql/engine/coordination sql/engine/print sql/services/audit
+  FLOORS runtime truetime storage paxos txn sql/engine/types sql/engine/syntax sql/engine/catalog
+         sql/engine/history sql/engine/jobs sql/engine/rows sql/engine/expression sql/engine/plan
+         sql/engine/define sql/engine/migration sql/services/check sql/engine/frame
+         sql/engine/session sql/engine/coordination sql/engine/print sql/services/audit
   PACKAGES absl::btree absl::status absl::statusor absl::strings absl::time OpenSSL::Crypto xxhash
            zstd)

@@ -327,7 +327,8 @@ void InvalidateConstraint(TableId id, const std::string& name, CatalogChanges* c
   for (const TableId parent : table.parents) InvalidateConstraint(parent, above, changes);
 }
 
-// Queries avoid an outdated index, and writes fail until REINDEX (sql/engine/plan/definitions/key_libraries.h).
+// Queries avoid an outdated index, and writes fail until REINDEX
+// (sql/engine/plan/definitions/key_libraries.h).
 void OutdateIndexes(TableId id, const std::vector<IndexId>& indexes, CatalogChanges* changes) {
   const std::shared_ptr<Object> copy = CopyObject(*changes->at(id));
   for (Index& index : copy->As<Table>()->indexes) {

@@ -1,5 +1,5 @@
-// Keeps the results of functions (sql/engine/catalog/builtins/former_results.h) for the objects that a restore or a
-// recovery brings into an existing database.
+// Keeps the results of functions (sql/engine/catalog/builtins/former_results.h) for the objects
+// that a restore or a recovery brings into an existing database.
 #ifndef SQL_SERVICES_BACKUP_RESTORED_RESULTS_H_
 #define SQL_SERVICES_BACKUP_RESTORED_RESULTS_H_
 

@@ -1,4 +1,5 @@
-// What a cluster sends to its standby: a first copy, and then the stream of its slot (sql/services/standby).
+// What a cluster sends to its standby: a first copy, and then the stream of its slot
+// (sql/services/standby).
 //
 // Both carry stored keys and values, as StandbyBatch messages. The stream has the frame of
 // pgoutput, in which one transaction is a whole window of time, with the last version of each key

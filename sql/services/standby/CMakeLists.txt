@@ -4,6 +4,7 @@ add_floor(
           session_mode.cc standby_functions.cc apply/first_copy.cc apply/key_writer.cc
           apply/standby_job.cc
   PROTOS standby_record.proto
-  FLOORS runtime storage txn sql/engine/types sql/engine/catalog sql/engine/jobs sql/engine/migration sql/engine/frame
-         sql/engine/system sql/engine/session sql/services/audit sql/services/subscriptions sql/services/changes
+  FLOORS runtime storage txn sql/engine/types sql/engine/catalog sql/engine/jobs
+         sql/engine/migration sql/engine/frame sql/engine/system sql/engine/session
+         sql/services/audit sql/services/subscriptions sql/services/changes
   PACKAGES absl::status absl::statusor absl::strings)

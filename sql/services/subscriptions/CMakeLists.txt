@@ -5,6 +5,6 @@ add_floor(
           apply/first_copy.cc apply/follower.cc apply/following.cc apply/row_changes.cc
           apply/subscription_job.cc apply/table_applier.cc
   PROTOS subscription.proto
-  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/jobs sql/engine/roles sql/engine/frame sql/engine/exec
-         sql/engine/system sql/engine/session
+  FLOORS runtime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog sql/engine/jobs
+         sql/engine/roles sql/engine/frame sql/engine/exec sql/engine/system sql/engine/session
   PACKAGES absl::status absl::statusor absl::strings OpenSSL::Crypto)

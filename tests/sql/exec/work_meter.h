@@ -1,8 +1,8 @@
 // WorkMeter: counts the work that this thread does during the meter's life, without a clock.
 //
 // A loop whose length depends on its input checks for an interrupt in each round
-// (runtime/tasks/interrupt.h), and a copy of a value allocates its size. The two counts therefore show
-// the growth of almost any algorithm, and they are the same in each run.
+// (runtime/tasks/interrupt.h), and a copy of a value allocates its size. The two counts therefore
+// show the growth of almost any algorithm, and they are the same in each run.
 #ifndef TESTS_SQL_EXEC_WORK_METER_H_
 #define TESTS_SQL_EXEC_WORK_METER_H_
 

@@ -8,8 +8,8 @@
 // The clients report their reads, and a watcher shows each leader whose state has changed.
 //
 // Concurrency: one thread.
-#ifndef WORKLOAD_ANSWERS_DUE_LOCKS_H_
-#define WORKLOAD_ANSWERS_DUE_LOCKS_H_
+#ifndef WORKLOAD_KEYS_ANSWERS_DUE_LOCKS_H_
+#define WORKLOAD_KEYS_ANSWERS_DUE_LOCKS_H_
 
 #include <cstddef>
 #include <cstdint>
@@ -111,4 +111,4 @@ class DueLocks {
 
 }  // namespace workload
 
-#endif  // WORKLOAD_ANSWERS_DUE_LOCKS_H_
+#endif  // WORKLOAD_KEYS_ANSWERS_DUE_LOCKS_H_

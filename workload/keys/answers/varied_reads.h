@@ -10,8 +10,8 @@
 // Writes:  of whole rows, single columns and sorted runs, and deletions.
 //
 // The workload has no invariant of its own: the AnswerLog judges it.
-#ifndef WORKLOAD_ANSWERS_VARIED_READS_H_
-#define WORKLOAD_ANSWERS_VARIED_READS_H_
+#ifndef WORKLOAD_KEYS_ANSWERS_VARIED_READS_H_
+#define WORKLOAD_KEYS_ANSWERS_VARIED_READS_H_
 
 #include <memory>
 #include <vector>
@@ -31,4 +31,4 @@ txn::RowProgramPtr VariedFilter();
 
 }  // namespace workload
 
-#endif  // WORKLOAD_ANSWERS_VARIED_READS_H_
+#endif  // WORKLOAD_KEYS_ANSWERS_VARIED_READS_H_

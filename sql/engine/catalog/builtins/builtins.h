@@ -34,7 +34,8 @@ struct Builtins {
   std::map<std::pair<std::string_view, std::string_view>, const Table*> views_by_name = {};
   std::map<TableId, const SystemView*> view_records = {};
   std::set<TableId> newer_views = {};  // See newer_names.h.
-  // Resolves the definitions that were loaded as text (sql/engine/plan/definitions/definition_binder.h). May be null.
+  // Resolves the definitions that were loaded as text
+  // (sql/engine/plan/definitions/definition_binder.h). May be null.
   absl::Status (*take_over_texts)(const ObjectSet& before, CatalogChanges* loaded) = nullptr;
 };
 

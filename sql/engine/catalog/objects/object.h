@@ -153,7 +153,8 @@ struct ExtensionDefinition : Object {
   bool in_script = false;
 };
 
-// The types of columns have copies of its body (sql/engine/types/text/collation.h), which never changes.
+// The types of columns have copies of its body (sql/engine/types/text/collation.h), which never
+// changes.
 struct CollationDefinition : Object {
   static bool HasKind(Kind kind) { return kind == Kind::kCollation; }
 

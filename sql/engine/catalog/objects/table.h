@@ -303,7 +303,7 @@ struct TableStorage {
   std::string split_at = {};
   std::string placement = {};  // Its own named placement, if any (placement_uses.h).
   OnCommit on_commit = OnCommit::kPreserveRows;  // For a temporary table.
-  // The claim of a transaction that works on the table's rows (sql/engine/migration/claims.h), or 0.
+  // The claim of a transaction that works on the table's rows (migration/claims.h), or 0.
   uint64_t build_claim = 0;
   std::optional<Partitioning> partitioning = {};  // Set for a partitioned table.
   std::optional<PartitionBound> partition = {};   // Set for a partition.

@@ -12,7 +12,8 @@
 
 namespace sql {
 
-// The frame must have a transaction, and the catalog in which sql/engine/define has checked the statement.
+// The frame must have a transaction, and the catalog in which sql/engine/define has checked the
+// statement.
 runtime::Task<absl::Status> RunInstallExtension(Frame* frame,
                                                 const syntax::InstallExtension* written);
 

@@ -1,5 +1,6 @@
 // CREATE, ALTER, DROP, TRUNCATE and REFRESH. sql/engine/define computes the next catalog, and
-// sql/engine/migration does the work on the rows. This unit connects them to the session's transaction.
+// sql/engine/migration does the work on the rows. This unit connects them to the session's
+// transaction.
 #ifndef SQL_ENGINE_COMMANDS_SCHEMA_SCHEMA_CHANGE_H_
 #define SQL_ENGINE_COMMANDS_SCHEMA_SCHEMA_CHANGE_H_
 

@@ -6,7 +6,8 @@
 
 namespace sql::define {
 
-// The modifier of an inet does not count, because it is only a mark (sql/engine/types/client_address.h).
+// The modifier of an inet does not count, because it is only a mark
+// (sql/engine/types/client_address.h).
 inline bool SameColumnType(Type one, const Type& other) {
   if (one.id == TypeId::kInet) one.modifier = other.modifier;
   return one == other;

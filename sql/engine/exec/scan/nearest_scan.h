@@ -1,5 +1,5 @@
-// The two ends of a NearestSearch (sql/engine/plan/trees/plan.h): the scan of a vector index, and the input of
-// the sort above it.
+// The two ends of a NearestSearch (sql/engine/plan/trees/plan.h): the scan of a vector index, and
+// the input of the sort above it.
 //
 // The scan reads the leaves nearest to the target, and fetches rows by the lower bounds
 // of their distances. It ends early only when the sort has enough rows, and no entry that it has

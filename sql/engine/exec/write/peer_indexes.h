@@ -55,7 +55,8 @@ class PeerIndexes {
   std::vector<Peer> peers_;
 };
 
-// Returns the peers of a leaf's index that this node can search (sql/engine/plan/definitions/key_libraries.h).
+// Returns the peers of a leaf's index that this node can search
+// (sql/engine/plan/definitions/key_libraries.h).
 std::vector<TableIndex> CurrentPeersOf(const Catalog& catalog, const Table& leaf,
                                        const Index& index);
 

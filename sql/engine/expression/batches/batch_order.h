@@ -59,7 +59,8 @@ class BatchOrder {
   bool orders_bytes_;
 };
 
-// Returns the hash of each row's key, as HashOfKey() in sql/engine/exec/key_table.h gives it for a Row.
+// Returns the hash of each row's key, as HashOfKey() in sql/engine/exec/key_table.h gives it for a
+// Row.
 std::vector<size_t> HashKeyColumns(absl::Span<const BatchOrder> orders, ColumnSpan keys,
                                    size_t rows);
 

@@ -1,4 +1,5 @@
-// The functions whose results depend on the database (sql/engine/catalog/builtins/former_results.h).
+// The functions whose results depend on the database
+// (sql/engine/catalog/builtins/former_results.h).
 //
 // The library's record of such a function has the former results, because the scan programs of
 // earlier releases name it. A database with PostgreSQL's results calls a copy with another body and

@@ -62,7 +62,8 @@ struct IndexSupport {
   // PrefixCall() in sql/engine/plan/key_tests.cc lists the records that have this.
   std::string (*prefix)(const std::string& pattern) = nullptr;
   const IndexSupport* next = nullptr;  // How other kinds of terms serve the same operator.
-  bool needs_overlap = false;  // It holds only for values whose extents meet (sql/engine/rows/extent.h).
+  // It holds only for values whose extents meet (sql/engine/rows/extent.h).
+  bool needs_overlap = false;
 };
 
 // How an index with kTrigramTerms serves the operators on text. One extension registers it.

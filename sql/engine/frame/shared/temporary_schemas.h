@@ -1,8 +1,8 @@
 // TemporarySchemas: names the temporary schemas of one loop's sessions, and drops them afterwards.
 //
-// A name has the form pg_temp_CLAIM_NUMBER. The loop keeps the claim (sql/engine/migration/claims.h)
-// while any of its schemas is in use. Each node sweeps the catalog for the schemas of expired
-// claims, so a crash leaves nothing behind.
+// A name has the form pg_temp_CLAIM_NUMBER. The loop keeps the claim
+// (sql/engine/migration/claims.h) while any of its schemas is in use. Each node sweeps the catalog
+// for the schemas of expired claims, so a crash leaves nothing behind.
 //
 // Place:       one per Database, on its loop.
 // Concurrency: one loop.

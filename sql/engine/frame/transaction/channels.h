@@ -1,4 +1,5 @@
-// LISTEN and NOTIFY within one session. sql/engine/coordination/notification_log.h connects the sessions.
+// LISTEN and NOTIFY within one session. sql/engine/coordination/notification_log.h connects the
+// sessions.
 //
 // Concurrency: the session's loop.
 #ifndef SQL_ENGINE_FRAME_TRANSACTION_CHANNELS_H_

@@ -1,5 +1,5 @@
-// The objects of users that have built-in names (sql/engine/catalog/builtins/newer_names.h). Only through them can
-// the meaning of a text depend on its user, or on the routine that it stands in.
+// The objects of users that have built-in names (sql/engine/catalog/builtins/newer_names.h). Only
+// through them can the meaning of a text depend on its user, or on the routine that it stands in.
 //
 // Concurrency: the catalog's loop, because the catalog caches their list.
 #ifndef SQL_ENGINE_PLAN_BIND_NAMESAKES_H_

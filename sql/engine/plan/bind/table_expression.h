@@ -26,8 +26,8 @@ absl::StatusOr<const TableRules*> RulesOf(const Catalog& catalog, const Table& t
 // Fails with 55000 if this node cannot look up the referenced keys (key_libraries.h).
 absl::Status CheckParentKeysAreCurrent(const BoundReference& reference);
 absl::StatusOr<const PartitionTree*> PartitionTreeOf(const Catalog& catalog, const Table& table);
-// Returns the table's union with its descendants (sql/engine/catalog/layout/inheritance.h), or the table itself
-// if it has none. This result is cached too.
+// Returns the table's union with its descendants (sql/engine/catalog/layout/inheritance.h), or the
+// table itself if it has none. This result is cached too.
 const Table& UnionOf(const Catalog& catalog, const Table& table);
 // Returns the cached result of FindNamesakes(). It records no use of the catalog.
 const std::vector<Namesake>& NamesakesOf(const Catalog& catalog);

@@ -1,8 +1,9 @@
 // PartitionTree: all levels below a partitioned table, with their keys bound to its rows.
 // PartitionConstraint: the test that a row belongs in a partition.
 //
-// The tree of a union (sql/engine/catalog/layout/inheritance.h) has one node without branches. Its first leaf is
-// the parent itself, and its keys are the columns that the checks of its leaves restrict.
+// The tree of a union (sql/engine/catalog/layout/inheritance.h) has one node without branches. Its
+// first leaf is the parent itself, and its keys are the columns that the checks of its leaves
+// restrict.
 //
 // A key waits if it calls a routine that is not inlined. Only the methods that return a Task can
 // compute such a key, and their arguments must outlive them.

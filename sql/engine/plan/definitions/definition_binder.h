@@ -1,6 +1,7 @@
 // Makes and binds definitions: the queries of views, and the expressions of tables and domains.
 //
-// Resolve...() binds SQL text once and returns what the catalog stores (sql/engine/catalog/objects/definition.h).
+// Resolve...() binds SQL text once and returns what the catalog stores
+// (sql/engine/catalog/objects/definition.h).
 // Bind...() binds that form for a use. Both run the binder of ordinary statements.
 #ifndef SQL_ENGINE_PLAN_DEFINITIONS_DEFINITION_BINDER_H_
 #define SQL_ENGINE_PLAN_DEFINITIONS_DEFINITION_BINDER_H_

@@ -1,7 +1,7 @@
 // Plan: an executable statement, as a tree of steps that each pass rows to their parent.
 //
-// PlanStatement() (planner.h) builds a plan and sql/engine/exec runs it. Plans are immutable and shared
-// between runs. PlannedStatement keeps alive the catalog that a plan points into.
+// PlanStatement() (planner.h) builds a plan and sql/engine/exec runs it. Plans are immutable and
+// shared between runs. PlannedStatement keeps alive the catalog that a plan points into.
 //
 // A step's rows have `output.size()` columns. A ColumnRef in a step refers to its input row. In a
 // join that is the left row followed by the right row, and in a scan the scanned columns.

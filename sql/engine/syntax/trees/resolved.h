@@ -1,15 +1,15 @@
 // Resolved syntax trees: the form in which the catalog keeps a query or an expression.
 //
 // A resolved tree has the shape that the user wrote, so it can be printed. The binder makes it
-// (sql/engine/plan/definitions/definition_binder.h), and binds it again without looking up a name of the catalog or
-// reading a setting. It differs from a parsed tree as follows.
+// (sql/engine/plan/definitions/definition_binder.h), and binds it again without looking up a name
+// of the catalog or reading a setting. It differs from a parsed tree as follows.
 //
 //   Literal      Is a TypedValue. A Literal remains only as a key of ORDER BY, GROUP BY or
 //                DISTINCT ON, where it is the position of an output, from 1.
 //   ColumnName   Is a ColumnKey. Its `column` is the id in a relation of the catalog
-//                (ColumnNumberOf() in sql/engine/catalog/objects/table.h), the field's id in the result of a
-//                function, and otherwise the position from 1. A join owns only the columns that
-//                USING has to compute.
+//                (ColumnNumberOf() in sql/engine/catalog/objects/table.h), the field's id in the
+//                result of a function, and otherwise the position from 1. A join owns only the
+//                columns that USING has to compute.
 //                The name of a routine's parameter is a Parameter.
 //   FunctionCall Has the id of a user's routine, and otherwise the schema of the function.
 //   Operator     Has the id of a user's operator. So do IN, NULLIF and the like (OperatorIds).

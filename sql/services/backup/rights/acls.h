@@ -1,5 +1,5 @@
-// Compares the ACLs that two records have under one key (sql/engine/catalog/rights/privileges.h). Nothing here
-// waits.
+// Compares the ACLs that two records have under one key (sql/engine/catalog/rights/privileges.h).
+// Nothing here waits.
 #ifndef SQL_SERVICES_BACKUP_RIGHTS_ACLS_H_
 #define SQL_SERVICES_BACKUP_RIGHTS_ACLS_H_
 
