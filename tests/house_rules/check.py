@@ -26,6 +26,7 @@ from source import Source, Violation
 
 RULES = [
     floors.check_rooms,
+    floors.check_sql_parts,
     floors.check_kernel_includes,
     floors.check_level_readers,
     world.check_world,

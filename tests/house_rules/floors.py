@@ -53,6 +53,14 @@ KNOWN_ONLY_TO = {
     "runtime/simulated": {"simulation/protocol", "simulation/nodes", "cli/simulator", "cli/paper"},
 }
 
+# The parts of sql/, and the other parts that each may include.
+SQL_PARTS = {
+    "sql/engine": [],
+    "sql/services": ["sql/engine"],
+    "sql/extensions": ["sql/engine"],
+    "sql/assembly": ["sql/engine", "sql/services"],
+}
+
 # Each library's include prefix, and the floors that may use it. Tests may use any library.
 LIBRARY_HOMES = [
     ("leveldb/", {"storage", "runtime/real", "runtime/simulated"}),
@@ -163,6 +171,23 @@ def _check_order(source: Source, rooms: Sequence[str]) -> Iterator[Violation]:
             yield Violation(
                 source.path, include.line, "rooms", f"{own} includes {other}, which is above it."
             )
+
+
+def check_sql_parts(source: Source) -> Iterator[Violation]:
+    """The parts of sql/ keep apart, whatever the order of the floors."""
+    own = floor_of(source.path, list(SQL_PARTS))
+    if own is None and source.path.startswith("sql/"):
+        yield Violation(source.path, 1, "sql-parts", "the file is in none of the parts of sql/.")
+    for include in source.includes:
+        other = floor_of(include.path, list(SQL_PARTS))
+        if other is None or other == own:
+            continue
+        if own is not None and other not in SQL_PARTS[own]:
+            sentence = f"{own} includes {other}; see sql/README.md for what it may include."
+            yield Violation(source.path, include.line, "sql-parts", sentence)
+        elif other == "sql/extensions" and not source.path.startswith("tests/"):
+            sentence = "only tests include an extension; others use the records that it registers."
+            yield Violation(source.path, include.line, "sql-parts", sentence)
 
 
 def check_kernel_includes(source: Source) -> Iterator[Violation]:

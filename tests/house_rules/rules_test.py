@@ -120,6 +120,28 @@ class FloorsTest(RuleTest):
             self.accepts(rule, upwards, path=f"tests/txn/{lower}/b.h")
             self.accepts(rule, f'#include "txn/{lower}/a.h"\n', path=f"txn/{upper}/b.h")
 
+    def test_the_parts_of_sql_keep_apart(self):
+        rule = floors.check_sql_parts
+        engine, service = "sql/engine/wire/a.h", "sql/services/audit/a.h"
+        extension, assembly = "sql/extensions/cube/a.h", "sql/assembly/a.h"
+        parts = [engine, service, extension, assembly]
+        allowed = {
+            engine: [engine],
+            service: [engine, service],
+            extension: [engine, extension],
+            assembly: [engine, service, assembly],
+            "server/a.h": [engine, service, assembly],
+            "tests/sql/a.h": parts,
+        }
+        for path, includable in allowed.items():
+            for part in parts:
+                line = f'#include "{part}"\n'
+                if part in includable:
+                    self.accepts(rule, line, path=path)
+                else:
+                    self.refuses(rule, line, "sql-parts", path=path)
+        self.refuses(rule, "int a;\n", "sql-parts", path="sql/frame/a.h")
+
     def test_a_kernel_does_not_include_the_shard_masters_driver(self):
         rule, kernel = floors.check_kernel_includes, "shardmaster/kernel/decide.cc"
         self.refuses(rule, '#include "shardmaster/master.h"\n', "rooms", path=kernel)
