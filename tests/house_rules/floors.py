@@ -54,7 +54,7 @@ KNOWN_ONLY_TO = {
 }
 
 # The parts of sql/, and the other parts that each may include.
-SQL_PARTS = {
+SQL_PARTS: Dict[str, List[str]] = {
     "sql/engine": [],
     "sql/services": ["sql/engine"],
     "sql/extensions": ["sql/engine"],
