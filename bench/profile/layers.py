@@ -21,7 +21,7 @@ LAYERS = {
     "wire protocol": ("sql/engine/wire/",),
     "parser and planner": ("sql/engine/syntax/", "sql/engine/plan/"),
     "executor": ("sql/engine/exec/", "sql/engine/expression/", "sql/engine/rows/",
-                 "sql/engine/types/"),
+                 "sql/engine/types/", "sql/extensions/"),
     "session": ("sql/",),
     "gateway": ("txn/gateway/", "txn/calls/", "cluster/"),
     "locks and row cache": (
