@@ -61,7 +61,10 @@ def units_of(lab: dict[str, Any]) -> dict[str, list[str]]:
     owners = {name: other for other, spec in LABS.items() for name in spec["files"]}
     units = {"tests": list(lab["tests"])}
     for pattern in lab["given"]:
-        for name in sorted(str(path.relative_to(ROOT)) for path in ROOT.glob(pattern)):
+        names = sorted(str(path.relative_to(ROOT)) for path in ROOT.glob(pattern))
+        if not names:
+            raise ValueError(f"no source matches '{pattern}'")
+        for name in names:
             unit = f"lab-{owners[name]}" if name in owners else name.partition("/")[0]
             if name not in lab["files"]:
                 units.setdefault(unit, []).append(name)

@@ -26,6 +26,7 @@ class GapsTest(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(sum(part["points"] for part in lab["part"]), 100)
                 self.assertTrue(handout.test_names(lab))
+                self.assertIn("runtime/base/check.cc", handout.units_of(lab)["runtime"])
                 empty, solved = ("".join(handout.with_gaps(lab, n).values()) for n in (0, 5))
                 for solution in solutions_of(lab):
                     self.assertNotIn(solution, empty)
