@@ -54,7 +54,7 @@ add_in_parts(sql_session_test 8)
 foreach(part RANGE 1 12)
   add_instrumented(
     sanitizer.same_in_every_build.${part} ${python} ${CMAKE_SOURCE_DIR}/tests/same_in_every_build.py
-    $<TARGET_FILE:isochron> ${builds}/fuzz/cli/isochron ${part}/12 others:2
+    $<TARGET_FILE:isochron> ${builds}/fuzz/simulation/isochron ${part}/12 others:2
     runtime,truetime,truetime-liar:100 storage,paxos,paxos-reconfig,paxos-liar:12
     bank,append,register,write-skew,long-fork,phantom,external,rebalance,txn-liar:3
     paxos-witness,witnesses:3)

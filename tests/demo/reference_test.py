@@ -20,7 +20,8 @@ ROOT = Path(__file__).resolve().parents[2]
 COMMAND = "isochron generate --reference docs/reference"
 NODE_SOURCES = [
     f"{folder}/*.{suffix}"
-    for folder in ("runtime", "runtime/real", "runtime/relay", "truetime/**", "storage/**",
+    for folder in ("runtime/base", "runtime/tasks", "runtime/levels", "runtime/metrics",
+                   "runtime/world", "runtime/real", "runtime/relay", "truetime/**", "storage/**",
                    "paxos/**", "txn/**", "sql/**", "cluster/**", "shardmaster/**", "server/**")
     for suffix in ("h", "cc")
 ]
