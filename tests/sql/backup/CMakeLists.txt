@@ -4,7 +4,7 @@ foreach(suite Manual Inheritance Objects Oids LooseOids Shared Places Bucket Lar
   string(TOLOWER ${suite} name)
   add_node_test(backup.${name} backup_test.py ${suite})
 endforeach()
-set_tests_properties(backup.looseoids backup.large PROPERTIES LABELS "sql/services/backup;long")
+set_tests_properties(backup.looseoids backup.large PROPERTIES LABELS "sql/backup;long")
 add_node_test(backup.rights rights_test.py)
 add_node_test(backup.stores stores_test.py Stores)
 foreach(suite Scopes Chains Mounts Buckets)

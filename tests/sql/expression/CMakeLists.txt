@@ -22,7 +22,7 @@ add_isochron_test(
 add_test(NAME sql_functions_differential
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/differential/functions_test.py
                  $<TARGET_FILE:statement_shell> 1 2000)
-set_tests_properties(sql_functions_differential PROPERTIES LABELS sql/engine/expression TIMEOUT 600
+set_tests_properties(sql_functions_differential PROPERTIES LABELS sql/expression TIMEOUT 600
                                                            SKIP_RETURN_CODE 77)
 
 add_node_test(sql.values_as_in_postgresql differential/values_test.py 1 400)

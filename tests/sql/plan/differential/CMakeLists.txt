@@ -9,7 +9,7 @@ add_test(NAME sql_plan_differential COMMAND ${differential} 1-5 300)
 add_test(NAME sql_plan_differential.long COMMAND ${differential} 6-20 300)
 set_tests_properties(
   sql_plan_differential sql_plan_differential.long
-  PROPERTIES LABELS sql/engine/plan TIMEOUT 600 SKIP_RETURN_CODE 77)
+  PROPERTIES LABELS sql/plan TIMEOUT 600 SKIP_RETURN_CODE 77)
 set_property(TEST sql_plan_differential.long APPEND PROPERTY LABELS long)
 add_node_test(sql.same_as_postgresql whole_node_test.py postgresql 1-6 300)
 add_node_test(sql.partition whole_node_test.py partition 101-106 150)
