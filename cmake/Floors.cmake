@@ -83,7 +83,7 @@ set(ISOCHRON_HOT_SOURCES
 set(ISOCHRON_HOT_FILES)
 foreach(pattern ${ISOCHRON_HOT_SOURCES})
   file(GLOB_RECURSE found ${CMAKE_SOURCE_DIR}/${pattern})
-  if(NOT found)
+  if(NOT found AND NOT ISOCHRON_CORE)  # A copy of the core may lack the other folders.
     message(FATAL_ERROR "ISOCHRON_HOT_SOURCES has ${pattern}, which matches no file")
   endif()
   list(APPEND ISOCHRON_HOT_FILES ${found})
