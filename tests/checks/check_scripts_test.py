@@ -50,8 +50,8 @@ class Repository(unittest.TestCase):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory())).resolve()
         self.build = self.root / "build/release"
         shutil.copytree(ROOT / "tests/checks", self.root / "tests/checks")
-        for script in ("check", "planted", "release"):
-            self.write(f"scripts/{script}", (ROOT / "scripts" / script).read_text())
+        for path in ("scripts/check", "scripts/planted", "scripts/release", "cmake/jobs.py"):
+            self.write(path, (ROOT / path).read_text())
         self.write("scripts/lib.sh", (ROOT / "scripts/lib.sh").read_text() + LIBRARY_END)
         for path, text in self.files.items():
             self.write(path, text)

@@ -1,4 +1,4 @@
-"""CheckSession: builds what some deep checks need, runs them on all cores, and records them.
+"""CheckSession: builds what some deep checks need, runs them in parallel, and records them.
 
 Each result goes into the ledger at once, so a session that is stopped loses only the checks that
 were running. One session at a time may work in a checkout.
@@ -9,6 +9,7 @@ import math
 import os
 import shutil
 import signal
+import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
@@ -24,6 +25,9 @@ from patched_build import PatchedBuild
 from planted_bugs import all_bugs, bug_of_check
 from runner import TIMED_OUT, Runner, Stopped
 from staleness import Standing, concerns
+
+sys.path.append(str(ROOT / "cmake"))
+from jobs import count_compilers  # noqa: E402
 
 FOLDER = ROOT / "build/checks"
 RELEASE = ROOT / "build/release"
@@ -59,7 +63,7 @@ class CheckSession:
         shutil.rmtree(FOLDER / "scratch", ignore_errors=True)
         (FOLDER / "scratch").mkdir()
         self.report, self.given_seed = report, seed
-        self.cores = len(os.sched_getaffinity(0))
+        self.cores = count_compilers()  # A planted bug runs the compiler.
         self.deadline = time.monotonic() + minutes * 60 if minutes else math.inf
         self.history = History()
         self.seed = self.history.seed()

@@ -40,9 +40,10 @@ def previous_release():
             sys.exit(SKIPPED)
         source.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x"], input=tree.stdout, cwd=source, check=True)
+        jobs = subprocess.check_output([sys.executable, REPOSITORY / "cmake/jobs.py"], text=True)
         for command in (["--preset", "release", "-DBUILD_TESTING=OFF"],
                         ["--build", "build/release", "--target", "isochron",
-                         "--parallel", str(len(os.sched_getaffinity(0)))]):
+                         "--parallel", jobs.strip()]):
             subprocess.run(["cmake", *command], cwd=source, check=True)
         (source / "build/release/cli/isochron").rename(executable)
         shutil.rmtree(source)
