@@ -16,9 +16,26 @@ namespace {
 constexpr runtime::Threshold kOnlyLockedMax{64, 1};
 
 // The check of a foreign key promises no order.
+bool IsOrderedAfter(LockStrength next, const Lock& freed) {
+  return next.mode != LockMode::kExistence && Conflicts(freed.strength(), next);
+}
+
 bool FollowsFreedLock(const Lock& next, const Lock& freed) {
-  return next.mode != LockMode::kExistence && Conflicts(freed.strength(), next.strength()) &&
-         Overlap(freed.range, next.range);
+  return IsOrderedAfter(next.strength(), freed) && Overlap(freed.range, next.range);
+}
+
+// Whether any lock of `holder` follows `freed`. A long list of locks is not walked.
+bool HoldsFollowingLock(const LockTable& table, const TransactionId& holder, const Lock& freed) {
+  const std::vector<HeldLock>& held = table.HeldBy(holder);
+  if (held.size() <= kOnlyLockedMax) {
+    return std::ranges::any_of(
+        held, [&freed](const HeldLock& one) { return FollowsFreedLock(one.lock, freed); });
+  }
+  return table.segments().AnyOf(freed.range, [&](const LockSegments::Segment& segment) {
+    return std::ranges::any_of(segment.holders, [&](const LockSegments::Holder& one) {
+      return one.owner->id == holder && IsOrderedAfter(one.strength, freed);
+    });
+  });
 }
 
 bool ReadsSameClock(const ProposedCommit& commit, const TransactionId& holder,
@@ -161,11 +178,8 @@ ProposedCommits::Beneath ProposedCommits::Under(const TransactionId& holder,
           ReadsSameClock(commit, holder, following)) {
         continue;
       }
-      const auto follows = [&](const HeldLock& held) { return FollowsFreedLock(held.lock, freed); };
-      if (commit.timestamp > beneath.to_pass &&
-          std::ranges::any_of(locks_.table().HeldBy(holder), follows)) {
+      if (commit.timestamp > beneath.to_pass && HoldsFollowingLock(locks_.table(), holder, freed))
         beneath.to_pass = commit.timestamp;
-      }
     }
   }
   beneath.uncertain.assign(uncertain.begin(), uncertain.end());
