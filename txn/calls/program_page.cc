@@ -119,9 +119,12 @@ absl::Status RunOnFetchedPage(const RowProgram& program, ScanPage* page) {
   const std::unique_ptr<RowProgram::Pass> pass = program.Begin();
   const std::vector<ScannedRow>& rows = page->rows;
   size_t done = 0;
+  size_t next_look = kRowsPerLook;
   while (done < rows.size() && pass->output_bytes() < kFetchedOutputBytesMax) {
     pass->Add(rows[done].key, rows[done].value);
-    if (++done % kRowsPerLook == 0 && pass->is_costly()) pass->Flush();
+    if (++done < next_look) continue;
+    next_look += kRowsPerLook;
+    if (pass->is_costly()) pass->Flush();
   }
   if (done < rows.size()) {
     const Key& cut = rows[done - 1].key;
