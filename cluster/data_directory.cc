@@ -117,6 +117,13 @@ bool WasUsedByNode(leveldb::Env* files, const std::string& data) {
   return edition.size() == 2 && absl::ascii_isdigit(edition[0]) && edition[1] == '\n';
 }
 
+// The audit trail deletes such files if their names sort before a date, as in 2026-01-31_1.jsonl.
+bool IsNamedLikeAuditFile(const std::string& name) {
+  constexpr size_t kDateBytes = 10;
+  return name.size() > kDateBytes && name.front() <= '9' && name.ends_with(".jsonl") &&
+         (name.substr(kDateBytes) == ".jsonl" || name[kDateBytes] == '_');
+}
+
 // Returns the paths in `data` that a node would take for its own.
 std::vector<std::string> PathsThatNodeTakes(leveldb::Env* files, const std::string& data) {
   std::vector<std::string> paths;
@@ -130,7 +137,9 @@ std::vector<std::string> PathsThatNodeTakes(leveldb::Env* files, const std::stri
     return name == kFounded || name == kDirectory || name == "edition" || name == "probation" ||
            name == "metrics-history" || name == "work.spare";
   });
-  add(data + "/audit", [](const std::string& name) { return name.ends_with(".jsonl"); });
+  // An operator may keep the audit trail of a node that is replaced. The new node continues it.
+  if (!storage::FileExists(files, data + "/audit/MANIFEST-sync"))
+    add(data + "/audit", IsNamedLikeAuditFile);
   for (const int loop : ListLoops(files, data).value_or(std::vector<int>())) {
     for (const char* const part : {"/store", "/log"}) {
       add(FolderOfLoop(data, loop) + part, [](const std::string& name) {

@@ -228,6 +228,18 @@ class OneMachine(LoopbackCase):
         node.start()
         self.assertEqual("mine", own.read_text())
 
+    def test_a_first_start_accepts_files_that_it_leaves_alone(self):
+        others = ["lost+found/1", "node.log", "audit/logins.jsonl", "audit/repository.jsonl"]
+        kept_trail = ["audit/MANIFEST-sync", "audit/2999-01-01.jsonl"]
+        for number, names in enumerate([others, kept_trail], 1):
+            node = self.node(number)
+            files = [pathlib.Path(node.data, name) for name in names]
+            for file in files:
+                file.parent.mkdir(parents=True, exist_ok=True)
+                file.write_text("mine")
+            node.start()
+            self.assertEqual("mine", files[-1].read_text())
+
     def test_bad_input_leaves_nothing_behind(self):
         self.shell("echo 'data = 5' >number; touch empty")
         start = [ISOCHRON, "start", "--time", "fixed:1ms"]
