@@ -45,6 +45,7 @@ struct AdvisoryLocks::Lease {
   const uint64_t id;
   size_t tickets = 0;       // Those that may be in a stored queue.
   std::set<uint64_t> live;  // The numbers of the requests that sessions hold or wait for.
+  size_t waiting = 0;       // The requests that wait, including those that are not stored yet.
   std::shared_ptr<AdvisoryWaiters> waiters;
   runtime::MonotonicTime wanted_until = runtime::MonotonicTime::Min();  // Even without tickets.
   // Sessions on other loops read `row.until()` and `revoked`.
@@ -315,7 +316,9 @@ Task<absl::StatusOr<std::optional<AdvisoryLocks::Ticket>>> AdvisoryLocks::Acquir
   ++ticket.lease->tickets;
   ticket.lease->live.insert(ticket.request.number);
   if (IsFar()) lease_->wanted_until = home_.Now() + kIdleLeaseMax;
+  if (wanted.wait) ++ticket.lease->waiting;
   const absl::StatusOr<bool> granted = co_await Obtain(&ticket, wanted.wait);
+  if (wanted.wait) --ticket.lease->waiting;
   // The commit of a granted request has removed the ended ones under its lease.
   std::erase_if(ended, [&](const Ticket& old) {
     const bool removed = granted.value_or(false) && old.lease == ticket.lease;
@@ -380,7 +383,7 @@ Task<absl::StatusOr<bool>> AdvisoryLocks::Request(const Ticket* ticket, bool wai
 Task<size_t> AdvisoryLocks::CountWaiters() { return runtime::RunOn(&home_, CountWaitersAtHome()); }
 
 Task<size_t> AdvisoryLocks::CountWaitersAtHome() const {
-  co_return lease_ != nullptr ? lease_->waiters->size() : 0;
+  co_return lease_ != nullptr ? lease_->waiting : 0;
 }
 
 // --- Releasing ---

@@ -42,7 +42,6 @@ class AdvisoryWaiters : public std::enable_shared_from_this<AdvisoryWaiters> {
   runtime::Task<absl::Status> WaitForTurn(AdvisoryKey key, AdvisoryRequest request);
   // Makes the lock's waiters look at its queue now.
   void NoteRelease(const AdvisoryKey& key);
-  size_t size() const { return size_; }
 
  private:
   struct Waiter {
