@@ -53,6 +53,8 @@ set(ISOCHRON_HOT_SOURCES
     # nextval() runs for each inserted row.
     sql/engine/coordination/sequences.cc
     sql/engine/system/sequences.cc
+    # Each step of an advisory lock handles its whole queue.
+    sql/engine/coordination/advisory_*.cc
     # These handle each row of a backup, a restore, a check, a stream or a subscription.
     sql/services/backup/file_format.cc
     sql/services/backup/pieces.cc

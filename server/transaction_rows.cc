@@ -12,7 +12,7 @@ using sql::Row;
 
 namespace {
 
-// Column indexes, matching sql/engine/catalog/system_view_columns.h.
+// Column indexes, matching the definitions of the views.
 namespace transactions {
 enum : size_t { kTransaction = 1, kSession = 2, kState = 3, kCoordinator = 6, kQuery = 7 };
 }
