@@ -53,6 +53,7 @@ void SendMultirange(const Type& type, const Datum& value, std::string* out) {
 }
 
 absl::StatusOr<Datum> ReceiveMultirange(const Type& type, BinaryReader* in) {
+  RETURN_IF_ERROR(CheckRangeInput(type));
   const Type part = RangeTypeOf(type);
   ASSIGN_OR_RETURN(const uint32_t count, in->Read<uint32_t>());
   ArrayBuilder ranges;
