@@ -61,7 +61,7 @@ struct ChainReader final : simulated::NodeProgram {
 };
 
 void TryAsChain(const std::string& input) {
-  const std::shared_ptr<runtime::ObjectStore> store = std::make_shared<ManifestStore>();
+  std::shared_ptr<runtime::ObjectStore> store = std::make_shared<ManifestStore>();
   std::vector<std::string> names;
   for (const absl::string_view bytes : absl::StrSplit(input, '|')) {
     pb::Manifest manifest;

@@ -37,6 +37,7 @@ using WishesOrError = absl::StatusOr<RangeWishes>;
 Task<WishesOrError> CopyWishes(const WishesOrError* wishes) { co_return *wishes; }
 
 // The parts of a node that lie below SQL.
+// NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): the order is that of construction.
 struct BareNode {
   BareNode(simulated::Universe* universe, simulated::NodeWorld* own_world,
            std::unique_ptr<cluster::DataDirectory> own_data)

@@ -213,8 +213,8 @@ void OpenRoutes(runtime::Random* random, TransactionNodeOptions* node) {
 }
 
 // Draws the layout of the shards. A cluster that is being upgraded has none of the newer ones.
-TransactionClusterOptions VariedCluster(Universe* universe,
-                                        std::function<void(TransactionNodeOptions*)> adjust) {
+TransactionClusterOptions VariedCluster(
+    Universe* universe, const std::function<void(TransactionNodeOptions*)>& adjust) {
   runtime::Random& random = universe->random();
   const bool upgrades = random.Chance(0.15);
   const auto adjust_all = [=](TransactionNodeOptions* node) {

@@ -19,6 +19,7 @@
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/frame/stopped_writes.h"
+#include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/frame/trigger_calls.h"
 #include "sql/engine/plan/bind/namesakes.h"
 
