@@ -144,7 +144,8 @@ def _index(definition: str, condition: str, needs: str = "", unless: str = "") -
 def _vector_index(method: str, parameters: str = "", unless: str = "") -> Entry:
     """PostgreSQL lacks pgvector. It indexes an array, and sorts by the distance in plain SQL."""
     x, y = "coalesce(k % 50, 9)", "v::int % 50"
-    array = f"(CASE WHEN v IS NOT NULL THEN ARRAY[{x}, {y}] END)"
+    # A later change of a column's type must not make this a bigint[], which has no cast to vector.
+    array = f"(CASE WHEN v IS NOT NULL THEN ARRAY[{x}, {y}]::real[] END)"
     return Entry(
         f"CREATE INDEX ON t /*isochron USING {method}*/ (({array} /*isochron ::vector(2)*/) "
         f"/*isochron vector_l2_ops*/) /*isochron {parameters}*/",
