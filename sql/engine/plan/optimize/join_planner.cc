@@ -50,6 +50,29 @@ const logical::Scan* AsStoredTable(const logical::Relation& relation) {
   return scan != nullptr && scan->table.table->kind == Table::Kind::kStored ? scan : nullptr;
 }
 
+// Whether the condition is the call in `k > (SELECT ...) AND f(id)` on one table, or a later term
+// that the call may guard. The call must not see the rows that the comparison rejects.
+bool FollowsSubqueryTest(const Expression& condition, const logical::Join& join) {
+  AttributeSet results;
+  size_t tables = 0;
+  for (const logical::RelationPtr& input : join.inputs) {
+    if (logical::As<logical::Subquery>(input) == nullptr) {
+      ++tables;
+    } else if (OuterAttributesOf(*input).empty()) {
+      results.AddAll(input->attributes);
+    }
+  }
+  if (tables != 1 || results.empty()) return false;
+  bool tested = false;
+  bool called = false;
+  for (const ExpressionPtr& term : join.conditions) {
+    called = called || (tested && IsVolatile(term));
+    if (term.get() == &condition) return called && !IsHarmless(term);
+    tested = tested || AttributesOf(*term).HasAnyOf(results);
+  }
+  return false;
+}
+
 // A volatile condition that names no table, such as random() < 0.1, runs for each joined row.
 // A condition with a subquery follows the subqueries among the inputs, which may guard it.
 bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
@@ -59,6 +82,7 @@ bool RunsAfterJoin(const Expression& condition, const logical::Join& join) {
   const auto* const call = std::get_if<Call>(&condition.node);
   const bool may_be_key = call != nullptr && call->function->comparison != Comparison::kNone;
   if (!may_be_key && std::ranges::any_of(join.inputs, is_subquery) && Waits(condition)) return true;
+  if (join.inputs.size() > 1 && FollowsSubqueryTest(condition, join)) return true;
   if (join.inputs.size() == 1 || VolatilityOf(condition) != Volatility::kVolatile) return false;
   const AttributeSet used = AttributesOf(condition);
   return std::none_of(join.inputs.begin(), join.inputs.end(), [&](const auto& input) {
