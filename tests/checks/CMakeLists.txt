@@ -9,7 +9,9 @@ set(builds ${CMAKE_SOURCE_DIR}/build)
 
 add_test(NAME checks.ledger COMMAND ${python} ${here}/ledger_test.py ${CMAKE_BINARY_DIR})
 add_test(NAME checks.scripts COMMAND ${python} ${here}/check_scripts_test.py)
-set_tests_properties(checks.ledger checks.scripts PROPERTIES LABELS checks TIMEOUT 600)
+add_test(NAME checks.schedule COMMAND ${python} ${here}/schedule_test.py)
+set_tests_properties(checks.ledger checks.scripts checks.schedule
+                     PROPERTIES LABELS checks TIMEOUT 600)
 
 # add_instrumented(<name> <command> ...): check_kinds.py names the build that the command needs.
 function(add_instrumented name)

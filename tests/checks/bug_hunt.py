@@ -4,7 +4,6 @@ import json
 import re
 import tempfile
 import threading
-import time
 from pathlib import Path
 from typing import NamedTuple
 
@@ -13,7 +12,7 @@ from patched_build import NotBuilt, PatchedBuild
 from planted_bugs import SEARCH, Bug
 from runner import TIMED_OUT, Done
 
-TIMEOUT_SECONDS = 300
+TIMEOUT_SECONDS = 600
 
 
 class Finding(NamedTuple):
@@ -25,7 +24,7 @@ class Verdict(NamedTuple):
     caught: bool
     anomaly: str  # The one that was found, or else those that were expected.
     remark: str  # The seeds until it was caught, the search, or what went wrong.
-    seconds: float = 0  # Without the pieces that all bugs share.
+    seconds: float = 0  # Of CPU time, without the pieces that all bugs share.
 
 
 def seeds_of(bug: Bug) -> range:
@@ -67,14 +66,14 @@ class BugHunt:
         program = self.program_of(check, bug)
         try:
             self.build.prepare(self.build.plan(bug, program))
-            started = time.monotonic()
+            started = self.runner.cpu_seconds()
             with tempfile.TemporaryDirectory(dir=self.scratch) as scratch:
                 patched = self.build.make(bug, program, Path(scratch))
                 hunt = self._explore if check.endswith(SEARCH) else self._try_seeds
                 verdict = hunt(bug, patched, self.graph.folder / program)
         except NotBuilt as error:
             return Verdict(False, bug.fields["Anomaly"], str(error))
-        return verdict._replace(seconds=time.monotonic() - started)
+        return verdict._replace(seconds=self.runner.cpu_seconds() - started)
 
     def _try_seeds(self, bug: Bug, patched: Path, unpatched: Path) -> Verdict:
         seeds, expected = seeds_of(bug), bug.fields["Anomaly"]

@@ -5,6 +5,7 @@ from dataclasses import dataclass, replace
 from functools import cache
 
 from planted_bugs import bug_of_check
+from schedule import Load
 
 WHOLE_RUN = "scripts.test"  # The check that is all of scripts/test.
 BENCHMARKS = "isochron_with_benchmarks"
@@ -90,6 +91,13 @@ KINDS = [
     Kind(r"([^.]*).*", (*NODE, r"tests/\1")),
 ]
 
+# The beginnings of the names. All other checks are timed.
+LOADS = {
+    Load.COMPUTING: (r"(planted|house_rules|models|simulation)\.", r"\w+_test\.", r"demo\.rules",
+                     r"sanitizer\.same_in_every_build", r"sanitizer\.address\.(paxos|txn|sql)"),
+    Load.WHOLE_MACHINE: (re.escape(WHOLE_RUN), r"(releases|systems|standbys_bench)\."),
+}
+
 
 @cache
 def kind_of(check: str) -> Kind:
@@ -97,6 +105,11 @@ def kind_of(check: str) -> Kind:
     bug = bug_of_check(check)
     return replace(kind, folders=bug.folders() if bug else tuple(map(found.expand, kind.folders)),
                    other_build=tuple(map(found.expand, kind.other_build)))
+
+
+def load_of(check: str) -> Load:
+    return next((load for load, patterns in LOADS.items()
+                 if any(re.match(pattern, check) for pattern in patterns)), Load.TIMED)
 
 
 def check_of_test(test: str) -> str:

@@ -130,6 +130,14 @@ class Checks(Repository):
                          "scripts.test .* not in this history\n.*demo.c .* 5 lines .*\n"
                          ".*seeds.b .* 2 lines .*\n.*truetime.a .* folders have not changed")
 
+    def test_computing_runs_beside_a_timed_test_at_the_lowest_priority(self):
+        for name, other in (("demo.c", "simulation.seeds.b"), ("simulation.seeds.b", "demo.c")):
+            self.write(f"build/release/{name}.sh",
+                       f"nice >{name}.nice; until [ -s {other}.nice ]; do sleep 0.1; done")
+        self.run_("env", "ISOCHRON_JOBS=1", "scripts/check", "demo.c", "simulation.*")
+        self.assertEqual([os.nice(0), 19], [int((self.build / f"{name}.nice").read_text())
+                                            for name in ("demo.c", "simulation.seeds.b")])
+
     def hang(self):
         """Makes demo.c start a daemon, and never end. Returns the file with the daemon's pid."""
         self.write("build/release/demo.c.sh",

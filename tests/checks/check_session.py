@@ -13,17 +13,20 @@ import sys
 import time
 from collections.abc import Callable
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from contextlib import suppress
 from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from bug_hunt import BugHunt, Verdict
 from build_graph import BuildGraph
-from check_kinds import WHOLE_RUN, kind_of
+from check_kinds import WHOLE_RUN, kind_of, load_of
 from ledger import LEDGER, ROOT, History, Line, Refused, read_ledger, write_ledger
 from long_tests import SKIPPED_CASES, LongTests
 from patched_build import PatchedBuild
 from planted_bugs import all_bugs, bug_of_check
 from runner import TIMED_OUT, Runner, Stopped
+from schedule import Job, Load, Schedule
 from staleness import Standing, concerns
 
 sys.path.append(str(ROOT / "cmake"))
@@ -32,7 +35,6 @@ from jobs import count_compilers  # noqa: E402
 FOLDER = ROOT / "build/checks"
 RELEASE = ROOT / "build/release"
 PASSED, FAILED, SKIPPED, STOPPED = "passed", "FAILED", "skipped", "stopped"
-EVERYTHING = "*"  # The resource of a test that must run alone.
 
 
 @dataclass(frozen=True)
@@ -45,6 +47,9 @@ class Result:
     verdict: Verdict | None = None  # Only a planted bug has one.
 
 
+Work = Callable[[], Result | None]  # A build has no result, nor has a check that no longer fits.
+
+
 def lock_checkout() -> int:
     """The lock lasts until the process ends."""
     FOLDER.mkdir(parents=True, exist_ok=True)
@@ -54,6 +59,21 @@ def lock_checkout() -> int:
     except BlockingIOError:
         raise Refused("deep checks are running in this checkout already.") from None
     return lock
+
+
+def job_of(check: str, tests: LongTests) -> Job:
+    """The job that builds a preset has the preset's name."""
+    properties = [test.properties for test in tests.of_check.get(check, [])]
+    return Job(check, load_of(check), serial=any(one.get("RUN_SERIAL") for one in properties),
+               resources=frozenset(name for one in properties
+                                   for name in one.get("RESOURCE_LOCK", [])),
+               after=next(iter(kind_of(check).other_build), None))
+
+
+def place_of(job: Job) -> tuple[str, bool, tuple[str, ...]]:
+    """The other builds are dear, so they come late. Bugs in neighbouring files share pieces."""
+    bug = bug_of_check(job.name)
+    return job.after or "", job.serial, bug.files if bug else ()
 
 
 class CheckSession:
@@ -72,13 +92,18 @@ class CheckSession:
         self.unrecorded = 0
         self.interrupted = False
         self.runner = Runner()
+        self.background = Runner(niceness=19)  # It runs the jobs that only compute.
         for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGALRM):
-            signal.signal(number, self._stop)
+            signal.signal(number, self._on_signal)
         signal.setitimer(signal.ITIMER_REAL, minutes * 60 if minutes else 0)
 
-    def _stop(self, number: int, _frame: object) -> None:
+    def _on_signal(self, number: int, _frame: object) -> None:
         self.interrupted |= number != signal.SIGALRM
+        self._stop()
+
+    def _stop(self) -> None:
         self.runner.stop()
+        self.background.stop()
 
     def run(self, wanted: list[Standing]) -> None:
         """Runs as many as fit into the time, and prefers the first."""
@@ -86,14 +111,11 @@ class CheckSession:
         try:
             while chosen := self._choose(waiting):
                 waiting = [one for one in waiting if one not in chosen]
-                # The other builds are dear, so the checks that need none go first.
-                for preset in sorted({kind_of(one.check).other_build[:1] for one in chosen}):
-                    self._run_stage([one for one in chosen
-                                     if kind_of(one.check).other_build[:1] == preset])
+                self._run_jobs(self._prepare(chosen))
         except Stopped:
             pass
         finally:
-            self.runner.stop()
+            self._stop()
         if self.unrecorded:
             print(f"{LEDGER} lacks {self.unrecorded} of these results, because "
                   f"{min(concerns(WHOLE_RUN, self.uncommitted))} is not committed.")
@@ -112,7 +134,7 @@ class CheckSession:
 
     def build(self, preset: str, *targets: str) -> None:
         command = [str(ROOT / "scripts/build"), preset, *targets]
-        if targets and self.runner.run(command, ROOT, shown=True).status != 0:
+        if targets and self.background.run(command, ROOT, shown=True).status != 0:
             raise Refused(f"the preset {preset} does not build.")
 
     def _build_for(self, checks: list[str], hunt: BugHunt) -> None:
@@ -128,72 +150,69 @@ class CheckSession:
             if (program := check.partition(".")[0]).endswith("_test"):
                 targets.add(program)
         self.build("release", *sorted(targets))
-        if other := kind_of(checks[0]).other_build:
-            self.build(other[0], *sorted({target for check in checks
-                                          for target in kind_of(check).other_build[1:]}))
 
-    def _run_stage(self, chosen: list[Standing]) -> None:
-        waiting = list(filter(self._fits, chosen))
-        if not waiting:
-            return
+    def _prepare(self, chosen: list[Standing]) -> dict[Job, Work]:
+        """Builds the preset `release`. Returns the checks and the other builds, in their order."""
         self.build("release", "build.ninja")
         build = PatchedBuild(BuildGraph(RELEASE), all_bugs().values(), FOLDER / "pieces",
-                             self.runner)
+                             self.background)
         hunt = BugHunt(build, FOLDER / "scratch")
-        self._build_for([one.check for one in waiting], hunt)
+        self._build_for([one.check for one in chosen], hunt)
         tests = LongTests(RELEASE)
+        checks = {job_of(one.check, tests): one for one in chosen}
+        work: dict[Job, Work] = {}
+        for job in sorted(checks, key=place_of):
+            if job.after:
+                users = [one for other, one in checks.items() if other.after == job.after]
+                work.setdefault(Job(job.after, Load.COMPUTING, serial=True),
+                                partial(self._build_other, job.after, users))
+            work[job] = partial(self._run_check, checks[job], tests, hunt)
+        return work
 
-        def resources(check: str) -> set[str]:
-            all_properties = [test.properties for test in tests.of_check.get(check, [])]
-            return {name for properties in all_properties for name in
-                    ([EVERYTHING] if properties.get("RUN_SERIAL") else
-                     properties.get("RESOURCE_LOCK", []))}
+    def _build_other(self, preset: str, users: list[Standing]) -> None:
+        self.build(preset, *sorted({target for one in filter(self._fits, users)
+                                    for target in kind_of(one.check).other_build[1:]}))
 
-        def place(one: Standing) -> tuple[bool, tuple[str, ...]]:
-            # Bugs in neighbouring files share their pieces, and tests that run alone come last.
-            bug = bug_of_check(one.check)
-            return EVERYTHING in resources(one.check), bug.files if bug else ()
-
-        waiting.sort(key=place)
-        running: dict[Future[Result], set[str]] = {}
-        with ThreadPoolExecutor(self.cores) as pool:
+    def _run_jobs(self, work: dict[Job, Work]) -> None:
+        schedule = Schedule(work, self.cores)
+        running: dict[Future[Result | None], Job] = {}
+        with ThreadPoolExecutor(2 * self.cores) as pool:
             try:
-                while running or (waiting and not self.runner.stopped):
-                    for one in list(waiting):
-                        held, needed = set().union(*running.values()), resources(one.check)
-                        if len(running) == self.cores or EVERYTHING in held or self.runner.stopped:
-                            break
-                        if not (needed & held or (EVERYTHING in needed and running)):
-                            waiting.remove(one)
-                            if self._fits(one):
-                                running[pool.submit(self._run_check, one, tests, hunt)] = needed
+                while running or (schedule.waiting and not self.runner.stopped):
+                    while not self.runner.stopped and (job := schedule.start_next()):
+                        running[pool.submit(work[job])] = job
                     # Signal handlers run only when this thread wakes.
                     for done in wait(running, 0.5, FIRST_COMPLETED).done:
-                        del running[done]
-                        self._record(done.result())
+                        schedule.finish(running.pop(done))
+                        with suppress(Stopped):
+                            if result := done.result():
+                                self._record(result)
             except BaseException:
-                self.runner.stop()
+                self._stop()
                 raise
 
-    def _run_check(self, one: Standing, tests: LongTests, hunt: BugHunt) -> Result:
+    def _run_check(self, one: Standing, tests: LongTests, hunt: BugHunt) -> Result | None:
+        if not self._fits(one):
+            return None
         # A failure keeps its seed, so that other seeds cannot hide it.
         seed = next(seed for seed in (self.given_seed, one.line.failed_seed, self.seed)
                     if seed is not None)
-        started = time.monotonic()
-        bug = bug_of_check(one.check)
+        if bug := bug_of_check(one.check):
+            verdict = hunt.judge(one.check, bug)
+            return Result(one.check, PASSED if verdict.caught else FAILED, verdict.seconds, seed,
+                          verdict.remark, verdict)
+        computes = load_of(one.check) is Load.COMPUTING
+        runner = self.background if computes else self.runner
+        clock = runner.cpu_seconds if computes else time.monotonic
+        started = clock()
         try:
-            if bug:
-                verdict = hunt.judge(one.check, bug)
-                return Result(one.check, PASSED if verdict.caught else FAILED, verdict.seconds,
-                              seed, verdict.remark, verdict)
-            state, output = self._run_tests(one.check, tests, seed)
+            state, output = self._run_tests(one.check, tests, seed, runner)
         except Stopped:
-            if bug:  # Its time may have gone into shared pieces.
-                return Result(one.check, STOPPED, 0, seed)
             state, output = STOPPED, ""
-        return Result(one.check, state, time.monotonic() - started, seed, output)
+        return Result(one.check, state, clock() - started, seed, output)
 
-    def _run_tests(self, check: str, tests: LongTests, seed: int) -> tuple[str, str]:
+    @staticmethod
+    def _run_tests(check: str, tests: LongTests, seed: int, runner: Runner) -> tuple[str, str]:
         kind = kind_of(check)
         if not tests.of_check.get(check):
             if not kind.everywhere:
@@ -204,9 +223,9 @@ class CheckSession:
             if not test.command:
                 return FAILED, f"The program of {test.name} is missing."
             offset = {"ISOCHRON_SEED_OFFSET": str(seed if kind.seeded else 0)}
-            done = self.runner.run(test.command, Path(test.properties["WORKING_DIRECTORY"]),
-                                   environment=test.environment() | offset,
-                                   timeout=test.properties.get("TIMEOUT"))
+            done = runner.run(test.command, Path(test.properties["WORKING_DIRECTORY"]),
+                              environment=test.environment() | offset,
+                              timeout=test.properties.get("TIMEOUT"))
             output += done.output + "\nIt ran out of time.\n" * (done.status == TIMED_OUT)
             if done.status == test.properties.get("SKIP_RETURN_CODE"):
                 return SKIPPED, output

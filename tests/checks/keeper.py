@@ -1,6 +1,6 @@
 """Runs one command, and makes sure that none of its processes outlives it.
 
-usage: keeper.py PARENT_PID COMMAND [ARGUMENT ...]
+usage: keeper.py PARENT_PID NICENESS COMMAND [ARGUMENT ...]
 
 The keeper adopts every process that the command leaves behind, even a daemon. On SIGTERM, or when
 its parent dies, it interrupts the command, and after a few seconds kills what is left. Its exit
@@ -57,16 +57,32 @@ def wait_for(command: int) -> int:
     return ended[command]
 
 
-def main(parent: int, words: list[str]) -> int:
+def lower_priority(niceness: int) -> None:
+    """Linux may share the cores among sessions first, so the keeper's session gives way too."""
+    os.nice(niceness)
+    for _ in range(50):
+        try:
+            with open("/proc/self/autogroup", "wb", buffering=0) as session:
+                session.write(str(niceness).encode())
+            return
+        except BlockingIOError:  # Linux allows ten such changes a second.
+            time.sleep(0.1)
+        except OSError:
+            return
+
+
+def main(parent: int, niceness: int, words: list[str]) -> int:
     signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
     libc = ctypes.CDLL(None)
     libc.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
     libc.prctl(PR_SET_PDEATHSIG, int(signal.SIGTERM), 0, 0, 0)
     if os.getppid() != parent:
         return 1
+    if niceness:
+        lower_priority(niceness)
     ordinary = (signal.SIGINT, signal.SIGQUIT, signal.SIGHUP, signal.SIGPIPE, signal.SIGXFSZ)
     try:
-        command = os.posix_spawnp(words[0], words, os.environ, setsid=True, setsigmask=(),
+        command = os.posix_spawnp(words[0], words, os.environ, setpgroup=0, setsigmask=(),
                                   setsigdef=ordinary)
     except OSError as error:
         print(f"{words[0]}: {error.strerror}", file=sys.stderr)
@@ -78,4 +94,4 @@ def main(parent: int, words: list[str]) -> int:
 
 
 if __name__ == "__main__":
-    sys.exit(main(int(sys.argv[1]), sys.argv[2:]))
+    sys.exit(main(int(sys.argv[1]), int(sys.argv[2]), sys.argv[3:]))

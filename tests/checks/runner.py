@@ -1,6 +1,8 @@
 """Runner: starts the commands of the deep checks, and ends them all when it is stopped."""
 
 import os
+import select
+import signal
 import subprocess
 import sys
 import tempfile
@@ -25,16 +27,22 @@ class Done(NamedTuple):
 class Runner:
     """Any number of threads may use it."""
 
-    def __init__(self) -> None:
+    def __init__(self, niceness: int = 0) -> None:
         self.stopped = False
-        self._keepers: set[subprocess.Popen[bytes]] = set()
+        self._niceness = niceness
+        self._keepers: set[int] = set()
         self._lock = threading.RLock()  # A signal handler may call stop() at any moment.
+        self._thread = threading.local()
 
     def stop(self) -> None:
         with self._lock:
             self.stopped = True
             for keeper in self._keepers:
-                keeper.terminate()
+                os.kill(keeper, signal.SIGTERM)
+
+    def cpu_seconds(self) -> float:
+        """Returns the CPU time of all commands that the calling thread has run."""
+        return float(getattr(self._thread, "cpu_seconds", 0))
 
     def run(self, command: Sequence[str | Path], cwd: Path, *,
             environment: Mapping[str, str] | None = None, timeout: float | None = None,
@@ -45,24 +53,27 @@ class Runner:
                 if self.stopped:
                     raise Stopped
                 keeper = subprocess.Popen(
-                    [sys.executable, "-BES", KEEPER, str(os.getpid()), *command], cwd=cwd,
+                    [sys.executable, "-BES", KEEPER, str(os.getpid()), str(self._niceness),
+                     *command], cwd=cwd,
                     env={**os.environ, **(environment or {})}, start_new_session=True,
                     stdin=subprocess.DEVNULL, stdout=None if shown else output,
                     stderr=None if shown else output)
-                self._keepers.add(keeper)
-            try:
-                if self.stopped:
-                    keeper.terminate()
-                status = keeper.wait(timeout)
-            except subprocess.TimeoutExpired:
-                keeper.terminate()
-                keeper.wait()
-                status = TIMED_OUT
-            finally:
-                with self._lock:
-                    self._keepers.remove(keeper)
+                self._keepers.add(keeper.pid)
+            status = self._wait_for(keeper, timeout)
             # An interrupted command may exit with any status, even with 0.
             if self.stopped:
                 raise Stopped
             output.seek(0)
             return Done(status, output.read().decode(errors="replace"))
+
+    def _wait_for(self, keeper: subprocess.Popen[bytes], timeout: float | None) -> int:
+        with open(os.pidfd_open(keeper.pid), "rb", buffering=0) as process:
+            ended = not self.stopped and select.select([process], [], [], timeout)[0]
+        if not ended:
+            os.kill(keeper.pid, signal.SIGTERM)
+        with self._lock:
+            self._keepers.remove(keeper.pid)
+        _, status, usage = os.wait4(keeper.pid, 0)
+        keeper.returncode = os.waitstatus_to_exitcode(status)
+        self._thread.cpu_seconds = self.cpu_seconds() + usage.ru_utime + usage.ru_stime
+        return keeper.returncode if ended else TIMED_OUT
