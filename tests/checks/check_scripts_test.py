@@ -208,6 +208,7 @@ SOURCES = {
     "lib/ten.h": "inline int Ten() { return 10; }",
     "lib/early.h": "inline int Early() { return 1000; }",
 }
+HOOK = "extern int hooks; static int hook = hooks += 100;"
 
 
 class PlantedBugs(Repository):
@@ -230,13 +231,16 @@ target_link_libraries(walk_test lib)
         "lib/sum.cc": '#include "lib/ten.h"\nint One();\n'
                       "int Sum() { return One() + Ten() + Early(); }\n",
         # Nothing refers to this source, but it is part of the program.
-        "lib/hook.cc": "extern int hooks;\nstatic int hook = hooks += 100;\n",
+        "lib/hook.cc": f"{HOOK}\n",
         "main.cc": 'extern "C" int printf(const char*, ...);\nint Sum();\nint hooks;\n'
                    'int main() { printf("seed 1: sum %d.\\n", Sum() + hooks); '
                    "return Sum() + hooks != 1111; }\n",
         **{f"tests/planted/{Path(file).stem}.patch":
            patch(file, text, text.replace("return 1", "return 2"), f"sum {total}.")
            for (file, text), total in zip(SOURCES.items(), (1112, 1121, 2111))},
+        # With two patchable sources, the pieces share a precompiled header.
+        "tests/planted/hook.patch":
+            patch("lib/hook.cc", HOOK, HOOK.replace("100", "200"), "sum 1211."),
         "tests/planted/harmless.patch":
             patch("lib/one.cc", SOURCES["lib/one.cc"], "int One() { return +1; }", "sum"),
     }
@@ -245,8 +249,8 @@ target_link_libraries(walk_test lib)
         head = self.commit()
         said = self.run_("scripts/planted", status=1)
         self.assertRegex(said, "harmless: .* SURVIVED")
-        self.assertEqual([head] * 3, [self.line(f"planted.{name}")[0]
-                                      for name in ("one", "ten", "early")], said)
+        self.assertEqual([head] * 4, [self.line(f"planted.{name}")[0]
+                                      for name in ("one", "ten", "early", "hook")], said)
         self.assertIn("failed", self.line("planted.harmless"))
         self.assertEqual(f" M {LEDGER}\n", self.run_("git", "status", "--short"))
 

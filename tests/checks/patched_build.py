@@ -25,6 +25,8 @@ from runner import Runner
 UNUSED_SECONDS_MAX = 7 * 86400  # Then a piece leaves the cache.
 # As in cmake/Compiler.cmake, this allocator speeds up the compiler.
 COMPILER_ENVIRONMENT = {"LD_PRELOAD": "libjemalloc.so.2", "MALLOC_CONF": "thp:always"}
+# A piece runs only for seconds, so it is optimised less than its unit.
+QUICKER = ("-O1", "-mllvm=-fast-isel")
 
 
 class NotBuilt(Exception):
@@ -47,6 +49,11 @@ def digest(path: str) -> str:
 def precompiled_header(unit: Unit) -> str | None:
     at = unit.command.index("-include-pch") if "-include-pch" in unit.command else None
     return None if at is None else unit.command[at + 1]
+
+
+def command_of(unit: Unit) -> list[str]:
+    levels = [word for word in unit.command if word.startswith("-O")]
+    return [*unit.command, "-w", "-g0", *(QUICKER if levels[-1:] == ["-O2"] else ())]
 
 
 class PatchedBuild:
@@ -125,6 +132,27 @@ class PatchedBuild:
             lines = done.output.splitlines() or [f"exit status {done.status}"]
             raise NotBuilt(f"{failure}: {next((x for x in lines if 'error:' in x), lines[-1])}")
 
+    def _lock_of(self, output: Path) -> threading.Lock:
+        with self.lock:
+            return self.compiling.setdefault(output, threading.Lock())
+
+    def _shared_headers(self, unit: Unit) -> list[str]:
+        """Precompiles what the unit's patchable sources include. Returns the flags to use that."""
+        sources = self.patchable.intersection(unit.sources)
+        if len(sources) < 2:
+            return []
+        output = self.folder / f"{hashlib.sha256(unit.output.encode()).hexdigest()}.pch"
+        with self._lock_of(output):
+            if not output.exists():
+                headers = sorted(set().union(*map(self.includes, sources)))
+                output.with_suffix(".h").write_text(
+                    "".join(f'#include "{path}"\n' for path in headers if path.endswith(".h")))
+                self._run([*command_of(unit), "-fpch-instantiate-templates", "-x", "c++-header",
+                           output.with_suffix(".h"), "-o", output], "does not build",
+                          environment=COMPILER_ENVIRONMENT)
+        # The compiler takes the last precompiled header, which loads the unit's own.
+        return ["-include-pch", str(output)]
+
     def _compile(self, piece: Piece, copies: Mapping[str, str], wait: bool = True) -> Path:
         """Returns the piece's object in the cache. `copies` replace the patched files."""
         own, common = self.reads(piece.unit)
@@ -135,8 +163,7 @@ class PatchedBuild:
                [(path, digest(copy)) for path, copy in sorted(copies.items())],
                [os.stat(path).st_mtime for path in sorted(common.difference(ours))])
         output = self.folder / f"{hashlib.sha256(repr(key).encode()).hexdigest()}.o"
-        with self.lock:
-            lock = self.compiling.setdefault(output, threading.Lock())
+        lock = self._lock_of(output)
         if not lock.acquire(blocking=wait):
             return output
         try:
@@ -154,7 +181,9 @@ class PatchedBuild:
     def _command(self, piece: Piece, copies: Mapping[str, str], output: Path) -> list[str]:
         source, overlay = output.with_suffix(".cc"), output.with_suffix(".json")
         source.write_text("".join(f'#include "{path}"\n' for path in piece.sources))
-        command = [*piece.unit.command, "-w", "-g0"]
+        command = command_of(piece.unit)
+        if all(path.endswith(".cc") for path in copies):
+            command += self._shared_headers(piece.unit)
         if copies:
             roots = [{"type": "file", "name": path, "external-contents": copy}
                      for path, copy in copies.items()]
