@@ -127,7 +127,7 @@ link_hot_floors_first(isochron)
 add_isochron_executable(isochron_without_simulator cli commands/bench_launcher.cc
                         commands/simulator_launchers.cc)
 target_link_libraries(isochron_without_simulator PRIVATE cli_main)
-link_hot_floors_first(isochron_without_simulator "^(runtime_simulated|workload_keys|simulation_)")
+link_hot_floors_first(isochron_without_simulator)
 
 # This one goes into the packages.
 add_isochron_executable(isochron_with_benchmarks bench commands/bench_command.cc)

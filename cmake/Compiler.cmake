@@ -18,6 +18,14 @@ if(ISOCHRON_OPTIMISE_QUICKLY)
   # The first build is shorter if the compiler inlines less and vectorises nothing.
   set(ISOCHRON_HOT_OPTIONS -fno-vectorize -fno-slp-vectorize -mllvm=-inline-threshold=100
                            -mllvm=-inlinehint-threshold=150)
+elseif(ISOCHRON_SANITIZE)
+  # Instrumented code is several times as large. With the code generator of -O0, it compiles in
+  # half the time.
+  set(ISOCHRON_HOT_OPTIONS -O1 -mllvm=-fast-isel -mllvm=-optimize-regalloc=false
+                           -mllvm=-disable-cgp)
+  if(ISOCHRON_SANITIZE MATCHES address)
+    list(APPEND ISOCHRON_HOT_OPTIONS -mllvm=-inline-threshold=50 -mllvm=-inlinehint-threshold=75)
+  endif()
 endif()
 
 find_library(JEMALLOC jemalloc REQUIRED)
@@ -68,7 +76,10 @@ if(ISOCHRON_SANITIZE)
   target_compile_definitions(isochron_compile INTERFACE ISOCHRON_SANITIZED=1)
 endif()
 if(ISOCHRON_FUZZ)
-  target_compile_options(isochron_compile INTERFACE -fsanitize=fuzzer-no-link)
+  # Counting coverage is slow, so a target that no fuzzer links sets the property ISOCHRON_UNFUZZED.
+  target_compile_options(
+    isochron_compile
+    INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:ISOCHRON_UNFUZZED>>>:-fsanitize=fuzzer-no-link>)
 endif()
 
 # Warnings are errors in our own code; generated code is compiled without them.
