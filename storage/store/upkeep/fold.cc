@@ -151,6 +151,8 @@ class Rewrite {
                          found.timestamp <= rules_.cold && FitsInRowFile(key, found.row);
       // A replay may be about to replace LevelDB's value, which then must not be in a file.
       if (found.in_leveldb && found.timestamp > rules_.settled) continue;
+      // A row in pieces stays in LevelDB, even if it is the fence of a file.
+      if (found.kind == VersionKind::kRowInPieces) continue;
       if (chosen == nullptr && (found.in_file || moves)) {
         chosen = &found;
       } else if (!found.in_leveldb) {
