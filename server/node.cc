@@ -203,7 +203,7 @@ Task<absl::Status> Node::Open() {
 
 cluster::ShardLoopBase Node::BaseOfLoops() {
   txn::ShardServerOptions shards = options_.shards;
-  shards.programs = &sql::ScanProgram::Read;
+  if (shards.programs == nullptr) shards.programs = &sql::ScanProgram::Read;
   // The audit trail can be large. Its new records come before this key, and commit with a DROP.
   shards.records_end = sql::SystemPrefix(sql::SystemRows::kAuditRecords);
   return {.world = &world_,

@@ -13,8 +13,9 @@ add_floor(
           scenarios/passing_faults_scenario.cc scenarios/regions_scenario.cc
           scenarios/replay_scenario.cc scenarios/scenarios.cc scenarios/sql_scenarios.cc
           scenarios/standby_scenario.cc scenarios/stream_scenario.cc
-          scenarios/subscription_scenario.cc scenarios/upgrade_scenario.cc
-          steered/schema_moments.cc steered/server_moments.cc
+          scenarios/subscription_scenario.cc scenarios/thresholds_scenario.cc
+          scenarios/upgrade_scenario.cc
+          steered/loop_moments.cc steered/schema_moments.cc steered/server_moments.cc
           serial/author.cc serial/client.cc serial/evidence.cc serial/history.cc serial/promises.cc
           serial/repertoire.cc serial/rerun.cc serial/serial_scenario.cc
           backup/harmed_place.cc backup/schedule_scenario.cc backup/scope_model.cc
@@ -23,7 +24,7 @@ add_floor(
           application/invariants.cc application/script_client.cc application/user_session.cc
   FLOORS runtime runtime/simulated truetime storage paxos txn sql/engine/types sql/engine/catalog
          sql/engine/exec sql/engine/liveness sql/engine/coordination sql/engine/session
-         sql/services/subscriptions server workload/sql simulation/protocol
+         sql/services/subscriptions server workload/keys workload/sql simulation/protocol
   PACKAGES nlohmann_json::nlohmann_json)
 
 add_custom_command(

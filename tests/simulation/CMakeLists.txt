@@ -66,7 +66,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         sql-across sql-overload sql-ids
         sql-bank sql-append sql-schema sql-migrate sql-coordinate sql-lease sql-replay sql-audit
         sql-rights sql-serial sql-loops sql-regions sql-stream sql-backup sql-schedule
-        sql-subscription sql-standby
+        sql-subscription sql-standby sql-routes sql-thresholds
         sql-rebalance sql-broken-link sql-replace sql-recover sql-upgrade sql-passing-faults)
   if(ISOCHRON_CORE AND scenario MATCHES "^sql-")
     continue()
@@ -97,6 +97,12 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "thresholds")  # One seed for each of its workloads.
     set(first 1-6 1)
     set(more 7-36 2)
+  elseif(scenario STREQUAL "sql-routes")
+    set(first 1-2 1)
+    set(more 3-40 2)
+  elseif(scenario STREQUAL "sql-thresholds")  # The long run has each of its scenarios twice.
+    set(first 4-6 1)
+    set(more 7-28 2)
   elseif(scenario STREQUAL "paxos-rest")
     set(first 1-12 1)
     set(more 13-100 4)

@@ -81,6 +81,20 @@ runtime::Task<void> RecordedTransaction::Think() {
   (co_await runtime::SleepFor(thought)).IgnoreError();
 }
 
+AnswerLog::SkippingCall RecordedTransaction::BeginSkipping(const txn::ReadQuery& query) {
+  if (query.at_conflict != txn::AtConflict::kSkip || !query.lock) return nullptr;
+  SkippingReads::Call call{.id = transaction_->id(), .may_wait = has_read_};
+  for (const Key& key : query.keys) {
+    call.wishes.push_back({{txn::PointRange(key), *query.lock, query.columns}});
+  }
+  return answers_.BeginSkipping(std::move(call));
+}
+
+void RecordedTransaction::DemandFloors(runtime::Timestamp through) {
+  // No leader writes in the past.
+  if (!speculates_ && through > journal_.TrueTime()) answers_.DemandFloors(attempt_, through);
+}
+
 std::vector<Answer> RecordedTransaction::AnswersTo(const txn::ReadQuery& query,
                                                    const txn::ReadResult& result) {
   if (query.at_conflict == txn::AtConflict::kSkip) return {};
@@ -145,10 +159,14 @@ void RecordedTransaction::Answered(std::vector<Answer> answers) {
 runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::ReadQuery query) {
   co_await Think();
   const runtime::Timestamp begun = journal_.TrueTime();
+  const AnswerLog::SkippingCall skipping = BeginSkipping(query);
+  has_read_ = true;
   CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction_->Read(query));
+  answers_.EndSkipping(skipping, result.locked);
   if (query.lock) {
     std::vector<Answer> answers = AnswersTo(query, result);
     ClaimFor(query, result, answers);
+    DemandFloors(transaction_->newest_read());
     ShowColumns(query, &answers);
     Answered(std::move(answers));
     co_return result;
@@ -208,6 +226,7 @@ runtime::Task<absl::StatusOr<txn::ScanPage>> RecordedTransaction::Scan(txn::Scan
 runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExistence(
     std::vector<Key> keys, bool lock_is_optional) {
   co_await Think();
+  has_read_ = true;
   CO_ASSIGN_OR_RETURN(std::vector<bool> exist,
                       co_await txn::LockExistence(transaction_.get(), keys, lock_is_optional));
   txn::Values values(keys.size());
@@ -220,6 +239,7 @@ runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExiste
     Claim({answer.range, answer.rows.empty() ? txn::LockMode::kShared : txn::LockMode::kExistence},
           lock_is_optional);
   }
+  DemandFloors(transaction_->newest_read());
   Answered(std::move(answers));
   co_return exist;
 }
@@ -234,8 +254,10 @@ runtime::Task<absl::Status> RecordedTransaction::LockUnchanged(std::vector<Key> 
   for (const Answer& answer : seen) answers_.AnsweredAt(answer, *at);
   CO_RETURN_IF_ERROR(co_await transaction_->HoldLocksThrough(*at));
   answers_.HoldsThrough(attempt_, *at);
+  DemandFloors(*at);
 
   co_await Think();
+  has_read_ = true;
   txn::ReadQuery query{.keys = std::move(keys), .lock = mode, .changed_since = at};
   CO_ASSIGN_OR_RETURN(const txn::ReadResult result, co_await transaction_->Read(std::move(query)));
   const bool only_existence = mode == txn::LockMode::kExistence;

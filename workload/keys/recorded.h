@@ -85,6 +85,10 @@ class RecordedTransaction {
 
  private:
   runtime::Task<void> Think();
+  // Returns null unless the query skips locked keys.
+  AnswerLog::SkippingCall BeginSkipping(const txn::ReadQuery& query);
+  // Called after a read that must have confirmed the locks of all earlier ones (TX-TRUE-READS).
+  void DemandFloors(runtime::Timestamp through);
   std::vector<Answer> AnswersTo(const txn::ReadQuery& query, const txn::ReadResult& result);
   // Records the lock that is due to a read. `may_be_spared` says that a near replica may serve it.
   void Claim(txn::Lock lock, bool may_be_spared = false);
@@ -107,6 +111,7 @@ class RecordedTransaction {
   const bool spares_locks_;
   std::map<Key, Answer> unshown_;
   bool speculates_ = false;
+  bool has_read_ = false;
   runtime::Timestamp timestamp_ = runtime::Timestamp::Min();
 };
 

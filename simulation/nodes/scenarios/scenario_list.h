@@ -35,6 +35,7 @@ void RunSqlSubscriptionScenario(simulated::Universe* universe);
 void RunSqlRightsScenario(simulated::Universe* universe);
 void RunSqlReplayScenario(simulated::Universe* universe);
 void RunSqlSchemaScenario(simulated::Universe* universe);
+void RunSqlThresholdsScenario(simulated::Universe* universe);
 Scenario SqlBackupScenario();
 Scenario SqlStandbyScenario();
 Scenario SqlScheduleScenario();
@@ -47,6 +48,7 @@ Scenario SqlUpgradeScenario();
 Scenario SqlClocksScenario();
 Scenario SqlLeaseScenario();
 Scenario SqlMasterScenario();
+Scenario SqlRoutesScenario();
 
 }  // namespace simulation
 

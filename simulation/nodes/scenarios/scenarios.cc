@@ -97,6 +97,9 @@ std::vector<Scenario> SqlServiceScenarios() {
       SqlClocksScenario(),
       SqlLeaseScenario(),
       SqlMasterScenario(),
+      SqlRoutesScenario(),
+      {"sql-thresholds", "other SQL scenarios while pages, batches, parts and caches are tiny",
+       RunSqlThresholdsScenario},
   };
 }
 

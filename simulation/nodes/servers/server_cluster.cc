@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "cluster/calls.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/base/threshold.h"
 #include "runtime/tasks/sleep.h"
 #include "simulation/nodes/servers/standstill_watcher.h"
 #include "simulation/protocol/frame/drawn_options.h"
@@ -32,6 +33,8 @@ constexpr Duration kSqlClientsEnd = 60s;
 constexpr int kServerMessagesInLine = 100;
 // Well below the ten minutes after which any silent node is replaced.
 constexpr Duration kHealingMax = 240s;
+// It is 0 in some of the runs with small thresholds. Their options of size are then small too.
+constexpr runtime::Threshold kUsualOptions{1, 0};
 
 // Runs on a node, and calls `gone` once a second.
 Task<void> ExpectNoAnswer(simulated::Universe* universe, runtime::Network* network, NodeId gone) {
@@ -78,8 +81,12 @@ ServerCluster::ServerCluster(simulated::Universe* universe, Master master, Copie
   for (const NodeId id : founding_.plan.nodes) AddNode(id);
   // Any work makes this node busy, so that its leaders are spread and split.
   if (master != Master::kUsual) universe_.node(founding_.plan.nodes.front()).SetItemCost(5ms);
+  SetDistance(OneOf<Duration>(&random, {simulated::LinkFaults().delay_mean, 5ms, 20ms}));
+}
+
+void ServerCluster::SetDistance(Duration drawn) {
+  const simulated::UniverseOptions& asked = universe_.options();
   const simulated::LinkFaults usual;
-  const auto drawn = OneOf<Duration>(&random, {usual.delay_mean, 5ms, 20ms});
   frame_.SetDistance(asked.delay.value_or(asked.geography.empty() ? drawn : usual.delay_mean));
 }
 
@@ -119,6 +126,10 @@ void ServerCluster::DrawOptions(Master master) {
   // The prepare of a staged commit lists the locked ranges, and must fit into the Paxos window.
   node_options_.gateway.lock_bytes_max =
       std::min(node_options_.gateway.lock_bytes_max, window / 4 * txn::kEscalationFactor);
+  if (kUsualOptions == 0) {
+    DrawSmallLimits(&random, &node_options_.host, &node_options_.shards, &node_options_.gateway,
+                    /*may_refuse=*/false);
+  }
   // A fixed secret is enough in simulation.
   node_options_.front.clients.secret = std::string(32, 's');
   // The interval between the shard master's rounds.

@@ -50,6 +50,9 @@ class ServerCluster {
   // The drawn settings, which a scenario may change before Open().
   server::NodeOptions& node_options() { return node_options_; }
   ServerFounding& founding() { return founding_; }
+  LockWatcher& locks() { return locks_; }
+  // Sets the mean delay of a message, unless the run was given a delay or regions.
+  void SetDistance(runtime::Duration drawn);
   // Waits until every node is serving.
   void Open();
   // Starts client work on the universe's loop. If it fails, UNAVAILABLE counts as a liveness

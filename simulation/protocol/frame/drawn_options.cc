@@ -102,7 +102,8 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
 }
 
 void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
-                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway) {
+                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway,
+                     bool may_refuse) {
   const auto draw = [random](size_t* limit, size_t small) {
     if (random->Chance(0.3)) *limit = small;
   };
@@ -125,7 +126,7 @@ void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
   draw(&shards->participant.ended_max, 20);
   draw(&gateway->parts_per_file, gateway->part_bytes <= 400 ? 3 : 1);
   // These refuse work, so few runs have them.
-  if (random->Chance(0.6)) return;
+  if (!may_refuse || random->Chance(0.6)) return;
   draw(&locks.locks_max, 150);
   draw(&locks.entries_max, 300);
   draw(&shards->participant.transactions_max, 5);

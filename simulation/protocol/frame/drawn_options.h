@@ -33,8 +33,10 @@ void DrawShardOptions(runtime::Random* random, txn::ShardServerOptions* shards,
                       txn::GatewayOptions* gateway);
 
 // Draws the limits of size that the three functions above leave as they are in production.
+// Without `may_refuse`, it leaves those beyond which a transaction is refused.
 void DrawSmallLimits(runtime::Random* random, paxos::HostOptions* host,
-                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway);
+                     txn::ShardServerOptions* shards, txn::GatewayOptions* gateway,
+                     bool may_refuse = true);
 
 // Returns a time limit for copying a shard when the one-way message delay is `distance`. Each chunk
 // takes a round trip.

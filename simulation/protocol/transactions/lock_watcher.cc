@@ -15,7 +15,7 @@
 #include "simulation/protocol/transactions/lock_sights.h"
 #include "txn/gateway/read_write/read_write.h"
 #include "txn/leader/shard.h"
-#include "workload/keys/answers/due_locks.h"
+#include "workload/keys/answers/answer_log.h"
 
 namespace simulation {
 
@@ -80,6 +80,7 @@ std::string DescribeLock(const TransactionId& id, const Lock& lock) {
 class LeaderForDues final : public workload::DueLocks::Leader {
  public:
   LeaderForDues(const LeaderSight& sight, runtime::Timestamp now) : sight_(sight) {
+    table = &sight.table();
     group = sight.group->id();
     round = sight.participant->ballot().value_or(paxos::Ballot()).round;
     keys = sight.keys();
@@ -108,6 +109,11 @@ class LeaderForDues final : public workload::DueLocks::Leader {
     return open != all.end() && open->second.asked_to_commit && open->second.committing &&
            !sight_.participant->proposed().IsUnlocked(id);
   }
+  runtime::Timestamp PromisedTo(const TransactionId& id) const override {
+    const auto& all = sight_.participant->transactions();
+    const auto open = all.find(id);
+    return open == all.end() ? runtime::Timestamp::Min() : open->second.promised;
+  }
 
  private:
   const LeaderSight sight_;
@@ -121,7 +127,7 @@ class LockWatcher::Core {
       : universe_(*universe), faults_(faults), guards_(universe) {}
 
   void Watch();
-  void ShowLeadersTo(workload::DueLocks* dues) { dues_ = dues; }
+  void ShowLeadersTo(workload::AnswerLog* answers, bool on_request);
 
  private:
   // These three hold what was seen at the previous check.
@@ -175,6 +181,7 @@ class LockWatcher::Core {
   const Faults faults_;
   GuardTruth guards_;
   workload::DueLocks* dues_ = nullptr;
+  workload::SkippingReads* skips_ = nullptr;
   std::map<GroupId, Election> elections_;
   std::map<runtime::NodeId, Node> nodes_;
   std::vector<uint64_t> ledgers_;    // Spares WatchLedgers() an allocation.
@@ -200,6 +207,17 @@ void LockWatcher::Core::Watch() {
   while (dues_ != nullptr && dues_->TakeNews()) {
     for (const LeaderSight& leader : AllLeaders(universe_)) ShowToDues(leader);
   }
+}
+
+void LockWatcher::Core::ShowLeadersTo(workload::AnswerLog* answers, bool on_request) {
+  dues_ = &answers->dues();
+  if (!on_request) return;
+  skips_ = &answers->skips();
+  answers->SetLeaders([universe = &universe_](const workload::AnswerLog::LeaderVisit& visit) {
+    for (const LeaderSight& leader : AllLeaders(*universe)) {
+      visit(LeaderForDues(leader, universe->true_time()));
+    }
+  });
 }
 
 void LockWatcher::Core::ShowToDues(const LeaderSight& leader) {
@@ -327,6 +345,7 @@ void LockWatcher::Core::Examine(Leader* leader) {
   CheckPrepared(leader);
   if (faults_ == Faults::kLyingClocks) return;
   ShowToDues(sight);
+  if (skips_ != nullptr) skips_->Show(sight.table(), leader->keys);
   guards_.Update(sight);
   if (reshaped) guards_.Reshaped(sight, before);
 }
@@ -489,6 +508,8 @@ LockWatcher::LockWatcher(simulated::Universe* universe, Faults faults)
 
 LockWatcher::~LockWatcher() = default;
 
-void LockWatcher::ShowLeadersTo(workload::DueLocks* dues) { core_->ShowLeadersTo(dues); }
+void LockWatcher::ShowLeadersTo(workload::AnswerLog* answers, bool on_request) {
+  core_->ShowLeadersTo(answers, on_request);
+}
 
 }  // namespace simulation

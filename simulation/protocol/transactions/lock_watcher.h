@@ -9,7 +9,7 @@
 // - TX-BEQUEST, in runs without faults: the owner of a key has each lock that a gateway got on it.
 //   Only a conflict, a commit or a release may end that, never a hand-over, split or merge. The
 //   exception is a contested election, so only one replica of a new shard may stand at once.
-// - It also shows the leaders to a workload's DueLocks, which use no record of the gateways.
+// - It also shows the leaders to a workload's AnswerLog, which uses no record of the gateways.
 //
 // Cost:        an event changes only its own node. A fingerprint of each leader and ledger there
 //              shows which have changed, and only those are examined.
@@ -22,7 +22,7 @@
 #include "runtime/simulated/universe.h"
 
 namespace workload {
-class DueLocks;
+class AnswerLog;
 }
 
 namespace simulation {
@@ -41,8 +41,9 @@ class LockWatcher {
   LockWatcher(const LockWatcher&) = delete;
   LockWatcher& operator=(const LockWatcher&) = delete;
 
-  // `dues` must outlive the watcher's last event. It needs correct clocks.
-  void ShowLeadersTo(workload::DueLocks* dues);
+  // Shows each leader whose state has changed. With `on_request`, the log may also look at all of
+  // them within an event. `answers` must outlive the watcher's last event. Clocks must be right.
+  void ShowLeadersTo(workload::AnswerLog* answers, bool on_request);
 
  private:
   class Core;

@@ -100,7 +100,9 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
   if (options_.adjust) options_.adjust(&node_options_);
   AddGroups(groups);
   if (options_.interleaved) Interleave();
-  if (!options_.clocks_lie) locks_.ShowLeadersTo(&truth_.journal.answers().dues());
+  if (!options_.clocks_lie) {
+    locks_.ShowLeadersTo(&truth_.journal.answers(), /*on_request=*/options_.workload == "varied");
+  }
   if (options_.always_available) truth_.journal.answers().ExpectNoFault();
   truth_.workload = workload::MakeWorkload(options_.workload, &truth_.journal, groups);
   for (const NodeId node : nodes_) {

@@ -154,6 +154,9 @@ class FakeLeader final : public DueLocks::Leader {
   }
   bool Holds(const txn::TransactionId&, const txn::Lock&) const override { return holds_; }
   bool Commits(const txn::TransactionId&) const override { return false; }
+  runtime::Timestamp PromisedTo(const txn::TransactionId&) const override { return promised; }
+
+  runtime::Timestamp promised = runtime::Timestamp::Min();
 
  private:
   const bool holds_;
@@ -172,6 +175,20 @@ TEST_F(AnswerLogTest, ACommitNeedsItsLockOrAFloorAlthoughNobodyWrites) {
   EXPECT_EQ(commit_after(40, /*locks_again=*/false), "");
   EXPECT_EQ(commit_after(39, /*locks_again=*/true), "");
   EXPECT_EQ(commit_after(39, /*locks_again=*/false), "TX-READ-SET");
+}
+
+TEST_F(AnswerLogTest, AConfirmedLockNeedsAFloorOrAPromiseAlthoughItIsHeld) {
+  const auto reader = Begin();
+  log_.dues().Add(reader, {}, {txn::PointRange("a")}, DueLocks::From::kRead, Time(30));
+  const auto confirm = [&](int64_t floor, int64_t promised) {
+    FakeLeader leader(/*holds=*/true, floor);
+    leader.promised = Time(promised);
+    log_.dues().DemandFloor(reader, Time(40), leader);
+    return BrokenRule();
+  };
+  EXPECT_EQ(confirm(40, 0), "");
+  EXPECT_EQ(confirm(30, 40), "");
+  EXPECT_EQ(confirm(39, 39), "TX-TRUE-READS");
 }
 
 TEST_F(AnswerLogTest, NoLeaderMayWriteBelowASnapshot) {

@@ -161,6 +161,28 @@ void AnswerLog::Refused(const absl::Status& error) {
 
 // --- Judging ---
 
+void AnswerLog::DemandFloors(AttemptId attempt, Timestamp through) {
+  if (!leaders_) return;
+  leaders_([&](const DueLocks::Leader& leader) { dues_.DemandFloor(attempt, through, leader); });
+}
+
+void AnswerLog::ShowLeadersToSkips() {
+  leaders_([this](const DueLocks::Leader& leader) { skips_.Show(*leader.table, leader.keys); });
+}
+
+AnswerLog::SkippingCall AnswerLog::BeginSkipping(SkippingReads::Call call) {
+  if (!leaders_) return nullptr;
+  SkippingCall begun = skips_.Begin(std::move(call));
+  ShowLeadersToSkips();
+  return begun;
+}
+
+void AnswerLog::EndSkipping(const SkippingCall& call, const std::vector<bool>& locked) {
+  if (call == nullptr) return;
+  ShowLeadersToSkips();
+  skips_.Answered(*call, locked);
+}
+
 absl::StatusOr<std::optional<Timestamp>> AnswerLog::CommitOf(const Attempt& attempt) const {
   std::optional<Timestamp> committed;
   for (const txn::TransactionId& id : attempt.ids) {
@@ -312,7 +334,8 @@ absl::Status AnswerLog::Judge() const {
   // The remaining violations need not show in any value, so they are reported last.
   for (const auto& [at, id] : commits) RETURN_IF_ERROR(JudgeUntouched(truth, id, at));
   for (AttemptId id = 0; id < attempts_.size(); ++id) RETURN_IF_ERROR(JudgeTimes(truth, id));
-  return dues_.status();
+  RETURN_IF_ERROR(dues_.status());
+  return skips_.status();
 }
 
 }  // namespace workload

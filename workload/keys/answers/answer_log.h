@@ -19,7 +19,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -34,6 +36,7 @@
 #include "txn/kernel/rows.h"
 #include "txn/kernel/transaction_id.h"
 #include "workload/keys/answers/due_locks.h"
+#include "workload/keys/answers/skipping_reads.h"
 #include "workload/keys/answers/true_versions.h"
 
 namespace workload {
@@ -85,8 +88,23 @@ class AnswerLog {
   // Declares that nothing fails. A call may then only lose a conflict, or be ended by its client.
   void ExpectNoFault() { faultless_ = true; }
 
+  // --- Answers that are judged at once, by the leaders' state ---
+
+  // `leaders` visits all present leaders. Without it, the three methods below do nothing.
+  using LeaderVisit = std::function<void(const DueLocks::Leader&)>;
+  void SetLeaders(std::function<void(const LeaderVisit&)> leaders) {
+    leaders_ = std::move(leaders);
+  }
+  // Judges the claim that the attempt's locks hold `through` a timestamp, even if they get lost.
+  void DemandFloors(AttemptId attempt, runtime::Timestamp through);
+  // These enclose a read that skips locked keys. If it fails, the caller only drops the call.
+  using SkippingCall = std::shared_ptr<const SkippingReads::Call>;
+  SkippingCall BeginSkipping(SkippingReads::Call call);
+  void EndSkipping(const SkippingCall& call, const std::vector<bool>& locked);
+
   // Its readers are the attempts.
   DueLocks& dues() { return dues_; }
+  SkippingReads& skips() { return skips_; }
 
   absl::Status Judge() const;
 
@@ -122,6 +140,7 @@ class AnswerLog {
   };
 
   void Wrong(const std::string& sentence) { wrong_.Update(absl::InternalError(sentence)); }
+  void ShowLeadersToSkips();
   // Takes the reader's own writes out of `answer`.
   Answer WithoutOwn(Answer answer, const Writes& own);
   // Returns nullopt if the attempt has not committed.
@@ -143,6 +162,8 @@ class AnswerLog {
   std::vector<Window> windows_;
   std::vector<Change> changes_;
   DueLocks dues_;
+  SkippingReads skips_;
+  std::function<void(const LeaderVisit&)> leaders_;
   bool faultless_ = false;
   absl::Status wrong_;  // The first violation that needs no true versions.
 };

@@ -75,6 +75,21 @@ void DueLocks::AddSnapshot(storage::KeyRange range, Timestamp at) {
   news_ = true;
 }
 
+void DueLocks::DemandFloor(Reader reader, Timestamp through, const Leader& leader) {
+  const auto found = readers_.find(reader);
+  if (found == readers_.end() || !leader.serves) return;
+  const Claims& claims = found->second;
+  const Timestamp floor = std::max(leader.floor, leader.PromisedTo(claims.id));
+  if (through <= floor) return;
+  for (const Due& due : claims.dues) {
+    if (due.from != From::kRead || !leader.keys.Overlaps(due.lock.range)) continue;
+    const Gap gap{leader.keys.Within(due.lock.range), floor, leader.group};
+    status_.Update(gap.Violation("TX-TRUE-READS",
+                                 absl::StrCat("the locks of ", ToText(claims.id), " are confirmed"),
+                                 through));
+  }
+}
+
 std::optional<DueLocks::Gap> DueLocks::LowestGap(Reader reader) const {
   const auto found = readers_.find(reader);
   std::optional<Gap> lowest;

@@ -5,6 +5,9 @@
 // closes when the lock is taken again. No transaction may rely on a timestamp in an open gap, and
 // no snapshot may lie above a floor. So a missing protection fails a run even if no writer uses it.
 //
+// A lock may be lost at any moment. So a timestamp that a client relies on needs a floor or a
+// promise even where the lock is held.
+//
 // The clients report their reads, and a watcher shows each leader whose state has changed.
 //
 // Concurrency: one thread.
@@ -25,6 +28,10 @@
 #include "storage/key_set.h"
 #include "txn/kernel/lock.h"
 #include "txn/kernel/transaction_id.h"
+
+namespace txn {
+class LockTable;
+}
 
 namespace workload {
 
@@ -54,7 +61,10 @@ class DueLocks {
     virtual bool Holds(const txn::TransactionId& id, const txn::Lock& lock) const = 0;
     // Whether it has begun the commit that it was asked for, and has freed no lock early.
     virtual bool Commits(const txn::TransactionId& id) const = 0;
+    // Its floor rises to this if it takes the transaction's locks away (TX-PROMISE).
+    virtual runtime::Timestamp PromisedTo(const txn::TransactionId& id) const = 0;
 
+    const txn::LockTable* table = nullptr;
     storage::GroupId group;
     uint64_t round = 0;  // The round of its ballot.
     storage::KeySet keys;
@@ -72,6 +82,8 @@ class DueLocks {
   void Committed(const txn::TransactionId& id, runtime::Timestamp at);
   void End(Reader reader) { readers_.erase(reader); }
   void AddSnapshot(storage::KeyRange range, runtime::Timestamp at);
+  // The reader has just been told that its reads hold `through` a timestamp.
+  void DemandFloor(Reader reader, runtime::Timestamp through, const Leader& leader);
   // Returns the reader's open gap with the lowest floor.
   std::optional<Gap> LowestGap(Reader reader) const;
 

@@ -51,8 +51,8 @@ class FilterProgram final : public txn::RowProgram {
 // Draws the queries and values of one operation. Most of them lie near one key.
 class Variety {
  public:
-  Variety(WorkloadClient* client, const std::vector<Key>* keys)
-      : client_(*client), random_(*client->random), keys_(*keys) {
+  Variety(WorkloadClient* client, const std::vector<Key>* keys, const KeyRange* bounds)
+      : client_(*client), random_(*client->random), keys_(*keys), bounds_(*bounds) {
     MoveOn();
   }
 
@@ -73,9 +73,9 @@ class Variety {
     const size_t first = SomePlace();
     const size_t end =
         first + static_cast<size_t>(random_.Uniform(1, random_.Chance(0.2) ? 14 : 4));
-    txn::ScanQuery scan{.range = {keys_[first], end < keys_.size() ? keys_[end] : Key()},
+    txn::ScanQuery scan{.range = {keys_[first], end < keys_.size() ? keys_[end] : bounds_.end},
                         .backward = random_.Chance(0.5)};
-    if (first == 0 && random_.Chance(0.5)) scan.range.start.clear();
+    if (first == 0 && random_.Chance(0.5)) scan.range.start = bounds_.start;
     if (random_.Chance(0.6)) scan.rows_max = static_cast<size_t>(random_.Uniform(1, 3));
     if (random_.Chance(0.15)) scan.bytes_max = static_cast<size_t>(random_.Uniform(1, 40));
     return scan;
@@ -145,6 +145,7 @@ class Variety {
   WorkloadClient& client_;
   Random& random_;
   const std::vector<Key>& keys_;
+  const KeyRange& bounds_;
   int64_t focus_ = 0;
 };
 
@@ -334,12 +335,14 @@ Task<absl::Status> ReadVariedSnapshot(WorkloadClient* client, txn::ReadBound bou
 
 class VariedReadWorkload final : public TransactionWorkload {
  public:
-  VariedReadWorkload(TransactionJournal* journal, int shards)
-      : TransactionWorkload(journal, shards), keys_(VariedKeys(shards)) {}
+  VariedReadWorkload(TransactionJournal* journal, int shards, KeyRange bounds)
+      : TransactionWorkload(journal, shards),
+        keys_(VariedKeys(shards)),
+        bounds_(std::move(bounds)) {}
 
   Task<absl::Status> Prepare(WorkloadClient* client) override {
     std::map<Key, std::string> rows;
-    Variety variety(client, &keys_);
+    Variety variety(client, &keys_, &bounds_);
     for (const Key& key : keys_) {
       if (client->random->Chance(0.6)) rows[key] = variety.SomeValue();
     }
@@ -350,11 +353,11 @@ class VariedReadWorkload final : public TransactionWorkload {
     const auto first = std::ranges::lower_bound(keys_, key);
     if (first == keys_.end()) co_return;
     std::map<Key, std::string> rows;
-    rows[*first] = Variety(client, &keys_).SomeValue();
+    rows[*first] = Variety(client, &keys_, &bounds_).SomeValue();
     (co_await Write(client, std::move(rows))).IgnoreError();
   }
   Task<absl::Status> ReadAll(WorkloadClient* client) override {
-    return ReadVariedSnapshot(client, txn::ReadBound::Strong(), {{.scans = {txn::ScanQuery()}}});
+    return ReadVariedSnapshot(client, txn::ReadBound::Strong(), {{.scans = {{.range = bounds_}}}});
   }
   bool locks_ranges() const override { return true; }
 
@@ -368,6 +371,7 @@ class VariedReadWorkload final : public TransactionWorkload {
   Task<void> ListChanges(WorkloadClient* client, KeyRange range);
 
   const std::vector<Key> keys_;
+  const KeyRange bounds_;
 };
 
 Task<void> VariedReadWorkload::ListChanges(WorkloadClient* client, KeyRange range) {
@@ -375,7 +379,7 @@ Task<void> VariedReadWorkload::ListChanges(WorkloadClient* client, KeyRange rang
   const std::optional<runtime::Timestamp> last = journal().LastCommit();
   if (!last) co_return;
   const storage::VersionQuery query{
-      .ranges = {random.Chance(0.5) ? KeyRange() : std::move(range)},
+      .ranges = {random.Chance(0.5) ? KeyRange(bounds_) : std::move(range)},
       .after = *last - 1ns - random.Exponential(random.Chance(0.3) ? 2000ms : 200ms),
       .with_previous = true,
       .rows_max = static_cast<size_t>(random.Uniform(3, 100))};
@@ -392,7 +396,7 @@ Task<void> VariedReadWorkload::ListChanges(WorkloadClient* client, KeyRange rang
 
 Task<void> VariedReadWorkload::Act(WorkloadClient* client) {
   Random& random = *client->random;
-  Variety variety(client, &keys_);
+  Variety variety(client, &keys_, &bounds_);
   const double kind = random.Fraction();
   if (kind < 0.04) co_return co_await ListChanges(client, variety.SomeScan().range);
   if (kind < 0.25) {
@@ -410,9 +414,9 @@ Task<void> VariedReadWorkload::Act(WorkloadClient* client) {
 
 }  // namespace
 
-std::unique_ptr<TransactionWorkload> MakeVariedReadWorkload(TransactionJournal* journal,
-                                                            int shards) {
-  return std::make_unique<VariedReadWorkload>(journal, shards);
+std::unique_ptr<TransactionWorkload> MakeVariedReadWorkload(TransactionJournal* journal, int shards,
+                                                            KeyRange bounds) {
+  return std::make_unique<VariedReadWorkload>(journal, shards, std::move(bounds));
 }
 
 std::vector<Key> VariedKeys(int shards) {

@@ -21,8 +21,9 @@
 
 namespace workload {
 
-std::unique_ptr<TransactionWorkload> MakeVariedReadWorkload(TransactionJournal* journal,
-                                                            int shards);
+// No scan leaves `bounds`, which must have all its keys and no rows of others.
+std::unique_ptr<TransactionWorkload> MakeVariedReadWorkload(TransactionJournal* journal, int shards,
+                                                            KeyRange bounds = {});
 
 // Returns the workload's keys, in order.
 std::vector<Key> VariedKeys(int shards);
