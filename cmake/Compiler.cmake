@@ -77,9 +77,10 @@ if(ISOCHRON_SANITIZE)
 endif()
 if(ISOCHRON_FUZZ)
   # Counting coverage is slow, so a target that no fuzzer links sets the property ISOCHRON_UNFUZZED.
+  set(off -fno-sanitize-coverage=inline-8bit-counters,indirect-calls,trace-cmp,pc-table,stack-depth)
   target_compile_options(
     isochron_compile
-    INTERFACE $<$<NOT:$<BOOL:$<TARGET_PROPERTY:ISOCHRON_UNFUZZED>>>:-fsanitize=fuzzer-no-link>)
+    INTERFACE -fsanitize=fuzzer-no-link $<$<BOOL:$<TARGET_PROPERTY:ISOCHRON_UNFUZZED>>:${off}>)
 endif()
 
 # Warnings are errors in our own code; generated code is compiled without them.
