@@ -97,6 +97,9 @@ class Slow(ThreeNodes):
         past("SET isochron.read_timestamp = %s", written)
 
         def is_collected():
+            # The horizon stops soon after a shard's last write, which may be before `written`.
+            run(insert, 101, 120)
+            run("DELETE FROM kept WHERE id > 100")
             try:
                 return not past("SELECT count(*) FROM kept")
             except psycopg2.Error as error:
