@@ -12,6 +12,7 @@ from pathlib import Path
 from typing import Dict, Iterator, List
 
 import coroutines
+import definitions
 import floors
 import includes
 import order
@@ -87,6 +88,7 @@ def check_tree(root: Path) -> Iterator[Violation]:
         yield from floors.check_declared(source, floor_names, declared)
         yield from words.check_protocol_names(source, stated)
     yield from floors.check_circles(list(sources.values()))
+    yield from definitions.check_one_definition(sources.values())
     yield from includes.check_headers(sources)
     yield from includes.check_features(sources)
     yield from thresholds.check_thresholds(sources)

@@ -8,6 +8,7 @@ from pathlib import Path
 
 import check
 import coroutines
+import definitions
 import floors
 import includes
 import order
@@ -54,6 +55,22 @@ class ThresholdsTest(unittest.TestCase):
         options = "struct NewOptions {\n  size_t new_max = 8;\n};\n"
         self.assertEqual(["threshold"], self.found(options, "// gateway->new_max"))
         self.assertEqual([], self.found(options, "draw(&gateway->new_max, 1);"))
+
+
+class DefinitionsTest(unittest.TestCase):
+    DISK = "namespace paxos {\nclass Disk {\n};\n}  // namespace paxos\n"
+
+    def found(self, text):
+        return rules_of(definitions.check_one_definition(
+            [Source("paxos/disk.h", self.DISK), Source("tests/paxos/node.h", text)]))
+
+    def test_a_class_has_one_home(self):
+        for before in ("", "namespace txn {\nclass Shard;\n}\n", self.DISK.replace("paxos", "txn")):
+            self.assertEqual(["one-definition"], self.found(before + self.DISK))
+
+    def test_declarations_and_other_namespaces_are_no_second_home(self):
+        for old, new in (("paxos", "txn"), ("Disk {\n}", "Disk"), ("class", "namespace {\nclass")):
+            self.assertEqual([], self.found(self.DISK.replace(old, new)))
 
 
 class IncludesTest(unittest.TestCase):

@@ -7,16 +7,16 @@
 
 namespace paxos {
 
-Disk Disk::Founder(ReplicaId self, const Configuration& configuration) {
-  Disk disk;
+KernelDisk KernelDisk::Founder(ReplicaId self, const Configuration& configuration) {
+  KernelDisk disk;
   disk.hard_state.self = self;
   disk.hard_state.configuration = configuration;
   disk.machine.configuration = configuration;
   return disk;
 }
 
-Disk Disk::Joiner(ReplicaId self) {
-  Disk disk;
+KernelDisk KernelDisk::Joiner(ReplicaId self) {
+  KernelDisk disk;
   disk.hard_state.self = self;
   disk.machine.installed = false;
   return disk;

@@ -21,26 +21,26 @@ struct Machine {
   Slot configuration_slot;
 };
 
-struct Disk {
+struct KernelDisk {
   HardState hard_state;
   std::map<Slot, AcceptedEntry> log;
   Slot truncated_before = Slot(1);
   Machine machine;
 
   // The initial disk of a founding member, and of a member that joins later.
-  static Disk Founder(ReplicaId self, const Configuration& configuration);
-  static Disk Joiner(ReplicaId self);
+  static KernelDisk Founder(ReplicaId self, const Configuration& configuration);
+  static KernelDisk Joiner(ReplicaId self);
 };
 
 class KernelNode {
  public:
-  KernelNode(ReplicaOptions options, Disk disk) : options_(options), disk_(std::move(disk)) {}
+  KernelNode(ReplicaOptions options, KernelDisk disk) : options_(options), disk_(std::move(disk)) {}
 
   ReplicaId id() const { return options_.self; }
   bool up() const { return replica_.has_value(); }
   Replica& replica() { return *replica_; }
   const Replica& replica() const { return *replica_; }
-  const Disk& disk() const { return disk_; }
+  const KernelDisk& disk() const { return disk_; }
   const Machine& machine() const { return machine_; }
   const ReplicaOptions& options() const { return options_; }
 
@@ -73,7 +73,7 @@ class KernelNode {
 
  private:
   ReplicaOptions options_;
-  Disk disk_;
+  KernelDisk disk_;
   Machine machine_;
   std::optional<Replica> replica_;
   std::deque<Save> saves_;

@@ -141,7 +141,7 @@ void Story::Group(const Words& words) {
   const Configuration founders = Configuration::Initial(nodes);
   watchers_.emplace(founders, honest);
   for (const Member& member : founders.members()) {
-    AddActor(Disk::Founder(member.replica, founders));
+    AddActor(KernelDisk::Founder(member.replica, founders));
   }
 }
 
@@ -329,7 +329,7 @@ Story::Filter Story::ParseFilter(const Words& words) {
   return filter;
 }
 
-void Story::AddActor(Disk disk) {
+void Story::AddActor(KernelDisk disk) {
   ReplicaOptions options = options_;
   options.self = disk.hard_state.self;
   const ReplicaId id = options.self;
@@ -399,7 +399,7 @@ void Story::Settle(Actor& actor) {
     Say(node.id(), " applies slot ", chosen.slot, ": ", chosen.entry);
     if (chosen.entry.kind != EntryKind::kConfiguration) continue;
     for (const Member& member : chosen.entry.configuration->members()) {
-      AddActor(Disk::Joiner(member.replica));
+      AddActor(KernelDisk::Joiner(member.replica));
     }
   }
   if (const std::optional<Fetch> fetch = node.TakeFetch()) {

@@ -65,7 +65,7 @@ class Story {
   Actor& Named(const std::string& word);
   std::vector<Actor*> NamedOrAll(const Words& words, size_t from);
   static Filter ParseFilter(const Words& words);
-  void AddActor(Disk disk);
+  void AddActor(KernelDisk disk);
   Moment Now(Actor& actor);
   void DeliverAll(const Filter& filter);
   void Deliver(const Message& message);

@@ -70,7 +70,8 @@ Walk::Walk(uint64_t seed, WalkOptions options)
   for (const Member& member : founders.members()) {
     ReplicaOptions own = replica_options_;
     own.self = member.replica;
-    auto host = std::make_unique<Host>(KernelNode(own, Disk::Founder(member.replica, founders)));
+    auto host =
+        std::make_unique<Host>(KernelNode(own, KernelDisk::Founder(member.replica, founders)));
     ChangeClock(*host);
     Start(*host);
     hosts_.emplace(member.replica, std::move(host));
@@ -188,7 +189,7 @@ void Walk::Join(ReplicaId replica) {
   ReplicaOptions own = replica_options_;
   own.self = replica;
   Host& host =
-      *hosts_.emplace(replica, std::make_unique<Host>(KernelNode(own, Disk::Joiner(replica))))
+      *hosts_.emplace(replica, std::make_unique<Host>(KernelNode(own, KernelDisk::Joiner(replica))))
            .first->second;
   ChangeClock(host);
   Start(host);

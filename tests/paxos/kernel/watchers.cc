@@ -232,7 +232,7 @@ void KernelWatchers::CheckStall(const KernelNode& sender, const Accept& accept, 
 }
 
 void KernelWatchers::CheckDurable(const KernelNode& sender, const Message& message) {
-  const Disk& disk = sender.disk();
+  const KernelDisk& disk = sender.disk();
   const auto demand = [&](bool durable) {
     if (!durable) Violated("PX-DURABLE: not on the disk of its sender: ", message);
   };
