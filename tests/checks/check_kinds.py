@@ -32,6 +32,7 @@ class Kind:
     # Another preset, and its targets. \1 is the pattern's group, here and in `folders`.
     other_build: tuple[str, ...] = ()
     seconds: int = 60  # A guess, until the ledger knows.
+    uses_all_cores: bool = False  # Its seconds are CPU time, which the cores share.
     seeded: bool = False  # It gets ISOCHRON_SEED_OFFSET.
     skips_cases: bool = False  # Some of its cases never apply, so it passes without them.
     everywhere: bool = True  # If false, CMake lists it only on some machines.
@@ -45,8 +46,9 @@ def under_address_sanitizer(programs: str, folders: tuple[str, ...]) -> Kind:
 KINDS = [
     Kind(re.escape(WHOLE_RUN), (".",), pages=(".",), seconds=1300, skips_cases=True),
     Kind(r"planted\..*", (), seconds=20),  # kind_of() adds the folders of the patch.
-    Kind(r"house_rules\.tidy\..*", (".",), targets=("generated_headers", "own_code_only")),
-    Kind(r"house_rules\..*", (".",), targets=("generated_headers",)),
+    Kind(r"house_rules\.tidy\..*", (".",), targets=("generated_headers", "own_code_only"),
+         uses_all_cores=True),
+    Kind(r"house_rules\..*", (".",), targets=("generated_headers",), uses_all_cores=True),
     Kind(r"models\.(\w+)", (r"tests/models/\1.pml", "tests/models/check_test.py"),
          pages=("docs/internals",), seconds=20),
     Kind(r"fuzz\.(\w+)", (*NODE, "tests/fuzz"), other_build=("fuzz", r"\1"), seconds=65,
@@ -95,7 +97,8 @@ KINDS = [
 LOADS = {
     Load.COMPUTING: (r"(planted|house_rules|models|simulation)\.", r"\w+_test\.", r"demo\.rules",
                      r"sanitizer\.same_in_every_build", r"sanitizer\.address\.(paxos|txn|sql)"),
-    Load.WHOLE_MACHINE: (re.escape(WHOLE_RUN), r"(releases|systems|standbys_bench)\."),
+    Load.WHOLE_MACHINE: (re.escape(WHOLE_RUN), r"(releases|systems|standbys_bench)\.",
+                         r"demo\.lab_"),
 }
 
 

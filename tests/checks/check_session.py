@@ -121,15 +121,17 @@ class CheckSession:
                   f"{min(concerns(WHOLE_RUN, self.uncommitted))} is not committed.")
 
     def _fits(self, one: Standing) -> bool:
-        return time.monotonic() + one.seconds <= self.deadline
+        at_once = self.cores if kind_of(one.check).uses_all_cores else 1
+        return time.monotonic() + one.seconds / at_once <= self.deadline
 
     def _choose(self, waiting: list[Standing]) -> list[Standing]:
         chosen = []
         left = (self.deadline - time.monotonic()) * self.cores
         for one in waiting:
-            if self._fits(one) and one.seconds <= left:
+            cost = one.seconds * (self.cores if load_of(one.check) is Load.WHOLE_MACHINE else 1)
+            if self._fits(one) and cost <= left:
                 chosen.append(one)
-                left -= one.seconds
+                left -= cost
         return chosen
 
     def build(self, preset: str, *targets: str) -> None:

@@ -158,7 +158,7 @@ class PatchedBuild:
         own, common = self.reads(piece.unit)
         files = sorted(set().union(*(own[source] for source in piece.sources)))
         ours = [path for path in sorted(common) if path.startswith(f"{self.graph.root}/")]
-        key = (piece.unit.command, piece.sources,
+        key = (command_of(piece.unit), piece.sources,
                [self.digest(path) for path in (*files, *ours)],
                [(path, digest(copy)) for path, copy in sorted(copies.items())],
                [os.stat(path).st_mtime for path in sorted(common.difference(ours))])
