@@ -5,6 +5,7 @@
 #include <new>
 
 #include "absl/strings/str_cat.h"
+#include "runtime/base/recycled.h"
 #include "runtime/simulated/memory_scratch.h"
 #include "storage/store/guards/key_order.h"
 #include "storage/store/store.h"
@@ -237,13 +238,14 @@ TEST_F(CachedReads, AScanOfOneReplicaShowsItsStore) {
 
 TEST_F(CachedReads, ALockedReadByKeyAllocatesAtMostFiveTimes) {
   Read({.scans = {{.range = {"b100", "b150"}}}});
+  const uint64_t limit = runtime::kRecyclesMemory ? 5 : 6;  // A sanitizer's build recycles nothing.
   // The first transaction leaves the memory of its locks to the second.
   for (const bool counts : {false, true}) {
     Transaction* const transaction = Begin();
     ReadIn(transaction, {.keys = {"b100"}});
     for (int i = 101; i < 120; ++i) {
       const CostOfRead cost = ReadIn(transaction, {.keys = {absl::StrCat("b", i)}});
-      EXPECT_TRUE(!counts || cost.allocations <= 5) << cost.allocations << " for key " << i;
+      EXPECT_TRUE(!counts || cost.allocations <= limit) << cost.allocations << " for key " << i;
     }
     cluster.Begin(leader, transaction->Rollback());
     cluster.RunFor(10ms);
