@@ -33,6 +33,9 @@ absl::StatusOr<GrownLeaves> GrownLeaves::DecodeDirectory(std::string bytes) {
   grown.next_number = in.TakeVarint();
   for (size_t number = kFirstNumber; !in.at_end();) {
     number += in.TakeVarint();
+    const size_t lowest = grown.leaves.empty() ? kFirstNumber : grown.leaves.back().number + 1;
+    if (number < lowest || number >= grown.next_number)
+      return absl::DataLossError("the leaves in the directory of a vector index are out of order");
     grown.leaves.push_back({.number = number, .rows = in.TakeVarint()});
   }
   RETURN_IF_ERROR(in.Finish("the directory of a vector index"));
