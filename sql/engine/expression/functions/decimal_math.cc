@@ -29,10 +29,19 @@ absl::Status NumericOverflow() {
   return SqlError(sqlstate::kNumberOutOfRange, "value overflows numeric format");
 }
 
+// MPFR caches constants for each thread, and does not free them when the thread ends.
+struct MpfrCache {
+  MpfrCache() = default;
+  MpfrCache(const MpfrCache&) = delete;
+  MpfrCache& operator=(const MpfrCache&) = delete;
+  ~MpfrCache() { mpfr_free_cache2(MPFR_FREE_LOCAL_CACHE); }
+};
+
 // A binary floating-point number with the precision of `digits` decimal digits.
 class Float {
  public:
   Float(const std::string& text, size_t digits) {
+    thread_local MpfrCache cache;
     mpfr_init2(value_, static_cast<mpfr_prec_t>(digits * 10 / 3));
     mpfr_set_str(value_, text.c_str(), 10, MPFR_RNDN);
   }
