@@ -4,6 +4,7 @@ import json
 import re
 import tempfile
 import threading
+from collections.abc import Iterator
 from pathlib import Path
 from typing import NamedTuple
 
@@ -23,13 +24,29 @@ class Finding(NamedTuple):
 class Verdict(NamedTuple):
     caught: bool
     anomaly: str  # The one that was found, or else those that were expected.
-    remark: str  # The seeds until it was caught, the search, or what went wrong.
-    seconds: float = 0  # Of CPU time, without the pieces that all bugs share.
+    remark: str  # The seed or the search that caught it, or what went wrong.
+    seconds: float = 0  # The CPU time, without the pieces that all bugs share.
+    seed: int | None = None  # The seed that caught it, unless that is the first one.
 
 
 def seeds_of(bug: Bug) -> range:
     first, _, last = bug.fields["Seeds"].partition("-")
     return range(int(first), int(last or first) + 1)
+
+
+def attempts(bug: Bug, likely: int | None) -> Iterator[range]:
+    """The cheap ranges of seeds come first, and the whole range last."""
+    seeds = seeds_of(bug)
+    if likely is not None and likely in seeds:
+        yield range(likely, likely + 1)
+    if "Test" in bug.fields:
+        # A walk that cannot see the bug runs all given seeds before the next walk starts.
+        yield from (seeds[:count] for count in (3, 30) if 4 * count <= len(seeds))
+    yield seeds
+
+
+def anomaly_in(bug: Bug, sentence: str) -> str | None:
+    return next((one for one in bug.fields["Anomaly"].split(" or ") if one in sentence), None)
 
 
 def finding_of_test(done: Done) -> Finding | None:
@@ -62,36 +79,42 @@ class BugHunt:
             return test
         return str(self.graph.program("isochron"))
 
-    def judge(self, check: str, bug: Bug) -> Verdict:
+    def judge(self, check: str, bug: Bug, likely_seed: int | None) -> Verdict:
         program = self.program_of(check, bug)
         try:
             self.build.prepare(self.build.plan(bug, program))
             started = self.runner.cpu_seconds()
             with tempfile.TemporaryDirectory(dir=self.scratch) as scratch:
                 patched = self.build.make(bug, program, Path(scratch))
-                hunt = self._explore if check.endswith(SEARCH) else self._try_seeds
-                verdict = hunt(bug, patched, self.graph.folder / program)
+                unpatched = self.graph.folder / program
+                verdict = (self._explore(bug, patched, unpatched) if check.endswith(SEARCH)
+                           else self._try_seeds(bug, patched, unpatched, likely_seed))
         except NotBuilt as error:
             return Verdict(False, bug.fields["Anomaly"], str(error))
         return verdict._replace(seconds=self.runner.cpu_seconds() - started)
 
-    def _try_seeds(self, bug: Bug, patched: Path, unpatched: Path) -> Verdict:
+    def _try_seeds(self, bug: Bug, patched: Path, unpatched: Path, likely: int | None) -> Verdict:
         seeds, expected = seeds_of(bug), bug.fields["Anomaly"]
         find = self._run_test if "Test" in bug.fields else self._simulate
-        finding = find(bug, patched, seeds)
+        for tried in attempts(bug, likely):
+            finding = find(bug, patched, tried)
+            if finding and anomaly_in(bug, finding.sentence):
+                break
         if finding is None:
             return Verdict(False, expected, f"SURVIVED seeds {bug.fields['Seeds']}")
         seed, sentence = finding
-        anomaly = next((one for one in expected.split(" or ") if one in sentence), None)
+        anomaly = anomaly_in(bug, sentence)
         if anomaly is None:
             return Verdict(False, expected, f"caught as something else: {sentence}")
-        if find(bug, unpatched, seeds if seed is None else range(seed, seed + 1)):
+        if find(bug, unpatched, tried if seed is None else range(seed, seed + 1)):
             return Verdict(False, expected, f"it fails without the bug too (seed {seed or '?'})")
-        return Verdict(True, anomaly, "?" if seed is None else str(seed - seeds[0] + 1))
+        return Verdict(True, anomaly, "?" if seed is None else str(seed),
+                       seed=seed if seed in seeds[1:] else None)
 
     def _run_test(self, bug: Bug, program: Path, seeds: range) -> Finding | None:
         test = bug.fields["Test"]
-        command: list[str | Path] = [program, f"--gtest_filter={bug.fields.get('Cases', '*Walk*')}"]
+        command: list[str | Path] = [program, "--gtest_fail_fast",
+                                     f"--gtest_filter={bug.fields.get('Cases', '*Walk*')}"]
         if test.endswith(".py"):  # Only Debian's Python finds Debian's psycopg2.
             command = ["/usr/bin/python3", "-B", ROOT / test, program]
         environment = {"ISOCHRON_WALK_SEEDS": f"{seeds[0]}-{seeds[-1]}",

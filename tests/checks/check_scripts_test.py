@@ -209,6 +209,19 @@ SOURCES = {
     "lib/early.h": "inline int Early() { return 1000; }",
 }
 HOOK = "extern int hooks; static int hook = hooks += 100;"
+# This walk writes its seeds into a file, and only one seed sees the bug.
+RARE_MAIN = r"""#include <stdio.h>
+#include <stdlib.h>
+int One();
+int hooks;
+int main() {
+  const char* seeds = getenv("ISOCHRON_WALK_SEEDS");
+  fprintf(fopen("%s", "a"), "%%s ", seeds);
+  const char rare = '%d';
+  printf("seed %%c: sum 1112.\n", rare);
+  return One() != 1 && seeds[0] <= rare && rare <= seeds[2];
+}
+"""
 
 
 class PlantedBugs(Repository):
@@ -244,6 +257,17 @@ target_link_libraries(walk_test lib)
         "tests/planted/harmless.patch":
             patch("lib/one.cc", SOURCES["lib/one.cc"], "int One() { return +1; }", "sum"),
     }
+
+    def test_the_catching_seed_is_tried_first_and_then_all(self):
+        self.write("tests/planted/one.patch",
+                   self.files["tests/planted/one.patch"].replace("Seeds: 1", "Seeds: 1-9"))
+        for rare, tried in ((7, "1-9 7-7"), (7, "7-7 7-7"), (3, "7-7 1-9 3-3")):
+            self.write("main.cc", RARE_MAIN % (self.build / "tried", rare))
+            self.commit()
+            self.run_("scripts/planted", "--only", "one")
+            self.assertEqual((["caught", str(rare)], tried.split()), (
+                self.line("planted.one")[2:], (self.build / "tried").read_text().split()))
+            (self.build / "tried").unlink()
 
     def test_the_program_is_exactly_the_patched_one(self):
         head = self.commit()

@@ -200,7 +200,7 @@ class CheckSession:
         seed = next(seed for seed in (self.given_seed, one.line.failed_seed, self.seed)
                     if seed is not None)
         if bug := bug_of_check(one.check):
-            verdict = hunt.judge(one.check, bug)
+            verdict = hunt.judge(one.check, bug, one.line.catching_seed)
             return Result(one.check, PASSED if verdict.caught else FAILED, verdict.seconds, seed,
                           verdict.remark, verdict)
         computes = load_of(one.check) is Load.COMPUTING
@@ -244,7 +244,8 @@ class CheckSession:
         if result.state == PASSED:
             # Other seeds do not show that a failure is mended.
             unmended = kind_of(result.check).seeded and old.failed_seed not in (None, result.seed)
-            new = old if unmended else Line(self.history.head[:12], seconds)
+            caught = result.verdict.seed if result.verdict else None
+            new = old if unmended else Line(self.history.head[:12], seconds, catching_seed=caught)
         elif result.state == FAILED:
             new = replace(old, failed_seed=result.seed)
         elif result.state == STOPPED and seconds > (old.seconds or kind_of(result.check).seconds):

@@ -18,7 +18,7 @@ HEADING = """\
 # Each deep check, the commit on which it last passed, and its seconds. A check that has failed
 # since then keeps the seed of that run. scripts/check writes this file; see tests/checks/README.md.
 """
-LINE = re.compile(r"(\S+) (-|[0-9a-f]{7,40}) (-|\d+)(?: failed (\d+))?")
+LINE = re.compile(r"(\S+) (-|[0-9a-f]{7,40}) (-|\d+)(?: caught (\d+))?(?: failed (\d+))?")
 # Moving a file changes such lines, in that file and in others.
 FOLLOWS_A_MOVE = r"^#(include|(ifndef|define|endif) .*_H_$)"
 
@@ -37,19 +37,21 @@ class Line:
     commit: str | None = None
     seconds: int | None = None
     failed_seed: int | None = None
+    catching_seed: int | None = None  # A planted bug tries this seed first.
 
     def __str__(self) -> str:
         failed = "" if self.failed_seed is None else f" failed {self.failed_seed}"
-        return f"{self.commit or '-'} {self.seconds or '-'}{failed}"
+        caught = "" if self.catching_seed is None else f" caught {self.catching_seed}"
+        return f"{self.commit or '-'} {self.seconds or '-'}{caught}{failed}"
 
 
 def read_ledger() -> dict[str, Line]:
     lines = {}
     for number, text in enumerate((ROOT / LEDGER).read_text().splitlines(), 1):
         if found := LINE.fullmatch(text):
-            name, commit, seconds, seed = (None if one == "-" else one for one in found.groups())
-            lines[str(name)] = Line(commit, int(seconds) if seconds else None,
-                                    int(seed) if seed else None)
+            name, commit, *numbers = (None if one == "-" else one for one in found.groups())
+            seconds, caught, failed = (int(one) if one else None for one in numbers)
+            lines[str(name)] = Line(commit, seconds, failed, caught)
         elif text and not text.startswith("#"):
             raise Refused(f"line {number} of {LEDGER} is not 'NAME COMMIT SECONDS'.")
     return lines

@@ -49,8 +49,7 @@ def main() -> int:
 
     def report(result: Result) -> None:
         if len(session.results) == 1:
-            print_row("rule", "bug", "anomaly",
-                      "search" if flags.explorer else "seeds until caught")
+            print_row("rule", "bug", "anomaly", "search" if flags.explorer else "seed")
         if result.verdict and (bug := bug_of_check(result.check)):
             print_bug(bug, result.verdict.anomaly, result.verdict.remark)
 
