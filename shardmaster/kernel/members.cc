@@ -61,21 +61,24 @@ bool AwaitsSuccessor(const Ledger& ledger, size_t shard, const Seat& seat) {
          });
 }
 
-std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
-  if (AwaitsSuccessor(*ledger, shard, seat)) return std::nullopt;
-  if (IsJoint(*ledger, shard) && seat.member->voter && !seat.member->paired) return std::nullopt;
-  // A majority of the remaining voters must be alive, and one of these must have the rows.
+// A majority of the remaining voters must be alive, and one of these must have the rows.
+bool IsVital(const Ledger& ledger, size_t shard, const Seat& seat) {
   size_t voters = 0;
   size_t alive = 0;
   bool has_rows = false;
-  for (const Seat& other : ledger->seats(shard)) {
+  for (const Seat& other : ledger.seats(shard)) {
     if (!other.member->voter || other.node == seat.node) continue;
     ++voters;
-    if (!ledger->node(other.node).alive()) continue;
+    if (!ledger.node(other.node).alive()) continue;
     ++alive;
     has_rows |= other.member->has_rows();
   }
-  if (seat.member->voter && (alive <= voters / 2 || !has_rows)) return std::nullopt;
+  return seat.member->voter && (alive <= voters / 2 || !has_rows);
+}
+
+std::optional<Order> Remove(Ledger* ledger, size_t shard, const Seat& seat, std::string reason) {
+  if (AwaitsSuccessor(*ledger, shard, seat) || IsVital(*ledger, shard, seat)) return std::nullopt;
+  if (IsJoint(*ledger, shard) && seat.member->voter && !seat.member->paired) return std::nullopt;
   if (ledger->spare(shard) != &seat) {
     ledger->RemoveReplica(seat.node, ledger->Weight(shard, seat.member->role));
   }
@@ -109,7 +112,12 @@ std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner,
     return Remove(ledger, shard, learner, "its node stopped answering during the copy");
   }
   Order order = Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
-  if (replaced != nullptr && replaced->member->voter && ledger->picture().roles &&
+  // A pair of a witness and the last voter with rows could never be parted.
+  const bool keeps_rows = learner.member->has_rows() ||
+                          std::ranges::any_of(ledger->seats(shard), [replaced](const Seat& seat) {
+                            return &seat != replaced && seat.member->may_lead();
+                          });
+  if (replaced != nullptr && replaced->member->voter && keeps_rows && ledger->picture().roles &&
       ledger->shard(shard).configuration.voters() % 2 == 1) {
     order.replaced = replaced->member->replica;
   }
@@ -168,18 +176,31 @@ Ledger::Crowd CrowdAround(const Ledger& ledger, size_t shard, const Seat& seat, 
 // Picks the member to remove: a leaving one first, then one in the most crowded region and zone,
 // then the most loaded that is not at the shard's main client. On a tie the leader stays. Witnesses
 // go before voters, so that they remain a minority. In a joint configuration it is one of the pair.
-const Seat& FindSpare(const Ledger& ledger, size_t shard) {
+// With `among`, the voters of that quota come first.
+const Seat& FindSpare(const Ledger& ledger, size_t shard, const Quota* among = nullptr) {
   const auto rank = [&](const Seat& seat) {
     const Ledger::Node& node = ledger.node(seat.node);
     const bool leaving = ledger.Leaving(seat);
-    return std::tuple(seat.member->paired, !seat.copying, MayGo(ledger, shard, seat), seat.gone,
-                      leaving, !seat.member->has_rows(),
+    const bool is_among = among != nullptr && seat.quota == among && seat.member->voter;
+    return std::tuple(is_among, seat.member->paired, !seat.copying, MayGo(ledger, shard, seat),
+                      seat.gone, leaving, !seat.member->has_rows(),
                       leaving ? Ledger::Crowd() : CrowdAround(ledger, shard, seat, node.zone),
                       !ledger.demand().IsMainClient(shard, node.id), node.replicas,
                       node.id != ledger.shard(shard).leader, node.id);
   };
   const absl::Span<const Seat> seats = ledger.seats(shard);
   return *std::ranges::max_element(seats, {}, rank);
+}
+
+// Returns the voter whose vote the learner takes over, or null if it adds a vote.
+const Seat* FindReplaced(const Ledger& ledger, size_t shard, const Seat& learner) {
+  const Seat* const spare = ledger.spare(shard);
+  if (spare == nullptr) return nullptr;
+  if (spare->member->voter && (MayGo(ledger, shard, *spare) || spare->quota == learner.quota))
+    return spare;
+  // The spare belongs to another move. Without a pair, the learner's region would gain a vote.
+  const Seat& peer = FindSpare(ledger, shard, learner.quota);
+  return peer.quota == learner.quota && IsExtra(ledger, shard, peer) ? &peer : nullptr;
 }
 
 std::string WhySpare(const Ledger& ledger, size_t shard, const Seat& spare) {
@@ -247,6 +268,48 @@ std::optional<Order> FillQuota(Ledger* ledger, size_t shard) {
     if (!spot || IsFull(*ledger, shard)) continue;
     ledger->SetBusy(shard);
     return Add(ledger, shard, spot->node, quota.role, WhyShort(*ledger, shard, quota));
+  }
+  return std::nullopt;
+}
+
+// Returns a voter whose zone has a majority, although the placement is to survive a zone, or null.
+const Seat* FindInVitalZone(const Ledger& ledger, size_t shard) {
+  const Ledger::Wants& wants = ledger.wants(shard);
+  // Repairs and other moves come first.
+  const auto is_steady = [&](const Seat& seat) { return !seat.copying && !ledger.Leaving(seat); };
+  if (!wants.rules->placement || wants.rules->placement->survive < NamedPlacement::Survive::kZone ||
+      ledger.spare(shard) != nullptr || !std::ranges::all_of(ledger.seats(shard), is_steady)) {
+    return nullptr;
+  }
+  for (const Seat& seat : ledger.seats(shard)) {
+    if (seat.member->voter && !Lacks(ledger, shard, *seat.quota) &&
+        ledger.CrowdAt(shard, ledger.node(seat.node).zone).second > wants.votes / 2) {
+      return &seat;
+    }
+  }
+  return nullptr;
+}
+
+// Moves such a voter to an emptier zone. A read-only replica gives up its node for that.
+std::optional<Order> LeaveVitalZone(Ledger* ledger, size_t shard) {
+  const Seat* const voter = FindInVitalZone(*ledger, shard);
+  if (voter == nullptr) return std::nullopt;
+  const size_t zone = ledger->node(voter->node).zone;
+  const auto is_emptier = [&](size_t node) {
+    const size_t other = ledger->node(node).zone;
+    return ledger->node(node).takes() && voter->quota->zones[other] &&
+           ledger->CrowdAt(shard, other).second + 1 < ledger->CrowdAt(shard, zone).second;
+  };
+  const std::string why = "zone " + ledger->zone(zone).name + " has a majority of its votes";
+  const std::optional<Spot> spot = FindSpot(*ledger, shard, *voter->quota);
+  if (spot && is_emptier(spot->node) && !IsFull(*ledger, shard)) {
+    ledger->SetBusy(shard);
+    return Add(ledger, shard, spot->node, voter->member->role, why);
+  }
+  for (const Seat& seat : ledger->seats(shard)) {
+    if (seat.member->role != MemberRole::kReadOnly || !is_emptier(seat.node)) continue;
+    ledger->SetBusy(shard);
+    return Remove(ledger, shard, seat, why + ", and a voter needs the node");
   }
   return std::nullopt;
 }
@@ -368,19 +431,25 @@ const Seat* FindUnwanted(absl::Span<const Seat> seats, const Roles& target, Rank
 
 }  // namespace
 
+// A spare no longer weighs on its node, and it may have to stay for long. Those that cannot go now
+// are found first. Otherwise a move could see a node as light when it adds a replica there, see it
+// as heavy when it removes one, and so repeat itself for ever.
 void FindSpares(Ledger* ledger) {
-  for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
-    if (ledger->IsSettled(shard)) continue;
-    const Seat& spare = FindSpare(*ledger, shard);
-    if (ledger->seats(shard).size() > ledger->wants(shard).members || spare.member->paired ||
-        MayGo(*ledger, shard, spare)) {
-      ledger->SetSpare(shard, &spare);
+  for (const bool only_stuck : {true, false}) {
+    for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
+      if (ledger->spare(shard) != nullptr || ledger->IsSettled(shard)) continue;
+      const Seat& spare = FindSpare(*ledger, shard);
+      const bool may_go = spare.member->paired || MayGo(*ledger, shard, spare);
+      if (only_stuck && may_go && !IsVital(*ledger, shard, spare)) continue;
+      if (may_go || ledger->seats(shard).size() > ledger->wants(shard).members)
+        ledger->SetSpare(shard, &spare);
     }
   }
 }
 
 std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
   if (std::optional<Order> order = RemoveAbsent(ledger, shard)) return order;
+  if (std::optional<Order> order = LeaveVitalZone(ledger, shard); ledger->busy(shard)) return order;
   if (ledger->IsSettled(shard)) return std::nullopt;
   const Seat* const spare = ledger->spare(shard);
   if (!IsJoint(*ledger, shard)) {
@@ -388,8 +457,7 @@ std::optional<Order> RepairMembers(Ledger* ledger, size_t shard) {
     for (const Seat& seat : ledger->seats(shard)) {
       if (!seat.member->learner()) continue;
       ledger->SetBusy(shard);
-      const bool replaces = may_go || (spare != nullptr && spare->quota == seat.quota);
-      return EndCopy(ledger, shard, seat, replaces ? spare : nullptr);
+      return EndCopy(ledger, shard, seat, FindReplaced(*ledger, shard, seat));
     }
     if (std::optional<Order> order = FillQuota(ledger, shard); ledger->busy(shard)) return order;
     if (!may_go) return RemoveIrreplaceable(ledger, shard);

@@ -19,4 +19,4 @@ add_isochron_test(
     wants_test.cc
   LINK shardmaster runtime_simulated
   TIMEOUT 1800
-  SLICES LeadersWalkTest=1-30)
+  SLICES LeadersWalkTest=1-30 NamedPlacementWalkTest=1-1000)

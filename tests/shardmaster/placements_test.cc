@@ -428,7 +428,7 @@ std::string FindVitalRegion(const Picture& picture) {
 }
 
 TEST(NamedPlacementWalkTest, ShardsSurviveARegionWhileTheyMoveAndMerge) {
-  tests::WalkSeeds(20, [](uint64_t seed) -> std::string {
+  tests::WalkSeeds(2000, [](uint64_t seed) -> std::string {
     runtime::Random random(seed);
     const std::vector<std::string> regions = {"a", "b", "c"};
     const std::vector<PlacementRequest> requests = {
@@ -451,7 +451,7 @@ TEST(NamedPlacementWalkTest, ShardsSurviveARegionWhileTheyMoveAndMerge) {
 }
 
 TEST(NamedPlacementWalkTest, ShardsStayWithinTheirPlacementAndReachIt) {
-  tests::WalkSeeds(60, [](uint64_t seed) -> std::string {
+  tests::WalkSeeds(2000, [](uint64_t seed) -> std::string {
     runtime::Random random(seed);
     Picture picture = FoundedBy({NodeId(1)}, random.Uniform(2, 6));
     if (random.Chance(0.3)) picture.cuts = {KeyOf(1)};
