@@ -54,10 +54,10 @@ def finding_of_test(done: Done) -> Finding | None:
         return None
     seed = re.search(r"seed (\d+)", done.output)
     wrong = (re.search(r'Which is: "(.+)"|(CHECK failed.*)', done.output)
-             or re.search(r"(?m)^seed \d+: (.+)", done.output)
-             or re.search(r"(?m)^\[  FAILED  \] (\S+)", done.output))
-    return Finding(int(seed[1]) if seed else None,
-                   (wrong[1] or wrong[2]) if wrong else f"exit status {done.status}")
+             or re.search(r"(?m)^seed \d+: (.+)", done.output))
+    parts = re.findall(r"(?m)^\[  FAILED  \] ([^\s,]+)", done.output)[:1]
+    parts += [wrong[1] or wrong[2]] if wrong else []
+    return Finding(int(seed[1]) if seed else None, ": ".join(parts) or f"exit status {done.status}")
 
 
 class BugHunt:
