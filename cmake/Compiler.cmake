@@ -18,14 +18,12 @@ if(ISOCHRON_OPTIMISE_QUICKLY)
   # The first build is shorter if the compiler inlines less and vectorises nothing.
   set(ISOCHRON_HOT_OPTIONS -fno-vectorize -fno-slp-vectorize -mllvm=-inline-threshold=100
                            -mllvm=-inlinehint-threshold=150)
-elseif(ISOCHRON_SANITIZE)
-  # Instrumented code is several times as large. With the code generator of -O0, it compiles in
-  # half the time.
-  set(ISOCHRON_HOT_OPTIONS -O1 -mllvm=-fast-isel -mllvm=-optimize-regalloc=false
-                           -mllvm=-disable-cgp)
-  if(ISOCHRON_SANITIZE MATCHES address)
-    list(APPEND ISOCHRON_HOT_OPTIONS -mllvm=-inline-threshold=50 -mllvm=-inlinehint-threshold=75)
-  endif()
+elseif(ISOCHRON_SANITIZE MATCHES address)
+  # Instrumented code is several times as large. With less inlining and the code generator of -O0,
+  # it compiles in half the time. The thread sanitizer cannot have that generator: it would report
+  # the added calls of memset() in gRPC's inline functions.
+  set(ISOCHRON_HOT_OPTIONS -O1 -mllvm=-fast-isel -mllvm=-optimize-regalloc=false -mllvm=-disable-cgp
+                           -mllvm=-inline-threshold=50 -mllvm=-inlinehint-threshold=75)
 endif()
 
 find_library(JEMALLOC jemalloc REQUIRED)
