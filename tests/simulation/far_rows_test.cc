@@ -43,7 +43,8 @@ class FarRows : public testing::Test {
     Must("INSERT INTO directory VALUES (1, 'asia'), (2, 'eu'), (3, 'us'), (4, 'us'), (5, 'us')");
     Must("INSERT INTO people SELECT region, id, id || '@shop' FROM directory");
     Await("SELECT bool_and(met) FROM isochron.named_placements");
-    cluster_.universe().RunFor(5s);
+    // The master balances once it knows the loads. A move would add a round trip to a statement.
+    cluster_.universe().RunFor(30s);
   }
 
   void Must(const std::string& text) {
@@ -132,6 +133,8 @@ std::string RowInAmerica(int id) { return absl::StrCat(" WHERE region = 'us' AND
 std::string AddCent(int id) { return "UPDATE people SET cents = cents + 1" + RowInAmerica(id); }
 
 void FarRows::ExpectShortBlocks() {
+  // The blocks below run only once, so the client's node must know the schema and the leader.
+  EXPECT_EQ(Measure({"BEGIN", "SELECT cents FROM people" + RowInAmerica(5), "COMMIT"}), "0 in 1");
   const auto block = [this](const std::string& read) {
     return Measure({"BEGIN", read, AddCent(3), AddCent(4), "COMMIT"}, 1);
   };
