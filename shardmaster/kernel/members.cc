@@ -113,10 +113,11 @@ std::optional<Order> EndCopy(Ledger* ledger, size_t shard, const Seat& learner,
   }
   Order order = Make(*ledger, shard, Order::Kind::kPromote, learner, "it has been copied");
   // A pair of a witness and the last voter with rows could never be parted.
-  const bool keeps_rows = learner.member->has_rows() ||
-                          std::ranges::any_of(ledger->seats(shard), [replaced](const Seat& seat) {
-                            return &seat != replaced && seat.member->may_lead();
-                          });
+  const bool keeps_rows =
+      learner.member->has_rows() ||
+      std::ranges::any_of(ledger->seats(shard), [&](const Seat& seat) {
+        return &seat != replaced && seat.member->may_lead() && ledger->node(seat.node).alive();
+      });
   if (replaced != nullptr && replaced->member->voter && keeps_rows && ledger->picture().roles &&
       ledger->shard(shard).configuration.voters() % 2 == 1) {
     order.replaced = replaced->member->replica;
@@ -149,6 +150,12 @@ bool Lacks(const Ledger& ledger, size_t shard, const Quota& quota) {
   return ledger.CountIn(shard, quota) < quota.count;
 }
 
+bool LacksVotes(const Ledger& ledger, size_t shard) {
+  return std::ranges::any_of(ledger.wants(shard).quotas, [&](const Quota& quota) {
+    return quota.role != MemberRole::kReadOnly && Lacks(ledger, shard, quota);
+  });
+}
+
 // Whether the member's quota, if it has one, is filled without it.
 bool IsExtra(const Ledger& ledger, size_t shard, const Seat& seat) {
   if (seat.quota == nullptr) return true;
@@ -163,9 +170,7 @@ bool MayGo(const Ledger& ledger, size_t shard, const Seat& seat) {
   if (!IsExtra(ledger, shard, seat)) return false;
   if (seat.quota != nullptr && ledger.Leaving(seat))
     return ledger.shard(shard).configuration.voters() > wants.votes;
-  return std::ranges::none_of(wants.quotas, [&](const Quota& quota) {
-    return quota.role != MemberRole::kReadOnly && Lacks(ledger, shard, quota);
-  });
+  return !LacksVotes(ledger, shard);
 }
 
 // The votes around a member that is in `zone`. They do not matter to a read-only replica.
@@ -278,11 +283,12 @@ const Seat* FindInVitalZone(const Ledger& ledger, size_t shard) {
   // Repairs and other moves come first.
   const auto is_steady = [&](const Seat& seat) { return !seat.copying && !ledger.Leaving(seat); };
   if (!wants.rules->placement || wants.rules->placement->survive < NamedPlacement::Survive::kZone ||
-      ledger.spare(shard) != nullptr || !std::ranges::all_of(ledger.seats(shard), is_steady)) {
+      ledger.spare(shard) != nullptr || LacksVotes(ledger, shard) ||
+      !std::ranges::all_of(ledger.seats(shard), is_steady)) {
     return nullptr;
   }
   for (const Seat& seat : ledger.seats(shard)) {
-    if (seat.member->voter && !Lacks(ledger, shard, *seat.quota) &&
+    if (seat.member->voter &&
         ledger.CrowdAt(shard, ledger.node(seat.node).zone).second > wants.votes / 2) {
       return &seat;
     }
@@ -303,12 +309,17 @@ std::optional<Order> LeaveVitalZone(Ledger* ledger, size_t shard) {
   const std::string why = "zone " + ledger->zone(zone).name + " has a majority of its votes";
   const std::optional<Spot> spot = FindSpot(*ledger, shard, *voter->quota);
   if (spot && is_emptier(spot->node) && !IsFull(*ledger, shard)) {
+    if (ledger->IsSettled(shard)) return std::nullopt;  // LevelReplicas() moves it, after repairs.
     ledger->SetBusy(shard);
     return Add(ledger, shard, spot->node, voter->member->role, why);
   }
   for (const Seat& seat : ledger->seats(shard)) {
-    if (seat.member->role != MemberRole::kReadOnly || !is_emptier(seat.node)) continue;
+    if (seat.member->role != MemberRole::kReadOnly || !is_emptier(seat.node) ||
+        !ledger->MayCopy(shard, seat.node)) {
+      continue;
+    }
     ledger->SetBusy(shard);
+    ledger->AddReplica(shard, seat.node, voter->member->role);  // SH-PACE: it stands for the copy.
     return Remove(ledger, shard, seat, why + ", and a voter needs the node");
   }
   return std::nullopt;
