@@ -442,9 +442,9 @@ const Seat* FindUnwanted(absl::Span<const Seat> seats, const Roles& target, Rank
 
 }  // namespace
 
-// A spare no longer weighs on its node, and it may have to stay for long. Those that cannot go now
-// are found first. Otherwise a move could see a node as light when it adds a replica there, see it
-// as heavy when it removes one, and so repeat itself for ever.
+// A spare is the replica that a shard will remove next, and its node's load leaves it out. The
+// first pass finds the spares that cannot be removed yet, so that all moves see the same loads.
+// Otherwise the master could add a replica to a node and remove it again, for ever.
 void FindSpares(Ledger* ledger) {
   for (const bool only_stuck : {true, false}) {
     for (size_t shard = 0; shard < ledger->picture().shards.size(); ++shard) {
