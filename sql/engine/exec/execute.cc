@@ -150,8 +150,9 @@ class StatementCursor final : public Cursor {
     for (size_t i = statement_.changes.size(); i-- > 0;)
       CO_RETURN_IF_ERROR(co_await context_.kept->Of(statement_.changes[i], &context_).RunToEnd());
     // Constraints and referential actions see what the statement and its functions have written.
-    context_.has_several_writers |= context_.rows->has_read_point();
+    context_.has_several_writers |= context_.links.has_read_point();
     context_.rows = context_.writes;
+    context_.links.read_point = nullptr;
     if (constraints.empty()) co_return absl::OkStatus();
     co_return co_await constraints.Finish();
   }

@@ -27,6 +27,7 @@
 #include "sql/engine/exec/row_access.h"
 #include "sql/engine/exec/spill/batch_meter.h"
 #include "sql/engine/exec/spill/memory_budget.h"
+#include "sql/engine/exec/transaction_links.h"
 #include "sql/engine/expression/evaluate.h"
 #include "sql/engine/expression/evaluator.h"
 #include "sql/engine/plan/planned_statement.h"
@@ -123,6 +124,7 @@ struct ExecutionContext {
   // For writes and their checks. Its reads see all writes, whereas those of `rows` may be at a read
   // point. If it is null, Open() sets it to `rows`.
   RowAccess* writes = nullptr;
+  TransactionLinks links = {};
   bool has_several_writers = false;  // One part of the statement may change what another wrote.
   bool scans_by_column = false;      // Set it if the cluster allows feature::kColumnScans.
   std::optional<BatchRange> batch = {};
@@ -148,7 +150,7 @@ struct ExecutionContext {
 };
 
 // `statement` and `context` outlive the cursor. If the statement needs a read point,
-// `context->rows` must have one.
+// `context->rows` and `context->links` must have one.
 absl::StatusOr<std::unique_ptr<Cursor>> Open(const PlannedStatement& statement,
                                              ExecutionContext* context);
 // Opens a plan from PlanCopyFrom(): an INSERT that takes its rows from `source`.

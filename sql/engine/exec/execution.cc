@@ -42,6 +42,7 @@ bool Execution::Rewind() {
   if (!memory_.Rewind()) return false;
   ClearBuffer(&context_.parameters);
   context_.rows = context_.writes = nullptr;
+  context_.links = {};
   context_.session = nullptr;
   return true;
 }

@@ -192,7 +192,7 @@ class LockRowsCursor final : public Cursor {
     }
     if (seen.empty()) co_return absl::OkStatus();
     if (context_.rows->isolation() == Isolation::kRepeatableRead) {
-      co_return co_await context_.rows->LockUnchanged(KeysOf(seen), plan_.lock);
+      co_return (co_await context_.rows->LockUnchanged(KeysOf(seen), plan_.lock)).status();
     }
     CO_ASSIGN_OR_RETURN(txn::Values values, co_await context_.rows->Get(KeysOf(seen), plan_.lock));
     if (OnlyStrengthens()) co_return absl::OkStatus();
@@ -240,8 +240,9 @@ class LockRowsCursor final : public Cursor {
     const RowLock lock = plan_.lock == RowLock::kExistence ? RowLock::kShared : plan_.lock;
     // A row may move on while its lock is awaited.
     for (;;) {
-      CO_ASSIGN_OR_RETURN(const std::vector<size_t> advanced,
-                          co_await FollowTrails(context_.rows, part->table, trails));
+      CO_ASSIGN_OR_RETURN(
+          const std::vector<size_t> advanced,
+          co_await FollowTrails(VersionsIn(context_.links.marks), part->table, trails));
       std::vector<Seen> moved;  // Their positions are those in `trails`.
       for (const size_t i : advanced) {
         RowTrail& trail = (*trails)[i];
@@ -366,7 +367,7 @@ class UnchangedRowsCursor final : public Cursor {
 
  private:
   absl::StatusOr<bool> IsChanged(const Row& row) {
-    if (!context_.rows->has_read_point()) return false;
+    if (!context_.links.has_read_point()) return false;
     auto next = row.begin();
     for (size_t i = 0; i < codecs_.size(); ++i) {
       const Table& table = *plan_.tables[i];
@@ -374,7 +375,7 @@ class UnchangedRowsCursor final : public Cursor {
       const Row own(begin, next);
       if (IsMissingInOuterJoin(table, own)) continue;
       ASSIGN_OR_RETURN(const StoredRow stored, codecs_[i].Encode(own));
-      ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(stored.key));
+      ASSIGN_OR_RETURN(const bool written, context_.links.IsWrittenAfterReadPoint(stored.key));
       if (written) return true;
     }
     return false;

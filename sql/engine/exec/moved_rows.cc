@@ -11,7 +11,6 @@
 #include "runtime/base/status_macros.h"
 #include "storage/coding.h"
 #include "storage/key_encoding.h"
-#include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql {
 
@@ -57,7 +56,7 @@ absl::Status AddDeparture(const txn::Key& key, const storage::KeyVersion& versio
 }
 
 // Adds the keys to `known`, and returns the number of their departures since the snapshot.
-Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> keys,
+Task<absl::StatusOr<size_t>> ReadDepartures(VersionSource source, std::set<txn::Key> keys,
                                             std::map<txn::Key, Departures>* known) {
   storage::VersionQuery query{.ranges = {}, .after = Timestamp::Min()};
   for (const txn::Key& key : keys) {
@@ -65,7 +64,7 @@ Task<absl::StatusOr<size_t>> ReadDepartures(RowAccess* rows, std::set<txn::Key> 
     known->try_emplace(key);
   }
   size_t found = 0;
-  txn::VersionReader versions(rows, std::move(query));
+  txn::VersionReader versions(std::move(source), std::move(query));
   while (!versions.done() && found <= kDeparturesMax) {
     CO_ASSIGN_OR_RETURN(const std::vector<storage::KeyVersion> page, co_await versions.Next());
     for (const storage::KeyVersion& version : page) {
@@ -104,26 +103,26 @@ txn::KeyRange RowWithMarks(const txn::Key& key) {
 }
 
 void MoveMarker::BeginWrite(bool removes, bool adds) {
-  if (removes && (adds || !removing_)) departure_ = writes_->NextMarkNumber();
+  if (removes && (adds || !removing_)) departure_ = marks_->NextMarkNumber();
   removing_ = !adds;
 }
 
 absl::Status MoveMarker::NoteNewKey(const txn::Key& key) {
-  ASSIGN_OR_RETURN(const bool replaces, writes_->HasDeleted(key));
-  const uint64_t number = replaces ? writes_->NextMarkNumber() : 0;
+  ASSIGN_OR_RETURN(const bool replaces, marks_->HasDeleted(key));
+  const uint64_t number = replaces ? marks_->NextMarkNumber() : 0;
   return number != 0 ? writes_->Delete(MarkOf(key, number)) : absl::OkStatus();
 }
 
 absl::Status MoveMarker::NoteMove(const txn::Key& from, TableId table, const txn::Key& to) {
   if (departure_ == 0) return absl::OkStatus();
   txn::Key mark = MarkOf(from, departure_);
-  storage::AppendVarint(writes_->NextMarkNumber(), &mark);
+  storage::AppendVarint(marks_->NextMarkNumber(), &mark);
   storage::AppendVarint(table.value(), &mark);
   storage::AppendBytes(from.size() + to.size() <= kMarkedKeyBytesMax ? to : txn::Key(), &mark);
   return writes_->Delete(std::move(mark));
 }
 
-Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,
+Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(VersionSource source, const Table* table,
                                                        std::vector<RowTrail>* trails) {
   std::map<txn::Key, Departures> known;
   std::vector<bool> advanced(trails->size());
@@ -138,7 +137,7 @@ Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Ta
     }
     if (unknown.empty()) break;
     CO_ASSIGN_OR_RETURN(const size_t found,
-                        co_await ReadDepartures(rows, std::move(unknown), &known));
+                        co_await ReadDepartures(source, std::move(unknown), &known));
     departures += found;
     if (departures > kDeparturesMax) co_return RowHasMoved(*table);
   }

@@ -20,14 +20,16 @@
 #include "runtime/tasks/task.h"
 #include "sql/engine/catalog/objects/table.h"
 #include "sql/engine/exec/row_access.h"
+#include "sql/engine/exec/transaction_links.h"
+#include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql {
 
 // Writes the marks for one writer of a table.
 class MoveMarker {
  public:
-  // `writes` must outlive this object.
-  explicit MoveMarker(RowAccess* writes) : writes_(writes) {}
+  // The arguments must outlive this object.
+  MoveMarker(RowAccess* writes, const RowMarks* marks) : writes_(writes), marks_(marks) {}
 
   // Call it before each write of a set of changes, which may come in two passes.
   void BeginWrite(bool removes, bool adds);
@@ -39,6 +41,7 @@ class MoveMarker {
 
  private:
   RowAccess* writes_;
+  const RowMarks* marks_;
   uint64_t departure_ = 0;  // The number at which the rows of the set have left their keys.
   bool removing_ = false;   // The set is in its first pass.
 };
@@ -60,10 +63,18 @@ struct RowTrail {
   std::pair<runtime::Timestamp, uint64_t> since = {runtime::Timestamp::Min(), 0};
 };
 
+// Reads a page as RowMarks::ScanVersions() does.
+using VersionSource = txn::VersionReader::ReadPage;
+template <typename Source>
+VersionSource VersionsIn(Source* source) {
+  return [source](storage::VersionQuery query) { return source->ScanVersions(std::move(query)); };
+}
+
 // Follows each trail through the commits so far, and returns the positions of those that have
 // advanced to a key. It reads only the versions of the keys on the way, and takes no lock. `table`
 // is for the error RowHasMoved().
-runtime::Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(RowAccess* rows, const Table* table,
+runtime::Task<absl::StatusOr<std::vector<size_t>>> FollowTrails(VersionSource source,
+                                                                const Table* table,
                                                                 std::vector<RowTrail>* trails);
 
 // Returns the ABORTED with which a statement that cannot follow a row asks for a new snapshot.

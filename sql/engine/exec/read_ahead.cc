@@ -139,8 +139,7 @@ class ReadAhead::Request {
   static Task<absl::StatusOr<ScanPages>> Read(ExecutionContext* context, Source source,
                                               std::vector<txn::ScanQuery> queries,
                                               txn::RowProgramPtr program);
-  static Task<absl::StatusOr<txn::Values>> ReadKeys(ExecutionContext* context, Source source,
-                                                    std::vector<txn::Key> keys);
+  static ReadTask ReadKeys(ExecutionContext* context, Source source, std::vector<txn::Key> keys);
 
  private:
   // A read that has joined the request, and the place for its result.
@@ -222,9 +221,8 @@ Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Read(ExecutionContext* conte
   co_return pages;
 }
 
-Task<absl::StatusOr<txn::Values>> ReadAhead::Request::ReadKeys(ExecutionContext* context,
-                                                               Source source,
-                                                               std::vector<txn::Key> keys) {
+ReadTask ReadAhead::Request::ReadKeys(ExecutionContext* context, Source source,
+                                      std::vector<txn::Key> keys) {
   std::vector<txn::ScanQuery> queries;
   queries.reserve(keys.size());
   for (txn::Key& key : keys) queries.push_back({.range = {std::move(key), {}}, .rows_max = 0});
@@ -233,7 +231,7 @@ Task<absl::StatusOr<txn::Values>> ReadAhead::Request::ReadKeys(ExecutionContext*
   for (size_t i = 0; i < pages.size(); ++i) {
     if (!pages[i].rows.empty()) values[i] = std::move(pages[i].rows.front().value);
   }
-  co_return values;
+  co_return txn::ReadResult{.values = std::move(values)};
 }
 
 Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Send(std::vector<txn::ScanQuery> queries,
@@ -341,7 +339,8 @@ ReadAhead::~ReadAhead() = default;
 std::unique_ptr<ReadAhead> ReadAhead::OfPartitions(ExecutionContext* context, const Table* table,
                                                    const std::vector<const Table*>& partitions,
                                                    Rehearse rehearse) {
-  if (!context->reads_ahead || partitions.size() < 2 || !context->rows->AsksAtOnce(partitions))
+  if (!context->reads_ahead || partitions.size() < 2 ||
+      !context->rows->locator().AsksAtOnce(partitions))
     return nullptr;
   auto ahead = std::make_unique<ReadAhead>(context, std::move(rehearse));
   ahead->partitioned_ = table;
@@ -380,11 +379,10 @@ bool ReadAhead::MoveTo(size_t item, size_t end) {
   return end_ > item + 1 || kept_ != nullptr;
 }
 
-Task<absl::StatusOr<txn::Values>> ReadAhead::Get(ExecutionContext* context, Source source,
-                                                 std::vector<txn::Key> keys,
-                                                 txn::ColumnMask columns) {
+ReadTask ReadAhead::Get(ExecutionContext* context, Source source, std::vector<txn::Key> keys,
+                        txn::ColumnMask columns) {
   if ((context->ahead == nullptr && context->rehearsal == nullptr) || keys.empty())
-    return context->rows->GetColumns(std::move(keys), source.lock, {columns});
+    return context->rows->Read({.keys = std::move(keys), .lock = source.lock, .columns = columns});
   return Request::ReadKeys(context, source, std::move(keys));
 }
 

@@ -9,7 +9,7 @@
 //
 // Guarantees:  the items still run in order, and only these runs have results, errors and effects.
 //              A kept result equals a later read, because a statement sees neither its own writes
-//              nor those of its triggers and routines (RowAccess::has_read_point()).
+//              nor those of its triggers and routines (StatementReadPoint).
 //              A step whose items read nothing rehearses nothing.
 // Memory:      about kBatchBytes for each index that the items read.
 // Place:       a member of the step. It does nothing unless ExecutionContext::reads_ahead is set.
@@ -40,7 +40,7 @@ class ReadAhead {
   ReadAhead(ExecutionContext* context, Rehearse rehearse, RowLock lock = RowLock::kPlain);
   ~ReadAhead();
   // For a step that will certainly make a plain read of each of these partitions of `table`, which
-  // are its items. Returns null unless they are to be asked at once (RowAccess::AsksAtOnce()).
+  // are its items. Returns null unless they are to be asked at once (TableLocator::AsksAtOnce()).
   static std::unique_ptr<ReadAhead> OfPartitions(ExecutionContext* context, const Table* table,
                                                  const std::vector<const Table*>& partitions,
                                                  Rehearse rehearse);
@@ -69,9 +69,8 @@ class ReadAhead {
   };
   // These stand for the calls of `context->rows`, and serve the steps that are within Run().
   // Those lock whole rows, because a kept result may serve a read of other columns.
-  static runtime::Task<absl::StatusOr<txn::Values>> Get(ExecutionContext* context, Source source,
-                                                        std::vector<txn::Key> keys,
-                                                        txn::ColumnMask columns);
+  static ReadTask Get(ExecutionContext* context, Source source, std::vector<txn::Key> keys,
+                      txn::ColumnMask columns);
   static runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
       ExecutionContext* context, Source source, std::vector<txn::ScanQuery> queries,
       txn::RowProgramPtr program, txn::ColumnMask columns);

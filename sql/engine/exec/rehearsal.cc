@@ -50,12 +50,10 @@ class Rehearsal::StandIn final : public SessionFacts, public RowAccess {
   Task<absl::StatusOr<std::vector<Row>>> ReadView(const ViewRequest*) const override {
     co_return Stop();
   }
-  Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key>, RowLock) override {
-    co_return Stop();
+  ReadTask Read(RowRead read) override {
+    return read.is_basic() ? RefusedRead(Stop()) : ReadInSteps(std::move(read));
   }
-  Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery, RowLock) override { co_return Stop(); }
-  absl::Status Put(txn::Key, std::string) override { return Stop(); }
-  absl::Status Delete(txn::Key) override { return Stop(); }
+  absl::Status Write(RowWrite&& /*write*/) override { return Stop(); }
   absl::StatusOr<RowAddresses*> UseRowAddresses() const override { return Stop(); }
 
  private:
@@ -71,6 +69,7 @@ Rehearsal::Rehearsal(const ExecutionContext* real, ReadAhead::Request* request)
       subqueries_(&context_, real->subqueries) {
   context_.rows = stand_in_.get();
   context_.writes = stand_in_.get();
+  context_.links = {};
   context_.session = stand_in_.get();
   context_.figures = nullptr;
   context_.running = nullptr;

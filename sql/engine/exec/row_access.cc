@@ -23,40 +23,51 @@ bool IsNoWait(RowLock lock) {
          lock == RowLock::kDeleteNoWait;
 }
 
-// Returns one part of a read's result.
 template <typename T>
-Task<absl::StatusOr<T>> ReadPart(txn::Transaction* transaction, txn::ReadQuery query,
-                                 T txn::ReadResult::* part) {
-  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction->Read(std::move(query)));
-  co_return std::move(result.*part);
+Task<absl::StatusOr<T>> PartOfRead(ReadTask read, T txn::ReadResult::* part) {
+  absl::StatusOr<txn::ReadResult> result = co_await std::move(read);
+  if (!result.ok()) co_return std::move(result).status();
+  co_return std::move((*result).*part);
 }
 
-Task<absl::StatusOr<txn::ScanPage>> ReadPage(txn::Transaction* transaction, txn::ReadQuery query) {
-  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction->Read(std::move(query)));
+Task<absl::StatusOr<txn::ScanPage>> PageOfRead(ReadTask read) {
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await std::move(read));
   co_return std::move(result.pages.front());
 }
 
-Task<absl::StatusOr<std::vector<bool>>> LockFreeKeys(txn::Transaction* transaction,
-                                                     std::vector<txn::Key> keys,
-                                                     txn::LockMode mode) {
-  return ReadPart(transaction,
-                  {.keys = std::move(keys), .lock = mode, .at_conflict = txn::AtConflict::kSkip},
-                  &txn::ReadResult::locked);
+// These two are the reverse of the two above.
+template <typename T>
+ReadTask ReadOfPart(Task<absl::StatusOr<T>> read, T txn::ReadResult::* part) {
+  txn::ReadResult result;
+  CO_ASSIGN_OR_RETURN(result.*part, co_await std::move(read));
+  co_return result;
+}
+
+ReadTask ReadOfPage(Task<absl::StatusOr<txn::ScanPage>> read) {
+  txn::ReadResult result;
+  CO_ASSIGN_OR_RETURN(result.pages.emplace_back(), co_await std::move(read));
+  co_return result;
+}
+
+ReadTask LockFreeKeys(txn::Transaction* transaction, std::vector<txn::Key> keys,
+                      txn::LockMode mode) {
+  return transaction->Read(
+      {.keys = std::move(keys), .lock = mode, .at_conflict = txn::AtConflict::kSkip});
 }
 
 Task<absl::Status> LockAtOnce(txn::Transaction* transaction, std::vector<txn::Key> keys,
                               txn::LockMode mode) {
   if (keys.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const std::vector<bool> granted,
+  CO_ASSIGN_OR_RETURN(const txn::ReadResult granted,
                       co_await LockFreeKeys(transaction, std::move(keys), mode));
-  if (std::ranges::count(granted, false) == 0) co_return absl::OkStatus();
+  if (std::ranges::count(granted.locked, false) == 0) co_return absl::OkStatus();
   co_return SqlError(sqlstate::kLockNotAvailable, "could not obtain lock on row");
 }
 
-Task<absl::StatusOr<txn::Values>> GetAtOnce(txn::Transaction* transaction,
-                                            std::vector<txn::Key> keys, txn::LockMode mode) {
+ReadTask GetAtOnce(txn::Transaction* transaction, std::vector<txn::Key> keys, txn::LockMode mode) {
   CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, keys, mode));
-  co_return co_await transaction->Get(std::move(keys), mode);
+  txn::ReadQuery query{.keys = std::move(keys), .lock = mode};
+  co_return co_await transaction->Read(std::move(query));
 }
 
 // Locks the page's rows without waiting. The scan itself then adds the gaps between them.
@@ -77,8 +88,11 @@ bool AreOfDifferentTables(const std::vector<txn::ScanQuery>& queries) {
   });
 }
 
-absl::Status ReadOnlyError() {
-  return SqlError(sqlstate::kReadOnlyTransaction, "cannot write in a read-only transaction");
+// Reading a few small pages one by one costs less than the two round trips of reading at once.
+bool PaysToScanAtOnce(const RowRead& read) {
+  const auto is_large = [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; };
+  return (read.scans.size() > 2 && !AreOfDifferentTables(read.scans)) ||
+         (read.program != nullptr && std::ranges::any_of(read.scans, is_large));
 }
 
 Task<absl::Status> ScanInto(txn::ReadOnly* reads, txn::ScanQuery query, txn::RowProgramPtr program,
@@ -96,6 +110,26 @@ Task<absl::Status> ScanOrPostpone(const txn::ReadOnly* reads, Task<absl::Status>
   if (!std::exchange(*started, true) || reads->timestamp()) co_return co_await std::move(scan);
   later->push_back(std::move(scan));
   co_return absl::OkStatus();
+}
+
+ReadTask ScanConcurrently(txn::ReadOnly* reads, std::vector<txn::ScanQuery> queries,
+                          txn::RowProgramPtr program) {
+  std::vector<txn::ScanPage> pages(queries.size());
+  std::vector<Task<absl::Status>> scans;
+  scans.reserve(queries.size());
+  for (size_t i = 0; i < queries.size(); ++i)
+    scans.push_back(ScanInto(reads, std::move(queries[i]), program, &pages[i]));
+  while (!scans.empty()) {
+    bool started = false;
+    std::vector<Task<absl::Status>> later;
+    if (scans.size() > 1 && !reads->timestamp()) {
+      for (Task<absl::Status>& scan : scans)
+        scan = ScanOrPostpone(reads, std::move(scan), &started, &later);
+    }
+    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(scans)));
+    scans = std::move(later);
+  }
+  co_return txn::ReadResult{.pages = std::move(pages)};
 }
 
 }  // namespace
@@ -118,42 +152,53 @@ txn::LockMode ModeOf(RowLock lock) {
   }
 }
 
-Task<absl::StatusOr<storage::VersionPage>> RowAccess::ScanVersions(storage::VersionQuery) {
-  co_return storage::VersionPage();
+ReadTask RefusedRead(absl::Status error) { co_return error; }
+
+Task<absl::StatusOr<txn::Values>> RowAccess::Get(std::vector<txn::Key> keys, RowLock lock) {
+  return PartOfRead(Read({.keys = std::move(keys), .lock = lock}), &txn::ReadResult::values);
 }
 
-absl::Status RowAccess::PutAll(const txn::SortedRows& rows) {
-  return rows.ForEach([this](absl::string_view key, absl::string_view value) {
-    return Put(txn::Key(key), std::string(value));
-  });
-}
-
-Task<absl::Status> RowAccess::LockUnchanged(std::vector<txn::Key>, RowLock) {
-  co_return absl::OkStatus();
+Task<absl::StatusOr<txn::ScanPage>> RowAccess::Scan(txn::ScanQuery query, RowLock lock) {
+  RowRead read{.kind = RowRead::Kind::kScans, .lock = lock};
+  read.scans.push_back(std::move(query));
+  return PageOfRead(Read(std::move(read)));
 }
 
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> RowAccess::ScanEach(
     std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  std::vector<txn::ScanPage> pages;
-  for (txn::ScanQuery& query : queries) {
-    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), lock));
-    if (program != nullptr) CO_RETURN_IF_ERROR(txn::RunOnFetchedPage(*program, &page));
-    pages.push_back(std::move(page));
-  }
-  co_return pages;
-}
-
-Task<absl::StatusOr<std::vector<bool>>> RowAccess::LockExistence(std::vector<txn::Key> keys) {
-  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await Get(std::move(keys), RowLock::kShared));
-  std::vector<bool> exist;
-  for (const auto& value : values) exist.push_back(value.has_value());
-  co_return exist;
+  return PartOfRead(Read({.kind = RowRead::Kind::kScans,
+                          .scans = std::move(queries),
+                          .lock = lock,
+                          .program = std::move(program)}),
+                    &txn::ReadResult::pages);
 }
 
 Task<absl::StatusOr<std::vector<bool>>> RowAccess::TryLock(std::vector<txn::Key> keys,
                                                            RowLock lock) {
-  CO_ASSIGN_OR_RETURN(const txn::Values values, co_await Get(std::move(keys), lock));
-  co_return std::vector<bool>(values.size(), true);
+  return PartOfRead(Read({.kind = RowRead::Kind::kFreeKeys, .keys = std::move(keys), .lock = lock}),
+                    &txn::ReadResult::locked);
+}
+
+ReadTask RowAccess::ReadInSteps(RowRead read) {
+  txn::ReadResult result;
+  for (txn::ScanQuery& query : read.scans) {
+    CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await Scan(std::move(query), read.lock));
+    if (read.program != nullptr) CO_RETURN_IF_ERROR(txn::RunOnFetchedPage(*read.program, &page));
+    result.pages.push_back(std::move(page));
+  }
+  const bool grants_all = read.kind == RowRead::Kind::kFreeKeys;
+  if (grants_all || read.kind == RowRead::Kind::kExistence) {
+    const RowLock lock = grants_all ? read.lock : RowLock::kShared;
+    CO_ASSIGN_OR_RETURN(const txn::Values values, co_await Get(std::move(read.keys), lock));
+    for (const auto& value : values) result.locked.push_back(grants_all || value.has_value());
+  }
+  co_return result;
+}
+
+absl::Status RowAccess::PutEach(const txn::SortedRows& rows) {
+  return rows.ForEach([this](absl::string_view key, absl::string_view value) {
+    return Put(txn::Key(key), std::string(value));
+  });
 }
 
 txn::ReadQuery TransactionRows::QueryFor(RowLock lock) const {
@@ -165,87 +210,52 @@ txn::ReadQuery TransactionRows::QueryFor(RowLock lock) const {
           .may_lock_later = lock == RowLock::kForWrite};
 }
 
-Task<absl::StatusOr<txn::Values>> TransactionRows::GetColumns(std::vector<txn::Key> keys,
-                                                              RowLock lock, ColumnUse use) {
-  if (IsNoWait(lock)) return GetAtOnce(&transaction_, std::move(keys), ModeOf(lock));
-  txn::ReadQuery read = QueryFor(lock);
-  read.keys = std::move(keys);
-  read.columns = use.columns;
-  read.shown = use.shown;
-  return ReadPart(&transaction_, std::move(read), &txn::ReadResult::values);
-}
-
-Task<absl::StatusOr<txn::ScanPage>> TransactionRows::Scan(txn::ScanQuery query, RowLock lock) {
-  if (IsNoWait(lock)) return ScanAtOnce(&transaction_, std::move(query), ModeOf(lock));
-  txn::ReadQuery read = QueryFor(lock);
-  read.scans.push_back(std::move(query));
-  return ReadPage(&transaction_, std::move(read));
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> TransactionRows::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  if (queries.empty() || IsNoWait(lock))
-    return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
-  // Reading a few small pages one by one costs less than the two round trips of reading at once.
-  const bool large = std::ranges::any_of(
-      queries, [](const txn::ScanQuery& query) { return query.rows_max > kBatchRows; });
-  txn::ReadQuery read = QueryFor(lock);
-  read.at_once =
-      (queries.size() > 2 && !AreOfDifferentTables(queries)) || (program != nullptr && large);
-  read.scans = std::move(queries);
-  read.program = std::move(program);
-  return ReadPart(&transaction_, std::move(read), &txn::ReadResult::pages);
-}
-
-Task<absl::StatusOr<std::vector<bool>>> TransactionRows::LockExistence(std::vector<txn::Key> keys) {
-  return txn::LockExistence(&transaction_, std::move(keys), /*lock_is_optional=*/true);
-}
-
-Task<absl::StatusOr<std::vector<bool>>> TransactionRows::TryLock(std::vector<txn::Key> keys,
-                                                                 RowLock lock) {
-  return LockFreeKeys(&transaction_, std::move(keys), ModeOf(lock));
-}
-
-absl::Status TransactionRows::Put(txn::Key key, std::string value) {
-  return transaction_.Put(std::move(key), std::move(value));
-}
-
-absl::Status TransactionRows::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
-  return transaction_.Update(std::move(key), std::move(value), columns);
-}
-
-absl::Status TransactionRows::Delete(txn::Key key) { return transaction_.Delete(std::move(key)); }
-
-Task<absl::StatusOr<txn::Values>> SnapshotRows::Get(std::vector<txn::Key> keys, RowLock) {
-  return reads_.Get(std::move(keys));
-}
-
-Task<absl::StatusOr<txn::ScanPage>> SnapshotRows::Scan(txn::ScanQuery query, RowLock) {
-  return reads_.Scan(std::move(query));
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> SnapshotRows::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock, txn::RowProgramPtr program) {
-  std::vector<txn::ScanPage> pages(queries.size());
-  std::vector<Task<absl::Status>> scans;
-  scans.reserve(queries.size());
-  for (size_t i = 0; i < queries.size(); ++i)
-    scans.push_back(ScanInto(&reads_, std::move(queries[i]), program, &pages[i]));
-  while (!scans.empty()) {
-    bool started = false;
-    std::vector<Task<absl::Status>> later;
-    if (scans.size() > 1 && !reads_.timestamp()) {
-      for (Task<absl::Status>& scan : scans)
-        scan = ScanOrPostpone(&reads_, std::move(scan), &started, &later);
-    }
-    CO_RETURN_IF_ERROR(co_await txn::AllOrFirstError(std::move(scans)));
-    scans = std::move(later);
+ReadTask TransactionRows::Read(RowRead read) {
+  const txn::LockMode mode = ModeOf(read.lock);
+  txn::ReadQuery query = QueryFor(read.lock);
+  switch (read.kind) {
+    case RowRead::Kind::kKeys:
+      if (IsNoWait(read.lock)) return GetAtOnce(&transaction_, std::move(read.keys), mode);
+      query.keys = std::move(read.keys);
+      query.columns = read.columns;
+      query.shown = read.shown;
+      break;
+    case RowRead::Kind::kScans:
+      if (IsNoWait(read.lock) && read.is_basic())
+        return ReadOfPage(ScanAtOnce(&transaction_, std::move(read.scans.front()), mode));
+      if (IsNoWait(read.lock) || read.scans.empty()) return ReadInSteps(std::move(read));
+      query.at_once = PaysToScanAtOnce(read);
+      query.scans = std::move(read.scans);
+      query.program = std::move(read.program);
+      break;
+    case RowRead::Kind::kExistence:
+      return ReadOfPart(
+          txn::LockExistence(&transaction_, std::move(read.keys), /*lock_is_optional=*/true),
+          &txn::ReadResult::locked);
+    case RowRead::Kind::kFreeKeys:
+      return LockFreeKeys(&transaction_, std::move(read.keys), mode);
+    case RowRead::Kind::kUnchanged:
+      return ReadInSteps(std::move(read));
   }
-  co_return pages;
+  return transaction_.Read(std::move(query));
 }
 
-absl::Status SnapshotRows::Put(txn::Key, std::string) { return ReadOnlyError(); }
+absl::Status TransactionRows::Write(RowWrite&& write) {
+  if (write.rows != nullptr) return transaction_.PutAll(*write.rows);
+  if (write.deletes) return transaction_.Delete(std::move(write.key));
+  return transaction_.Update(std::move(write.key), std::move(write.value), write.columns);
+}
 
-absl::Status SnapshotRows::Delete(txn::Key) { return ReadOnlyError(); }
+ReadTask SnapshotRows::Read(RowRead read) {
+  if (read.kind == RowRead::Kind::kKeys)
+    return ReadOfPart(reads_.Get(std::move(read.keys)), &txn::ReadResult::values);
+  if (!read.wants_rows()) return ReadInSteps(std::move(read));
+  if (read.is_basic()) return ReadOfPage(reads_.Scan(std::move(read.scans.front())));
+  return ScanConcurrently(&reads_, std::move(read.scans), std::move(read.program));
+}
+
+absl::Status SnapshotRows::Write(RowWrite&& /*write*/) {
+  return SqlError(sqlstate::kReadOnlyTransaction, "cannot write in a read-only transaction");
+}
 
 }  // namespace sql

@@ -2,7 +2,6 @@
 
 #include "sql/engine/catalog/objects/table.h"
 #include "sql/engine/catalog/oids.h"
-#include "sql/engine/exec/row_access.h"
 #include "sql/engine/plan/trees/plan.h"
 
 namespace sql {
@@ -16,22 +15,21 @@ const Index* CountedIndexOf(const ScanPlan& scan) {
 
 }  // namespace
 
-void CountUse(RowAccess* rows, const Table& table, const Index* index, Use use, uint64_t amount) {
-  UsageTally* const tally = amount > 0 ? rows->usage() : nullptr;
-  if (tally == nullptr) return;
+void CountUse(UsageTally* tally, const Table& table, const Index* index, Use use, uint64_t amount) {
+  if (tally == nullptr || amount == 0) return;
   tally->relations[{OidOf(table), index != nullptr ? OidOf(table, *index) : 0}][use] += amount;
 }
 
-void CountScans(RowAccess* rows, const ScanPlan& scan, uint64_t scans) {
-  CountUse(rows, *scan.table, CountedIndexOf(scan), Use::kScans, scans);
+void CountScans(UsageTally* tally, const ScanPlan& scan, uint64_t scans) {
+  CountUse(tally, *scan.table, CountedIndexOf(scan), Use::kScans, scans);
 }
 
-void CountEntries(RowAccess* rows, const ScanPlan& scan, uint64_t entries) {
+void CountEntries(UsageTally* tally, const ScanPlan& scan, uint64_t entries) {
   const Index* const index = CountedIndexOf(scan);
-  CountUse(rows, *scan.table, index, Use::kEntriesRead, entries);
+  CountUse(tally, *scan.table, index, Use::kEntriesRead, entries);
   // The entries of the primary index are the rows. An inverted index counts the rows that it finds.
   if (index != nullptr && (index == &scan.table->primary() || index->inverted)) {
-    CountUse(rows, *scan.table, index, Use::kRowsFetched, entries);
+    CountUse(tally, *scan.table, index, Use::kRowsFetched, entries);
   }
 }
 

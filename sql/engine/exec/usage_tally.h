@@ -16,7 +16,6 @@
 
 namespace sql {
 
-class RowAccess;
 struct Index;
 struct ScanPlan;
 struct Table;
@@ -58,11 +57,11 @@ struct UsageTally {
       relations = {};
 };
 
-// These add to the tally of `rows`, if it has one. `index` is null for the table itself.
-void CountUse(RowAccess* rows, const Table& table, const Index* index, Use use, uint64_t amount);
+// These add to `tally`, unless it is null. `index` is null for the table itself.
+void CountUse(UsageTally* tally, const Table& table, const Index* index, Use use, uint64_t amount);
 // Counts for the scan's index, or for its table if the scan is sequential.
-void CountScans(RowAccess* rows, const ScanPlan& scan, uint64_t scans);
-void CountEntries(RowAccess* rows, const ScanPlan& scan, uint64_t entries);
+void CountScans(UsageTally* tally, const ScanPlan& scan, uint64_t scans);
+void CountEntries(UsageTally* tally, const ScanPlan& scan, uint64_t entries);
 
 }  // namespace sql
 

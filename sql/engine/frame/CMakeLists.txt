@@ -5,6 +5,7 @@ add_floor(
     builtin_calls.cc
     diagnosis.cc
     loop_access.cc
+    loop_links.cc
     forward_coding.cc
     forwarding.cc
     frame.cc

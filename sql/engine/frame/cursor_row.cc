@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,39 +34,20 @@ using runtime::Task;
 
 namespace {
 
-// Shows FollowTrails() the deletions and marks of a transaction as if they were one commit.
-class OwnDeletions final : public RowAccess {
- public:
-  explicit OwnDeletions(SqlTransaction* transaction) : transaction_(*transaction) {}
-
-  static runtime::Timestamp timestamp() { return runtime::Timestamp::Max(); }
-
-  Task<absl::StatusOr<storage::VersionPage>> ScanVersions(storage::VersionQuery query) override {
-    storage::VersionPage page;
-    for (const txn::KeyRange& range : query.ranges) {
-      txn::WriteReader writes(transaction_.writes(), range, /*backward=*/false);
-      for (; writes.valid(); writes.Next()) {
-        if (writes.deleted())
-          page.versions.push_back({.key = writes.key(), .timestamp = timestamp()});
-      }
-      CO_RETURN_IF_ERROR(writes.status());
+// Shows FollowTrails() the deletions and marks of a transaction as if they were the last commit.
+Task<absl::StatusOr<storage::VersionPage>> ScanOwnDeletions(const SqlTransaction* transaction,
+                                                            storage::VersionQuery query) {
+  storage::VersionPage page;
+  for (const txn::KeyRange& range : query.ranges) {
+    txn::WriteReader writes(transaction->writes(), range, /*backward=*/false);
+    for (; writes.valid(); writes.Next()) {
+      if (writes.deleted())
+        page.versions.push_back({.key = writes.key(), .timestamp = runtime::Timestamp::Max()});
     }
-    co_return page;
+    CO_RETURN_IF_ERROR(writes.status());
   }
-  Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override {
-    return transaction_.Get(std::move(keys), lock);
-  }
-  Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override {
-    return transaction_.Scan(std::move(query), lock);
-  }
-  absl::Status Put(txn::Key key, std::string value) override {
-    return transaction_.Put(std::move(key), std::move(value));
-  }
-  absl::Status Delete(txn::Key key) override { return transaction_.Delete(std::move(key)); }
-
- private:
-  SqlTransaction& transaction_;
-};
+  co_return page;
+}
 
 // `identity` has the values of the table's IdentifyingColumns().
 txn::Key KeyOfIdentity(const Catalog& catalog, const Table& table, const Row& identity) {
@@ -97,7 +79,7 @@ Task<absl::Status> FollowCommittedMoves(SqlTransaction* transaction, const Table
     std::vector<txn::Key> key = {trails->front().key};
     CO_RETURN_IF_ERROR((co_await transaction->Get(std::move(key), RowLock::kExclusive)).status());
     CO_ASSIGN_OR_RETURN(const std::vector<size_t> advanced,
-                        co_await FollowTrails(transaction, table, trails));
+                        co_await FollowTrails(VersionsIn(&transaction->reader()), table, trails));
     if (advanced.empty()) co_return absl::OkStatus();
   }
 }
@@ -106,9 +88,9 @@ Task<absl::Status> FollowCommittedMoves(SqlTransaction* transaction, const Table
 Task<absl::Status> FollowOwnMoves(SqlTransaction* transaction, const Table* table, uint64_t mark,
                                   std::vector<RowTrail>* trails) {
   if (!transaction->has_deletions() || transaction->writes() == nullptr) co_return absl::OkStatus();
-  trails->front().since = {OwnDeletions::timestamp(), mark};
-  OwnDeletions deletions(transaction);
-  const absl::Status followed = (co_await FollowTrails(&deletions, table, trails)).status();
+  trails->front().since = {runtime::Timestamp::Max(), mark};
+  const VersionSource deletions = std::bind_front(ScanOwnDeletions, transaction);
+  const absl::Status followed = (co_await FollowTrails(deletions, table, trails)).status();
   if (!absl::IsAborted(followed)) co_return followed;
   // A retry would meet the same error, so the statement fails at once.
   co_return SqlError(sqlstate::kLimitExceeded,

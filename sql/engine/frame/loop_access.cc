@@ -2,47 +2,27 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <set>
-#include <type_traits>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
-#include "runtime/levels/cluster_level.h"
 #include "runtime/tasks/interrupt.h"
 #include "runtime/tasks/pacer.h"
 #include "sql/engine/catalog/catalog.h"
 #include "sql/engine/catalog/key_space.h"
-#include "sql/engine/catalog/layout/local_reads.h"
 #include "sql/engine/exec/scan/batch_pass.h"
 #include "sql/engine/exec/step.h"
-#include "sql/engine/frame/features.h"
 #include "sql/engine/frame/frame.h"
-#include "sql/engine/frame/passing_rows.h"
-#include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/frame/transaction/route.h"
 #include "sql/engine/migration/build_keys.h"
 #include "txn/gateway/writes/sorted_rows.h"
-#include "txn/gateway/writes/write_reader.h"
 
 namespace sql {
 
 using runtime::Task;
 
 namespace {
-
-// A read that has failed before it began.
-struct RefusedRead {
-  template <typename T>
-  static Task<T> Return(absl::Status status) {
-    co_return status;
-  }
-  template <typename T>
-  operator Task<T>() && {  // NOLINT(google-explicit-constructor): it fits each read's result.
-    return Return<T>(std::move(error));
-  }
-
-  absl::Status error;
-};
 
 // Whether the actions of foreign keys lead from the statement's own tables to this one.
 bool IsReachedByActions(const Frame& frame, TableId id, std::set<TableId>* visited) {
@@ -63,19 +43,14 @@ txn::KeyRange RangeOfPage(const txn::ScanQuery& query, const txn::ScanPage& page
   return read;
 }
 
-template <typename T>
-Task<T> NoteWhenGranted(Task<T> read, std::vector<std::optional<txn::ScanQuery>> asked,
-                        txn::LockMode mode, uint64_t draws, LockMarks* marks) {
-  T result = co_await std::move(read);
+ReadTask NoteWhenGranted(ReadTask read, std::vector<std::optional<txn::ScanQuery>> asked,
+                         txn::LockMode mode, uint64_t draws, LockMarks* marks) {
+  absl::StatusOr<txn::ReadResult> result = co_await std::move(read);
   for (size_t i = 0; result.ok() && i < asked.size(); ++i) {
     const std::optional<txn::ScanQuery>& part = asked[i];
     if (!part.has_value()) continue;
-    txn::KeyRange locked = part->range;
-    if constexpr (std::is_same_v<T, absl::StatusOr<txn::ScanPage>>) {
-      locked = RangeOfPage(*part, *result);
-    } else if constexpr (std::is_same_v<T, absl::StatusOr<std::vector<txn::ScanPage>>>) {
-      locked = RangeOfPage(*part, (*result)[i]);
-    }
+    txn::KeyRange locked =
+        result->pages.empty() ? part->range : RangeOfPage(*part, result->pages[i]);
     if (!locked.empty()) marks->Note({std::move(locked), mode}, draws);
   }
   co_return result;
@@ -92,18 +67,13 @@ bool IsInVectorIndex(const Frame& frame, const txn::Key& key) {
 
 }  // namespace
 
-LoopRows::LoopRows(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
-    : frame_(*frame), rows_(transaction), read_point_(read_point) {
-  usage_.asks_shards =
-      frame_.session().database.world().level().Allows(runtime::feature::kScanOutputs);
-}
-
-LoopRows::~LoopRows() {
-  if (usage_.relations.empty()) return;
-  const runtime::OnLoop on_loop;
-  LoopShared& database = frame_.session().database;
-  database.usage().Add(frame_.session().scope.database(), usage_);
-  if (database.usage().IsCrowded()) database.usage().Prune(*database.catalogs().LastKnown());
+LoopRows::LoopRows(const Frame* frame, SqlTransaction* transaction, const TableLocator* locator,
+                   const txn::ReadPoint* read_point)
+    : RowAccess(transaction->isolation()),
+      frame_(*frame),
+      rows_(transaction),
+      read_point_(read_point) {
+  set_locator(locator);
 }
 
 LoopRows::Hold LoopRows::HoldOf(const txn::Key& key, RowLock lock) const {
@@ -127,22 +97,16 @@ void LoopRows::NoteFound(absl::string_view key, absl::string_view value, Hold ho
   inputs.NoteUntracedLock();
 }
 
-bool LoopRows::NotesCheckLocks(RowLock lock) const {
-  return lock != RowLock::kPlain && frame_.session().inputs.repeating() && rows_->takes_snapshots();
-}
-
-void LoopRows::NoteCheckLocks(absl::Span<const txn::Key> keys, RowLock lock) const {
-  // HoldOf() covers the rows that are locked exclusively.
-  if (!NotesCheckLocks(lock) || ModeOf(lock) >= txn::LockMode::kExclusive) return;
-  for (const txn::Key& key : keys)
-    frame_.session().inputs.NoteCheckLock({txn::PointRange(key), ModeOf(lock)});
-}
-
-void LoopRows::NoteCheckLocks(absl::Span<const txn::ScanQuery> queries, RowLock lock) const {
-  if (!NotesCheckLocks(lock)) return;
-  for (const txn::ScanQuery& query : queries) {
-    if (!query.range.empty()) frame_.session().inputs.NoteCheckLock({query.range, ModeOf(lock)});
+void LoopRows::NoteCheckLocks(const RowRead& read) const {
+  StepInputs& inputs = frame_.session().inputs;
+  if (read.lock == RowLock::kPlain || !inputs.repeating() || !rows_->takes_snapshots()) return;
+  const txn::LockMode mode = ModeOf(read.lock);
+  for (const txn::ScanQuery& query : read.scans) {
+    if (!query.range.empty()) inputs.NoteCheckLock({query.range, mode});
   }
+  // HoldOf() covers the rows that are locked exclusively.
+  if (mode >= txn::LockMode::kExclusive) return;
+  for (const txn::Key& key : read.keys) inputs.NoteCheckLock({txn::PointRange(key), mode});
 }
 
 // Only the checks of constraints read without a read point, and they promise no order.
@@ -156,31 +120,19 @@ bool LoopRows::IsExplicitLock(const txn::Key& key, RowLock lock) const {
          key.starts_with(IndexPrefix(table->id, table->primary().id));
 }
 
-LoopRows::Asked LoopRows::ExplicitParts(absl::Span<const txn::Key> keys, RowLock lock) const {
-  Asked asked;
-  for (size_t i = 0; i < keys.size(); ++i) {
-    if (!IsExplicitLock(keys[i], lock)) continue;
-    asked.resize(keys.size());
-    asked[i] = txn::ScanQuery{.range = txn::PointRange(keys[i])};
+ReadTask LoopRows::ReadAndNoteLocks(RowRead&& read) const {
+  // The parts of the read, in order, with nullopt where no locking clause asks for the lock.
+  std::vector<std::optional<txn::ScanQuery>> asked;
+  const bool of_keys = read.scans.empty();
+  const size_t parts = of_keys ? read.keys.size() : read.scans.size();
+  for (size_t i = 0; i < parts; ++i) {
+    if (!IsExplicitLock(of_keys ? read.keys[i] : read.scans[i].range.start, read.lock)) continue;
+    asked.resize(parts);
+    asked[i] = of_keys ? txn::ScanQuery{.range = txn::PointRange(read.keys[i])} : read.scans[i];
   }
-  return asked;
-}
-
-LoopRows::Asked LoopRows::ExplicitParts(absl::Span<const txn::ScanQuery> queries,
-                                        RowLock lock) const {
-  Asked asked;
-  for (size_t i = 0; i < queries.size(); ++i) {
-    if (!IsExplicitLock(queries[i].range.start, lock)) continue;
-    asked.resize(queries.size());
-    asked[i] = queries[i];
-  }
-  return asked;
-}
-
-template <typename T>
-Task<T> LoopRows::Noting(Task<T> read, Asked asked, RowLock lock) const {
-  if (asked.empty()) return read;
-  return NoteWhenGranted(std::move(read), std::move(asked), ModeOf(lock),
+  if (asked.empty()) return rows_->reader().Read(std::move(read));
+  const txn::LockMode mode = ModeOf(read.lock);
+  return NoteWhenGranted(rows_->reader().Read(std::move(read)), std::move(asked), mode,
                          frame_.session().inputs.draws(), &rows_->lock_marks());
 }
 
@@ -189,37 +141,27 @@ absl::Status LoopRows::CheckRoute(absl::Span<const txn::Key> keys, bool writes) 
   return route != nullptr ? route->NoteKeys(*rows_, keys, writes) : absl::OkStatus();
 }
 
-absl::Status LoopRows::CheckRoute(absl::Span<const txn::ScanQuery> queries) const {
+absl::Status LoopRows::CheckRoute(const RowRead& read) const {
   if (rows_->route() == nullptr) return absl::OkStatus();
-  std::vector<txn::Key> starts;
-  for (const txn::ScanQuery& query : queries) starts.push_back(query.range.start);
-  return CheckRoute(starts);
+  return read.scans.empty() ? CheckRoute(read.keys) : CheckRoute(StartsOf(read.scans));
 }
 
-// Like StayOnLoop(), at the read point.
-template <typename T>
-Task<T> LoopRows::Read(Task<T> read, Hold hold, std::vector<txn::Key> keys) {
+ReadTask LoopRows::Run(ReadTask read, Hold hold, std::vector<txn::Key> keys) {
   runtime::CancelScope scope(co_await runtime::CurrentCancelScope());
-  const bool hides_writes = has_read_point();
+  const bool hides_writes = read_point_ != nullptr && *read_point_ != nullptr;
   if (hides_writes) rows_->ReadAt(*read_point_);
-  T result = co_await runtime::Under(&scope, std::move(read));
+  absl::StatusOr<txn::ReadResult> result = co_await runtime::Under(&scope, std::move(read));
   if (hides_writes) rows_->ReadAt(nullptr);
   if (!result.ok()) co_return result;
-  if constexpr (std::is_same_v<T, absl::StatusOr<txn::Values>>) {
-    StepInputs& inputs = frame_.session().inputs;
-    for (size_t i = 0; i < result->size(); ++i) {
-      if (!(*result)[i].has_value()) continue;
-      NoteFound("", *(*result)[i], hold == Hold::kTheirKeys ? Hold::kNothing : hold);
-      if (hold == Hold::kTheirKeys) inputs.NoteLockedRow(std::move(keys[i]));
-    }
-  } else if constexpr (std::is_same_v<T, absl::StatusOr<txn::ScanPage>>) {
-    for (const txn::ScannedRow& row : result->rows) NoteFound(row.key, row.value, hold);
-  } else if constexpr (std::is_same_v<T, absl::StatusOr<std::vector<txn::ScanPage>>>) {
-    for (const txn::ScanPage& page : *result) {
-      if (!page.rows.empty() && IsInVectorIndex(frame_, page.rows.front().key)) continue;
-      for (const txn::ScannedRow& row : page.rows) {
-        if (!IsTally(row)) NoteFound(row.key, row.value, hold);
-      }
+  for (size_t i = 0; i < result->values.size(); ++i) {
+    if (!result->values[i].has_value()) continue;
+    NoteFound("", *result->values[i], hold == Hold::kTheirKeys ? Hold::kNothing : hold);
+    if (hold == Hold::kTheirKeys) frame_.session().inputs.NoteLockedRow(std::move(keys[i]));
+  }
+  for (const txn::ScanPage& page : result->pages) {
+    if (!page.rows.empty() && IsInVectorIndex(frame_, page.rows.front().key)) continue;
+    for (const txn::ScannedRow& row : page.rows) {
+      if (!IsTally(row)) NoteFound(row.key, row.value, hold);
     }
   }
   co_return result;
@@ -243,226 +185,63 @@ void LoopRows::CountPage(const txn::ScanQuery& query, const txn::ScanPage& page)
   }
 }
 
-Task<absl::StatusOr<txn::ScanPage>> LoopRows::MeasuredScan(txn::ScanQuery query, RowLock lock,
-                                                           Asked asked) {
+ReadTask LoopRows::MeasurePages(RowRead read) {
   runtime::ReturnToLoop();
-  CO_ASSIGN_OR_RETURN(txn::ScanPage page,
-                      co_await Read(Noting(rows_->Scan(query, lock), std::move(asked), lock)));
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await Run(ReadAndNoteLocks(RowRead(read))));
   const runtime::OnLoop on_loop;
   CountFigure(*measured_, &StepFigures::round_trips);
-  CountPage(query, page);
-  co_return page;
+  for (size_t i = 0; i < result.pages.size(); ++i) CountPage(read.scans[i], result.pages[i]);
+  co_return result;
 }
 
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::MeasuredScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program, Asked asked) {
-  runtime::ReturnToLoop();
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                      co_await Read(Noting(rows_->ScanEach(queries, lock, std::move(program)),
-                                           std::move(asked), lock)));
-  const runtime::OnLoop on_loop;
-  CountFigure(*measured_, &StepFigures::round_trips);
-  for (size_t i = 0; i < pages.size(); ++i) CountPage(queries[i], pages[i]);
-  co_return pages;
-}
-
-absl::StatusOr<bool> LoopRows::IsWrittenAfterReadPoint(const txn::Key& key) const {
-  const runtime::OnLoop on_loop;
-  if (!has_read_point() || rows_->writes() == nullptr) return false;
-  return txn::IsWrittenAfter(*rows_->writes(), key, *read_point_);
-}
-
-void LoopRows::DropReadPoint() {
-  const runtime::OnLoop on_loop;
-  if (read_point_ != nullptr) read_point_->reset();
-}
-
-Task<absl::StatusOr<txn::Values>> LoopRows::GetColumns(std::vector<txn::Key> keys, RowLock lock,
-                                                       ColumnUse use) {
-  const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
-  CountKeys(keys);
-  if (!keys.empty() && IsInVectorIndex(frame_, keys.front()))
-    return StayOnLoop(rows_->Get(std::move(keys), lock));
-  NoteCheckLocks(keys, lock);
-  Asked asked = ExplicitParts(keys, lock);
-  const Hold hold = keys.empty() ? Hold::kNothing : HoldOf(keys.front(), lock);
-  std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? keys : std::vector<txn::Key>();
+ReadTask LoopRows::ReadKeys(RowRead&& read) {
+  if (!read.keys.empty() && IsInVectorIndex(frame_, read.keys.front()))
+    return StayOnLoop(rows_->Read(std::move(read)));
+  NoteCheckLocks(read);
+  const Hold hold = read.keys.empty() ? Hold::kNothing : HoldOf(read.keys.front(), read.lock);
+  std::vector<txn::Key> listed = hold == Hold::kTheirKeys ? read.keys : std::vector<txn::Key>();
   // An explicit lock is held when its statement returns, and so is any lock at the weaker levels.
-  if (lock == RowLock::kExclusive && !frame_.has_locking_clause() &&
+  if (read.lock == RowLock::kExclusive && !frame_.has_locking_clause() &&
       isolation() == Isolation::kSerializable) {
-    lock = RowLock::kForWrite;
+    read.lock = RowLock::kForWrite;
     // The entries of a secondary index are locked whole, and must be certain.
-    if (use.columns != txn::kAllColumns) use.shown = shown_;
+    if (read.columns != txn::kAllColumns) read.shown = shown_;
   }
-  return Read(
-      Noting(rows_->reader().GetColumns(std::move(keys), lock, use), std::move(asked), lock), hold,
-      std::move(listed));
+  return Run(ReadAndNoteLocks(std::move(read)), hold, std::move(listed));
 }
 
-Task<absl::StatusOr<txn::ScanPage>> LoopRows::Scan(txn::ScanQuery query, RowLock lock) {
-  const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(absl::MakeConstSpan(&query, 1)); !routed.ok())
-    return RefusedRead{std::move(routed)};
-  NoteCheckLocks(absl::MakeConstSpan(&query, 1), lock);
-  Asked asked = ExplicitParts(absl::MakeConstSpan(&query, 1), lock);
-  const Hold hold = HoldOf(query.range.start, lock);
-  if (measured_ != nullptr) return MeasuredScan(std::move(query), lock, std::move(asked));
-  return Read(Noting(rows_->Scan(std::move(query), lock), std::move(asked), lock), hold);
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> LoopRows::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(queries); !routed.ok())
-    return RefusedRead{std::move(routed)};
-  if (!send_programs_) return RowAccess::ScanEach(std::move(queries), lock, std::move(program));
-  NoteCheckLocks(queries, lock);
-  Asked asked = ExplicitParts(queries, lock);
-  Hold hold = queries.empty() ? Hold::kNothing : HoldOf(queries.front().range.start, lock);
+ReadTask LoopRows::ReadPages(RowRead&& read) {
+  if (!send_programs_ && !read.is_basic()) return ReadInSteps(std::move(read));
+  NoteCheckLocks(read);
+  if (measured_ != nullptr) return MeasurePages(std::move(read));
+  Hold hold =
+      read.scans.empty() ? Hold::kNothing : HoldOf(read.scans.front().range.start, read.lock);
   // The output of a program does not name the rows.
-  if (program != nullptr && hold == Hold::kTheirKeys) hold = Hold::kUntracedLock;
-  if (measured_ != nullptr)
-    return MeasuredScanEach(std::move(queries), lock, std::move(program), std::move(asked));
-  return Read(
-      Noting(rows_->ScanEach(std::move(queries), lock, std::move(program)), std::move(asked), lock),
-      hold);
+  if (read.program != nullptr && hold == Hold::kTheirKeys) hold = Hold::kUntracedLock;
+  return Run(ReadAndNoteLocks(std::move(read)), hold);
 }
 
-std::vector<txn::KeyRange> LoopRows::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+ReadTask LoopRows::Read(RowRead read) {
   const runtime::OnLoop on_loop;
-  return rows_->CutAtShards(std::move(ranges));
+  if (absl::Status routed = CheckRoute(read); !routed.ok()) return RefusedRead(std::move(routed));
+  CountKeys(read.keys);
+  if (read.kind == RowRead::Kind::kKeys) return ReadKeys(std::move(read));
+  if (read.kind == RowRead::Kind::kScans) return ReadPages(std::move(read));
+  if (read.kind == RowRead::Kind::kUnchanged) return Run(ReadAndNoteLocks(std::move(read)));
+  if (read.kind == RowRead::Kind::kExistence) NoteCheckLocks(read);
+  return Run(rows_->Read(std::move(read)));
 }
 
-Task<absl::StatusOr<std::vector<bool>>> LoopRows::LockExistence(std::vector<txn::Key> keys) {
+absl::Status LoopRows::Write(RowWrite&& write) {
   const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
-  CountKeys(keys);
-  NoteCheckLocks(keys, RowLock::kExistence);
-  return Read(rows_->LockExistence(std::move(keys)));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> LoopRows::TryLock(std::vector<txn::Key> keys,
-                                                          RowLock lock) {
-  const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
-  CountKeys(keys);
-  return Read(rows_->TryLock(std::move(keys), lock));
-}
-
-Task<absl::Status> LoopRows::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
-  const runtime::OnLoop on_loop;
-  if (absl::Status routed = CheckRoute(keys); !routed.ok()) return RefusedRead{std::move(routed)};
-  CountKeys(keys);
-  Asked asked = ExplicitParts(keys, lock);
-  return Read(Noting(rows_->LockUnchanged(std::move(keys), lock), std::move(asked), lock));
-}
-
-Task<absl::StatusOr<storage::VersionPage>> LoopRows::ScanVersions(storage::VersionQuery query) {
-  const runtime::OnLoop on_loop;
-  return Read(rows_->ScanVersions(std::move(query)));
-}
-
-void LoopRows::Foresee(std::vector<txn::Lock>&& locks) {
-  const runtime::OnLoop on_loop;
-  rows_->Foresee(std::move(locks));
-}
-
-absl::Status LoopRows::Reach(TableId table) {
-  const runtime::OnLoop on_loop;
-  return rows_->Reach(table);
-}
-
-bool LoopRows::AsksAtOnce(const std::vector<const Table*>& partitions) const {
-  const runtime::OnLoop on_loop;
-  const Forwarder& forwarder = frame_.session().database.forwarder();
-  const Catalog& catalog = *frame_.stored_catalog();
-  // Update locks are taken in order, like exclusive ones. After a schema change of the transaction,
-  // the partitions may be read in different ways (TX-ALTERED).
-  if (!forwarder.active() || rows_->reader().reads_for_update() || catalog.is_draft()) return false;
-  bool distant = false;
-  for (const Table* partition : partitions) {
-    const Table* const table = catalog.FindTable(partition->id);
-    // A read that spans a table with local reads and others would lock it at its leader.
-    if (table == nullptr || HasLocalReads(catalog, table->id)) return false;
-    distant = distant || IsDistant(*table);
+  RETURN_IF_ERROR(runtime::CheckInterrupt());
+  if (write.rows != nullptr) {
+    const std::vector<txn::Key> ends = {write.key, txn::Key(write.rows->last_key())};
+    RETURN_IF_ERROR(CheckRoute(ends, /*writes=*/true));
+  } else {
+    RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&write.key, 1), /*writes=*/true));
   }
-  return distant;
-}
-
-bool LoopRows::IsDistant(const Table& table) const {
-  const runtime::OnLoop on_loop;
-  const Forwarder& forwarder = frame_.session().database.forwarder();
-  const Catalog& catalog = *frame_.stored_catalog();
-  const Table* const stored = catalog.FindTable(table.id);
-  // During a cut, a table that the region does not keep may have a replica or its last known leader
-  // here. It is out of reach all the same (SC-REGION).
-  if (stored != nullptr && !rows_->reader().CheckConnected().ok())
-    return !rows_->Reach(table.id).ok();
-  if (!forwarder.active() || stored == nullptr || HasLocalReads(catalog, table.id)) return false;
-  const Table& root = RootOf(catalog, *stored);
-  const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
-  return !leader || forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
-}
-
-uint64_t LoopRows::NextMarkNumber() {
-  const runtime::OnLoop on_loop;
-  const bool marks = frame_.session().database.world().level().Allows(runtime::feature::kRowMarks);
-  return marks ? rows_->TakeMarkNumber() : 0;
-}
-
-absl::StatusOr<bool> LoopRows::HasDeleted(const txn::Key& key) const {
-  const runtime::OnLoop on_loop;
-  if (MarksAllArrivals(frame_, key)) return true;
-  if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
-  ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*rows_->writes(), key));
-  return written.has_value() && !written->has_value();
-}
-
-bool LoopRows::MayHaveDeleted(const txn::SortedRows& rows) const {
-  const runtime::OnLoop on_loop;
-  const txn::KeyRange keys{txn::Key(rows.first_key()), storage::KeyAfter(rows.last_key())};
-  if (MarksAllArrivals(frame_, keys.start)) return true;
-  if (!rows_->has_deletions() || rows_->writes() == nullptr) return false;
-  const txn::WriteReader written(rows_->writes(), keys, /*backward=*/false);
-  return written.valid() || !written.status().ok();
-}
-
-void LoopRows::NoteInsertion(TableId table) {
-  const runtime::OnLoop on_loop;
-  if (!rows_->insertions().Has(table)) rows_->insertions().tables.push_back(table);
-}
-
-bool LoopRows::RecordsPassingRows(const Table& table) const {
-  const runtime::OnLoop on_loop;
-  return MayHavePassingRows(frame_, table);
-}
-
-absl::Status LoopRows::RecordIfWritten(const Table& table, const txn::Key& key) {
-  const runtime::OnLoop on_loop;
-  return sql::RecordIfWritten(frame_, table, key);
-}
-
-absl::Status LoopRows::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
-  const runtime::OnLoop on_loop;
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
-  RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
-  return rows_->reader().Update(std::move(key), std::move(value), columns);
-}
-
-absl::Status LoopRows::PutAll(const txn::SortedRows& rows) {
-  const runtime::OnLoop on_loop;
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
-  const std::vector<txn::Key> ends = {txn::Key(rows.first_key()), txn::Key(rows.last_key())};
-  RETURN_IF_ERROR(CheckRoute(ends, /*writes=*/true));
-  return rows_->reader().PutAll(rows);
-}
-
-absl::Status LoopRows::Delete(txn::Key key) {
-  const runtime::OnLoop on_loop;
-  RETURN_IF_ERROR(runtime::CheckInterrupt());
-  RETURN_IF_ERROR(CheckRoute(absl::MakeConstSpan(&key, 1), /*writes=*/true));
-  return rows_->Delete(std::move(key));
+  return rows_->Write(std::move(write));
 }
 
 }  // namespace sql

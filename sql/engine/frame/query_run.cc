@@ -359,6 +359,7 @@ absl::Status QueryRun::BeginExecution(const QueryOptions& options) {
   ExecutionContext& context = execution_->context();
   context.rows = &rows_;
   context.writes = &newest_rows_;
+  context.links = links_.ForPlan();
   context.session = &frame_;
   // Only a node with peers has measured a round trip.
   context.reads_ahead = database.world().network().round_trip() > runtime::Duration(0);

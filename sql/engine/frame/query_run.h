@@ -24,6 +24,7 @@
 #include "sql/engine/exec/open_partitions.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/loop_access.h"
+#include "sql/engine/frame/loop_links.h"
 #include "sql/engine/frame/shared/statement_cache.h"
 #include "sql/engine/frame/transaction/sql_transaction.h"
 #include "sql/engine/plan/estimates/table_sizes.h"
@@ -109,8 +110,9 @@ class QueryRun : public runtime::Recycled {
   PlannedPtr plan_;
   Row literals_;           // For a template, the parameters that its plan takes from the text.
   size_t plan_bytes_ = 0;  // The memory of the plans that this run has made.
-  LoopRows rows_{&frame_, &transaction_, &frame_.read_point_};
-  LoopRows newest_rows_{&frame_, &transaction_, /*read_point=*/nullptr};
+  LoopLinks links_{&frame_, &transaction_, &frame_.read_point_};
+  LoopRows rows_{&frame_, &transaction_, &links_, &frame_.read_point_};
+  LoopRows newest_rows_{&frame_, &transaction_, &links_, /*read_point=*/nullptr};
   std::weak_ptr<const TransitionTables> transition_tables_;
   std::vector<StepFigures> figures_;
   std::unique_ptr<Execution> execution_;

@@ -208,7 +208,7 @@ Task<absl::Status> CompareWithPeers(const Table* leaf, RowJobContext context, Ro
   for (const Index& index : leaf->indexes) {
     const std::vector<TableIndex> above = KeysAbove(*context.after, *leaf, index);
     if (above.empty()) continue;
-    CO_RETURN_IF_ERROR(rows->Reach(above.back().table->id));
+    CO_RETURN_IF_ERROR(rows->locator().Reach(above.back().table->id));
     const PeerComparison comparison{{leaf, &index}, PeersOf(*context.after, *leaf, index)};
     for (const TableIndex& peer : comparison.peers)
       CO_RETURN_IF_ERROR(CheckKeysAreCurrent(*peer.table, *peer.index));

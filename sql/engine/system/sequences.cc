@@ -78,7 +78,7 @@ absl::Status CheckSequenceInReach(const Frame& frame, const Table& sequence) {
   // Reach() makes the transaction depend on the definition, which a connected one must not.
   if (transaction == nullptr || transaction->reader().CheckConnected().ok())
     return absl::OkStatus();
-  return transaction->Reach(sequence.id);
+  return transaction->locator().Reach(sequence.id);
 }
 
 // A statement that draws a table's serial key is forwarded before it draws, if the counter and the

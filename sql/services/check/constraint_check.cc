@@ -142,10 +142,10 @@ Task<absl::Status> ConstraintCheck::TestReference(const BoundReference* referenc
     }
   }
   if (entries.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(const std::vector<bool> exist,
+  CO_ASSIGN_OR_RETURN(const txn::ReadResult found,
                       co_await subject_.snapshot->LockExistence(std::move(entries)));
   for (size_t i = 0; i < children.size(); ++i) {
-    if (!exist[i]) CO_RETURN_IF_ERROR(Report(orphan, *children[i]));
+    if (!found.locked[i]) CO_RETURN_IF_ERROR(Report(orphan, *children[i]));
   }
   co_return absl::OkStatus();
 }

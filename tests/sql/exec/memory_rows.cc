@@ -13,9 +13,7 @@
 
 namespace sql {
 
-using runtime::Task;
-
-Task<absl::StatusOr<txn::Values>> MemoryRows::Get(std::vector<txn::Key> keys, RowLock lock) {
+txn::Values MemoryRows::ReadKeys(const std::vector<txn::Key>& keys, RowLock lock) {
   ++counts_.gets;
   if (lock == RowLock::kExclusive) ++counts_.exclusive;
   txn::Values values;
@@ -27,10 +25,10 @@ Task<absl::StatusOr<txn::Values>> MemoryRows::Get(std::vector<txn::Key> keys, Ro
   size_t bytes = 0;
   for (const auto& value : values) bytes += value ? value->size() : 0;
   largest_get_ = std::max(largest_get_, bytes);
-  co_return values;
+  return values;
 }
 
-Task<absl::StatusOr<txn::ScanPage>> MemoryRows::Scan(txn::ScanQuery query, RowLock lock) {
+txn::ScanPage MemoryRows::ReadPage(txn::ScanQuery query, RowLock lock) {
   ++counts_.scans;
   if (lock == RowLock::kExclusive) ++counts_.exclusive;
   txn::KeyRange left = std::move(query.range);
@@ -45,23 +43,25 @@ Task<absl::StatusOr<txn::ScanPage>> MemoryRows::Scan(txn::ScanQuery query, RowLo
         query.backward ? row->first : storage::KeyAfter(row->first);
   }
   counts_.rows += page.rows.size();
-  co_return page;
+  return page;
 }
 
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> MemoryRows::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  if (program != nullptr) {
-    CO_ASSIGN_OR_RETURN(program, ScanProgram::Read(program->ToBytes()));
+ReadTask MemoryRows::Read(RowRead read) {
+  if (!read.wants_rows()) co_return co_await ReadInSteps(std::move(read));
+  txn::ReadResult result;
+  if (read.kind == RowRead::Kind::kKeys) result.values = ReadKeys(read.keys, read.lock);
+  txn::RowProgramPtr program;
+  if (read.program != nullptr) {
+    CO_ASSIGN_OR_RETURN(program, ScanProgram::Read(read.program->ToBytes()));
   }
-  pages_at_once_ = std::max(pages_at_once_, queries.size());
-  const bool backward = !queries.empty() && queries.front().backward;
-  CO_ASSIGN_OR_RETURN(auto pages, co_await RowAccess::ScanEach(std::move(queries), lock, nullptr));
-  for (txn::ScanPage& page : pages) {
+  pages_at_once_ = std::max(pages_at_once_, read.scans.size());
+  for (const txn::ScanQuery& query : read.scans) {
+    txn::ScanPage& page = result.pages.emplace_back(ReadPage(query, read.lock));
     if (program != nullptr)
-      page.rows = backward ? program->Run(page.rows) : RunOnBlocks(*program, page.rows);
+      page.rows = query.backward ? program->Run(page.rows) : RunOnBlocks(*program, page.rows);
     for (const txn::ScannedRow& row : page.rows) program_bytes_ += program ? row.value.size() : 0;
   }
-  co_return pages;
+  co_return result;
 }
 
 void MemoryRows::PutIntoBlocks(size_t block_rows) {
@@ -116,18 +116,16 @@ const MemoryRows::Stored* MemoryRows::LastIn(const txn::KeyRange& range) const {
   return range.Contains(row->first) ? &*row : nullptr;
 }
 
-absl::Status MemoryRows::Put(txn::Key key, std::string value) {
-  in_blocks_.erase(key);
+absl::Status MemoryRows::Write(RowWrite&& write) {
+  if (write.rows != nullptr) return PutEach(*write.rows);
   ++counts_.writes;
-  written_.insert(key);
-  rows_.insert_or_assign(std::move(key), std::move(value));
-  return absl::OkStatus();
-}
-
-absl::Status MemoryRows::Delete(txn::Key key) {
-  ++counts_.writes;
-  written_.insert(key);
-  rows_.erase(key);
+  written_.insert(write.key);
+  in_blocks_.erase(write.key);
+  if (write.deletes) {
+    rows_.erase(write.key);
+  } else {
+    rows_.insert_or_assign(std::move(write.key), std::move(write.value));
+  }
   return absl::OkStatus();
 }
 

@@ -13,14 +13,15 @@
 #include <vector>
 
 #include "sql/engine/exec/row_access.h"
+#include "sql/engine/exec/transaction_links.h"
 
 namespace sql {
 
-class MemoryRows final : public RowAccess {
+class MemoryRows final : public RowAccess, public StatementReadPoint {
  public:
   struct Counts {
-    size_t gets = 0;       // Calls of Get().
-    size_t scans = 0;      // Calls of Scan().
+    size_t gets = 0;       // Reads of keys.
+    size_t scans = 0;      // Pages read.
     size_t rows = 0;       // Rows returned.
     size_t exclusive = 0;  // Calls that asked for exclusive locks.
     size_t writes = 0;
@@ -28,13 +29,9 @@ class MemoryRows final : public RowAccess {
     friend bool operator==(const Counts&, const Counts&) = default;
   };
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  // Serializes and decodes the program before running it, as if it went to another node.
-  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
-  absl::Status Put(txn::Key key, std::string value) override;
-  absl::Status Delete(txn::Key key) override;
+  // Serializes and decodes a program before running it, as if it went to another node.
+  ReadTask Read(RowRead read) override;
+  absl::Status Write(RowWrite&& write) override;
 
   bool has_read_point() const override { return newest_ != nullptr; }
   absl::StatusOr<bool> IsWrittenAfterReadPoint(const txn::Key& key) const override {
@@ -60,13 +57,15 @@ class MemoryRows final : public RowAccess {
   // Returns the counts and resets them.
   Counts TakeCounts() { return std::exchange(counts_, {}); }
   // These return a figure and reset it: the output of programs, the largest number of pages that
-  // were requested at once, and the size of the largest result of Get().
+  // were requested at once, and the size of the largest read of keys.
   size_t TakeProgramBytes() { return std::exchange(program_bytes_, 0); }
   size_t TakePagesAtOnce() { return std::exchange(pages_at_once_, 0); }
   size_t TakeLargestGet() { return std::exchange(largest_get_, 0); }
 
  private:
   using Stored = std::map<txn::Key, std::string>::value_type;
+  txn::Values ReadKeys(const std::vector<txn::Key>& keys, RowLock lock);
+  txn::ScanPage ReadPage(txn::ScanQuery query, RowLock lock);
   // These return null if the range has no rows.
   const Stored* FirstIn(const txn::KeyRange& range) const;
   const Stored* LastIn(const txn::KeyRange& range) const;

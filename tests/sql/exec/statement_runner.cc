@@ -94,7 +94,10 @@ absl::StatusOr<std::vector<Row>> StatementRunner::Rows(const PlannedStatement& p
   std::optional<MemoryRows> earlier;
   const auto open = [&](ExecutionContext* context) {
     context->writes = &store_;
-    if (planned.needs_read_point) context->rows = &earlier.emplace(store_.AtReadPoint());
+    if (planned.needs_read_point) {
+      context->rows = &earlier.emplace(store_.AtReadPoint());
+      context->links.read_point = &*earlier;
+    }
     return Open(planned, context);
   };
   return RunCursor(open, std::move(parameters));

@@ -363,7 +363,7 @@ absl::Status LookupJoinCursor::AddLookups(size_t left, Source* source) {
 
 Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
   std::vector<txn::Key> keys = std::exchange(source->keys, {});
-  CountScans(context_.rows, source->scan, keys.size());
+  CountScans(context_.links.usage, source->scan, keys.size());
   CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await source->reader.Get(std::move(keys)));
   CO_RETURN_IF_ERROR(AddFound(*source, std::move(found)));
   if (source->reader.has_more()) CO_RETURN_IF_ERROR(co_await AddRemaining(source));
@@ -371,7 +371,7 @@ Task<absl::Status> LookupJoinCursor::LookUpPoints(Source* source) {
 }
 
 Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
-  CountScans(context_.rows, source->scan, source->ranges.size());
+  CountScans(context_.links.usage, source->scan, source->ranges.size());
   txn::UnreadRanges unread(std::exchange(source->ranges, {}));
   while (!unread.done()) {
     const size_t at_once = found_.spilled() ? kScansWhileSpilling : kScansAtOnce;
@@ -386,7 +386,7 @@ Task<absl::Status> LookupJoinCursor::LookUpRanges(Source* source) {
 // Reads each range, in growing pages, until it has a row. The ranges are equal or disjoint.
 Task<absl::Status> LookupJoinCursor::LookUpFirstRows(Source* source) {
   std::vector<txn::KeyRange> open = std::exchange(source->ranges, {});
-  CountScans(context_.rows, source->scan, open.size());
+  CountScans(context_.links.usage, source->scan, open.size());
   for (size_t page_rows = 1; !open.empty(); page_rows = std::min(8 * page_rows, kBatchRows)) {
     const std::vector<txn::KeyRange> all = std::exchange(open, {});
     for (size_t first = 0; first < all.size(); first += kScansAtOnce) {

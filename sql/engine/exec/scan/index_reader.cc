@@ -110,27 +110,37 @@ void IndexReader::Rewind() {
   has_scanned_ = false;
 }
 
-Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> keys) {
-  Found found;
-  std::vector<txn::Key> row_keys;
+ReadTask IndexReader::ReadEntries(std::vector<txn::Key> keys, std::vector<txn::Key>* kept) {
   if (const size_t count = entry_fetch_.keys(); keys.size() > count) {
     std::move(keys.begin() + static_cast<ptrdiff_t>(count), keys.end(),
               std::back_inserter(unread_keys_));
     keys.resize(count);
   }
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
-  std::vector<txn::Key> kept;
-  if (!omits_keys_ || decoder_.needs_keys()) kept = keys;
-  CO_ASSIGN_OR_RETURN(txn::Values values,
-                      co_await ReadAhead::Get(&context_, source, std::move(keys),
-                                              ColumnsLockedBy(plan_, *plan_.index, context_)));
-  entry_fetch_.Learn(values);
-  CountEntries(context_.rows, counted_, CountFound(values));
-  for (size_t i = 0; i < values.size(); ++i) {
-    if (!values[i]) continue;
+  if (!omits_keys_ || decoder_.needs_keys()) *kept = keys;
+  return ReadAhead::Get(&context_, source, std::move(keys),
+                        ColumnsLockedBy(plan_, *plan_.index, context_));
+}
+
+absl::Status IndexReader::AddEntries(std::vector<txn::Key>* kept, txn::Values* values, Found* found,
+                                     std::vector<txn::Key>* row_keys) {
+  entry_fetch_.Learn(*values);
+  CountEntries(context_.links.usage, counted_, CountFound(*values));
+  for (size_t i = 0; i < values->size(); ++i) {
+    std::optional<std::string>& value = (*values)[i];
+    if (!value) continue;
     CountFigure(context_, &StepFigures::read);
-    CO_RETURN_IF_ERROR(Add(kept.empty() ? nullptr : &kept[i], &*values[i], &found, &row_keys));
+    RETURN_IF_ERROR(Add(kept->empty() ? nullptr : &(*kept)[i], &*value, found, row_keys));
   }
+  return absl::OkStatus();
+}
+
+Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> keys) {
+  std::vector<txn::Key> kept;
+  CO_ASSIGN_OR_RETURN(txn::ReadResult read, co_await ReadEntries(std::move(keys), &kept));
+  Found found;
+  std::vector<txn::Key> row_keys;
+  CO_RETURN_IF_ERROR(AddEntries(&kept, &read.values, &found, &row_keys));
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
   co_return found;
 }
@@ -160,7 +170,7 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* un
       CO_RETURN_IF_ERROR(Add(&row.key, &row.value, &found, &row_keys));
     }
   }
-  CountEntries(context_.rows, counted_, entries);
+  CountEntries(context_.links.usage, counted_, entries);
   if (!covers_) CO_RETURN_IF_ERROR(co_await Follow(std::move(row_keys), &found));
   co_return found;
 }
@@ -204,11 +214,13 @@ Task<absl::Status> IndexReader::Follow(std::vector<txn::Key> row_keys, Found* fo
     const size_t end = std::min(row_keys.size(), begin + row_fetch_.keys());
     std::vector<txn::Key> keys(row_keys.begin() + static_cast<ptrdiff_t>(begin),
                                row_keys.begin() + static_cast<ptrdiff_t>(end));
-    CO_ASSIGN_OR_RETURN(txn::Values values,
+    CO_ASSIGN_OR_RETURN(txn::ReadResult read,
                         co_await ReadAhead::Get(&context_, source, std::move(keys),
                                                 ColumnsLockedBy(plan_, *source.index, context_)));
+    txn::Values& values = read.values;
     fetched += row_fetch_.Learn(values);
-    CountUse(context_.rows, *plan_.table, plan_.index, Use::kRowsFetched, CountFound(values));
+    CountUse(context_.links.usage, *plan_.table, plan_.index, Use::kRowsFetched,
+             CountFound(values));
     for (size_t i = begin; i < end; ++i) {
       std::optional<std::string>& value = values[i - begin];
       Row row;

@@ -49,6 +49,11 @@ class IndexReader {
   void Omit(const std::vector<size_t>& columns, bool appends_stored);
   // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);
+  // The two halves of Get() if covers(), for a caller that saves its coroutine frame. `kept` takes
+  // the keys from the first to the second. Only Get() itself needs `row_keys`.
+  ReadTask ReadEntries(std::vector<txn::Key> keys, std::vector<txn::Key>* kept);
+  absl::Status AddEntries(std::vector<txn::Key>* kept, txn::Values* values, Found* found,
+                          std::vector<txn::Key>* row_keys = nullptr);
 
   // Reads at most `rows_max` index entries from each of the first `ranges_max` unread ranges, and
   // advances their position.

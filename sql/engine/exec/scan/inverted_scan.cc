@@ -53,7 +53,7 @@ class InvertedCursor final : public Cursor {
       TermQuery query;
       CO_RETURN_IF_ERROR(Guarded([&] { return Begin(&query); }));
       CO_ASSIGN_OR_RETURN(const bool helps, co_await merge_->Start(std::move(query)));
-      CountScans(context_.rows, plan_, 1);
+      CountScans(context_.links.usage, plan_, 1);
       if (!helps) table_scan_ = OpenScan(table_plan_, &context_);
     }
     if (table_scan_ != nullptr) co_return co_await table_scan_->Next();

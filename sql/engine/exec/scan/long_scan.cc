@@ -32,8 +32,8 @@ class LongScanCursor final : public Cursor {
         decoder_(&codec_, plan->columns),
         shards_filter_(packing.has_filter),
         pages_(ReadInParallel(*plan, std::move(ranges),
-                              std::bind_front(ScanAndTally, context->rows, plan,
-                                              std::move(packing.program), context->running),
+                              std::bind_front(ScanAndTally, context->rows, context->links.usage,
+                                              plan, std::move(packing.program), context->running),
                               /*in_order=*/true, *context)) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -135,13 +135,14 @@ class LongScanCursor final : public Cursor {
 
 }  // namespace
 
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, const ScanPlan* plan,
+Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(RowAccess* rows, UsageTally* usage,
+                                                              const ScanPlan* plan,
                                                               txn::RowProgramPtr program,
                                                               StepFigures* figures,
                                                               std::vector<txn::ScanQuery> queries) {
   CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
                       co_await rows->ScanEach(std::move(queries), plan->lock, std::move(program)));
-  for (txn::ScanPage& page : pages) CountEntries(rows, *plan, TakeTallies(&page.rows, figures));
+  for (txn::ScanPage& page : pages) CountEntries(usage, *plan, TakeTallies(&page.rows, figures));
   co_return pages;
 }
 
@@ -154,7 +155,7 @@ txn::RangeReader ReadInParallel(const ScanPlan& plan, std::vector<txn::KeyRange>
   const bool backward = in_order && plan.backward;
   if (backward) std::ranges::reverse(ranges);
   std::vector<txn::ScanQuery> queries;
-  for (txn::KeyRange& range : context.rows->CutAtShards(std::move(ranges))) {
+  for (txn::KeyRange& range : context.rows->locator().CutAtShards(std::move(ranges))) {
     queries.push_back({std::move(range), backward, (in_order ? 4 : 1) * kBatchRows});
     queries.back().columns = ColumnsLockedBy(plan, *plan.index, context) | also_locked;
   }

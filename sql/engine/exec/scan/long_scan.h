@@ -22,8 +22,8 @@ CursorPtr OpenLongScan(const ScanPlan& plan, std::vector<txn::KeyRange> ranges, 
 
 // Runs a program over one page of each query, and counts what it has read. `figures` may be null.
 runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanAndTally(
-    RowAccess* rows, const ScanPlan* plan, txn::RowProgramPtr program, StepFigures* figures,
-    std::vector<txn::ScanQuery> queries);
+    RowAccess* rows, UsageTally* usage, const ScanPlan* plan, txn::RowProgramPtr program,
+    StepFigures* figures, std::vector<txn::ScanQuery> queries);
 
 // Reads the ranges with `read`, several pages at a time, from a small first page on. `ranges` are
 // disjoint. They are in the plan's order if `in_order`, and else ascend. `also_locked` are the

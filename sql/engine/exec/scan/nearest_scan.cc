@@ -98,7 +98,7 @@ class NearestScanCursor final : public Cursor {
   };
 
   void Begin() {
-    CountScans(context_.rows, plan_, 1);
+    CountScans(context_.links.usage, plan_, 1);
     const Datum& count = context_.variables[plan_.nearest->count];
     if (!count.is_null() && context_.session->Setting("enable_indexscan") != "off")
       target_ = VectorTarget::Of(&index_, context_.variables[plan_.nearest->target]);

@@ -244,7 +244,7 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     std::vector<size_t> distant;
     for (const size_t leaf : std::exchange(*leaves, {})) {
       const Table& table = *plan_.partitions->tree().leaves()[leaf].table;
-      (context_.rows->IsDistant(table) ? distant : *leaves).push_back(leaf);
+      (context_.rows->locator().IsDistant(table) ? distant : *leaves).push_back(leaf);
     }
     leaves->insert(leaves->end(), distant.begin(), distant.end());
     return distant.size();

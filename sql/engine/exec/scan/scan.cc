@@ -41,6 +41,13 @@ class ScanCursor final : public Cursor {
       Batch batch;
       if (reader_.has_more() || next_point_ == points_.size()) {
         CO_ASSIGN_OR_RETURN(batch, co_await Read());
+      } else if (reader_.covers()) {
+        std::vector<txn::Key> keys;
+        CO_ASSIGN_OR_RETURN(txn::ReadResult read,
+                            co_await reader_.ReadEntries(TakePoints(), &keys));
+        IndexReader::Found found;
+        CO_RETURN_IF_ERROR(reader_.AddEntries(&keys, &read.values, &found));
+        batch = std::move(found.rows);
       } else {
         CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(TakePoints()));
         batch = std::move(found.rows);
@@ -168,7 +175,7 @@ absl::Status ScanCursor::Begin() {
       points_.erase(std::unique(points_.begin(), points_.end()), points_.end());
       if (plan_.backward) std::reverse(points_.begin(), points_.end());
     }
-    CountScans(context_.rows, plan_, points_.size());
+    CountScans(context_.links.usage, plan_, points_.size());
     return absl::OkStatus();
   }
   RETURN_IF_ERROR(reader_.spans().AddRanges(in, &ranges));
@@ -178,7 +185,7 @@ absl::Status ScanCursor::Begin() {
     if (plan_.backward) std::reverse(ranges.begin(), ranges.end());
     PrepareReadAhead();
   }
-  CountScans(context_.rows, plan_, ranges.size());
+  CountScans(context_.links.usage, plan_, ranges.size());
   ranges_ = txn::UnreadRanges(std::move(ranges));
   return absl::OkStatus();
 }

@@ -251,7 +251,7 @@ void SetFilter(const ExpressionPtr& filter, PassRules* rules) {
 }
 
 bool WantsTallies(const ExecutionContext& context) {
-  const UsageTally* const usage = context.rows != nullptr ? context.rows->usage() : nullptr;
+  const UsageTally* const usage = context.links.usage;
   return context.figures != nullptr || (usage != nullptr && usage->asks_shards);
 }
 

@@ -83,7 +83,7 @@ absl::StatusOr<std::vector<txn::KeyRange>> ScanSums::RangesOf(const ScanPlan& sc
   std::vector<txn::KeyRange> ranges;
   RETURN_IF_ERROR(KeySpans(&scan, &codec).AddRanges(On(&context_, nullptr), &ranges));
   Unite(&ranges);
-  CountScans(context_.rows, scan, ranges.size());
+  CountScans(context_.links.usage, scan, ranges.size());
   return ranges;
 }
 
@@ -120,7 +120,8 @@ void ScanSums::PrepareForRows() {
 Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanSums::ReadPages(
     std::vector<txn::ScanQuery> queries) {
   if (!has_overflowed_ && (unsummed_rows_left_ == 0 || rows_are_wide_)) {
-    auto summed = ScanAndTally(context_.rows, work_.scan, sums_program_, context_.running, queries);
+    auto summed = ScanAndTally(context_.rows, context_.links.usage, work_.scan, sums_program_,
+                               context_.running, queries);
     CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages, co_await std::move(summed));
     const auto overflows = [](const txn::ScanPage& page) {
       return std::ranges::any_of(page.rows, IsOverflowOfSums);
@@ -129,8 +130,8 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanSums::ReadPages(
     if (!has_overflowed_) co_return pages;
   }
   CO_RETURN_IF_ERROR(Guarded([&] { PrepareForRows(); }));
-  co_return co_await ScanAndTally(context_.rows, work_.scan, rows_program_, context_.running,
-                                  std::move(queries));
+  co_return co_await ScanAndTally(context_.rows, context_.links.usage, work_.scan, rows_program_,
+                                  context_.running, std::move(queries));
 }
 
 void ScanSums::Judge(PassOutput pass, uint64_t rows) {
@@ -190,7 +191,7 @@ absl::Status ScanSums::AddCounts(absl::Span<const StepCounts> counts) {
   if (work_.family) {
     const StepCounts parents = counts.back();
     counts.remove_suffix(1);
-    CountEntries(context_.rows, *work_.family->parent, parents.rows + parents.removed);
+    CountEntries(context_.links.usage, *work_.family->parent, parents.rows + parents.removed);
     if (work_.measured_parent) {
       StepFigures& figures = (*context_.figures)[*work_.measured_parent];
       figures.read += parents.rows + parents.removed;

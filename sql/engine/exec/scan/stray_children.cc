@@ -33,9 +33,11 @@ Task<absl::Status> StrayChildren::FetchParents() {
   constexpr size_t kParentsAtOnce = 16;
   std::vector<txn::Key> keys(std::min(families_.size(), kParentsAtOnce));
   for (size_t i = 0; i < keys.size(); ++i) keys[i] = families_[i].key;
-  const ColumnUse use{.columns = ColumnsLockedBy(parent_, *parent_.index, context_)};
-  CO_ASSIGN_OR_RETURN(txn::Values parents,
-                      co_await context_.rows->GetColumns(std::move(keys), parent_.lock, use));
+  RowRead read{.keys = std::move(keys),
+               .lock = parent_.lock,
+               .columns = ColumnsLockedBy(parent_, *parent_.index, context_)};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await context_.rows->Read(std::move(read)));
+  txn::Values& parents = result.values;
   for (size_t i = 0; i < parents.size(); ++i) {
     families_[i].is_fetched = true;
     families_[i].parent = std::move(parents[i]);

@@ -172,7 +172,7 @@ absl::Status ConstraintQueue::Note(const TableRules& rules, const Row* before, c
     absl::StatusOr<std::optional<Row>> found = ChildKeyOf(reference, *after, context_.session);
     // Even an error may follow from the parent's definition.
     if (!found.ok() || found->has_value())
-      RETURN_IF_ERROR(context_.rows->Reach(reference.parent->id));
+      RETURN_IF_ERROR(context_.rows->locator().Reach(reference.parent->id));
     ASSIGN_OR_RETURN(std::optional<Row> key, std::move(found));
     if (key && parents_.size() < kForeseenLocksMax) parents_.emplace_back(&reference, *key);
     if (key) RETURN_IF_ERROR(Add({Kind::kNewChild, &reference}, *std::move(key)));
@@ -203,7 +203,7 @@ absl::Status ConstraintQueue::NoteParent(const BoundReference& reference, const 
   using Action = ForeignKey::Action;
   Row key = ValuesAt(before, reference.parent_columns);
   if (std::ranges::any_of(key, &Datum::is_null)) return absl::OkStatus();
-  RETURN_IF_ERROR(context_.rows->Reach(reference.child->id));
+  RETURN_IF_ERROR(context_.rows->locator().Reach(reference.child->id));
   const Action action =
       after != nullptr ? reference.definition->on_update : reference.definition->on_delete;
   if (action == Action::kRestrict) return Add({Kind::kRestrict, &reference}, std::move(key));
@@ -271,7 +271,7 @@ Task<absl::Status> ConstraintQueue::RunList() {
 }
 
 absl::StatusOr<std::vector<bool>> ConstraintQueue::DeferTriggers(size_t first) {
-  PendingChecks* const pending = context_.rows->pending_checks();
+  PendingChecks* const pending = context_.links.pending_checks;
   std::vector<bool> deferred;
   deferred.reserve(subjects_.size());
   for (const Subject& subject : subjects_) {
@@ -345,13 +345,14 @@ Task<absl::Status> ConstraintQueue::Act(const Work* work) {
       const ReferencePlanPtr plan,
       PlanActionOnLoop(*catalog, *reference, work->subject.kind == Kind::kUpdateAction));
   // An action is like a new statement: it sees all writes so far, but not those of its triggers.
-  statement_rows_->DropReadPoint();
+  if (statement_links_.read_point != nullptr) statement_links_.read_point->DropReadPoint();
   ExecutionContext run{.rows = statement_rows_,
                        .session = context_.session,
                        .variables = Row(plan->variables),
                        .catalog = catalog,
                        .memory = context_.memory,
                        .writes = context_.rows,
+                       .links = statement_links_,
                        .constraints = this,
                        .is_referential_action = true,
                        .partitions = context_.partitions};
@@ -377,7 +378,8 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
                              .catalog = catalog,
                              .format = &context_.session->format(),
                              .session = context_.session,
-                             .memory = context_.memory};
+                             .memory = context_.memory,
+                             .links = context_.links};
   // A new child still has the key that was noted, unless a later write has changed it.
   const bool rewritten = acted_ || keeps_order_ || context_.has_several_writers;
   const bool searches = subject.kind == Kind::kNewChild ? rewritten : subject.kind != Kind::kUnique;
@@ -413,7 +415,7 @@ Task<absl::Status> ConstraintQueue::Check(Work* work) {
 }
 
 absl::Status ConstraintQueue::Violated(const Subject& subject, Batch keys) {
-  PendingChecks* const pending = context_.rows->pending_checks();
+  PendingChecks* const pending = context_.links.pending_checks;
   const FormatOptions& format = context_.session->format();
   if (subject.kind == Kind::kUnique) {
     const PendingChecks::Constraint constraint{subject.table->id, subject.index->name};

@@ -38,14 +38,17 @@
 
 namespace sql {
 
-// A batch with more locks than this does not announce them (RowAccess::Foresee()), because its
+// A batch with more locks than this does not announce them (WriteListener::Foresee()), because its
 // round trips matter little beside its work.
 inline constexpr size_t kForeseenLocksMax = 256;
 
 class ConstraintQueue {
  public:
   explicit ConstraintQueue(ExecutionContext* context)
-      : context_(*context), statement_rows_(context->rows), memory_(context->memory) {}
+      : context_(*context),
+        statement_rows_(context->rows),
+        statement_links_(context->links),
+        memory_(context->memory) {}
 
   // `before` is null for an insert, and `after` for a delete. `moved_to` is that of
   // TableWriter::Change.
@@ -130,7 +133,9 @@ class ConstraintQueue {
   absl::Status Violated(const Subject& subject, Batch keys);
 
   ExecutionContext& context_;
-  RowAccess* const statement_rows_;  // It has the read point.
+  // These two have the read point.
+  RowAccess* const statement_rows_;
+  const TransactionLinks statement_links_;
   WorkList early_checks_;
   WorkList round_;
   size_t running_ = 0;  // A position in `round_`.

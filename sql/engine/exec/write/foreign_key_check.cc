@@ -139,10 +139,10 @@ Task<absl::StatusOr<Batch>> KeysWithoutParent(CheckContext context, const BoundR
       }
     }
     if (entries.empty()) continue;
-    CO_ASSIGN_OR_RETURN(const std::vector<bool> exist,
+    CO_ASSIGN_OR_RETURN(const txn::ReadResult found,
                         co_await context.rows->LockExistence(std::move(entries)));
     for (size_t i = 0; i < asked.size(); ++i) {
-      if (!exist[i]) missing.push_back(std::move(*asked[i]));
+      if (!found.locked[i]) missing.push_back(std::move(*asked[i]));
     }
   }
   co_return missing;
@@ -156,7 +156,8 @@ Task<absl::Status> FindChildren(CheckContext context, const BoundReference* refe
                        .session = context.session,
                        .variables = Row(plan->variables),
                        .catalog = context.catalog,
-                       .memory = context.memory};
+                       .memory = context.memory,
+                       .links = context.links};
   run.working_tables.push_back(keys);
   KeptRows kept;
   run.kept = &kept;
@@ -179,7 +180,7 @@ Task<absl::Status> CheckParentNotRemoved(CheckContext context, const BoundRefere
   std::vector<txn::Key> entries = {*std::move(entry)};
   CO_ASSIGN_OR_RETURN(const txn::Values seen, co_await context.rows->Get(entries, RowLock::kPlain));
   if (!seen.front().has_value()) co_return absl::OkStatus();
-  co_return co_await context.rows->LockUnchanged(std::move(entries), RowLock::kShared);
+  co_return (co_await context.rows->LockUnchanged(std::move(entries), RowLock::kShared)).status();
 }
 
 Task<absl::Status> CheckReferences(CheckContext context, const BoundReference* reference,

@@ -14,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "runtime/tasks/task.h"
 #include "sql/engine/exec/execute.h"
+#include "sql/engine/exec/transaction_links.h"
 #include "sql/engine/plan/definitions/table_rules.h"
 #include "sql/engine/rows/row_codec.h"
 
@@ -24,9 +25,10 @@ struct CheckContext {
   RowAccess* rows = nullptr;
   const Catalog* catalog = nullptr;
   const FormatOptions* format = nullptr;
-  // These two are set during a statement.
+  // These three are set during a statement.
   const SessionFacts* session = nullptr;
   MemoryBudget* memory = nullptr;
+  TransactionLinks links = {};
 };
 
 // The table whose change put a foreign key in doubt. It decides the text of the error.

@@ -10,15 +10,17 @@ namespace sql {
 using runtime::Task;
 
 Task<absl::Status> LockedRows::Read(std::vector<txn::Key> keys) {
-  for (size_t i = 0; i < keys.size() && !known_.empty() && statement_->has_read_point(); ++i) {
+  const bool has_read_point = statement_ != nullptr && statement_->has_read_point();
+  for (size_t i = 0; has_read_point && i < keys.size() && !known_.empty(); ++i) {
     CO_ASSIGN_OR_RETURN(const bool written, statement_->IsWrittenAfterReadPoint(keys[i]));
     if (written) Forget(keys[i]);
   }
   std::erase_if(keys, [&](const txn::Key& key) { return known_.contains(key); });
   if (keys.empty()) co_return absl::OkStatus();
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await rows_->Get(keys, RowLock::kExclusive));
+  RowRead read{.keys = keys, .lock = RowLock::kExclusive};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult found, co_await rows_->Read(std::move(read)));
   for (size_t i = 0; i < keys.size(); ++i) {
-    known_.try_emplace(std::move(keys[i]), std::move(values[i]));
+    known_.try_emplace(std::move(keys[i]), std::move(found.values[i]));
   }
   co_return absl::OkStatus();
 }

@@ -13,14 +13,15 @@
 #include "runtime/tasks/task.h"
 #include "sql/engine/exec/row_access.h"
 #include "sql/engine/exec/spill/kept_buffer.h"
+#include "sql/engine/exec/transaction_links.h"
 
 namespace sql {
 
 class LockedRows {
  public:
   // `rows` sees all writes. `statement` gets a read point before a trigger or a function writes.
-  // Both must last until the run ends.
-  void BeginRun(RowAccess* rows, const RowAccess* statement) {
+  // It may be null. Both must last until the run ends.
+  void BeginRun(RowAccess* rows, const StatementReadPoint* statement) {
     rows_ = rows;
     statement_ = statement;
   }
@@ -38,7 +39,7 @@ class LockedRows {
 
  private:
   RowAccess* rows_ = nullptr;
-  const RowAccess* statement_ = nullptr;
+  const StatementReadPoint* statement_ = nullptr;
   absl::flat_hash_map<txn::Key, std::optional<std::string>> known_;
 };
 

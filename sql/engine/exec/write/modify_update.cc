@@ -84,7 +84,7 @@ class ChangeCursor : public Cursor {
     return rows;
   }
   absl::Status CheckUnchanged(const Batch& rows) const {
-    if (!context_.rows->has_read_point()) return absl::OkStatus();
+    if (!context_.links.has_read_point()) return absl::OkStatus();
     for (const Row& row : rows) RETURN_IF_ERROR(changer_.CheckUnchanged(row, event_));
     return absl::OkStatus();
   }

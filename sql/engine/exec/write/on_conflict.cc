@@ -211,7 +211,7 @@ Task<absl::Status> OnConflict::SearchWithLocks(RowChanger* changer, const Index*
     return absl::OkStatus();
   }));
   if (context_.rows->isolation() == Isolation::kRepeatableRead)
-    CO_RETURN_IF_ERROR(co_await context_.rows->LockUnchanged(keys, RowLock::kExclusive));
+    CO_RETURN_IF_ERROR((co_await context_.rows->LockUnchanged(keys, RowLock::kExclusive)).status());
   if (!updates() || conflicting.empty()) co_return absl::OkStatus();
   keys.clear();
   for (const Finding* const finding : conflicting) keys.push_back(finding->key);
@@ -303,8 +303,8 @@ absl::Status OnConflict::NoteWritten(const txn::Key& key) {
 
 absl::Status OnConflict::CheckUnwritten(const txn::Key& key) const {
   if (written_.contains(key)) return WrittenTwice();
-  if (!context_.rows->has_read_point()) return absl::OkStatus();
-  ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(key));
+  if (!context_.links.has_read_point()) return absl::OkStatus();
+  ASSIGN_OR_RETURN(const bool written, context_.links.IsWrittenAfterReadPoint(key));
   return written ? WrittenTwice() : absl::OkStatus();
 }
 

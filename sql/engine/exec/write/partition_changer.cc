@@ -24,7 +24,7 @@ PartitionChanger::PartitionChanger(const TableRules* rules, const std::vector<si
       context_(*context),
       constraints_(rules, context),
       rows_(context->catalog, rules->partitions),
-      marker_(context->writes) {}
+      marker_(context->writes, context->links.marks) {}
 
 absl::StatusOr<RowChanger*> PartitionChanger::ChangerOf(size_t leaf) {
   Leaf& entry = leaves_[leaf];

@@ -30,7 +30,7 @@ absl::StatusOr<PeerIndexes> PeerIndexes::ForWrites(const Catalog& catalog, Table
   const std::vector<TableIndex> above = KeysAbove(catalog, *table, *own);
   if (above.empty()) return PeerIndexes(catalog, {});
   const runtime::OnLoop on_loop;
-  RETURN_IF_ERROR(rows->Reach(above.back().table->id));
+  RETURN_IF_ERROR(rows->locator().Reach(above.back().table->id));
   const std::vector<TableIndex> peers = PeersOf(catalog, *table, *own);
   for (const TableIndex& peer : peers)
     RETURN_IF_ERROR(CheckKeysAreCurrent(*peer.table, *peer.index));

@@ -132,7 +132,7 @@ Task<absl::Status> RowChanger::CheckPolicies(const std::vector<PolicyCheck>* che
 
 absl::StatusOr<bool> RowChanger::IsOwnChange(const txn::Key& key) const {
   if (notes_own_changes()) return context_.constraints->IsOwnChange(key);
-  return context_.changes_overlap ? context_.rows->IsWrittenAfterReadPoint(key) : false;
+  return context_.changes_overlap ? context_.links.IsWrittenAfterReadPoint(key) : false;
 }
 
 absl::Status RowChanger::SkipWritten(Batch* rows) const {
@@ -150,9 +150,9 @@ absl::Status RowChanger::SkipWritten(Batch* rows) const {
 }
 
 absl::Status RowChanger::CheckUnchanged(const Row& before, Trigger::Event event) const {
-  if (!context_.rows->has_read_point() || is_view()) return absl::OkStatus();
+  if (!context_.links.has_read_point() || is_view()) return absl::OkStatus();
   if (partitions_ && partitions_->has_removed()) return absl::OkStatus();  // It has made the check.
-  ASSIGN_OR_RETURN(const bool written, context_.rows->IsWrittenAfterReadPoint(KeyOf(before)));
+  ASSIGN_OR_RETURN(const bool written, context_.links.IsWrittenAfterReadPoint(KeyOf(before)));
   if (!written) return absl::OkStatus();
   return SqlError(
       {.sqlstate = sqlstate::kTriggeredDataChange,

@@ -18,12 +18,12 @@ using runtime::Task;
 
 absl::StatusOr<bool> TableWriter::SearchesHomeFirst() const {
   const auto is_distant = [this](const PeerIndexes::Peer& peer) {
-    return context_.rows->IsDistant(*peer.table);
+    return context_.rows->locator().IsDistant(*peer.table);
   };
   for (const Part& part : parts_) {
     ASSIGN_OR_RETURN(const PeerIndexes* const peers, PeersOf(part));
     if (peers != nullptr && std::ranges::any_of(peers->peers(), is_distant))
-      return !context_.rows->IsDistant(table_);
+      return !context_.rows->locator().IsDistant(table_);
   }
   return false;
 }
@@ -71,7 +71,8 @@ Task<absl::StatusOr<bool>> TableWriter::IsExcluded(const Row* row, const Index* 
                                                  EntryState::kProposed));
     if (conflict.empty()) continue;
     std::vector<txn::Key> other = {conflict[0][2].text()};
-    CO_RETURN_IF_ERROR(co_await context_.rows->LockUnchanged(std::move(other), RowLock::kShared));
+    CO_RETURN_IF_ERROR(
+        (co_await context_.rows->LockUnchanged(std::move(other), RowLock::kShared)).status());
     co_return true;
   }
   co_return false;

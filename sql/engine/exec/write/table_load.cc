@@ -160,18 +160,17 @@ Task<absl::Status> TableWriter::PackParts(const Changes* changes, PackedParts* p
 }
 
 absl::Status TableWriter::WritePacked(const PackedParts& packed) {
-  RowAccess& writes = *context_.writes;
   size_t bytes = 0;
   for (size_t i = 0; i < packed.size(); ++i) {
     const txn::SortedRows& rows = packed[i];
     if (rows.empty()) continue;
-    if (parts_[i].primary && writes.MayHaveDeleted(rows)) {
+    if (parts_[i].primary && context_.links.marks->MayHaveDeleted(rows)) {
       RETURN_IF_ERROR(rows.ForEach([this](absl::string_view key, absl::string_view) {
         return marker_.NoteNewKey(txn::Key(key));
       }));
     }
-    writes.NoteInsertion(table_.id);
-    RETURN_IF_ERROR(writes.PutAll(rows));
+    context_.links.listener->NoteInsertion(table_.id);
+    RETURN_IF_ERROR(context_.writes->Write({.key = txn::Key(rows.first_key()), .rows = &rows}));
     bytes += rows.buffer_bytes();
   }
   const bool all_packed = bytes > 0 && std::ranges::none_of(packed, &txn::SortedRows::empty);

@@ -21,7 +21,10 @@ using runtime::Task;
 
 TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* assigned,
                          ExecutionContext* context)
-    : table_(*rules->table), rules_(*rules), context_(*context), marker_(context->writes) {
+    : table_(*rules->table),
+      rules_(*rules),
+      context_(*context),
+      marker_(context->writes, context->links.marks) {
   std::vector<size_t> changing = assigned != nullptr ? *assigned : std::vector<size_t>();
   for (const ComputedColumn& generated : rules->generated) changing.push_back(generated.column);
   changing_ = MaskOfColumns(table_, changing);
@@ -43,8 +46,8 @@ TableWriter::TableWriter(const TableRules* rules, const std::vector<size_t>* ass
 }
 
 void TableWriter::BeginRun() {
-  locked_.BeginRun(context_.writes, context_.rows);
-  marker_ = MoveMarker(context_.writes);
+  locked_.BeginRun(context_.writes, context_.links.read_point);
+  marker_ = MoveMarker(context_.writes, context_.links.marks);
   for (Part& part : parts_) part.rows.BeginRun(context_.session);
 }
 
@@ -263,7 +266,8 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
   // A duplicate key is reported as such, however new it is.
   if (!unchanged.empty()) {
     CO_RETURN_IF_ERROR(
-        co_await context_.rows->LockUnchanged(std::move(unchanged), RowLock::kExclusive));
+        (co_await context_.rows->LockUnchanged(std::move(unchanged), RowLock::kExclusive))
+            .status());
   }
   if (!parts_.empty() && parts_.front().touched)  // A view has no parts.
     marker_.BeginWrite(pass != Pass::kAdditions, pass != Pass::kRemovals);
@@ -280,8 +284,9 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     CO_RETURN_IF_ERROR(MarkArrival(entry));
     if (const Index& index = *entry.part->index; index.excludes())
       CO_RETURN_IF_ERROR(context_.constraints->NoteEntry(table_, index, AsEntryRow(*entry.added)));
-    CO_RETURN_IF_ERROR(context_.writes->Update(std::move(entry.added->key),
-                                               std::move(entry.added->value), entry.columns));
+    CO_RETURN_IF_ERROR(context_.writes->Write({.key = std::move(entry.added->key),
+                                               .value = std::move(entry.added->value),
+                                               .columns = entry.columns}));
   }
   if (!packed.empty()) CO_RETURN_IF_ERROR(WritePacked(packed));
   if (pass != Pass::kRemovals) CountChanges(changes);
@@ -296,14 +301,14 @@ absl::Status TableWriter::NotePassage(const Entries& entries) const {
     return entry.part->primary && entry.removed && entry.change->after == nullptr &&
            entry.change->moved_to == nullptr;
   };
-  RowAccess& writes = *context_.writes;
-  if (std::ranges::any_of(entries, deletes) && writes.RecordsPassingRows(table_)) {
+  const WriteListener& listener = *context_.links.listener;
+  if (std::ranges::any_of(entries, deletes) && listener.RecordsPassingRows(table_)) {
     for (const Entry& entry : entries) {
       if (entry.removed && deletes(entry))
-        RETURN_IF_ERROR(writes.RecordIfWritten(table_, *entry.removed));
+        RETURN_IF_ERROR(listener.RecordIfWritten(table_, *entry.removed));
     }
   }
-  if (std::ranges::any_of(entries, inserts)) writes.NoteInsertion(table_.id);
+  if (std::ranges::any_of(entries, inserts)) listener.NoteInsertion(table_.id);
   return absl::OkStatus();
 }
 
@@ -330,11 +335,11 @@ void TableWriter::CountChanges(const Changes& changes) const {
   const auto inserts = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::before));
   const auto deletes = static_cast<uint64_t>(std::ranges::count(changes, nullptr, &Change::after));
   const uint64_t updates = changes.size() - inserts - deletes;
-  CountUse(context_.rows, table_, nullptr, Use::kInserts, inserts);
-  CountUse(context_.rows, table_, nullptr, Use::kDeletes, deletes);
-  CountUse(context_.rows, table_, nullptr, Use::kUpdates, updates);
+  CountUse(context_.links.usage, table_, nullptr, Use::kInserts, inserts);
+  CountUse(context_.links.usage, table_, nullptr, Use::kDeletes, deletes);
+  CountUse(context_.links.usage, table_, nullptr, Use::kUpdates, updates);
   if (std::ranges::none_of(parts_, &Part::touched)) {
-    CountUse(context_.rows, table_, nullptr, Use::kUpdatesInPlace, updates);
+    CountUse(context_.links.usage, table_, nullptr, Use::kUpdatesInPlace, updates);
   }
 }
 
@@ -412,7 +417,7 @@ void TableWriter::ForeseeLocks(const Entries& entries) const {
     if (!entry.added || entry.is_checked) continue;
     locks.push_back({txn::PointRange(entry.added->key), txn::LockMode::kExclusive, entry.columns});
   }
-  if (!locks.empty()) context_.rows->Foresee(std::move(locks));
+  if (!locks.empty()) context_.links.listener->Foresee(std::move(locks));
 }
 
 absl::Status TableWriter::Check(const Entries& entries) {

@@ -23,7 +23,9 @@ std::unique_ptr<Reader> ChooseReader(TransactionCore* core) {
 }  // namespace
 
 SqlTransaction::SqlTransaction(SchemaService* schema, const SqlTransactionOptions& options)
-    : core_(schema, options), reader_(ChooseReader(&core_)) {}
+    : RowAccess(options.level()), core_(schema, options), reader_(ChooseReader(&core_)) {
+  set_locator(reader_.get());
+}
 
 SqlTransaction::~SqlTransaction() = default;
 
@@ -165,48 +167,14 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelComm
 
 // --- The RowAccess interface ---
 
-Task<absl::StatusOr<txn::Values>> SqlTransaction::Get(std::vector<txn::Key> keys, RowLock lock) {
-  return reader_->Get(std::move(keys), lock);
+ReadTask SqlTransaction::Read(RowRead read) {
+  read.columns = read.shown = txn::kAllColumns;
+  return reader_->Read(std::move(read));
 }
 
-Task<absl::StatusOr<txn::ScanPage>> SqlTransaction::Scan(txn::ScanQuery query, RowLock lock) {
-  return reader_->Scan(std::move(query), lock);
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> SqlTransaction::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  return reader_->ScanEach(std::move(queries), lock, std::move(program));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::LockExistence(std::vector<txn::Key> keys) {
-  return reader_->LockExistence(std::move(keys));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> SqlTransaction::TryLock(std::vector<txn::Key> keys,
-                                                                RowLock lock) {
-  return reader_->TryLock(std::move(keys), lock);
-}
-
-Task<absl::Status> SqlTransaction::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
-  return reader_->LockUnchanged(std::move(keys), lock);
-}
-
-Task<absl::StatusOr<storage::VersionPage>> SqlTransaction::ScanVersions(
-    storage::VersionQuery query) {
-  return reader_->ScanVersions(std::move(query));
-}
-
-std::vector<txn::KeyRange> SqlTransaction::CutAtShards(std::vector<txn::KeyRange> ranges) const {
-  return reader_->CutAtShards(std::move(ranges));
-}
-
-absl::Status SqlTransaction::Put(txn::Key key, std::string value) {
-  return reader_->Put(std::move(key), std::move(value));
-}
-
-absl::Status SqlTransaction::Delete(txn::Key key) {
-  has_deletions_ = true;
-  return reader_->Delete(std::move(key));
+absl::Status SqlTransaction::Write(RowWrite&& write) {
+  if (write.deletes) has_deletions_ = true;
+  return reader_->Write(std::move(write));
 }
 
 }  // namespace sql

@@ -141,6 +141,7 @@ class SqlTransaction final : public RowAccess {
   Migration& migration();
   bool may_change_schema() const { return core_.migration != nullptr; }
   TableChanges& changes() { return changes_; }
+  PendingChecks* pending_checks() { return &pending_checks_; }
   PendingStamps& stamps() { return stamps_; }
   TransactionIds& ids();
   LockMarks& lock_marks() { return lock_marks_; }
@@ -160,25 +161,11 @@ class SqlTransaction final : public RowAccess {
 
   // --- The RowAccess interface, which the reader serves ---
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
-      std::vector<txn::Key> keys) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
-                                                           RowLock lock) override;
-  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
-      storage::VersionQuery query) override;
-  std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
-  Isolation isolation() const override { return core_.options.level(); }
-  void Foresee(std::vector<txn::Lock>&& locks) override { reader_->Foresee(std::move(locks)); }
-  absl::Status Reach(TableId table) override { return reader_->Reach(table); }
-  PendingChecks* pending_checks() override { return &pending_checks_; }
-  absl::Status Put(txn::Key key, std::string value) override;
-  absl::Status Delete(txn::Key key) override;
-  // These two serve RowAccess::NextMarkNumber() and RowAccess::HasDeleted().
+  // A read of keys locks whole rows. A statement narrows its locks through reader().
+  ReadTask Read(RowRead read) override;
+  absl::Status Write(RowWrite&& write) override;
+
+  // These two serve RowMarks.
   uint64_t TakeMarkNumber() { return ++mark_number_; }
   bool has_deletions() const { return has_deletions_; }
   // The tables into which it has inserted rows, even if it has rolled these back (passing_rows.h).

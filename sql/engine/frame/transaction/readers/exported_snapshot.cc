@@ -103,30 +103,30 @@ Task<absl::Status> ExportedSnapshot::CheckUnchanged(txn::RangeSet read, RowLock 
   co_return absl::AbortedError("a row has changed since the transaction exported its snapshot");
 }
 
-Task<absl::StatusOr<txn::Values>> ExportedSnapshot::Get(std::vector<txn::Key> keys, RowLock lock) {
+ReadTask ExportedSnapshot::Read(RowRead read) {
+  if (!read.wants_rows()) return locking_.Read(std::move(read));
+  if (read.kind == RowRead::Kind::kKeys) return ReadKeys(std::move(read.keys), read.lock);
+  return ReadPages(std::move(read.scans), read.lock, std::move(read.program));
+}
+
+ReadTask ExportedSnapshot::ReadKeys(std::vector<txn::Key> keys, RowLock lock) {
   txn::RangeSet read;
   for (const txn::Key& key : keys) read.Add(txn::PointRange(key));
   if (const std::unique_ptr<txn::ReadOnly> snapshot = SnapshotFor(keys, lock)) {
     NoteUnlocked(read);
-    co_return co_await snapshot->Get(std::move(keys));
+    CO_ASSIGN_OR_RETURN(txn::Values values, co_await snapshot->Get(std::move(keys)));
+    co_return txn::ReadResult{.values = std::move(values)};
   }
   // A read that may spare its lock would leave nothing to check under.
   if (lock == RowLock::kPlain) lock = RowLock::kShared;
   if (lock == RowLock::kForWrite) lock = RowLock::kExclusive;
   CO_ASSIGN_OR_RETURN(txn::Values values, co_await locking_.Get(std::move(keys), lock));
   CO_RETURN_IF_ERROR(co_await CheckUnchanged(std::move(read), lock));
-  co_return values;
+  co_return txn::ReadResult{.values = std::move(values)};
 }
 
-Task<absl::StatusOr<txn::ScanPage>> ExportedSnapshot::Scan(txn::ScanQuery query, RowLock lock) {
-  std::vector<txn::ScanQuery> one = {std::move(query)};
-  CO_ASSIGN_OR_RETURN(std::vector<txn::ScanPage> pages,
-                      co_await ScanEach(std::move(one), lock, /*program=*/nullptr));
-  co_return std::move(pages.front());
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> ExportedSnapshot::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
+ReadTask ExportedSnapshot::ReadPages(std::vector<txn::ScanQuery> queries, RowLock lock,
+                                     txn::RowProgramPtr program) {
   const std::unique_ptr<txn::ReadOnly> snapshot = SnapshotFor(StartsOf(queries), lock);
   std::optional<SnapshotRows> past;
   RowAccess& rows = snapshot != nullptr ? past.emplace(snapshot.get()) : locking_;
@@ -140,26 +140,15 @@ Task<absl::StatusOr<std::vector<txn::ScanPage>>> ExportedSnapshot::ScanEach(
   } else {
     CO_RETURN_IF_ERROR(co_await CheckUnchanged(std::move(read), lock));
   }
-  co_return pages;
-}
-
-Task<absl::StatusOr<std::vector<bool>>> ExportedSnapshot::LockExistence(
-    std::vector<txn::Key> keys) {
-  return locking_.LockExistence(std::move(keys));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> ExportedSnapshot::TryLock(std::vector<txn::Key> keys,
-                                                                  RowLock lock) {
-  return locking_.TryLock(std::move(keys), lock);
+  co_return txn::ReadResult{.pages = std::move(pages)};
 }
 
 // --- Writes ---
 
-absl::Status ExportedSnapshot::Put(txn::Key key, std::string value) {
-  return locking_.Put(std::move(key), std::move(value));
+absl::Status ExportedSnapshot::Write(RowWrite&& write) {
+  write.columns = txn::kAllColumns;
+  return locking_.Write(std::move(write));
 }
-
-absl::Status ExportedSnapshot::Delete(txn::Key key) { return locking_.Delete(std::move(key)); }
 
 // A transaction that changes nothing is ordered at its snapshot.
 bool ExportedSnapshot::HasCommitWork(CommitStage stage) const {
@@ -167,7 +156,7 @@ bool ExportedSnapshot::HasCommitWork(CommitStage stage) const {
          (!core_.transaction.get()->writes().empty() || core_.catalog.has_changes());
 }
 
-// These scans come back through ScanEach(), which makes the check.
+// These scans come back through ReadPages(), which makes the check.
 Task<absl::Status> ExportedSnapshot::DoCommitWork(CommitStage, CommitContext* commit) {
   std::vector<txn::ScanQuery> left;
   left.reserve(unlocked_.size());

@@ -11,7 +11,6 @@
 #define SQL_ENGINE_FRAME_TRANSACTION_READERS_EXPORTED_SNAPSHOT_H_
 
 #include <memory>
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -38,21 +37,16 @@ class ExportedSnapshot : public RowAccess, public TransactionPart {
   // Fails with 40001 if another transaction has altered a table of the plan since the snapshot.
   absl::Status Admit(const PlannedStatement& plan) const;
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> LockExistence(
-      std::vector<txn::Key> keys) override;
-  runtime::Task<absl::StatusOr<std::vector<bool>>> TryLock(std::vector<txn::Key> keys,
-                                                           RowLock lock) override;
-  absl::Status Put(txn::Key key, std::string value) override;
-  absl::Status Delete(txn::Key key) override;
+  // Reads of keys, and writes, lock whole rows.
+  ReadTask Read(RowRead read) override;
+  absl::Status Write(RowWrite&& write) override;
 
   bool HasCommitWork(CommitStage stage) const override;
   runtime::Task<absl::Status> DoCommitWork(CommitStage stage, CommitContext* commit) override;
 
  private:
+  ReadTask ReadKeys(std::vector<txn::Key> keys, RowLock lock);
+  ReadTask ReadPages(std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program);
   // Returns the snapshot under the own writes, or null if a read of the keys must take its lock.
   std::unique_ptr<txn::ReadOnly> SnapshotFor(absl::Span<const txn::Key> keys, RowLock lock) const;
   // Call one of these with the keys that a read has covered.

@@ -1,11 +1,13 @@
 #include "sql/engine/frame/transaction/readers/locking_reader.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "runtime/base/status_macros.h"
 #include "runtime/tasks/done.h"
 #include "sql/engine/catalog/key_space.h"
+#include "sql/engine/frame/transaction/lock_timeout.h"
 #include "sql/engine/migration/build_keys.h"
-#include "txn/gateway/writes/sorted_rows.h"
 
 namespace sql {
 
@@ -117,39 +119,25 @@ Task<absl::Status> LockingReader::FinishBuilds() {
   co_return co_await core_.migration->builds().Finish();
 }
 
-Task<absl::StatusOr<txn::Values>> LockingReader::Get(std::vector<txn::Key> keys, RowLock lock) {
-  absl::Status allowed = NoteReads(keys);
-  return Read(std::move(allowed), Rows().Get(std::move(keys), lock));
+ReadTask LockingReader::Read(RowRead read) {
+  if (read.kind == RowRead::Kind::kUnchanged) return ReadInSteps(std::move(read));
+  absl::Status allowed =
+      read.kind != RowRead::Kind::kScans ? NoteReads(read.keys) : absl::OkStatus();
+  for (const txn::ScanQuery& query : read.scans) allowed.Update(NoteReads(StartOf(query)));
+  return RunRead(std::move(allowed), Rows().Read(std::move(read)));
 }
 
-Task<absl::StatusOr<txn::Values>> LockingReader::GetColumns(std::vector<txn::Key> keys,
-                                                            RowLock lock, ColumnUse use) {
-  if (isolation() != Isolation::kSerializable) return Get(std::move(keys), lock);
-  absl::Status allowed = NoteReads(keys);
-  return Read(std::move(allowed), Rows().GetColumns(std::move(keys), lock, use));
+ReadTask LockingReader::RunRead(absl::Status allowed, ReadTask read) {
+  if (!allowed.ok()) return RefusedRead(std::move(allowed));
+  if (!core_.transaction.lock_timeout() && !reads_unfinished_build_) return read;
+  return ReadWithCare(std::move(read));
 }
 
-Task<absl::StatusOr<txn::ScanPage>> LockingReader::Scan(txn::ScanQuery query, RowLock lock) {
-  absl::Status allowed = NoteReads(StartOf(query));
-  return Read(std::move(allowed), Rows().Scan(std::move(query), lock));
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> LockingReader::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  absl::Status allowed;
-  for (const txn::ScanQuery& query : queries) allowed.Update(NoteReads(StartOf(query)));
-  return Read(std::move(allowed), Rows().ScanEach(std::move(queries), lock, std::move(program)));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> LockingReader::LockExistence(std::vector<txn::Key> keys) {
-  absl::Status allowed = NoteReads(keys);
-  return Read(std::move(allowed), Rows().LockExistence(std::move(keys)));
-}
-
-Task<absl::StatusOr<std::vector<bool>>> LockingReader::TryLock(std::vector<txn::Key> keys,
-                                                               RowLock lock) {
-  absl::Status allowed = NoteReads(keys);
-  return Read(std::move(allowed), Rows().TryLock(std::move(keys), lock));
+ReadTask LockingReader::ReadWithCare(ReadTask read) {
+  CO_RETURN_IF_ERROR(co_await FinishBuilds());
+  // The timeout covers the whole read, since lock waits are the part that can take long.
+  co_return co_await WithLockTimeout(core_.transaction.lock_timeout(), core_.options.lock_waited,
+                                     std::move(read));
 }
 
 void LockingReader::Foresee(std::vector<txn::Lock>&& locks) {
@@ -179,32 +167,14 @@ absl::Status LockingReader::NoteWrite(const txn::Key& key) {
   return transaction.Put(ChangeLogKey(usage.build_claim, key, transaction.id()), "");
 }
 
-absl::Status LockingReader::Put(txn::Key key, std::string value) {
-  RETURN_IF_ERROR(NoteWrite(key));
-  return Rows().Put(std::move(key), std::move(value));
-}
-
-absl::Status LockingReader::Update(txn::Key key, std::string value, txn::ColumnMask columns) {
-  if (isolation() != Isolation::kSerializable) return Put(std::move(key), std::move(value));
-  RETURN_IF_ERROR(NoteWrite(key));
-  return Rows().Update(std::move(key), std::move(value), columns);
-}
-
-absl::Status LockingReader::PutAll(const txn::SortedRows& rows) {
-  const txn::Key first(rows.first_key());
-  const TableId table = TableOfKey(first);
-  RETURN_IF_ERROR(NoteWrite(first));
-  // Only a build needs a note of each key (SC-BUILD).
-  if (core_.catalog.committed() != nullptr && table.value() >= kFirstTableId &&
-      core_.catalog.Use(table).build_claim != 0) {
-    return Reader::PutAll(rows);
+absl::Status LockingReader::Write(RowWrite&& write) {
+  RETURN_IF_ERROR(NoteWrite(write.key));
+  if (write.rows != nullptr) {
+    // Only a build needs a note of each key (SC-BUILD).
+    const TransactionCatalog::Usage* const usage = core_.Use(TableOfKey(write.key));
+    if (usage != nullptr && usage->build_claim != 0) return PutEach(*write.rows);
   }
-  return underlying().PutAll(rows);
-}
-
-absl::Status LockingReader::Delete(txn::Key key) {
-  RETURN_IF_ERROR(NoteWrite(key));
-  return Rows().Delete(std::move(key));
+  return Rows().Write(std::move(write));
 }
 
 }  // namespace sql

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -12,7 +11,6 @@
 #include "sql/engine/exec/moved_rows.h"
 #include "sql/engine/frame/transaction/readers/outdated_snapshot.h"
 #include "txn/gateway/session_errors.h"
-#include "txn/gateway/writes/sorted_rows.h"
 
 namespace sql {
 
@@ -134,7 +132,7 @@ Task<absl::Status> QuerySnapshotReader::LockAlteredTables() {
   for (txn::KeyRange& range : CutAtShards(std::move(ranges)))
     locks.scans.push_back({.range = std::move(range), .rows_max = 1});
   CO_RETURN_IF_ERROR(
-      (co_await Read(std::move(allowed), underlying().Read(std::move(locks)))).status());
+      (co_await RunRead(std::move(allowed), underlying().Read(std::move(locks)))).status());
   altered_.NoteLocked(tables);
   co_return absl::OkStatus();
 }
@@ -166,8 +164,7 @@ std::optional<absl::Status> QuerySnapshotReader::MayReadSnapshot(absl::Span<cons
       "update", "This transaction has rebuilt a table from rows that its snapshot lacks.");
 }
 
-template <typename T, typename Call>
-Task<absl::StatusOr<T>> QuerySnapshotReader::InSnapshot(absl::Status allowed, Call call) {
+ReadTask QuerySnapshotReader::InSnapshot(absl::Status allowed, RowRead read) {
   CO_RETURN_IF_ERROR(allowed);
   const txn::ReadBound bound = txn::ReadBound::At(block_snapshot_.value_or(read_at_));
   // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
@@ -180,36 +177,39 @@ Task<absl::StatusOr<T>> QuerySnapshotReader::InSnapshot(absl::Status allowed, Ca
   const std::unique_ptr<txn::ReadOnly> snapshot = transaction != nullptr
                                                       ? transaction->Snapshot(bound)
                                                       : core_.schema.gateway().BeginReadOnly(bound);
+  if (read.kind == RowRead::Kind::kKeys) {
+    CO_ASSIGN_OR_RETURN(txn::Values values, co_await snapshot->Get(std::move(read.keys)));
+    co_return txn::ReadResult{.values = std::move(values)};
+  }
   SnapshotRows rows(snapshot.get());
-  co_return co_await call(&rows);
+  co_return co_await rows.Read(std::move(read));
 }
 
-Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetNewest(std::vector<txn::Key> keys,
-                                                                 RowLock lock) {
+ReadTask QuerySnapshotReader::GetNewest(std::vector<txn::Key> keys, RowLock lock) {
   const size_t count = keys.size();
   TableLockWaits::Request request = table_lock_waits_.BeforeLocking(&keys, lock);
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await LockingReader::Get(std::move(keys), lock));
+  RowRead read{.keys = std::move(keys), .lock = lock};
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await LockingReader::Read(std::move(read)));
   CO_RETURN_IF_ERROR(co_await table_lock_waits_.AfterLocking(std::move(request)));
-  values.resize(count);
-  co_return values;
+  result.values.resize(count);
+  co_return result;
 }
 
-Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::GetSameRows(std::vector<txn::Key> keys,
-                                                                   RowLock lock) {
+ReadTask QuerySnapshotReader::GetSameRows(std::vector<txn::Key> keys, RowLock lock) {
   // After a wrong guess, the next attempt would take whichever row has the key by then.
   if (core_.transaction.speculates()) underlying().Speculate({.follows_writers = true});
-  CO_ASSIGN_OR_RETURN(txn::Values values, co_await GetNewest(keys, lock));
-  if (underlying().newest_read() <= read_at_) co_return values;
+  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await GetNewest(keys, lock));
+  if (underlying().newest_read() <= read_at_) co_return result;
   for (size_t i = 0; i < keys.size(); ++i) {
-    if (!values[i].has_value()) continue;
+    if (!result.values[i].has_value()) continue;
     CO_ASSIGN_OR_RETURN(const bool same, co_await HasSameRow(keys[i]));
     if (same) continue;
     // TX-ROW-LOCKS: the statement reads nothing else, so it need not run again to take the row.
     CO_ASSIGN_OR_RETURN(const bool waited,
                         co_await table_lock_waits_.MayHaveHadHolder(std::move(keys[i])));
-    if (!waited) values[i].reset();
+    if (!waited) result.values[i].reset();
   }
-  co_return values;
+  co_return result;
 }
 
 Task<absl::StatusOr<bool>> QuerySnapshotReader::HasSameRow(txn::Key key) {
@@ -227,53 +227,38 @@ Task<absl::StatusOr<bool>> QuerySnapshotReader::HasSameRow(txn::Key key) {
   if (!old.front().has_value()) co_return false;
   std::vector<RowTrail> trails = {{.key = key}};
   const Table* const table = core_.catalog.current()->FindTable(TableOfKey(key));
-  CO_RETURN_IF_ERROR((co_await FollowTrails(this, table, &trails)).status());
+  CO_RETURN_IF_ERROR((co_await FollowTrails(VersionsIn(this), table, &trails)).status());
   co_return !trails.front().deleted && trails.front().key == key;
 }
 
-Task<absl::StatusOr<txn::Values>> QuerySnapshotReader::Get(std::vector<txn::Key> keys,
-                                                           RowLock lock) {
-  if (WantsSameRow(lock)) return GetSameRows(std::move(keys), lock);
-  std::optional<absl::Status> allowed = MayReadSnapshot(keys, lock);
-  if (!allowed.has_value()) return GetNewest(std::move(keys), lock);
-  auto read = [keys = std::move(keys)](RowAccess* rows) mutable {
-    return rows->Get(std::move(keys), RowLock::kPlain);
-  };
-  return InSnapshot<txn::Values>(*std::move(allowed), std::move(read));
+ReadTask QuerySnapshotReader::Read(RowRead read) {
+  if (read.kind == RowRead::Kind::kUnchanged)
+    return LockIfUnchanged(std::move(read.keys), read.lock);
+  std::optional<absl::Status> allowed;
+  if (read.kind == RowRead::Kind::kKeys) {
+    if (WantsSameRow(read.lock)) return GetSameRows(std::move(read.keys), read.lock);
+    allowed = MayReadSnapshot(read.keys, read.lock);
+    if (!allowed.has_value()) return GetNewest(std::move(read.keys), read.lock);
+  } else if (read.kind == RowRead::Kind::kScans) {
+    allowed = MayReadSnapshot(StartsOf(read.scans), read.lock);
+  }
+  if (!allowed.has_value()) return LockingReader::Read(std::move(read));
+  return InSnapshot(*std::move(allowed), std::move(read));
 }
 
-Task<absl::StatusOr<txn::ScanPage>> QuerySnapshotReader::Scan(txn::ScanQuery query, RowLock lock) {
-  std::optional<absl::Status> allowed = MayReadSnapshot(StartOf(query), lock);
-  if (!allowed.has_value()) return LockingReader::Scan(std::move(query), lock);
-  auto read = [query = std::move(query)](RowAccess* rows) mutable {
-    return rows->Scan(std::move(query), RowLock::kPlain);
-  };
-  return InSnapshot<txn::ScanPage>(*std::move(allowed), std::move(read));
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> QuerySnapshotReader::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  std::optional<absl::Status> allowed = MayReadSnapshot(StartsOf(queries), lock);
-  if (!allowed.has_value())
-    return LockingReader::ScanEach(std::move(queries), lock, std::move(program));
-  auto read = [queries = std::move(queries), program](RowAccess* rows) mutable {
-    return rows->ScanEach(std::move(queries), RowLock::kPlain, program);
-  };
-  return InSnapshot<std::vector<txn::ScanPage>>(*std::move(allowed), std::move(read));
-}
-
-Task<absl::Status> QuerySnapshotReader::LockUnchanged(std::vector<txn::Key> keys, RowLock lock) {
-  if (!block_snapshot_.has_value() || keys.empty()) co_return absl::OkStatus();
+ReadTask QuerySnapshotReader::LockIfUnchanged(std::vector<txn::Key> keys, RowLock lock) {
+  if (!block_snapshot_.has_value() || keys.empty()) co_return txn::ReadResult();
   // The rows of such a table were read with locks, so they are the newest.
   if (SourceOf(keys) == AlteredTables::Source::kNewest) {
-    co_return (co_await Get(std::move(keys), lock)).status();
+    CO_RETURN_IF_ERROR((co_await Get(std::move(keys), lock)).status());
+    co_return txn::ReadResult();
   }
   absl::Status allowed = NoteReads(keys);
   txn::ReadQuery query{
       .keys = std::move(keys), .lock = ModeOf(lock), .changed_since = block_snapshot_};
   CO_ASSIGN_OR_RETURN(txn::ReadResult result,
-                      co_await Read(std::move(allowed), underlying().Read(std::move(query))));
-  if (!result.changed.has_value()) co_return absl::OkStatus();
+                      co_await RunRead(std::move(allowed), underlying().Read(std::move(query))));
+  if (!result.changed.has_value()) co_return txn::ReadResult();
   // As in PostgreSQL, only a writer is told that the row is gone.
   if (ModeOf(lock) < txn::LockMode::kExclusive) co_return SnapshotOutdated("update");
   std::vector<txn::Key> key = {*std::move(result.changed)};
@@ -290,14 +275,10 @@ Task<absl::StatusOr<storage::VersionPage>> QuerySnapshotReader::ScanVersions(
   co_return co_await newest->ScanVersions(std::move(query));
 }
 
-absl::Status QuerySnapshotReader::PutAll(const txn::SortedRows& rows) {
-  table_lock_waits_.NoteWrite(txn::Key(rows.first_key()));
-  return LockingReader::PutAll(rows);
-}
-
-absl::Status QuerySnapshotReader::Put(txn::Key key, std::string value) {
-  table_lock_waits_.NoteWrite(key);
-  return LockingReader::Put(std::move(key), std::move(value));
+absl::Status QuerySnapshotReader::Write(RowWrite&& write) {
+  if (!write.deletes) table_lock_waits_.NoteWrite(write.key);
+  write.columns = txn::kAllColumns;
+  return LockingReader::Write(std::move(write));
 }
 
 }  // namespace sql

@@ -9,7 +9,6 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -53,16 +52,12 @@ class QuerySnapshotReader final : public LockingReader {
   bool HasUnfitIndexes(const std::vector<TableId>& tables) const override {
     return altered_.HasUnfitIndexes(tables);
   }
-
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
-  runtime::Task<absl::Status> LockUnchanged(std::vector<txn::Key> keys, RowLock lock) override;
   runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
       storage::VersionQuery query) override;
-  absl::Status Put(txn::Key key, std::string value) override;
-  absl::Status PutAll(const txn::SortedRows& rows) override;
+
+  // Reads of keys, and writes, lock whole rows.
+  ReadTask Read(RowRead read) override;
+  absl::Status Write(RowWrite&& write) override;
 
   // Only READ COMMITTED uses it.
   TableLockWaits& table_lock_waits() { return table_lock_waits_; }
@@ -74,12 +69,11 @@ class QuerySnapshotReader final : public LockingReader {
   // Returns nullopt if a read of the keys with this lock goes to the newest rows. Otherwise it goes
   // to the snapshot, unless the result is an error.
   std::optional<absl::Status> MayReadSnapshot(absl::Span<const txn::Key> keys, RowLock lock);
-  // Runs `call`, which makes one read of the RowAccess that it gets, on the query's snapshot.
-  template <typename T, typename Call>
-  runtime::Task<absl::StatusOr<T>> InSnapshot(absl::Status allowed, Call call);
-  runtime::Task<absl::StatusOr<txn::Values>> GetNewest(std::vector<txn::Key> keys, RowLock lock);
-  // Implements Get() for the locks of WantsSameRow().
-  runtime::Task<absl::StatusOr<txn::Values>> GetSameRows(std::vector<txn::Key> keys, RowLock lock);
+  ReadTask InSnapshot(absl::Status allowed, RowRead read);
+  ReadTask GetNewest(std::vector<txn::Key> keys, RowLock lock);
+  // These implement Read() for the locks of WantsSameRow(), and for kUnchanged.
+  ReadTask GetSameRows(std::vector<txn::Key> keys, RowLock lock);
+  ReadTask LockIfUnchanged(std::vector<txn::Key> keys, RowLock lock);
   // Whether the newest row at this locked key is a version of the snapshot's row there.
   runtime::Task<absl::StatusOr<bool>> HasSameRow(txn::Key key);
 

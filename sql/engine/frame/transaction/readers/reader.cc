@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <utility>
 
 #include "runtime/base/status_macros.h"
 #include "sql/engine/catalog/key_space.h"
@@ -11,7 +12,8 @@
 
 namespace sql {
 
-Reader::Reader(TransactionCore* core) : core_(*core) {
+Reader::Reader(TransactionCore* core) : RowAccess(core->options.level()), core_(*core) {
+  set_locator(this);
   if (const std::optional<runtime::Timestamp> imported = core_.options.imported)
     import_hold_ = core_.schema.gateway().BeginReadOnly(txn::ReadBound::At(*imported));
 }
@@ -20,7 +22,7 @@ std::vector<txn::KeyRange> Reader::CutAtShards(std::vector<txn::KeyRange> ranges
   return txn::CutAtShards(core_.schema.gateway().map(), std::move(ranges));
 }
 
-absl::Status Reader::Reach(TableId table) {
+absl::Status Reader::Reach(TableId table) const {
   RETURN_IF_ERROR(lease_.CheckKeeps(table));
   core_.Use(table);
   return absl::OkStatus();

@@ -14,7 +14,6 @@
 
 #include <memory>
 #include <optional>
-#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -27,12 +26,13 @@
 #include "sql/engine/exec/row_access.h"
 #include "sql/engine/frame/transaction/transaction_core.h"
 #include "sql/engine/plan/planned_statement.h"
+#include "storage/store/scans/version_scan.h"
 
 namespace sql {
 
 using CatalogTask = runtime::Task<absl::StatusOr<std::shared_ptr<const Catalog>>>;
 
-class Reader : public RowAccess, public runtime::Recycled {
+class Reader : public RowAccess, public TableLocator, public runtime::Recycled {
  public:
   // Whether a new attempt would lose something: locks, writes or the snapshot of all queries.
   virtual bool begun() const = 0;
@@ -87,6 +87,8 @@ class Reader : public RowAccess, public runtime::Recycled {
   // While this is on, reads take update locks in place of shared ones.
   virtual void ReadForUpdate(bool /*on*/) {}
   virtual bool reads_for_update() const { return false; }
+  // See WriteListener.
+  virtual void Foresee(std::vector<txn::Lock>&& /*locks*/) {}
 
   // --- These concern only a QuerySnapshotReader ---
 
@@ -107,12 +109,16 @@ class Reader : public RowAccess, public runtime::Recycled {
   }
   // Whether the secondary indexes of one of these tables may not fit the snapshot (TX-ALTERED).
   virtual bool HasUnfitIndexes(const std::vector<TableId>& /*tables*/) const { return false; }
+  // See RowMarks.
+  virtual runtime::Task<absl::StatusOr<storage::VersionPage>> ScanVersions(
+      storage::VersionQuery /*query*/) {
+    co_return storage::VersionPage();
+  }
 
-  // --- The RowAccess interface ---
+  // --- The TableLocator interface ---
 
   std::vector<txn::KeyRange> CutAtShards(std::vector<txn::KeyRange> ranges) const override;
-  Isolation isolation() const override { return core_.options.level(); }
-  absl::Status Reach(TableId table) override;
+  absl::Status Reach(TableId table) const override;
 
  protected:
   // `core` must outlive this object.
@@ -124,24 +130,12 @@ class Reader : public RowAccess, public runtime::Recycled {
     return lease_.CheckKeepsNamed(plan.relations, plan.related);
   }
   absl::Status CheckReach(absl::Span<const txn::Key> keys) const;
-  // Returns `read` if `allowed` is OK, and otherwise a task that fails with it.
-  template <typename T>
-  static runtime::Task<absl::StatusOr<T>> If(absl::Status allowed,
-                                             runtime::Task<absl::StatusOr<T>> read) {
-    if (allowed.ok()) return read;
-    return Fail<T>(std::move(allowed));
-  }
 
   TransactionCore& core_;
   // The lease of a snapshot's catalog. A LockingReader has one only while the node is cut off.
   CatalogLease lease_;
 
  private:
-  template <typename T>
-  static runtime::Task<absl::StatusOr<T>> Fail(absl::Status error) {
-    co_return error;
-  }
-
   std::unique_ptr<txn::ReadOnly> import_hold_;  // Holds the history of an imported snapshot.
 };
 

@@ -151,27 +151,14 @@ Task<absl::StatusOr<Timestamp>> SnapshotReader::TimeOfRead(txn::Key /*key*/, Row
 
 // --- Rows ---
 
-Task<absl::StatusOr<txn::Values>> SnapshotReader::Get(std::vector<txn::Key> keys, RowLock lock) {
-  absl::Status reach = CheckReach(keys);
-  return If(std::move(reach), Rows().Get(std::move(keys), lock));
+ReadTask SnapshotReader::Read(RowRead read) {
+  if (!read.wants_rows()) return ReadInSteps(std::move(read));
+  absl::Status reach = CheckReach(read.keys);
+  for (const txn::ScanQuery& query : read.scans) reach.Update(CheckReach(StartOf(query)));
+  SnapshotRows& rows = Rows();
+  return reach.ok() ? rows.Read(std::move(read)) : RefusedRead(std::move(reach));
 }
 
-Task<absl::StatusOr<txn::ScanPage>> SnapshotReader::Scan(txn::ScanQuery query, RowLock lock) {
-  absl::Status reach = CheckReach(StartOf(query));
-  return If(std::move(reach), Rows().Scan(std::move(query), lock));
-}
-
-Task<absl::StatusOr<std::vector<txn::ScanPage>>> SnapshotReader::ScanEach(
-    std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) {
-  absl::Status reach;
-  for (const txn::ScanQuery& query : queries) reach.Update(CheckReach(StartOf(query)));
-  return If(std::move(reach), Rows().ScanEach(std::move(queries), lock, std::move(program)));
-}
-
-absl::Status SnapshotReader::Put(txn::Key key, std::string value) {
-  return Rows().Put(std::move(key), std::move(value));
-}
-
-absl::Status SnapshotReader::Delete(txn::Key key) { return Rows().Delete(std::move(key)); }
+absl::Status SnapshotReader::Write(RowWrite&& write) { return Rows().Write(std::move(write)); }
 
 }  // namespace sql

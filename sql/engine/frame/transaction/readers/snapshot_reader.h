@@ -7,7 +7,6 @@
 
 #include <memory>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -40,12 +39,8 @@ class SnapshotReader final : public Reader {
   runtime::Task<absl::Status> FixSnapshot() override;
   absl::Status CheckSnapshot() const override;
 
-  runtime::Task<absl::StatusOr<txn::Values>> Get(std::vector<txn::Key> keys, RowLock lock) override;
-  runtime::Task<absl::StatusOr<txn::ScanPage>> Scan(txn::ScanQuery query, RowLock lock) override;
-  runtime::Task<absl::StatusOr<std::vector<txn::ScanPage>>> ScanEach(
-      std::vector<txn::ScanQuery> queries, RowLock lock, txn::RowProgramPtr program) override;
-  absl::Status Put(txn::Key key, std::string value) override;
-  absl::Status Delete(txn::Key key) override;
+  ReadTask Read(RowRead read) override;
+  absl::Status Write(RowWrite&& write) override;
 
  private:
   SnapshotRows& Rows();

@@ -1,0 +1,157 @@
+#include "sql/engine/frame/loop_links.h"
+
+#include <utility>
+
+#include "runtime/base/status_macros.h"
+#include "runtime/levels/cluster_level.h"
+#include "runtime/tasks/interrupt.h"
+#include "sql/engine/catalog/catalog.h"
+#include "sql/engine/catalog/key_space.h"
+#include "sql/engine/catalog/layout/local_reads.h"
+#include "sql/engine/frame/features.h"
+#include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/loop_access.h"
+#include "sql/engine/frame/passing_rows.h"
+#include "sql/engine/frame/shared/loop_shared.h"
+#include "sql/engine/migration/build_keys.h"
+#include "txn/gateway/writes/sorted_rows.h"
+#include "txn/gateway/writes/write_reader.h"
+
+namespace sql {
+
+using runtime::Task;
+
+LoopLinks::LoopLinks(const Frame* frame, SqlTransaction* transaction, txn::ReadPoint* read_point)
+    : frame_(*frame), transaction_(*transaction), read_point_(*read_point) {
+  usage_.asks_shards =
+      frame_.session().database.world().level().Allows(runtime::feature::kScanOutputs);
+}
+
+LoopLinks::~LoopLinks() {
+  if (usage_.relations.empty()) return;
+  const runtime::OnLoop on_loop;
+  LoopShared& database = frame_.session().database;
+  database.usage().Add(frame_.session().scope.database(), usage_);
+  if (database.usage().IsCrowded()) database.usage().Prune(*database.catalogs().LastKnown());
+}
+
+TransactionLinks LoopLinks::ForPlan() {
+  return {.read_point = this,
+          .marks = this,
+          .listener = this,
+          .pending_checks = transaction_.pending_checks(),
+          .usage = &usage_};
+}
+
+// --- TableLocator ---
+
+std::vector<txn::KeyRange> LoopLinks::CutAtShards(std::vector<txn::KeyRange> ranges) const {
+  const runtime::OnLoop on_loop;
+  return transaction_.reader().CutAtShards(std::move(ranges));
+}
+
+absl::Status LoopLinks::Reach(TableId table) const {
+  const runtime::OnLoop on_loop;
+  return transaction_.reader().Reach(table);
+}
+
+bool LoopLinks::AsksAtOnce(const std::vector<const Table*>& partitions) const {
+  const runtime::OnLoop on_loop;
+  const Forwarder& forwarder = frame_.session().database.forwarder();
+  const Catalog& catalog = *frame_.stored_catalog();
+  // Update locks are taken in order, like exclusive ones. After a schema change of the transaction,
+  // the partitions may be read in different ways (TX-ALTERED).
+  if (!forwarder.active() || transaction_.reader().reads_for_update() || catalog.is_draft())
+    return false;
+  bool distant = false;
+  for (const Table* partition : partitions) {
+    const Table* const table = catalog.FindTable(partition->id);
+    // A read that spans a table with local reads and others would lock it at its leader.
+    if (table == nullptr || HasLocalReads(catalog, table->id)) return false;
+    distant = distant || IsDistant(*table);
+  }
+  return distant;
+}
+
+bool LoopLinks::IsDistant(const Table& table) const {
+  const runtime::OnLoop on_loop;
+  const Forwarder& forwarder = frame_.session().database.forwarder();
+  const Catalog& catalog = *frame_.stored_catalog();
+  const Table* const stored = catalog.FindTable(table.id);
+  // During a cut, a table that the region does not keep may have a replica or its last known leader
+  // here. It is out of reach all the same (SC-REGION).
+  if (stored != nullptr && !transaction_.reader().CheckConnected().ok())
+    return !transaction_.reader().Reach(table.id).ok();
+  if (!forwarder.active() || stored == nullptr || HasLocalReads(catalog, table.id)) return false;
+  const Table& root = RootOf(catalog, *stored);
+  const auto leader = forwarder.LeaderOf(IndexPrefix(root.id, root.primary().id));
+  return !leader || forwarder.RegionOf(leader->node) != forwarder.RegionOf(forwarder.self());
+}
+
+// --- StatementReadPoint ---
+
+absl::StatusOr<bool> LoopLinks::IsWrittenAfterReadPoint(const txn::Key& key) const {
+  const runtime::OnLoop on_loop;
+  if (!has_read_point() || transaction_.writes() == nullptr) return false;
+  return txn::IsWrittenAfter(*transaction_.writes(), key, read_point_);
+}
+
+void LoopLinks::DropReadPoint() {
+  const runtime::OnLoop on_loop;
+  read_point_.reset();
+}
+
+// --- RowMarks ---
+
+uint64_t LoopLinks::NextMarkNumber() const {
+  const runtime::OnLoop on_loop;
+  const bool marks = frame_.session().database.world().level().Allows(runtime::feature::kRowMarks);
+  return marks ? transaction_.TakeMarkNumber() : 0;
+}
+
+absl::StatusOr<bool> LoopLinks::HasDeleted(const txn::Key& key) const {
+  const runtime::OnLoop on_loop;
+  if (MarksAllArrivals(frame_, key)) return true;
+  if (!transaction_.has_deletions() || transaction_.writes() == nullptr) return false;
+  ASSIGN_OR_RETURN(const auto written, txn::FindWrite(*transaction_.writes(), key));
+  return written.has_value() && !written->has_value();
+}
+
+bool LoopLinks::MayHaveDeleted(const txn::SortedRows& rows) const {
+  const runtime::OnLoop on_loop;
+  const txn::KeyRange keys{txn::Key(rows.first_key()), storage::KeyAfter(rows.last_key())};
+  if (MarksAllArrivals(frame_, keys.start)) return true;
+  if (!transaction_.has_deletions() || transaction_.writes() == nullptr) return false;
+  const txn::WriteReader written(transaction_.writes(), keys, /*backward=*/false);
+  return written.valid() || !written.status().ok();
+}
+
+Task<absl::StatusOr<storage::VersionPage>> LoopLinks::ScanVersions(
+    storage::VersionQuery query) const {
+  const runtime::OnLoop on_loop;
+  return StayOnLoop(transaction_.reader().ScanVersions(std::move(query)));
+}
+
+// --- WriteListener ---
+
+void LoopLinks::Foresee(std::vector<txn::Lock>&& locks) const {
+  const runtime::OnLoop on_loop;
+  transaction_.reader().Foresee(std::move(locks));
+}
+
+void LoopLinks::NoteInsertion(TableId table) const {
+  const runtime::OnLoop on_loop;
+  if (!transaction_.insertions().Has(table)) transaction_.insertions().tables.push_back(table);
+}
+
+bool LoopLinks::RecordsPassingRows(const Table& table) const {
+  const runtime::OnLoop on_loop;
+  return MayHavePassingRows(frame_, table);
+}
+
+absl::Status LoopLinks::RecordIfWritten(const Table& table, const txn::Key& key) const {
+  const runtime::OnLoop on_loop;
+  return sql::RecordIfWritten(frame_, table, key);
+}
+
+}  // namespace sql
