@@ -46,14 +46,7 @@ class MeasuredCursor final : public Cursor {
   }
   bool by_column() const override { return step_->by_column(); }
   bool ended() const override { return begun_ && step_->ended(); }
-  void Expect(size_t rows) override { step_->Expect(rows); }
-  void ExpectMatches(const JoinFilter& filter) override { step_->ExpectMatches(filter); }
-  void ExpectTop(const TopRows& top) override { step_->ExpectTop(top); }
-  void IgnoreOrder() override { step_->IgnoreOrder(); }
-  bool Alternate() override { return step_->Alternate(); }
-  void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
-    step_->Omit(columns, appends_stored);
-  }
+  bool TakeHints(const CursorHints& hints) override { return step_->Hint(hints); }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     const MeasuredWork measured(&context_, number_);
     absl::StatusOr<bool> described = co_await step_->Delegate(work);
@@ -105,8 +98,10 @@ class StatementCursor final : public Cursor {
   bool ended() const override {
     return statement_.changes_rows ? results_ && next_ == results_->size() : input_->ended();
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override { return !statement_.changes_rows && input_->Alternate(); }
+  bool TakeHints(const CursorHints& hints) override {
+    return input_->Hint(
+        {.rows = hints.rows, .alternate = hints.alternate && !statement_.changes_rows});
+  }
   bool Rewind() override {
     if (statement_.working_tables > 0 || !input_->Rewind()) return false;
     results_.reset();

@@ -47,30 +47,43 @@ struct JoinFilter;        // Defined in scan_hints.h.
 struct TopRows;
 struct ShardWork;  // Defined in shard_work.h.
 
+// What a caller tells a cursor about its use of the rows. The cursor keeps none of the pointers.
+struct CursorHints {
+  bool sets_pace() const { return rows.has_value() || alternate; }
+  // Returns only the hints that set the pace.
+  CursorHints Pace() const { return {.rows = rows, .alternate = alternate}; }
+  bool empty() const {
+    return !sets_pace() && !any_order && matches == nullptr && top == nullptr && omitted == nullptr;
+  }
+
+  // How many rows the caller will need, to limit read-ahead. It may still fetch more.
+  std::optional<size_t> rows = {};
+  // The caller has effects for each row, or may stop early. A cursor with effects then returns one
+  // row at a time, and makes no call for the next row until it is asked for that.
+  bool alternate = false;
+  bool any_order = false;  // The cursor may return its rows in any order.
+  // These name the only rows that the caller will use, so that a scan can drop the others at the
+  // shards. The cursor may still return them.
+  const JoinFilter* matches = nullptr;
+  const TopRows* top = nullptr;
+  // A scan of whole rows may leave these columns of its table null (write/untouched_columns.h).
+  // With `appends_stored`, each such row ends with its stored value. Rewind() keeps these two.
+  const std::vector<size_t>* omitted = nullptr;
+  bool appends_stored = false;
+};
+
 class Cursor : public runtime::Recycled {
  public:
   virtual ~Cursor() = default;
   virtual runtime::Task<absl::StatusOr<Batch>> Next() = 0;
   // If this is true, Next() would only return the empty batch, and the caller may leave it out.
   virtual bool ended() const { return false; }
-  // Hints how many rows the caller will need, to limit read-ahead. Call it before the first Next().
-  // The caller may still fetch more rows.
-  virtual void Expect(size_t /*rows*/) {}
-  // These name the only rows that the caller will use, so that a scan can drop the others at the
-  // shards. The cursor may still return them. Call these before the first Next().
-  virtual void ExpectMatches(const JoinFilter& /*filter*/) {}
-  virtual void ExpectTop(const TopRows& /*top*/) {}
-  // Allows the cursor to return its rows in any order. Call it before the first Next().
-  virtual void IgnoreOrder() {}
-  // Says that the caller has effects for each row, or may stop early. A cursor with effects then
-  // returns one row at a time, and makes no call for the next row until it is asked for that.
-  // Returns whether it does so. Call it before the first Next().
-  virtual bool Alternate() { return false; }
-  // Allows a scan of whole rows to leave these columns of its table null
-  // (write/untouched_columns.h).
-  // With `appends_stored`, each such row ends with its stored value. Rewind() keeps this hint.
-  virtual void Omit(const std::vector<size_t>& /*columns*/, bool /*appends_stored*/) {}
-  // Drops all that the run has read or computed, and its other hints. The cursor is then as it was
+  // Call it before the first Next(). Returns whether the cursor follows `hints.alternate`. A caller
+  // that learns more, such as the keys of its hash table, calls it again, and the hints add up.
+  bool Hint(const CursorHints& hints) {
+    return !hints.empty() && TakeHints(hints) && hints.alternate;
+  }
+  // Drops all that the run has read or computed, and its hints. The cursor is then as it was
   // opened, and serves another run with the same context. If this returns false, the cursor can
   // only be destroyed. No Next() may be under way.
   [[nodiscard]] virtual bool Rewind() { return false; }
@@ -83,6 +96,11 @@ class Cursor : public runtime::Recycled {
   // Whether the next rows are held by column, so that it is Next() which converts. A step that
   // takes both forms asks before each batch. The answer is false in a short statement.
   virtual bool by_column() const { return false; }
+
+ private:
+  // Implements Hint(). A step passes on only those hints that hold for its input too. The result
+  // counts only with `hints.alternate`.
+  virtual bool TakeHints(const CursorHints& /*hints*/) { return false; }
 };
 
 // One step's statistics for EXPLAIN ANALYZE.

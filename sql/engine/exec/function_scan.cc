@@ -32,7 +32,10 @@ class FunctionCursor final : public Cursor {
     }
     co_return Guarded([&] { return NextRows(); });
   }
-  void Expect(size_t rows) override { rows_max_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) rows_max_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+    return false;
+  }
   bool Rewind() override {
     begun_ = false;
     source_.reset();

@@ -43,9 +43,11 @@ class CommonTableCursor final : public Cursor {
     next_ += batch.size();
     co_return batch;
   }
-  bool Alternate() override {
-    alternates_ = alternates_ || (plan_.query != nullptr ? RunHasEffects(*plan_.query, context_)
-                                                         : context_.has_volatile_calls);
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.alternate && !alternates_) {
+      alternates_ = plan_.query != nullptr ? RunHasEffects(*plan_.query, context_)
+                                           : context_.has_volatile_calls;
+    }
     return alternates_;
   }
 
@@ -68,8 +70,7 @@ class WithCursor final : public Cursor {
     for (auto& [table, query] : queries_) kept_.Lend(table, &query, run_);
     return input_->Next();
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override { return input_->Alternate(); }
+  bool TakeHints(const CursorHints& hints) override { return input_->Hint(hints.Pace()); }
 
  private:
   KeptRows& kept_;
@@ -104,7 +105,10 @@ class HashedScanCursor final : public Cursor {
     left_ -= batch.size();
     co_return batch;
   }
-  void Expect(size_t rows) override { expected_ = std::max<size_t>(rows, 1); }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) expected_ = std::max<size_t>(*hints.rows, 1);
+    return false;
+  }
 
  private:
   Task<absl::Status> Begin() {
@@ -116,7 +120,7 @@ class HashedScanCursor final : public Cursor {
       scan_ = plan_.index != nullptr ? OpenScan(plan_, &context_)
               : lookup != nullptr    ? OpenPlan(*lookup, &context_)
                                      : OpenStep(view_filter_, &context_);
-      scan_->Expect(expected_);
+      scan_->Hint({.rows = expected_});
     }
     CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
     left_ = limit.value_or(UINT64_MAX);
@@ -238,7 +242,7 @@ Task<absl::Status> HashedRows::Load(ExecutionContext* context) {
   const SortColumn by_hash{.slot = plan_.all->output.size(), .type = kBigintType};
   RowSorter sorter({by_hash}, context->memory);
   CursorPtr all = OpenPlan(*plan_.all, context);
-  for (const ProbeFilter& probe : filters_) all->ExpectMatches(probe.filter);
+  for (const ProbeFilter& probe : filters_) all->Hint({.matches = &probe.filter});
   for (;;) {
     CO_ASSIGN_OR_RETURN(Batch batch, co_await all->Next());
     if (batch.empty()) break;

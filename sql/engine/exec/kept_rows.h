@@ -32,9 +32,9 @@ class MaterializedQuery {
   // Returns a batch that starts with the row at `first`.
   runtime::Task<absl::StatusOr<Batch>> Read(size_t first);
   runtime::Task<absl::Status> RunToEnd();
-  // See Cursor::Alternate(). It holds for all readers from now on.
+  // See CursorHints::alternate. It holds for all readers from now on.
   void Alternate() {
-    if (query_ != nullptr && !std::exchange(alternates_, true)) query_->Alternate();
+    if (query_ != nullptr && !std::exchange(alternates_, true)) query_->Hint({.alternate = true});
   }
 
  private:

@@ -120,12 +120,13 @@ class LockRowsCursor final : public Cursor {
       if (!kept.empty()) co_return kept;
     }
   }
-  void Expect(size_t rows) override {
+  bool TakeHints(const CursorHints& hints) override {
     constexpr size_t kLikelySkipped = 16;
-    wanted_ = rows;
-    input_->Expect(OnlyStrengthens() ? rows : rows + kLikelySkipped);
+    wanted_ = hints.rows.value_or(wanted_);
+    CursorHints passed = hints.Pace();
+    if (passed.rows && !OnlyStrengthens()) *passed.rows += kLikelySkipped;
+    return input_->Hint(passed);
   }
-  bool Alternate() override { return input_->Alternate(); }
   bool Rewind() override {
     begun_ = false;
     wanted_ = SIZE_MAX;
@@ -358,11 +359,10 @@ class UnchangedRowsCursor final : public Cursor {
     }
     co_return kept;
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override {
-    input_->Alternate();
-    alternates_ = true;
-    return true;
+  bool TakeHints(const CursorHints& hints) override {
+    input_->Hint(hints.Pace());
+    alternates_ |= hints.alternate;
+    return alternates_;
   }
 
  private:

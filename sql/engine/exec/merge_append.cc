@@ -39,8 +39,9 @@ class MergeAppendCursor final : public Cursor {
     }
     co_return Guarded([&]() -> absl::StatusOr<Batch> { return TakeRows(); });
   }
-  void Expect(size_t rows) override {
-    for (const Input& input : inputs_) input.cursor->Expect(rows);
+  bool TakeHints(const CursorHints& hints) override {
+    for (const Input& input : inputs_) input.cursor->Hint({.rows = hints.rows});
+    return false;
   }
   bool Rewind() override {
     for (Input& input : inputs_) {

@@ -23,7 +23,9 @@ namespace {
 
 class OneByOneCursor final : public Cursor {
  public:
-  explicit OneByOneCursor(CursorPtr input) : input_(std::move(input)) { input_->Alternate(); }
+  explicit OneByOneCursor(CursorPtr input) : input_(std::move(input)) {
+    input_->Hint({.alternate = true});
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (next_ == rows_.size()) {
@@ -34,11 +36,13 @@ class OneByOneCursor final : public Cursor {
     if (!rows_.empty()) one.push_back(std::move(rows_[next_++]));
     co_return one;
   }
-  void Expect(size_t rows) override { input_->Expect(rows); }
-  bool Alternate() override { return true; }
+  bool TakeHints(const CursorHints& hints) override {
+    input_->Hint({.rows = hints.rows});
+    return true;
+  }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
-    input_->Alternate();
+    input_->Hint({.alternate = true});
     ClearBuffer(&rows_);
     next_ = 0;
     return true;
@@ -106,7 +110,7 @@ size_t ExpectOfLeftInput(size_t rows, const Plan& plan, Cursor* left) {
   constexpr double kLeftRowsForOneMax = 4;
   if (rows == 0 || rows >= kBatchRows || plan.rows > kLeftRowsForOneMax * static_cast<double>(rows))
     return kBatchRows;
-  left->Expect(std::max(rows, static_cast<size_t>(plan.rows)) + 1);
+  left->Hint({.rows = std::max(rows, static_cast<size_t>(plan.rows)) + 1});
   return rows;
 }
 

@@ -1,4 +1,4 @@
-// Helps steps to keep calls with effects in PostgreSQL's order (Cursor::Alternate()).
+// Helps steps to keep calls with effects in PostgreSQL's order (CursorHints::alternate).
 #ifndef SQL_ENGINE_EXEC_PACING_H_
 #define SQL_ENGINE_EXEC_PACING_H_
 
@@ -20,7 +20,7 @@ CursorPtr OneByOne(CursorPtr input);
 // Reads all rows of `input` before it returns the first. They can spill to disk.
 CursorPtr AllFirst(CursorPtr input, const ExecutionContext* context);
 
-// Implements Cursor::Expect() for a join that reads all its right rows. The hint goes to the left
+// Implements CursorHints::rows for a join that reads all its right rows. The hint goes to the left
 // input only if the plan needs few of its rows, because it keeps a long scan from reading ahead.
 // Returns the number of rows that suffice for the join's first batch.
 size_t ExpectOfLeftInput(size_t rows, const Plan& plan, Cursor* left);
@@ -32,10 +32,10 @@ class JoinMeter {
   // If the join's condition has effects, `left` alternates with it. The condition may be null.
   JoinMeter(const ExpressionPtr& condition, Cursor* left)
       : has_effects_(condition != nullptr && HasEffects(condition)) {
-    if (has_effects_) left->Alternate();
+    if (has_effects_) left->Hint({.alternate = true});
   }
 
-  // Implements Cursor::Alternate(), given the answer of the join's inputs.
+  // Implements CursorHints::alternate, given the answer of the join's inputs.
   bool Alternate(bool inputs_alternate) {
     single_ = single_ || has_effects_ || inputs_alternate;
     return single_;

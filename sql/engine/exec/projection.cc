@@ -1,6 +1,7 @@
 // Projections: they compute an output row from each input row.
 #include <algorithm>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 
@@ -49,28 +50,22 @@ class ProjectCursor final : public TwoFormCursor {
     return !has_result() && !has_columns() &&
            (ended_ || (next_ == rest_.size() && input_->ended()));
   }
-  void Expect(size_t rows) override {
-    is_paced_ = true;
+  bool TakeHints(const CursorHints& hints) override {
+    is_paced_ |= hints.sets_pace();
     // Subqueries and calls that wait should not run for rows that the caller does not need.
-    if (waits_) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
-    input_->Expect(rows);
-  }
-  void ExpectMatches(const JoinFilter& filter) override {
-    if (appends_ || !RunsByColumn()) return;
-    if (const auto* const column = As<ColumnRef>(expressions_[filter.slot])) {
-      JoinFilter of_input = filter;
-      of_input.slot = column->slot;
-      input_->ExpectMatches(of_input);
+    if (hints.rows && waits_) rows_max_ = std::clamp<size_t>(*hints.rows, 1, rows_max_);
+    if (hints.alternate && has_effects_) rows_max_ = 1;
+    CursorHints passed{.rows = hints.rows,
+                       .alternate = hints.alternate && !has_effects_,
+                       .any_order = hints.any_order && RunsByColumn()};
+    std::optional<JoinFilter> of_input;
+    if (hints.matches != nullptr && RunsByColumn()) {
+      if (const auto* const column = As<ColumnRef>(expressions_[hints.matches->slot])) {
+        passed.matches = &of_input.emplace(*hints.matches);
+        of_input->slot = column->slot;
+      }
     }
-  }
-  void IgnoreOrder() override {
-    if (RunsByColumn()) input_->IgnoreOrder();
-  }
-  bool Alternate() override {
-    is_paced_ = true;
-    if (!has_effects_) return input_->Alternate();
-    rows_max_ = 1;
-    return true;
+    return input_->Hint(passed) || has_effects_;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     if (appends_ || waits_) co_return false;
@@ -80,7 +75,7 @@ class ProjectCursor final : public TwoFormCursor {
   }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
-    gathers_ = has_effects_ && input_->Alternate();
+    gathers_ = has_effects_ && input_->Hint({.alternate = true});
     rows_max_ = kBatchRows;
     ClearBuffer(&rest_);
     next_ = 0;
@@ -169,7 +164,7 @@ ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool
     has_effects_ = has_effects_ || std::ranges::any_of(expressions_, ReadsSetting);
   if (context->row_by_row)
     has_effects_ = has_effects_ || std::ranges::any_of(expressions_, CallsStableRoutine);
-  gathers_ = has_effects_ && input_->Alternate();
+  gathers_ = has_effects_ && input_->Hint({.alternate = true});
 }
 
 Task<absl::StatusOr<ColumnBatch>> ProjectCursor::ComputeColumns() {

@@ -39,8 +39,9 @@ class RecursionCursor final : public Cursor {
       if (!batch.empty()) co_return batch;
     }
   }
-  bool Alternate() override {
-    alternates_ = round_->Alternate() || RunHasEffects(*plan_.next, context_);
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.alternate)
+      alternates_ = round_->Hint({.alternate = true}) || RunHasEffects(*plan_.next, context_);
     return alternates_;
   }
 
@@ -54,7 +55,7 @@ class RecursionCursor final : public Cursor {
     found_->Clear();
     context_.working_tables[plan_.table] = working_.get();
     round_ = OpenPlan(*plan_.next, &context_);
-    if (alternates_) round_->Alternate();
+    if (alternates_) round_->Hint({.alternate = true});
     co_return absl::OkStatus();
   }
 

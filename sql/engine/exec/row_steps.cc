@@ -66,7 +66,8 @@ class ValuesCursor final : public Cursor {
     co_return batch;
   }
   bool ended() const override { return next_ == plan_.rows.size(); }
-  bool Alternate() override {
+  bool TakeHints(const CursorHints& hints) override {
+    if (!hints.alternate) return false;
     // A stable call may read a setting that the trigger of an earlier row changes.
     const auto is_ordered = [this](const ExpressionPtr& value) {
       return HasEffects(value) ||
@@ -102,18 +103,16 @@ class FilterCursor final : public TwoFormCursor {
   }
 
   bool ended() const override { return !has_result() && next_ == rows_.size() && input_->ended(); }
-  void Expect(size_t rows) override {
-    is_paced_ = true;
-    if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(rows, 1, rows_max_);
-    ahead_.Expect(rows);
-    input_->Expect(rows);
-  }
-  void IgnoreOrder() override {
-    if (RunsByBatch(*condition_)) input_->IgnoreOrder();
-  }
-  bool Alternate() override {
-    is_paced_ = true;
-    return has_effects_ || input_->Alternate();
+  bool TakeHints(const CursorHints& hints) override {
+    is_paced_ |= hints.sets_pace();
+    if (hints.rows) {
+      if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(*hints.rows, 1, rows_max_);
+      ahead_.Expect(*hints.rows);
+    }
+    const CursorHints passed{.rows = hints.rows,
+                             .alternate = hints.alternate && !has_effects_,
+                             .any_order = hints.any_order && RunsByBatch(*condition_)};
+    return input_->Hint(passed) || has_effects_;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     if (Waits(*condition_)) co_return false;
@@ -173,7 +172,7 @@ class FilterCursor final : public TwoFormCursor {
   }
   void SetPace() {
     rows_max_ = has_effects_ ? 1 : kBatchRows;
-    if (has_effects_) input_->Alternate();
+    if (has_effects_) input_->Hint({.alternate = true});
   }
   Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
     Evaluator condition(*condition_, On(context, &rows_[row]), Evaluator::Use::kFilter);
@@ -235,8 +234,10 @@ class LimitCursor final : public Cursor {
   bool ended() const override {
     return begun_ && ((left_ == 0 && last_keys_.empty()) || input_->ended());
   }
-  void Expect(size_t rows) override { expected_ = rows; }
-  bool Alternate() override { return input_->Alternate(); }
+  bool TakeHints(const CursorHints& hints) override {
+    expected_ = hints.rows.value_or(expected_);
+    return input_->Hint({.alternate = hints.alternate});
+  }
   bool Rewind() override {
     expected_ = std::numeric_limits<size_t>::max();
     counts_ = {};
@@ -257,10 +258,12 @@ class LimitCursor final : public Cursor {
                      CountOf(plan_.offset, counts_[0], sqlstate::kInvalidOffset, "OFFSET"));
     left_ = count.value_or(left_);
     skip_ = offset.value_or(0);
-    if (count) input_->Alternate();  // Effects must not run for rows beyond the limit.
+    // Effects must not run for rows beyond the limit.
+    CursorHints hints{.alternate = count.has_value()};
     const uint64_t wanted = std::min<uint64_t>(left_, expected_);
     if (wanted < kBatchRows && skip_ < kBatchRows)
-      input_->Expect(wanted + skip_ + (plan_.ties.empty() ? 0 : 1));
+      hints.rows = wanted + skip_ + (plan_.ties.empty() ? 0 : 1);
+    input_->Hint(hints);
     return absl::OkStatus();
   }
 
@@ -314,11 +317,12 @@ class AppendCursor final : public Cursor, public WorkParts {
     co_return ColumnBatch();
   }
   bool by_column() const override { return next_ < inputs_.size() && inputs_[next_]->by_column(); }
-  void Expect(size_t rows) override {
-    for (const CursorPtr& input : inputs_) input->Expect(rows);
-  }
-  void IgnoreOrder() override {
-    for (size_t i = next_; i < inputs_.size(); ++i) inputs_[i]->IgnoreOrder();
+  bool TakeHints(const CursorHints& hints) override {
+    CursorHints passed = hints.Pace();
+    passed.any_order = hints.any_order;
+    bool any = false;
+    for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Hint(passed);
+    return any;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     work->parts = this;
@@ -330,11 +334,6 @@ class AppendCursor final : public Cursor, public WorkParts {
     co_return Part{.cursor = std::move(inputs_[input]),
                    .plan = plan_.inputs[input].get(),
                    .conversion = {.condition = MakeConstant(kBooleanType, Datum(true))}};
-  }
-  bool Alternate() override {
-    bool any = false;
-    for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Alternate();
-    return any;
   }
   bool Rewind() override {
     next_ = 0;

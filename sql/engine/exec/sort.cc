@@ -46,7 +46,10 @@ class SortCursor final : public Cursor {
   bool ended() const override {
     return long_sort_ != nullptr ? long_sort_->ended() : is_last_part_ && sorter_.remaining() == 0;
   }
-  void Expect(size_t rows) override { part_rows_ = std::clamp<size_t>(rows, 1, kBatchRows); }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) part_rows_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+    return false;
+  }
   bool Rewind() override {
     long_sort_.reset();
     sorter_.Rewind();
@@ -86,10 +89,11 @@ absl::Status SortCursor::Begin() {
   };
   if (plan_.presorted > 0) {
     part_rows_ = limit_.value_or(part_rows_);
-    if (part_rows_ < kBatchRows) input_->Expect(part_rows_ + 1);
+    if (part_rows_ < kBatchRows) input_->Hint({.rows = part_rows_ + 1});
   } else if (limit_ && *limit_ > 0 && *limit_ <= kBatchRows &&
              std::ranges::all_of(plan_.keys, is_column)) {
-    input_->ExpectTop({.order = order_.columns(), .count = *limit_});
+    const TopRows top{.order = order_.columns(), .count = *limit_};
+    input_->Hint({.top = &top});
   }
   return absl::OkStatus();
 }

@@ -32,7 +32,7 @@ using runtime::Task;
 namespace {
 
 Task<absl::StatusOr<Datum>> OnlyValue(Cursor* subquery) {
-  subquery->Expect(2);
+  subquery->Hint({.rows = 2});
   CO_ASSIGN_OR_RETURN(Batch batch, co_await subquery->Next());
   if (batch.empty()) co_return Datum();
   CO_ASSIGN_OR_RETURN(const Batch second, co_await subquery->Next());
@@ -68,8 +68,7 @@ Task<absl::StatusOr<Datum>> ResultOfSubquery(SubqueryPlan::Kind kind, const Plan
   if (kind == SubqueryPlan::Kind::kScalar) co_return co_await OnlyValue(subquery.get());
   if (kind == SubqueryPlan::Kind::kArray)
     co_return co_await AllValues(subquery.get(), plan->output[0].type.array, context);
-  subquery->Expect(1);
-  subquery->Alternate();
+  subquery->Hint({.rows = 1, .alternate = true});
   CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());
   co_return Datum(!batch.empty());
 }
@@ -107,7 +106,7 @@ class SubqueryCursor final : public Cursor {
         input_(OpenPlan(*plan->input, context)),
         context_(*context),
         ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
-    if (has_effects_) input_->Alternate();
+    if (has_effects_) input_->Hint({.alternate = true});
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -131,19 +130,15 @@ class SubqueryCursor final : public Cursor {
     ahead_.Reset();
     co_return std::exchange(rows_, SplitBatch(&rows_, done));
   }
-  void Expect(size_t rows) override {
-    may_stop_early_ = true;
-    input_->Expect(rows);
-  }
-  bool Alternate() override {
-    may_stop_early_ = true;
-    if (has_effects_ && reads_input_ && !std::exchange(single_, true))
+  bool TakeHints(const CursorHints& hints) override {
+    may_stop_early_ |= hints.sets_pace();
+    if (hints.alternate && has_effects_ && reads_input_ && !std::exchange(single_, true))
       input_ = OneByOne(std::move(input_));
-    return input_->Alternate();
+    return input_->Hint(hints.Pace());
   }
   bool Rewind() override {
     if (single_ || !input_->Rewind()) return false;
-    if (has_effects_) input_->Alternate();
+    if (has_effects_) input_->Hint({.alternate = true});
     value_.reset();
     later_.clear();
     may_stop_early_ = false;
@@ -236,7 +231,7 @@ class LateralJoinCursor final : public Cursor {
                 plan->subquery->output.size(), context),
         meter_(plan->condition, input_.get()),
         ahead_(context, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); }) {
-    if (has_effects_) input_->Alternate();
+    if (has_effects_) input_->Hint({.alternate = true});
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -274,13 +269,15 @@ class LateralJoinCursor final : public Cursor {
     for (Row& row : batch) row.resize(joined_.width());
     co_return batch;
   }
-  void Expect(size_t rows) override {
-    expected_ = std::max<size_t>(rows, 1);
-    if (plan_.condition == nullptr) rows_of_run_ = std::min(rows_of_run_, expected_);
-    ahead_.Expect(rows);
-    input_->Expect(rows);
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) {
+      expected_ = std::max<size_t>(*hints.rows, 1);
+      if (plan_.condition == nullptr) rows_of_run_ = std::min(rows_of_run_, expected_);
+      ahead_.Expect(*hints.rows);
+    }
+    const bool input_alternates = input_->Hint(hints.Pace());
+    return hints.alternate && meter_.Alternate(input_alternates || has_effects_);
   }
-  bool Alternate() override { return meter_.Alternate(input_->Alternate() || has_effects_); }
 
  private:
   absl::Status BeginRun() {
@@ -288,8 +285,8 @@ class LateralJoinCursor final : public Cursor {
     for (const size_t slot : plan_.unneeded) left_rows_[next_left_][slot] = Datum();
     joined_.Begin(std::move(left_rows_[next_left_++]));
     if (subquery_ == nullptr) subquery_ = OpenPlan(*plan_.subquery, &context_);
-    if (rows_of_run_ < kBatchRows) subquery_->Expect(rows_of_run_);
-    if (meter_.alternates()) subquery_->Alternate();
+    if (rows_of_run_ < kBatchRows) subquery_->Hint({.rows = rows_of_run_});
+    if (meter_.alternates()) subquery_->Hint({.alternate = true});
     in_run_ = true;
     --runs_left_;
     return absl::OkStatus();
@@ -311,14 +308,14 @@ class LateralJoinCursor final : public Cursor {
       hashed_ = OpenHashJoin(
           {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
           std::make_unique<ResumedCursor>(SplitBatch(&left_rows_, next_left_), input_.get()));
-      if (meter_.alternates()) hashed_->Alternate();
+      if (meter_.alternates()) hashed_->Hint({.alternate = true});
     });
   }
 
   Task<absl::Status> Rehearse(size_t left, ExecutionContext* context) const {
     CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, left_rows_[left], context));
     const CursorPtr subquery = OpenPlan(*plan_.subquery, context);
-    if (rows_of_run_ < kBatchRows) subquery->Expect(rows_of_run_);
+    if (rows_of_run_ < kBatchRows) subquery->Hint({.rows = rows_of_run_});
     // The subquery may have no end.
     for (size_t rows = 0; rows < (joined_.needs_right() ? kBatchRows : 1);) {
       CO_ASSIGN_OR_RETURN(const Batch batch, co_await subquery->Next());

@@ -64,10 +64,10 @@ class QueryRun : public runtime::Recycled {
   void Resume(Frame* caller, const txn::ReadPoint& point);
   // Limits how far the plan reads and locks ahead. It has no effect after the first Next().
   void Expect(size_t rows) {
-    if (!started_) cursor().Expect(rows);
+    if (!started_) cursor().Hint({.rows = rows});
   }
-  // For a caller that may not take all rows (Cursor::Alternate()). Call it before the first Next().
-  bool Alternate() { return cursor().Alternate(); }
+  // For a caller that may not take all rows (CursorHints::alternate). Call it before the first Next().
+  bool Alternate() { return cursor().Hint({.alternate = true}); }
   // For a plan from PlanBatch(). Call it before the first Next().
   void KeepTo(BatchRange batch) { context().batch = std::move(batch); }
   // Returns an empty batch at the end.

@@ -35,14 +35,16 @@ class SortedAggregateCursor final : public Cursor {
     co_return Guarded([&] { return groups_->TakeColumns(); });
   }
   bool by_column() const override { return !columns_.empty(); }
-  // The size of a group is a guess. If it is too low, the input's later batches grow.
-  void Expect(size_t rows) override {
+  bool TakeHints(const CursorHints& hints) override {
+    // The size of a group is a guess. If it is too low, the input's later batches grow.
     constexpr size_t kGroupRows = 4;
-    if (plan_.groups.empty() || rows >= kBatchRows) return;
-    input_->Expect(kGroupRows * (rows + 1));
-    expected_ = rows;
+    CursorHints passed{.alternate = hints.alternate};
+    if (hints.rows && *hints.rows < kBatchRows && !plan_.groups.empty()) {
+      expected_ = *hints.rows;
+      passed.rows = kGroupRows * (*hints.rows + 1);
+    }
+    return input_->Hint(passed);
   }
-  bool Alternate() override { return input_->Alternate(); }
   bool Rewind() override {
     groups_.reset();
     ClearBuffer(&rows_);
@@ -103,7 +105,7 @@ class HashAggregateCursor final : public Cursor {
  public:
   HashAggregateCursor(const AggregatePlan* plan, ExecutionContext* context)
       : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {
-    if (takes_any_order_) input_->IgnoreOrder();
+    if (takes_any_order_) input_->Hint({.any_order = true});
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
@@ -124,7 +126,7 @@ class HashAggregateCursor final : public Cursor {
   bool Rewind() override {
     // An input that has delegated its work serves no other run.
     if (plan_.at_shards || !input_->Rewind()) return false;
-    if (takes_any_order_) input_->IgnoreOrder();
+    if (takes_any_order_) input_->Hint({.any_order = true});
     groups_.reset();
     return true;
   }

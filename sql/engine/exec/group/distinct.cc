@@ -46,15 +46,11 @@ class DistinctCursor final : public TwoFormCursor {
         context_(*context),
         rows_(TypesOf(keys_), key_columns_.slots(), key_columns_.keyed_width(), context->memory) {}
 
-  void Expect(size_t rows) override {
-    is_paced_ = true;
-    input_->Expect(rows);
-  }
-  // The order of the input still decides which row of a key is the first.
-  void IgnoreOrder() override { rows_.IgnoreOrder(); }
-  bool Alternate() override {
-    is_paced_ = true;
-    return input_->Alternate();
+  bool TakeHints(const CursorHints& hints) override {
+    is_paced_ |= hints.sets_pace();
+    // The order of the input still decides which row of a key is the first.
+    if (hints.any_order) rows_.IgnoreOrder();
+    return input_->Hint(hints.Pace());
   }
   bool Rewind() override {
     rows_.Rewind();

@@ -91,10 +91,12 @@ class WindowCursor final : public Cursor {
     }
     co_return failure_;
   }
-  void Expect(size_t rows) override {
-    expected_ = std::clamp<size_t>(rows, 1, kBatchRows);
-    if (sorted_ && input_ != nullptr && rows < kBatchRows)
-      input_->Expect(rows + (reach_ == WindowReach::kRank ? 0 : 1));
+  bool TakeHints(const CursorHints& hints) override {
+    if (!hints.rows) return false;
+    expected_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+    if (sorted_ && input_ != nullptr && *hints.rows < kBatchRows)
+      input_->Hint({.rows = *hints.rows + (reach_ == WindowReach::kRank ? 0 : 1)});
+    return false;
   }
 
  private:
@@ -235,7 +237,7 @@ class RankLimitCursor final : public Cursor {
       last_ = last.value_or(0);
       ended_ = last_ == 0;
       if (const size_t rows = std::min(*last_ + 1, expected_); rows < kBatchRows)
-        input_->Expect(rows);
+        input_->Hint({.rows = rows});
     }
     if (ended_) co_return Batch();
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
@@ -245,7 +247,10 @@ class RankLimitCursor final : public Cursor {
     ended_ = std::erase_if(batch, is_beyond) > 0;
     co_return batch;
   }
-  void Expect(size_t rows) override { expected_ = rows; }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) expected_ = *hints.rows;
+    return false;
+  }
 
  private:
   const WindowPlan& plan_;

@@ -41,7 +41,7 @@ void SendFilters(const ProbeTable* other, const std::vector<Type>& types,
     if (other != nullptr) {
       for (const uint32_t row : other->FirstRows()) filter->Add(other->keys()[i]->At(row));
     }
-    input->ExpectMatches(*filter);
+    input->Hint({.matches = &*filter});
   }
 }
 
@@ -84,31 +84,20 @@ class HashJoinCursor final : public Cursor {
   bool by_column() const override {
     return !meter_.alternates() && !is_paced_ && rows_seen_ >= kBatchRows;
   }
-  void Expect(size_t rows) override {
-    may_end_early_ = true;
-    if (!begun_) enough_ = ExpectOfLeftInput(rows, *plan_.left, left_.get());
-  }
-  bool Alternate() override {
-    is_paced_ = true;
-    return meter_.Alternate(left_ != nullptr && left_->Alternate());
-  }
-  // Dropping a row must not leave a row of the other side unmatched, or free it for another match.
-  void ExpectMatches(const JoinFilter& filter) override {
-    const JoinKind kind = plan_.kind;
-    const size_t left_width = shape_.left_width;
-    if (kind == JoinKind::kRight || kind == JoinKind::kFull || shape_.rules.matches_once) return;
-    if (filter.slot < left_width) {
-      left_->ExpectMatches(filter);
-    } else if (kind == JoinKind::kInner) {
-      JoinFilter shifted = filter;
-      shifted.slot -= left_width;
-      right_->ExpectMatches(shifted);
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) {
+      may_end_early_ = true;
+      if (!begun_) enough_ = ExpectOfLeftInput(*hints.rows, *plan_.left, left_.get());
     }
-  }
-  void IgnoreOrder() override {
-    keeps_order_ = false;
-    left_->IgnoreOrder();
-    right_->IgnoreOrder();
+    if (hints.matches != nullptr) PassMatches(*hints.matches);
+    if (hints.any_order) {
+      keeps_order_ = false;
+      left_->Hint({.any_order = true});
+      right_->Hint({.any_order = true});
+    }
+    is_paced_ |= hints.alternate;
+    return hints.alternate &&
+           meter_.Alternate(left_ != nullptr && left_->Hint({.alternate = true}));
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     if (shape_.rules.nulls_match || shape_.rules.matches_once || begun_) co_return false;
@@ -125,6 +114,20 @@ class HashJoinCursor final : public Cursor {
   }
 
  private:
+  // Dropping a row must not leave a row of the other side unmatched, or free it for another match.
+  void PassMatches(const JoinFilter& filter) {
+    const JoinKind kind = plan_.kind;
+    const size_t left_width = shape_.left_width;
+    if (kind == JoinKind::kRight || kind == JoinKind::kFull || shape_.rules.matches_once) return;
+    if (filter.slot < left_width) {
+      left_->Hint({.matches = &filter});
+    } else if (kind == JoinKind::kInner) {
+      JoinFilter shifted = filter;
+      shifted.slot -= left_width;
+      right_->Hint({.matches = &shifted});
+    }
+  }
+
   // The steps of the build.
   Task<absl::Status> Build();
   bool ShouldTestLeftFirst() const;
@@ -156,7 +159,7 @@ class HashJoinCursor final : public Cursor {
   JoinMeter meter_;
   bool may_end_early_ = false;
   size_t enough_ = kBatchRows;  // The next batch may end at this many rows.
-  bool is_paced_ = false;       // The caller has called Alternate().
+  bool is_paced_ = false;       // The caller has given the hint `alternate`.
   bool keeps_order_ = true;
   bool begun_ = false;
   size_t rows_seen_ = 0;  // Left rows and joined rows.

@@ -132,10 +132,12 @@ class LookupJoinCursor final : public Cursor {
     for (Row& row : batch) row.resize(joined_.width());
     co_return batch;
   }
-  void Expect(size_t rows) override { left_->Expect(rows); }
-  bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
-  void ExpectMatches(const JoinFilter& filter) override {
-    if (filter.slot < left_width_) left_->ExpectMatches(filter);
+  bool TakeHints(const CursorHints& hints) override {
+    CursorHints passed = hints.Pace();
+    if (hints.matches != nullptr && hints.matches->slot < left_width_)
+      passed.matches = hints.matches;
+    const bool left_alternates = left_->Hint(passed);
+    return hints.alternate && meter_.Alternate(left_alternates);
   }
   bool Rewind() override;
 
@@ -230,7 +232,7 @@ Task<absl::Status> LookupJoinCursor::NextGroup() {
         hashed_ = OpenHashJoin(
             {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
             std::make_unique<ResumedCursor>(std::exchange(left_rows_, {}), left_.get()));
-        if (meter_.alternates()) hashed_->Alternate();
+        if (meter_.alternates()) hashed_->Hint({.alternate = true});
       }));
     }
   }

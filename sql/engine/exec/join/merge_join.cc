@@ -78,24 +78,11 @@ class MergeJoinCursor final : public Cursor {
         meter_(plan->condition, &left_.cursor()),
         group_(context->memory) {}
 
-  bool Alternate() override {
-    const bool right_alternates = right_.cursor().Alternate();
-    return meter_.Alternate(left_.cursor().Alternate() || right_alternates);
-  }
-  // A filter of a left key also holds for the right key that equals it.
-  void ExpectMatches(const JoinFilter& filter) override {
-    if (filter.slot >= plan_.left->output.size()) return;
-    left_.cursor().ExpectMatches(filter);
-    for (size_t i = 0; i < plan_.left_keys.size() && plan_.kind == JoinKind::kInner; ++i) {
-      const auto* const left = As<ColumnRef>(plan_.left_keys[i]);
-      const auto* const right = As<ColumnRef>(plan_.right_keys[i]);
-      if (left == nullptr || right == nullptr || left->slot != filter.slot ||
-          plan_.left_keys[i]->type != filter.type) {
-        continue;
-      }
-      right_.cursor().ExpectMatches(
-          {right->slot, filter.type, filter.words, filter.min, filter.max});
-    }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.matches != nullptr) PassMatches(*hints.matches);
+    if (!hints.alternate) return false;
+    const bool right_alternates = right_.cursor().Hint({.alternate = true});
+    return meter_.Alternate(left_.cursor().Hint({.alternate = true}) || right_alternates);
   }
 
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
@@ -124,6 +111,22 @@ class MergeJoinCursor final : public Cursor {
   }
 
  private:
+  // A filter of a left key also holds for the right key that equals it.
+  void PassMatches(const JoinFilter& filter) {
+    if (filter.slot >= plan_.left->output.size()) return;
+    left_.cursor().Hint({.matches = &filter});
+    for (size_t i = 0; i < plan_.left_keys.size() && plan_.kind == JoinKind::kInner; ++i) {
+      const auto* const left = As<ColumnRef>(plan_.left_keys[i]);
+      const auto* const right = As<ColumnRef>(plan_.right_keys[i]);
+      if (left == nullptr || right == nullptr || left->slot != filter.slot ||
+          plan_.left_keys[i]->type != filter.type) {
+        continue;
+      }
+      const JoinFilter of_right{right->slot, filter.type, filter.words, filter.min, filter.max};
+      right_.cursor().Hint({.matches = &of_right});
+    }
+  }
+
   int CompareKeys(const Row& a, const Row& b) const {
     for (size_t i = 0; i < a.size(); ++i) {
       const int compared = CompareForSort(plan_.left_keys[i]->type, {}, a[i], b[i]);

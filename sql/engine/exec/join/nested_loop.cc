@@ -45,8 +45,10 @@ class NestedLoopCursor final : public Cursor {
     if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
   }
-  void Expect(size_t rows) override { enough_ = ExpectOfLeftInput(rows, *plan_.left, left_.get()); }
-  bool Alternate() override { return meter_.Alternate(left_->Alternate()); }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) enough_ = ExpectOfLeftInput(*hints.rows, *plan_.left, left_.get());
+    return hints.alternate && meter_.Alternate(left_->Hint({.alternate = true}));
+  }
   bool Rewind() override {
     if (!left_->Rewind() || !right_->Rewind()) return false;
     meter_ = JoinMeter(plan_.condition, left_.get());

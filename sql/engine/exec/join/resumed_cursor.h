@@ -24,7 +24,9 @@ class ResumedCursor final : public Cursor {
   runtime::Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
     return taken_.empty() ? rest_.NextColumns() : Cursor::NextColumns();
   }
-  bool Alternate() override { return rest_.Alternate(); }
+  bool TakeHints(const CursorHints& hints) override {
+    return rest_.Hint({.alternate = hints.alternate});
+  }
 
  private:
   Batch taken_;

@@ -45,7 +45,7 @@ class IndexReader {
   };
   // Says that the caller does not use Found::keys, which may then stay empty.
   void OmitKeys() { omits_keys_ = covers_; }
-  // See Cursor::Omit(). It applies to the rows that come from the primary index.
+  // See CursorHints::omitted. It applies to the rows that come from the primary index.
   void Omit(const std::vector<size_t>& columns, bool appends_stored);
   // Returns the rows in the order of `keys`, skipping keys that do not exist.
   runtime::Task<absl::StatusOr<Found>> Get(std::vector<txn::Key> keys);

@@ -71,7 +71,10 @@ class InvertedCursor final : public Cursor {
     }
     co_return Batch();
   }
-  void Expect(size_t rows) override { fetch_rows_ = std::clamp<size_t>(rows, 1, kFetchRowsMax); }
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) fetch_rows_ = std::clamp<size_t>(*hints.rows, 1, kFetchRowsMax);
+    return false;
+  }
 
  private:
   static constexpr size_t kFetchRowsMax = 256;

@@ -77,10 +77,10 @@ void GiveHintsToLeaf(ScanHints hints, const LeafScan& leaf, Cursor* cursor) {
   constexpr size_t kAbsent = PartitionTree::Leaf::kAbsent;
   for (size_t* const slot : hints.Slots()) *slot = leaf.sources[*slot];
   for (const JoinFilter& join : hints.joins) {
-    if (join.slot != kAbsent) cursor->ExpectMatches(join);
+    if (join.slot != kAbsent) cursor->Hint({.matches = &join});
   }
   if (hints.top && std::ranges::count(hints.top->order, kAbsent, &SortColumn::slot) == 0)
-    cursor->ExpectTop(*hints.top);
+    cursor->Hint({.top = &*hints.top});
 }
 
 class PartitionScanCursor final : public Cursor, public WorkParts {
@@ -138,13 +138,13 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     return chains_.front().cursor != nullptr && chains_.front().cursor->by_column();
   }
 
-  void Expect(size_t rows) override { expected_ = rows; }
-  // Under a limit, dropping a row would bring another one in.
-  void ExpectMatches(const JoinFilter& filter) override {
-    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
-  }
-  void ExpectTop(const TopRows& top) override {
-    if (plan_.limit == nullptr) hints_.top = top;
+  bool TakeHints(const CursorHints& hints) override {
+    expected_ = hints.rows.value_or(expected_);
+    // Under a limit, dropping a row would bring another one in.
+    if (plan_.limit != nullptr) return false;
+    if (hints.matches != nullptr) hints_.joins.push_back(*hints.matches);
+    if (hints.top != nullptr) hints_.top = *hints.top;
+    return false;
   }
 
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
@@ -299,7 +299,7 @@ class PartitionScanCursor final : public Cursor, public WorkParts {
     // The chains of a merge share one batch, because each may have few of the first rows.
     constexpr size_t kFirstPageRowsMin = 16;
     const size_t share = std::max(kFirstPageRowsMin, kBatchRows / chains_.size());
-    cursor->Expect(std::min<uint64_t>({share, expected_, left_}));
+    cursor->Hint({.rows = std::min<uint64_t>({share, expected_, left_})});
     return cursor;
   }
 

@@ -71,19 +71,17 @@ class ScanCursor final : public Cursor {
     const bool has_more = reader_.has_more() || next_point_ < points_.size() || !ranges_.done();
     return begun_ && (left_ == 0 || !has_more);
   }
-  void Expect(size_t rows) override {
-    page_rows_ = std::clamp<size_t>(rows, 1, kBatchRows);
-    may_stop_early_ = may_stop_early_ || rows < kBatchRows;
-  }
-  // Under a limit, dropping a row would bring another one in.
-  void ExpectMatches(const JoinFilter& filter) override {
-    if (plan_.limit == nullptr) hints_.joins.push_back(filter);
-  }
-  void ExpectTop(const TopRows& top) override {
-    if (plan_.limit == nullptr) hints_.top = top;
-  }
-  void Omit(const std::vector<size_t>& columns, bool appends_stored) override {
-    reader_.Omit(columns, appends_stored);
+  bool TakeHints(const CursorHints& hints) override {
+    if (hints.rows) {
+      page_rows_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+      may_stop_early_ |= *hints.rows < kBatchRows;
+    }
+    if (hints.omitted != nullptr) reader_.Omit(*hints.omitted, hints.appends_stored);
+    // Under a limit, dropping a row would bring another one in.
+    if (plan_.limit != nullptr) return false;
+    if (hints.matches != nullptr) hints_.joins.push_back(*hints.matches);
+    if (hints.top != nullptr) hints_.top = *hints.top;
+    return false;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     work->scan = &plan_;

@@ -45,7 +45,7 @@ class InsertCursor final : public Cursor {
     changer_.Obey(&plan->policies);
     if (plan->conflict) on_conflict_.emplace(plan, &changer_, context);
     if (context->row_by_row) {
-      input_->Alternate();
+      input_->Hint({.alternate = true});
     } else if (!ReadsNoTable(*plan->input)) {
       input_ = AllFirst(std::move(input_), context);
     }
@@ -83,10 +83,10 @@ class InsertCursor final : public Cursor {
     if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await EndStatement());
     co_return Batch();
   }
-  bool Alternate() override { return context_.row_by_row; }
+  bool TakeHints(const CursorHints& /*hints*/) override { return context_.row_by_row; }
   bool Rewind() override {
     if (!changer_.Rewind() || !input_->Rewind()) return false;
-    if (context_.row_by_row) input_->Alternate();
+    if (context_.row_by_row) input_->Hint({.alternate = true});
     if (on_conflict_) on_conflict_->Rewind();
     begun_ = drained_ = false;
     ClearBuffer(&proposed_);

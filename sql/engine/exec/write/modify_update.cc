@@ -58,7 +58,7 @@ class ChangeCursor : public Cursor {
     co_return returned_.TakeBatch(&next_returned_);
   }
   bool ended() const override { return input_ended_ && next_returned_ == returned_.size(); }
-  bool Alternate() override { return context_.row_by_row; }
+  bool TakeHints(const CursorHints& /*hints*/) override { return context_.row_by_row; }
   bool Rewind() override {
     if (!changer_.Rewind()) return false;
     if (input_ != nullptr && !input_ended_) RewindOrClose(&input_);
@@ -103,7 +103,7 @@ class ChangeCursor : public Cursor {
   void OpenInput() {
     input_ = OpenPlan(*plan_.input, &context_);
     if (!untouched_.empty())
-      input_->Omit(untouched_, /*appends_stored=*/event_ == Trigger::kUpdate);
+      input_->Hint({.omitted = &untouched_, .appends_stored = event_ == Trigger::kUpdate});
     if (context_.row_by_row) input_ = OneByOne(std::move(input_));
   }
   void EndInput() {
