@@ -72,32 +72,32 @@ std::vector<ColumnValuesPtr> KeyColumns::Of(const ColumnBatch& keyed) const {
 }
 
 Task<absl::StatusOr<ColumnBatch>> TwoFormCursor::NextByColumn() {
-  if (output_ != nullptr && !output_->empty()) co_return output_->TakeAll();
-  while (!stop_) {
+  if (result_.output != nullptr && !result_.output->empty()) co_return result_.output->TakeAll();
+  while (!result_.stop) {
     if (!ComputesByColumn()) co_return co_await Cursor::NextColumns();
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
     absl::StatusOr<ColumnBatch> batch = co_await ComputeColumns();
     if (!batch.ok() || !batch->selected.empty()) co_return batch;
   }
-  CO_RETURN_IF_ERROR(*stop_);
+  CO_RETURN_IF_ERROR(*result_.stop);
   co_return ColumnBatch();
 }
 
 // It joins small batches, because the caller may send a request for each batch of rows.
 Task<absl::StatusOr<Batch>> TwoFormCursor::RowsOfColumns() {
-  if (output_ == nullptr) output_ = std::make_unique<PendingColumns>();
+  if (result_.output == nullptr) result_.output = std::make_unique<PendingColumns>();
   Batch rows;
   for (BatchMeter meter;;) {
-    output_->TakeRows(&meter, &rows);
+    result_.output->TakeRows(&meter, &rows);
     if (2 * rows.size() > kBatchRows || meter.IsFull(rows)) co_return rows;
-    if (stop_ || !ComputesByColumn()) break;
+    if (result_.stop || !ComputesByColumn()) break;
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
     CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await ComputeColumns());
-    output_->Set(std::move(batch));
+    result_.output->Set(std::move(batch));
   }
   if (!rows.empty()) co_return rows;
-  if (!stop_) co_return co_await NextByRow();
-  CO_RETURN_IF_ERROR(*stop_);
+  if (!result_.stop) co_return co_await NextByRow();
+  CO_RETURN_IF_ERROR(*result_.stop);
   co_return rows;
 }
 

@@ -88,20 +88,21 @@ class TwoFormCursor : public Cursor {
   virtual runtime::Task<absl::StatusOr<ColumnBatch>> ComputeColumns() = 0;
 
   // Ends the result after the rows of the running ComputeColumns(), with an error or without.
-  void Stop(absl::Status status) { stop_ = std::move(status); }
+  void Stop(absl::Status status) { result_.stop = std::move(status); }
   // Whether rows, an error or the end are waiting for the caller.
-  bool has_result() const { return stop_.has_value() || (output_ != nullptr && !output_->empty()); }
-  void DropResult() {
-    stop_.reset();
-    output_.reset();
+  bool has_result() const {
+    return result_.stop.has_value() || (result_.output != nullptr && !result_.output->empty());
   }
+  void DropResult() { result_ = {}; }
 
  private:
   runtime::Task<absl::StatusOr<ColumnBatch>> NextByColumn();
   runtime::Task<absl::StatusOr<Batch>> RowsOfColumns();
 
-  std::unique_ptr<PendingColumns> output_;
-  std::optional<absl::Status> stop_;
+  struct PendingResult {
+    std::unique_ptr<PendingColumns> output;
+    std::optional<absl::Status> stop;
+  } result_;
 };
 
 }  // namespace sql

@@ -85,8 +85,8 @@ class StatementCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
     if (statement_.changes_rows) {
-      if (!results_) CO_RETURN_IF_ERROR(co_await MakeChanges());
-      CO_ASSIGN_OR_RETURN(batch, results_->TakeBatch(&next_));
+      if (!run_->results) CO_RETURN_IF_ERROR(co_await MakeChanges());
+      CO_ASSIGN_OR_RETURN(batch, run_->results->TakeBatch(&run_->next));
     } else {
       CO_ASSIGN_OR_RETURN(batch, co_await input_->Next());
     }
@@ -96,7 +96,8 @@ class StatementCursor final : public Cursor {
     co_return batch;
   }
   bool ended() const override {
-    return statement_.changes_rows ? results_ && next_ == results_->size() : input_->ended();
+    return statement_.changes_rows ? run_->results && run_->next == run_->results->size()
+                                   : input_->ended();
   }
   bool TakeHints(const CursorHints& hints) override {
     return input_->Hint(
@@ -104,29 +105,29 @@ class StatementCursor final : public Cursor {
   }
   bool Rewind() override {
     if (statement_.working_tables > 0 || !input_->Rewind()) return false;
-    results_.reset();
-    next_ = 0;
-    constraints_.reset();
     PrepareRun();
     return true;
   }
 
  private:
   // What the steps and expressions of one run remember.
-  struct Remembered {
-    Remembered(ExecutionContext* context, const KeptCalls* calls) : subqueries(context, calls) {}
+  struct RunState {
+    RunState(ExecutionContext* context, const KeptCalls* calls) : subqueries(context, calls) {}
 
+    std::optional<ConstraintQueue> constraints;
     SubqueryRunner subqueries;
     ArrayCache arrays;
     KeptRows rows;
+    std::optional<RowStore> results;  // Set once a statement that changes rows has run.
+    size_t next = 0;
   };
 
-  // Sets the fields of the context that a run changes.
+  // Begins a new RunState, and sets the fields of the context that a run changes.
   void PrepareRun() {
-    Remembered& remembered = remembered_.emplace(&context_, &statement_.kept_calls);
-    context_.kept = &remembered.rows;
-    context_.subqueries = &remembered.subqueries;
-    context_.arrays = &remembered.arrays;
+    RunState& run = run_.emplace(&context_, &statement_.kept_calls);
+    context_.kept = &run.rows;
+    context_.subqueries = &run.subqueries;
+    context_.arrays = &run.arrays;
     context_.constraints = nullptr;
     context_.variables.assign(statement_.variables, Datum());
     context_.has_several_writers = !statement_.changes.empty();
@@ -135,12 +136,12 @@ class StatementCursor final : public Cursor {
 
   // Completes the statement before it returns a row, because the client need not fetch them all.
   Task<absl::Status> MakeChanges() {
-    ConstraintQueue& constraints = constraints_.emplace(&context_);
+    ConstraintQueue& constraints = run_->constraints.emplace(&context_);
     context_.constraints = &constraints;
-    CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &results_.emplace(context_.memory)));
+    CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &run_->results.emplace(context_.memory)));
     // The check option of a view yields rows even without RETURNING.
     if (statement_.kind != PlannedStatement::Kind::kSelect && statement_.plan->output.empty())
-      results_->Clear();
+      run_->results->Clear();
     // The WITH queries that nothing has read run from last to first, as in PostgreSQL.
     for (size_t i = statement_.changes.size(); i-- > 0;)
       CO_RETURN_IF_ERROR(co_await context_.kept->Of(statement_.changes[i], &context_).RunToEnd());
@@ -158,11 +159,8 @@ class StatementCursor final : public Cursor {
 
   const PlannedStatement& statement_;
   ExecutionContext& context_;
-  std::optional<ConstraintQueue> constraints_;
-  std::optional<Remembered> remembered_;  // Always set.
+  std::optional<RunState> run_;  // Always set.
   CursorPtr input_;
-  std::optional<RowStore> results_;  // Set once a statement that changes rows has run.
-  size_t next_ = 0;
 };
 
 // Replaces a step that could not be opened, and returns its error.

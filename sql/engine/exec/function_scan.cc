@@ -24,7 +24,7 @@ class FunctionCursor final : public Cursor {
       : plan_(*plan), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_) {
+    if (!run_.begun) {
       RowEvaluator evaluator(&plan_.arguments, On(&context_, nullptr));
       if (!evaluator.Run()) co_await evaluator.Finish();
       CO_ASSIGN_OR_RETURN(Row arguments, evaluator.TakeRow());
@@ -33,23 +33,20 @@ class FunctionCursor final : public Cursor {
     co_return Guarded([&] { return NextRows(); });
   }
   bool TakeHints(const CursorHints& hints) override {
-    if (hints.rows) rows_max_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+    if (hints.rows) run_.rows_max = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
     return false;
   }
   bool Rewind() override {
-    begun_ = false;
-    source_.reset();
-    rows_max_ = kBatchRows;
-    count_ = 0;
+    run_ = {};
     return true;
   }
 
  private:
   absl::Status Begin(Row arguments) {
     const Function& function = *plan_.function;
-    begun_ = true;
+    run_.begun = true;
     if (function.strict && HasNull(arguments)) return absl::OkStatus();
-    ASSIGN_OR_RETURN(source_, std::get<SetBody>(function.body)(function, std::move(arguments)));
+    ASSIGN_OR_RETURN(run_.source, std::get<SetBody>(function.body)(function, std::move(arguments)));
     return absl::OkStatus();
   }
 
@@ -57,25 +54,28 @@ class FunctionCursor final : public Cursor {
     const Evaluation in = On(&context_, nullptr);
     Batch batch;
     BatchMeter meter;
-    while (source_ != nullptr && batch.size() < rows_max_ && !meter.IsFull(batch)) {
+    while (run_.source != nullptr && batch.size() < run_.rows_max && !meter.IsFull(batch)) {
       RETURN_IF_ERROR(runtime::CheckInterrupt());
       Row row;
       row.reserve(2);
-      ASSIGN_OR_RETURN(const bool found, source_->Next(in, &row));
+      ASSIGN_OR_RETURN(const bool found, run_.source->Next(in, &row));
       if (!found) break;
-      if (plan_.with_ordinality) row.emplace_back(++count_);
+      if (plan_.with_ordinality) row.emplace_back(++run_.count);
       batch.push_back(std::move(row));
     }
-    rows_max_ = kBatchRows;
+    run_.rows_max = kBatchRows;
     return batch;
   }
 
   const FunctionScanPlan& plan_;
   const ExecutionContext& context_;
-  bool begun_ = false;
-  std::unique_ptr<RowSource> source_;  // Null if a strict function got a null.
-  size_t rows_max_ = kBatchRows;
-  int64_t count_ = 0;
+
+  struct RunState {
+    bool begun = false;
+    std::unique_ptr<RowSource> source;  // Null if a strict function got a null.
+    size_t rows_max = kBatchRows;
+    int64_t count = 0;
+  } run_;
 };
 
 // Computes all its rows at the first call.

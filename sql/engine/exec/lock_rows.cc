@@ -96,9 +96,9 @@ class LockRowsCursor final : public Cursor {
 
   // Locks no more rows than a LIMIT above will take, so that the rest stay free for others.
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true)) {
+    if (!std::exchange(run_.begun, true)) {
       CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
-      wanted_ = std::min<uint64_t>(wanted_, limit.value_or(SIZE_MAX));
+      run_.wanted = std::min<uint64_t>(run_.wanted, limit.value_or(SIZE_MAX));
     }
     for (;;) {
       rows_ = std::exchange(rest_, {});
@@ -106,7 +106,7 @@ class LockRowsCursor final : public Cursor {
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
         if (rows_.empty()) co_return Batch();
       }
-      rest_ = SplitBatch(&rows_, std::clamp<size_t>(wanted_, 1, rows_.size()));
+      rest_ = SplitBatch(&rows_, std::clamp<size_t>(run_.wanted, 1, rows_.size()));
       states_.assign(rows_.size(), State::kUnchanged);
       ptrdiff_t first = 0;
       for (size_t i = 0; i < plan_.tables.size(); ++i) {
@@ -116,20 +116,19 @@ class LockRowsCursor final : public Cursor {
         first += std::ssize(plan_.tables[i]->columns);
       }
       CO_ASSIGN_OR_RETURN(Batch kept, co_await TakeQualifying());
-      wanted_ -= std::min(wanted_, kept.size());
+      run_.wanted -= std::min(run_.wanted, kept.size());
       if (!kept.empty()) co_return kept;
     }
   }
   bool TakeHints(const CursorHints& hints) override {
     constexpr size_t kLikelySkipped = 16;
-    wanted_ = hints.rows.value_or(wanted_);
+    run_.wanted = hints.rows.value_or(run_.wanted);
     CursorHints passed = hints.Pace();
     if (passed.rows && !OnlyStrengthens()) *passed.rows += kLikelySkipped;
     return input_->Hint(passed);
   }
   bool Rewind() override {
-    begun_ = false;
-    wanted_ = SIZE_MAX;
+    run_ = {};
     ClearBuffer(&rows_);
     ClearBuffer(&states_);
     ClearBuffer(&rest_);
@@ -325,11 +324,16 @@ class LockRowsCursor final : public Cursor {
   const LockRowsPlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
-  bool begun_ = false;
-  size_t wanted_ = SIZE_MAX;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   Batch rows_;                 // The input rows that are being locked.
   std::vector<State> states_;  // One for each of `rows_`.
   Batch rest_;
+
+  struct RunState {
+    bool begun = false;
+    size_t wanted = SIZE_MAX;
+  } run_;
 };
 
 // Implements LockRowsPlan::skips_own_changes. The transaction may write between two fetches, so a

@@ -47,7 +47,7 @@ class MergeAppendCursor final : public Cursor {
     for (Input& input : inputs_) {
       if (!input.cursor->Rewind()) return false;
       ClearBuffer(&input.rows);
-      input.next = input.bytes = 0;
+      input.run = {};
     }
     memory_.GiveAll();
     DrainAll();
@@ -57,9 +57,11 @@ class MergeAppendCursor final : public Cursor {
  private:
   struct Input {
     CursorPtr cursor;
-    Batch rows = {};
-    size_t next = 0;   // A position in `rows`.
-    size_t bytes = 0;  // Their share of `memory_`.
+    Batch rows = {};  // Rewind() keeps its memory.
+    struct RunState {
+      size_t next = 0;   // A position in `rows`.
+      size_t bytes = 0;  // Their share of `memory_`.
+    } run = {};
   };
 
   void DrainAll() {
@@ -70,8 +72,8 @@ class MergeAppendCursor final : public Cursor {
 
   auto ComesLater() const {
     return [this](size_t a, size_t b) {
-      const int order = CompareRows(order_.columns(), inputs_[a].rows[inputs_[a].next],
-                                    inputs_[b].rows[inputs_[b].next]);
+      const int order = CompareRows(order_.columns(), inputs_[a].rows[inputs_[a].run.next],
+                                    inputs_[b].rows[inputs_[b].run.next]);
       return order != 0 ? order > 0 : a > b;
     };
   }
@@ -81,7 +83,7 @@ class MergeAppendCursor final : public Cursor {
     size_t bytes = 0;
     for (const Row& row : inputs_[position].rows) bytes += BytesOf(row);
     RETURN_IF_ERROR(memory_.Take(bytes));
-    inputs_[position].bytes = bytes;
+    inputs_[position].run.bytes = bytes;
     ready_.push_back(position);
     std::ranges::push_heap(ready_, ComesLater());
     return absl::OkStatus();
@@ -93,14 +95,14 @@ class MergeAppendCursor final : public Cursor {
     for (BatchMeter meter; drained_.empty() && !ready_.empty() && !meter.IsFull(batch);) {
       std::ranges::pop_heap(ready_, ComesLater());
       Input& input = inputs_[ready_.back()];
-      batch.push_back(std::move(input.rows[input.next++]));
-      if (input.next < input.rows.size()) {
+      batch.push_back(std::move(input.rows[input.run.next++]));
+      if (input.run.next < input.rows.size()) {
         std::ranges::push_heap(ready_, ComesLater());
         continue;
       }
       input.rows.clear();
-      input.next = 0;
-      memory_.Give(std::exchange(input.bytes, 0));
+      input.run.next = 0;
+      memory_.Give(std::exchange(input.run.bytes, 0));
       drained_.push_back(ready_.back());
       ready_.pop_back();
     }

@@ -28,12 +28,12 @@ class OneByOneCursor final : public Cursor {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (next_ == rows_.size()) {
+    if (run_.next == rows_.size()) {
       CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
-      next_ = 0;
+      run_.next = 0;
     }
     Batch one;
-    if (!rows_.empty()) one.push_back(std::move(rows_[next_++]));
+    if (!rows_.empty()) one.push_back(std::move(rows_[run_.next++]));
     co_return one;
   }
   bool TakeHints(const CursorHints& hints) override {
@@ -42,16 +42,21 @@ class OneByOneCursor final : public Cursor {
   }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
-    input_->Hint({.alternate = true});
+    run_ = {};
     ClearBuffer(&rows_);
-    next_ = 0;
+    input_->Hint({.alternate = true});
     return true;
   }
 
  private:
   const CursorPtr input_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
   Batch rows_;
-  size_t next_ = 0;
+
+  struct RunState {
+    size_t next = 0;
+  } run_;
 };
 
 class AllFirstCursor final : public Cursor {
@@ -60,24 +65,28 @@ class AllFirstCursor final : public Cursor {
       : input_(std::move(input)), rows_(context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true)) {
+    if (!std::exchange(run_.begun, true)) {
       CO_RETURN_IF_ERROR(co_await StoreAll(input_.get(), &rows_));
       RewindOrClose(&input_);
     }
-    co_return rows_.TakeBatch(&next_);
+    co_return rows_.TakeBatch(&run_.next);
   }
   bool Rewind() override {
-    begun_ = false;
+    run_ = {};
     rows_.Rewind();
-    next_ = 0;
     return input_ != nullptr && input_->Rewind();
   }
 
  private:
   CursorPtr input_;  // May be null once it has been read.
-  bool begun_ = false;
+
+  // Rewind() empties this, and keeps its memory for the next run.
   RowStore rows_;
-  size_t next_ = 0;
+
+  struct RunState {
+    bool begun = false;
+    size_t next = 0;
+  } run_;
 };
 
 }  // namespace

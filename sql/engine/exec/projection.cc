@@ -48,13 +48,13 @@ class ProjectCursor final : public TwoFormCursor {
 
   bool ended() const override {
     return !has_result() && !has_columns() &&
-           (ended_ || (next_ == rest_.size() && input_->ended()));
+           (run_.ended || (run_.next == rest_.size() && input_->ended()));
   }
   bool TakeHints(const CursorHints& hints) override {
-    is_paced_ |= hints.sets_pace();
+    run_.is_paced |= hints.sets_pace();
     // Subqueries and calls that wait should not run for rows that the caller does not need.
-    if (hints.rows && waits_) rows_max_ = std::clamp<size_t>(*hints.rows, 1, rows_max_);
-    if (hints.alternate && has_effects_) rows_max_ = 1;
+    if (hints.rows && waits_) run_.rows_max = std::clamp<size_t>(*hints.rows, 1, run_.rows_max);
+    if (hints.alternate && has_effects_) run_.rows_max = 1;
     CursorHints passed{.rows = hints.rows,
                        .alternate = hints.alternate && !has_effects_,
                        .any_order = hints.any_order && RunsByColumn()};
@@ -75,12 +75,9 @@ class ProjectCursor final : public TwoFormCursor {
   }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
-    gathers_ = has_effects_ && input_->Hint({.alternate = true});
-    rows_max_ = kBatchRows;
+    run_ = {};
+    run_.gathers = has_effects_ && input_->Hint({.alternate = true});
     ClearBuffer(&rest_);
-    next_ = 0;
-    ended_ = is_paced_ = false;
-    by_column_.reset();
     DropResult();
     ahead_.Rewind();
     return true;
@@ -101,10 +98,10 @@ class ProjectCursor final : public TwoFormCursor {
 
   Task<absl::StatusOr<Batch>> NextByRow() override;
   bool RunsByColumn() const { return !waits_ && !has_effects_ && !is_volatile_ && !appends_; }
-  bool has_columns() const { return by_column_ != nullptr && !by_column_->input.empty(); }
+  bool has_columns() const { return run_.by_column != nullptr && !run_.by_column->input.empty(); }
   bool ComputesByColumn() const override {
-    return has_columns() || (RunsByColumn() && !is_paced_ && !ended_ && next_ == rest_.size() &&
-                             input_->by_column());
+    return has_columns() || (RunsByColumn() && !run_.is_paced && !run_.ended &&
+                             run_.next == rest_.size() && input_->by_column());
   }
   Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override;
   // Adds the plain columns of `*row` to `made`, which then replaces the row.
@@ -112,7 +109,7 @@ class ProjectCursor final : public TwoFormCursor {
   // Finishes an evaluation on the row at `done` in `*batch`, which must outlive the task.
   Task<> Finish(Evaluator* evaluator, const Batch* batch, size_t done);
   Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
-    return RehearseExpressions(&expressions_, (*input_rows_)[row], appends_, context);
+    return RehearseExpressions(&expressions_, (*run_.input_rows)[row], appends_, context);
   }
 
   const std::vector<ExpressionPtr>& expressions_;
@@ -125,15 +122,20 @@ class ProjectCursor final : public TwoFormCursor {
   bool waits_ = false;
   bool has_effects_ = false;
   bool is_volatile_ = false;
-  bool is_paced_ = false;  // The caller may stop early, or has effects for each row.
-  std::unique_ptr<ByColumn> by_column_;
-  bool gathers_ = false;  // The input returns single rows, which this step joins into batches.
-  size_t rows_max_ = kBatchRows;
-  Batch rest_;  // Input rows for which the last batch had no room.
-  size_t next_ = 0;
-  bool ended_ = false;
-  const Batch* input_rows_ = nullptr;  // During Finish(), the batch that holds the later rows.
   ReadAhead ahead_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
+  Batch rest_;  // Input rows for which the last batch had no room.
+
+  struct RunState {
+    bool is_paced = false;  // The caller may stop early, or has effects for each row.
+    std::unique_ptr<ByColumn> by_column;
+    bool gathers = false;  // The input returns single rows, which this step joins into batches.
+    size_t rows_max = kBatchRows;
+    size_t next = 0;
+    bool ended = false;
+    const Batch* input_rows = nullptr;  // During Finish(), the batch that holds the later rows.
+  } run_;
 };
 
 ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool appends,
@@ -164,13 +166,13 @@ ProjectCursor::ProjectCursor(const std::vector<ExpressionPtr>* expressions, bool
     has_effects_ = has_effects_ || std::ranges::any_of(expressions_, ReadsSetting);
   if (context->row_by_row)
     has_effects_ = has_effects_ || std::ranges::any_of(expressions_, CallsStableRoutine);
-  gathers_ = has_effects_ && input_->Hint({.alternate = true});
+  run_.gathers = has_effects_ && input_->Hint({.alternate = true});
 }
 
 Task<absl::StatusOr<ColumnBatch>> ProjectCursor::ComputeColumns() {
-  if (by_column_ == nullptr)
-    by_column_ = std::make_unique<ByColumn>(ByColumn{BatchProjection(expressions_)});
-  PendingColumns& input = by_column_->input;
+  if (run_.by_column == nullptr)
+    run_.by_column = std::make_unique<ByColumn>(ByColumn{BatchProjection(expressions_)});
+  PendingColumns& input = run_.by_column->input;
   if (input.empty()) {
     absl::StatusOr<ColumnBatch> batch = co_await input_->NextColumns();
     if (!batch.ok() || batch->selected.empty()) {
@@ -180,7 +182,7 @@ Task<absl::StatusOr<ColumnBatch>> ProjectCursor::ComputeColumns() {
     input.Set(*std::move(batch));
   }
   ComputedColumns computed =
-      by_column_->values.Compute(On(&context_, nullptr), input.batch(), input.rows());
+      run_.by_column->values.Compute(On(&context_, nullptr), input.batch(), input.rows());
   input.Skip(computed.rows);
   if (!computed.error.ok()) Stop(computed.error);
   co_return ColumnBatch::Of(std::move(computed.columns), computed.rows);
@@ -189,18 +191,19 @@ Task<absl::StatusOr<ColumnBatch>> ProjectCursor::ComputeColumns() {
 Task<absl::StatusOr<Batch>> ProjectCursor::NextByRow() {
   Batch batch;
   size_t done = 0;
-  for (BatchMeter meter; !ended_ && done < rows_max_ && !meter.IsFull(batch, done); ++done) {
-    if (done == batch.size() && next_ == rest_.size()) {
-      if (done > 0 && !gathers_) break;
+  for (BatchMeter meter; !run_.ended && done < run_.rows_max && !meter.IsFull(batch, done);
+       ++done) {
+    if (done == batch.size() && run_.next == rest_.size()) {
+      if (done > 0 && !run_.gathers) break;
       ahead_.Reset();
       CO_ASSIGN_OR_RETURN(rest_, co_await input_->Next());
-      next_ = 0;
-      ended_ = rest_.empty();
-      if (ended_) break;
+      run_.next = 0;
+      run_.ended = rest_.empty();
+      if (run_.ended) break;
       // Usually the whole batch is changed in place.
-      if (done == 0 && rest_.size() <= rows_max_) batch.swap(rest_);
+      if (done == 0 && rest_.size() <= run_.rows_max) batch.swap(rest_);
     }
-    if (done == batch.size()) batch.push_back(std::move(rest_[next_++]));
+    if (done == batch.size()) batch.push_back(std::move(rest_[run_.next++]));
     Row& row = batch[done];
     if (keeps_all_ && row.size() == expressions_.size()) continue;
     ValueBudget budget;
@@ -222,10 +225,10 @@ Task<absl::StatusOr<Batch>> ProjectCursor::NextByRow() {
 }
 
 Task<> ProjectCursor::Finish(Evaluator* evaluator, const Batch* batch, size_t done) {
-  const bool in_place = next_ == 0;
-  input_rows_ = in_place ? batch : &rest_;
-  const size_t row = in_place ? done : next_ - 1;
-  return ahead_.Run(row, std::min(input_rows_->size(), row + rows_max_ - done),
+  const bool in_place = run_.next == 0;
+  run_.input_rows = in_place ? batch : &rest_;
+  const size_t row = in_place ? done : run_.next - 1;
+  return ahead_.Run(row, std::min(run_.input_rows->size(), row + run_.rows_max - done),
                     evaluator->Finish());
 }
 

@@ -176,13 +176,13 @@ const txn::ScanPage* ReadAhead::Request::Find(const ExecutionContext& reader, co
                                               const txn::ScanQuery& query) {
   const Request* const request = reader.rehearsal ? &reader.rehearsal->request() : nullptr;
   ReadAhead* const first = request != nullptr ? request->step_ : reader.ahead;
-  for (ReadAhead* step = first; step != nullptr; step = step->outer_) {
-    PagesAhead* const pages = step->kept_ != nullptr ? step->kept_->Find(kind) : nullptr;
+  for (ReadAhead* step = first; step != nullptr; step = step->run_.outer) {
+    PagesAhead* const pages = step->run_.kept != nullptr ? step->run_.kept->Find(kind) : nullptr;
     if (pages == nullptr) continue;
     const auto found = pages->entries.find(query);
     if (found == pages->entries.end()) continue;
     PagesAhead::Entry& entry = found->second;
-    const size_t item = request != nullptr && step == first ? request->item_ : step->item_;
+    const size_t item = request != nullptr && step == first ? request->item_ : step->run_.item;
     entry.last_item = std::max(entry.last_item, item);
     if (entry.page) return &*entry.page;
   }
@@ -237,7 +237,7 @@ ReadTask ReadAhead::Request::ReadKeys(ExecutionContext* context, Source source,
 Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Send(std::vector<txn::ScanQuery> queries,
                                                          txn::RowProgramPtr program) {
   const RowLock lock = kind_.source.lock;
-  for (ReadAhead* step = context_.ahead; step != nullptr; step = step->outer_) {
+  for (ReadAhead* step = context_.ahead; step != nullptr; step = step->run_.outer) {
     if (step->lock_ == lock) CO_RETURN_IF_ERROR(co_await RehearseLaterItems(step));
   }
   if (joined_.empty() && program != nullptr)
@@ -260,16 +260,17 @@ Task<absl::StatusOr<ScanPages>> ReadAhead::Request::Send(std::vector<txn::ScanQu
 }
 
 Task<absl::Status> ReadAhead::Request::RehearseLaterItems(ReadAhead* step) {
-  if (step->kept_ == nullptr) step->kept_ = std::make_unique<Kept>();
-  Kept& kept = *step->kept_;
+  if (step->run_.kept == nullptr) step->run_.kept = std::make_unique<Kept>();
+  Kept& kept = *step->run_.kept;
   PagesAhead* pages = kept.Find(kind_);
   if (pages == nullptr) pages = &kept.pages.emplace_back(kind_, &context_);
-  pages->DropBefore(step->item_);
-  kept.items.erase(kept.items.begin(), kept.items.upper_bound(step->item_));
+  pages->DropBefore(step->run_.item);
+  kept.items.erase(kept.items.begin(), kept.items.upper_bound(step->run_.item));
   if (pages->memory.held() >= kBatchBytes) co_return absl::OkStatus();
   joined_max_ = std::min(pages->size.keys(), kind_.of_keys ? kBatchRows : kRangesAheadMax);
   step_ = step;
-  for (item_ = step->item_ + 1; item_ < step->end_ && joined_.size() < joined_max_; ++item_) {
+  for (item_ = step->run_.item + 1; item_ < step->run_.end && joined_.size() < joined_max_;
+       ++item_) {
     CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
     Kept::Item& item = kept.items[item_];
     if (item.rehearsals_left == 0 || item.waits_for.value_or(kind_) != kind_) continue;
@@ -289,7 +290,7 @@ Task<absl::Status> ReadAhead::Request::Join(ExecutionContext* reader, ReadKind k
   if (reader->rehearsal->diverged()) co_return absl::OkStatus();
   if (!stopped_at_) stopped_at_ = kind;
   if (kind != kind_) co_return absl::OkStatus();
-  PagesAhead* const pages = step_->kept_->Find(kind_);
+  PagesAhead* const pages = step_->run_.kept->Find(kind_);
   for (size_t i = 0; i < queries.size() && joined_.size() < joined_max_; ++i) {
     const auto [named, is_new] =
         pages->entries.try_emplace(queries[i], PagesAhead::Entry{.last_item = item_});
@@ -297,8 +298,9 @@ Task<absl::Status> ReadAhead::Request::Join(ExecutionContext* reader, ReadKind k
   }
   // The steps within the rehearsal have later items too.
   CO_RETURN_IF_ERROR(CheckStackDepth());
-  for (ReadAhead* step = reader->ahead; step != nullptr; step = step->outer_) {
-    for (size_t item = step->item_ + 1; item < step->end_ && joined_.size() < joined_max_; ++item) {
+  for (ReadAhead* step = reader->ahead; step != nullptr; step = step->run_.outer) {
+    for (size_t item = step->run_.item + 1; item < step->run_.end && joined_.size() < joined_max_;
+         ++item) {
       CO_RETURN_IF_ERROR(runtime::CheckInterrupt());
       Rehearsal rehearsal(reader, this);
       const absl::Status ended = co_await step->rehearse_(item, rehearsal.context());
@@ -349,34 +351,29 @@ std::unique_ptr<ReadAhead> ReadAhead::OfPartitions(ExecutionContext* context, co
 
 // The read of a partition has no subquery, so no other table is asked at once meanwhile.
 void ReadAhead::Enter() {
-  outer_ = std::exchange(context_.ahead, this);
+  run_.outer = std::exchange(context_.ahead, this);
   if (partitioned_ != nullptr) context_.asked_at_once = partitioned_;
 }
 
 void ReadAhead::Leave() {
-  context_.ahead = outer_;
+  context_.ahead = run_.outer;
   if (partitioned_ != nullptr) context_.asked_at_once = nullptr;
 }
 
 void ReadAhead::Reset() {
-  if (end_ > 0) passed_ += item_ + 1;
-  end_ = 0;
-  if (kept_ == nullptr) return;
-  kept_->items.clear();
-  for (PagesAhead& pages : kept_->pages) pages.DropBefore(SIZE_MAX);
+  if (run_.end > 0) run_.passed += run_.item + 1;
+  run_.end = 0;
+  if (run_.kept == nullptr) return;
+  run_.kept->items.clear();
+  for (PagesAhead& pages : run_.kept->pages) pages.DropBefore(SIZE_MAX);
 }
 
-void ReadAhead::Rewind() {
-  expected_ = SIZE_MAX;
-  passed_ = item_ = end_ = 0;
-  outer_ = nullptr;
-  kept_.reset();
-}
+void ReadAhead::Rewind() { run_ = {}; }
 
 bool ReadAhead::MoveTo(size_t item, size_t end) {
-  item_ = item;
-  end_ = item + std::min(end - item, std::max(expected_, passed_ + item + 1));
-  return end_ > item + 1 || kept_ != nullptr;
+  run_.item = item;
+  run_.end = item + std::min(end - item, std::max(run_.expected, run_.passed + item + 1));
+  return run_.end > item + 1 || run_.kept != nullptr;
 }
 
 ReadTask ReadAhead::Get(ExecutionContext* context, Source source, std::vector<txn::Key> keys,

@@ -47,7 +47,7 @@ class ReadAhead {
 
   // Says that the caller may stop after this many items. The step then looks ahead by that number,
   // or by as many items as it has passed.
-  void Expect(size_t items) { expected_ = items; }
+  void Expect(size_t items) { run_.expected = items; }
   // Drops what was read ahead. Call it when the items are numbered anew.
   void Reset();
   // Makes it as it was made, for another run.
@@ -101,12 +101,15 @@ class ReadAhead {
   const Rehearse rehearse_;
   const RowLock lock_;
   const Table* partitioned_ = nullptr;  // Set if the items are its partitions.
-  size_t expected_ = SIZE_MAX;
-  size_t passed_ = 0;  // The number of items before the last Reset().
-  size_t item_ = 0;
-  size_t end_ = 0;
-  ReadAhead* outer_ = nullptr;  // The step within whose Run() this one runs.
-  std::unique_ptr<Kept> kept_;  // Null until the first request.
+
+  struct RunState {
+    size_t expected = SIZE_MAX;
+    size_t passed = 0;  // The number of items before the last Reset().
+    size_t item = 0;
+    size_t end = 0;
+    ReadAhead* outer = nullptr;  // The step within whose Run() this one runs.
+    std::unique_ptr<Kept> kept;  // Null until the first request.
+  } run_;
 };
 
 }  // namespace sql

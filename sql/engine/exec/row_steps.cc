@@ -58,14 +58,15 @@ class ValuesCursor final : public Cursor {
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
     for (BatchMeter meter;
-         next_ < plan_.rows.size() && batch.size() < rows_max_ && !meter.IsFull(batch); ++next_) {
-      RowEvaluator values(&plan_.rows[next_], On(&context_, nullptr));
+         run_.next < plan_.rows.size() && batch.size() < run_.rows_max && !meter.IsFull(batch);
+         ++run_.next) {
+      RowEvaluator values(&plan_.rows[run_.next], On(&context_, nullptr));
       if (!values.Run()) co_await values.Finish();
       CO_ASSIGN_OR_RETURN(batch.emplace_back(), values.TakeRow());
     }
     co_return batch;
   }
-  bool ended() const override { return next_ == plan_.rows.size(); }
+  bool ended() const override { return run_.next == plan_.rows.size(); }
   bool TakeHints(const CursorHints& hints) override {
     if (!hints.alternate) return false;
     // A stable call may read a setting that the trigger of an earlier row changes.
@@ -74,20 +75,22 @@ class ValuesCursor final : public Cursor {
              (context_.row_by_row && VolatilityOf(*value) != Volatility::kImmutable);
     };
     const auto has_ordered = [&](const auto& row) { return std::ranges::any_of(row, is_ordered); };
-    if (plan_.rows.size() > 1 && std::ranges::any_of(plan_.rows, has_ordered)) rows_max_ = 1;
-    return rows_max_ == 1;
+    if (plan_.rows.size() > 1 && std::ranges::any_of(plan_.rows, has_ordered)) run_.rows_max = 1;
+    return run_.rows_max == 1;
   }
   bool Rewind() override {
-    next_ = 0;
-    rows_max_ = kBatchRows;
+    run_ = {};
     return true;
   }
 
  private:
   const ValuesPlan& plan_;
   const ExecutionContext& context_;
-  size_t next_ = 0;
-  size_t rows_max_ = kBatchRows;
+
+  struct RunState {
+    size_t next = 0;
+    size_t rows_max = kBatchRows;
+  } run_;
 };
 
 // A filter with effects, such as WHERE pg_try_advisory_lock(id), returns one row at a time, so it
@@ -102,11 +105,13 @@ class FilterCursor final : public TwoFormCursor {
     SetPace();
   }
 
-  bool ended() const override { return !has_result() && next_ == rows_.size() && input_->ended(); }
+  bool ended() const override {
+    return !has_result() && run_.next == rows_.size() && input_->ended();
+  }
   bool TakeHints(const CursorHints& hints) override {
-    is_paced_ |= hints.sets_pace();
+    run_.is_paced |= hints.sets_pace();
     if (hints.rows) {
-      if (Waits(*condition_)) rows_max_ = std::clamp<size_t>(*hints.rows, 1, rows_max_);
+      if (Waits(*condition_)) run_.rows_max = std::clamp<size_t>(*hints.rows, 1, run_.rows_max);
       ahead_.Expect(*hints.rows);
     }
     const CursorHints passed{.rows = hints.rows,
@@ -122,13 +127,11 @@ class FilterCursor final : public TwoFormCursor {
   }
   bool Rewind() override {
     if (!input_->Rewind()) return false;
-    SetPace();
+    run_ = {};
     ClearBuffer(&rows_);
-    next_ = 0;
-    is_paced_ = false;
-    filter_.reset();
     DropResult();
     ahead_.Rewind();
+    SetPace();
     return true;
   }
 
@@ -136,42 +139,42 @@ class FilterCursor final : public TwoFormCursor {
   Task<absl::StatusOr<Batch>> NextByRow() override {
     Batch kept;
     while (kept.empty()) {
-      if (next_ == rows_.size()) {
+      if (run_.next == rows_.size()) {
         ahead_.Reset();
         // The input may change to columns long before a row passes.
-        if (filter_ == nullptr && ComputesByColumn()) co_return co_await Next();
+        if (run_.filter == nullptr && ComputesByColumn()) co_return co_await Next();
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
-        next_ = 0;
+        run_.next = 0;
         if (rows_.empty()) break;
       }
-      for (; next_ < rows_.size() && kept.size() < rows_max_; ++next_) {
-        Evaluator condition(*condition_, On(&context_, &rows_[next_]), Evaluator::Use::kFilter);
-        if (!condition.Run()) co_await ahead_.Run(next_, rows_.size(), condition.Finish());
+      for (; run_.next < rows_.size() && kept.size() < run_.rows_max; ++run_.next) {
+        Evaluator condition(*condition_, On(&context_, &rows_[run_.next]), Evaluator::Use::kFilter);
+        if (!condition.Run()) co_await ahead_.Run(run_.next, rows_.size(), condition.Finish());
         CO_ASSIGN_OR_RETURN(const bool holds, condition.TakeIsTrue());
         if (!holds) continue;
-        if (kept.empty()) kept.reserve(std::min(rows_max_, rows_.size() - next_));
-        kept.push_back(std::move(rows_[next_]));
+        if (kept.empty()) kept.reserve(std::min(run_.rows_max, rows_.size() - run_.next));
+        kept.push_back(std::move(rows_[run_.next]));
       }
     }
     co_return kept;
   }
   bool ComputesByColumn() const override {
-    return !is_paced_ && next_ == rows_.size() && input_->by_column() &&
-           (filter_ != nullptr || RunsByBatch(*condition_));
+    return !run_.is_paced && run_.next == rows_.size() && input_->by_column() &&
+           (run_.filter != nullptr || RunsByBatch(*condition_));
   }
   Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override {
-    if (filter_ == nullptr) filter_ = std::make_unique<BatchFilter>(condition_);
+    if (run_.filter == nullptr) run_.filter = std::make_unique<BatchFilter>(condition_);
     absl::StatusOr<ColumnBatch> batch = co_await input_->NextColumns();
     if (!batch.ok() || batch->selected.empty()) {
       Stop(batch.status());
       co_return ColumnBatch();
     }
-    if (absl::Status error = filter_->Narrow(On(&context_, nullptr), &*batch); !error.ok())
+    if (absl::Status error = run_.filter->Narrow(On(&context_, nullptr), &*batch); !error.ok())
       Stop(std::move(error));
     co_return batch;
   }
   void SetPace() {
-    rows_max_ = has_effects_ ? 1 : kBatchRows;
+    run_.rows_max = has_effects_ ? 1 : kBatchRows;
     if (has_effects_) input_->Hint({.alternate = true});
   }
   Task<absl::Status> Rehearse(size_t row, ExecutionContext* context) const {
@@ -184,12 +187,17 @@ class FilterCursor final : public TwoFormCursor {
   const bool has_effects_ = HasEffects(condition_);
   const CursorPtr input_;
   const ExecutionContext& context_;
-  size_t rows_max_ = kBatchRows;
-  Batch rows_;
-  size_t next_ = 0;
-  bool is_paced_ = false;  // The caller may stop early, or has effects for each row.
-  std::unique_ptr<BatchFilter> filter_;
   ReadAhead ahead_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
+  Batch rows_;
+
+  struct RunState {
+    size_t rows_max = kBatchRows;
+    size_t next = 0;
+    bool is_paced = false;  // The caller may stop early, or has effects for each row.
+    std::unique_ptr<BatchFilter> filter;
+  } run_;
 };
 
 class LimitCursor final : public Cursor {
@@ -199,29 +207,29 @@ class LimitCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     // As in PostgreSQL, OFFSET is computed first.
-    for (; counts_known_ < counts_.size(); ++counts_known_) {
-      const ExpressionPtr& written = counts_known_ == 0 ? plan_.offset : plan_.count;
+    for (; run_.counts_known < run_.counts.size(); ++run_.counts_known) {
+      const ExpressionPtr& written = run_.counts_known == 0 ? plan_.offset : plan_.count;
       if (written == nullptr) continue;
       Evaluator count(*written, On(&context_, nullptr));
       if (!count.Run()) co_await count.Finish();
-      CO_ASSIGN_OR_RETURN(counts_[counts_known_], count.TakeValue());
+      CO_ASSIGN_OR_RETURN(run_.counts[run_.counts_known], count.TakeValue());
     }
-    if (!begun_) CO_RETURN_IF_ERROR(Begin());
-    while (left_ > 0 || !last_keys_.empty()) {
+    if (!run_.begun) CO_RETURN_IF_ERROR(Begin());
+    while (run_.left > 0 || !run_.last_keys.empty()) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
       if (batch.empty()) break;
-      const size_t skipped = std::min<uint64_t>(skip_, batch.size());
-      skip_ -= skipped;
+      const size_t skipped = std::min<uint64_t>(run_.skip, batch.size());
+      run_.skip -= skipped;
       batch.erase(batch.begin(), batch.begin() + static_cast<ptrdiff_t>(skipped));
-      size_t taken = std::min<uint64_t>(left_, batch.size());
-      left_ -= taken;
-      if (left_ == 0 && !plan_.ties.empty())
+      size_t taken = std::min<uint64_t>(run_.left, batch.size());
+      run_.left -= taken;
+      if (run_.left == 0 && !plan_.ties.empty())
         CO_RETURN_IF_ERROR(Guarded([&] { return TakeTies(batch, &taken); }));
       batch.resize(taken);
       if (!batch.empty()) co_return batch;
     }
-    left_ = 0;
-    last_keys_.clear();
+    run_.left = 0;
+    run_.last_keys.clear();
     co_return Batch();
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
@@ -229,40 +237,35 @@ class LimitCursor final : public Cursor {
   }
   // It has passed the offset, and has no limit.
   bool by_column() const override {
-    return begun_ && skip_ == 0 && counts_[1].is_null() && left_ > 0 && input_->by_column();
+    return run_.begun && run_.skip == 0 && run_.counts[1].is_null() && run_.left > 0 &&
+           input_->by_column();
   }
   bool ended() const override {
-    return begun_ && ((left_ == 0 && last_keys_.empty()) || input_->ended());
+    return run_.begun && ((run_.left == 0 && run_.last_keys.empty()) || input_->ended());
   }
   bool TakeHints(const CursorHints& hints) override {
-    expected_ = hints.rows.value_or(expected_);
+    run_.expected = hints.rows.value_or(run_.expected);
     return input_->Hint({.alternate = hints.alternate});
   }
   bool Rewind() override {
-    expected_ = std::numeric_limits<size_t>::max();
-    counts_ = {};
-    counts_known_ = 0;
-    begun_ = false;
-    left_ = std::numeric_limits<uint64_t>::max();
-    skip_ = 0;
-    last_keys_.clear();
+    run_ = {};
     return input_->Rewind();
   }
 
  private:
   absl::Status Begin() {
-    begun_ = true;
+    run_.begun = true;
     ASSIGN_OR_RETURN(const std::optional<uint64_t> count,
-                     CountOf(plan_.count, counts_[1], sqlstate::kInvalidLimit, "LIMIT"));
+                     CountOf(plan_.count, run_.counts[1], sqlstate::kInvalidLimit, "LIMIT"));
     ASSIGN_OR_RETURN(const std::optional<uint64_t> offset,
-                     CountOf(plan_.offset, counts_[0], sqlstate::kInvalidOffset, "OFFSET"));
-    left_ = count.value_or(left_);
-    skip_ = offset.value_or(0);
+                     CountOf(plan_.offset, run_.counts[0], sqlstate::kInvalidOffset, "OFFSET"));
+    run_.left = count.value_or(run_.left);
+    run_.skip = offset.value_or(0);
     // Effects must not run for rows beyond the limit.
     CursorHints hints{.alternate = count.has_value()};
-    const uint64_t wanted = std::min<uint64_t>(left_, expected_);
-    if (wanted < kBatchRows && skip_ < kBatchRows)
-      hints.rows = wanted + skip_ + (plan_.ties.empty() ? 0 : 1);
+    const uint64_t wanted = std::min<uint64_t>(run_.left, run_.expected);
+    if (wanted < kBatchRows && run_.skip < kBatchRows)
+      hints.rows = wanted + run_.skip + (plan_.ties.empty() ? 0 : 1);
     input_->Hint(hints);
     return absl::OkStatus();
   }
@@ -270,12 +273,12 @@ class LimitCursor final : public Cursor {
   // Extends the first `*taken` rows by those that tie with the last row within the count.
   absl::Status TakeTies(const Batch& batch, size_t* taken) {
     if (*taken > 0)
-      RETURN_IF_ERROR(EvaluateAll(plan_.ties, &context_, &batch[*taken - 1], &last_keys_));
+      RETURN_IF_ERROR(EvaluateAll(plan_.ties, &context_, &batch[*taken - 1], &run_.last_keys));
     for (Row keys; *taken < batch.size(); ++*taken) {
       RETURN_IF_ERROR(EvaluateAll(plan_.ties, &context_, &batch[*taken], &keys));
       for (size_t i = 0; i < keys.size(); ++i) {
-        if (CompareForSort(plan_.ties[i]->type, {}, keys[i], last_keys_[i]) == 0) continue;
-        last_keys_.clear();
+        if (CompareForSort(plan_.ties[i]->type, {}, keys[i], run_.last_keys[i]) == 0) continue;
+        run_.last_keys.clear();
         return absl::OkStatus();
       }
     }
@@ -285,13 +288,16 @@ class LimitCursor final : public Cursor {
   const LimitPlan& plan_;
   const CursorPtr input_;
   const ExecutionContext& context_;
-  size_t expected_ = std::numeric_limits<size_t>::max();
-  std::array<Datum, 2> counts_;  // The values of OFFSET and LIMIT.
-  size_t counts_known_ = 0;
-  bool begun_ = false;
-  uint64_t left_ = std::numeric_limits<uint64_t>::max();
-  uint64_t skip_ = 0;
-  Row last_keys_;  // Not empty while further rows may tie.
+
+  struct RunState {
+    size_t expected = std::numeric_limits<size_t>::max();
+    std::array<Datum, 2> counts;  // The values of OFFSET and LIMIT.
+    size_t counts_known = 0;
+    bool begun = false;
+    uint64_t left = std::numeric_limits<uint64_t>::max();
+    uint64_t skip = 0;
+    Row last_keys;  // Not empty while further rows may tie.
+  } run_;
 };
 
 class AppendCursor final : public Cursor, public WorkParts {
@@ -301,27 +307,29 @@ class AppendCursor final : public Cursor, public WorkParts {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    for (; next_ < inputs_.size(); ++next_) {
-      CO_ASSIGN_OR_RETURN(Batch batch, co_await inputs_[next_]->Next());
+    for (; run_.next < inputs_.size(); ++run_.next) {
+      CO_ASSIGN_OR_RETURN(Batch batch, co_await inputs_[run_.next]->Next());
       if (!batch.empty()) co_return batch;
-      RewindOrClose(&inputs_[next_]);
+      RewindOrClose(&inputs_[run_.next]);
     }
     co_return Batch();
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
-    for (; next_ < inputs_.size(); ++next_) {
-      CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await inputs_[next_]->NextColumns());
+    for (; run_.next < inputs_.size(); ++run_.next) {
+      CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await inputs_[run_.next]->NextColumns());
       if (!batch.selected.empty()) co_return batch;
-      RewindOrClose(&inputs_[next_]);
+      RewindOrClose(&inputs_[run_.next]);
     }
     co_return ColumnBatch();
   }
-  bool by_column() const override { return next_ < inputs_.size() && inputs_[next_]->by_column(); }
+  bool by_column() const override {
+    return run_.next < inputs_.size() && inputs_[run_.next]->by_column();
+  }
   bool TakeHints(const CursorHints& hints) override {
     CursorHints passed = hints.Pace();
     passed.any_order = hints.any_order;
     bool any = false;
-    for (size_t i = next_; i < inputs_.size(); ++i) any |= inputs_[i]->Hint(passed);
+    for (size_t i = run_.next; i < inputs_.size(); ++i) any |= inputs_[i]->Hint(passed);
     return any;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
@@ -329,14 +337,14 @@ class AppendCursor final : public Cursor, public WorkParts {
     co_return true;
   }
   Task<absl::StatusOr<Part>> TakePart() override {
-    if (next_ == inputs_.size()) co_return Part();
-    const size_t input = next_++;
+    if (run_.next == inputs_.size()) co_return Part();
+    const size_t input = run_.next++;
     co_return Part{.cursor = std::move(inputs_[input]),
                    .plan = plan_.inputs[input].get(),
                    .conversion = {.condition = MakeConstant(kBooleanType, Datum(true))}};
   }
   bool Rewind() override {
-    next_ = 0;
+    run_ = {};
     return std::ranges::all_of(
         inputs_, [](const CursorPtr& input) { return input != nullptr && input->Rewind(); });
   }
@@ -344,7 +352,10 @@ class AppendCursor final : public Cursor, public WorkParts {
  private:
   const AppendPlan& plan_;
   std::vector<CursorPtr> inputs_;
-  size_t next_ = 0;
+
+  struct RunState {
+    size_t next = 0;
+  } run_;
 };
 
 }  // namespace

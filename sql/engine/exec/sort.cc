@@ -35,27 +35,25 @@ class SortCursor final : public Cursor {
         sorter_(order_.columns(), context->memory) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!is_last_part_ && sorter_.remaining() == 0) CO_RETURN_IF_ERROR(co_await SortPart());
-    if (long_sort_ != nullptr) co_return co_await long_sort_->Next();
+    if (!run_.is_last_part && sorter_.remaining() == 0) CO_RETURN_IF_ERROR(co_await SortPart());
+    if (run_.long_sort != nullptr) co_return co_await run_.long_sort->Next();
     co_return Guarded([&] { return sorter_.TakeBatch(plan_.input->output.size()); });
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
-    return long_sort_ != nullptr ? long_sort_->NextColumns() : Cursor::NextColumns();
+    return run_.long_sort != nullptr ? run_.long_sort->NextColumns() : Cursor::NextColumns();
   }
-  bool by_column() const override { return long_sort_ != nullptr; }
+  bool by_column() const override { return run_.long_sort != nullptr; }
   bool ended() const override {
-    return long_sort_ != nullptr ? long_sort_->ended() : is_last_part_ && sorter_.remaining() == 0;
+    return run_.long_sort != nullptr ? run_.long_sort->ended()
+                                     : run_.is_last_part && sorter_.remaining() == 0;
   }
   bool TakeHints(const CursorHints& hints) override {
-    if (hints.rows) part_rows_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+    if (hints.rows) run_.part_rows = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
     return false;
   }
   bool Rewind() override {
-    long_sort_.reset();
+    run_ = {};
     sorter_.Rewind();
-    begun_ = is_last_part_ = false;
-    part_rows_ = kBatchRows;
-    edge_.clear();
     ClearBuffer(&later_);
     return input_->Rewind();
   }
@@ -70,51 +68,56 @@ class SortCursor final : public Cursor {
   const CursorPtr input_;
   const ExecutionContext& context_;
   const RowOrder order_;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   RowSorter sorter_;
-  bool begun_ = false;
-  bool is_last_part_ = false;
-  std::optional<uint64_t> limit_;
-  // A part of a presorted input has this many rows, and those that tie with the last of them.
-  uint64_t part_rows_ = kBatchRows;
-  uint64_t added_ = 0;
-  Row edge_;  // The last row that was needed, once it has been read.
   Batch later_;
-  CursorPtr long_sort_;
+
+  struct RunState {
+    bool begun = false;
+    bool is_last_part = false;
+    std::optional<uint64_t> limit;
+    // A part of a presorted input has this many rows, and those that tie with the last of them.
+    uint64_t part_rows = kBatchRows;
+    uint64_t added = 0;
+    Row edge;  // The last row that was needed, once it has been read.
+    CursorPtr long_sort;
+  } run_;
 };
 
 absl::Status SortCursor::Begin() {
-  ASSIGN_OR_RETURN(limit_, LimitOf(plan_.limit, &context_));
+  ASSIGN_OR_RETURN(run_.limit, LimitOf(plan_.limit, &context_));
   const auto is_column = [](const SortKey& key) {
     return As<ColumnRef>(key.expression) != nullptr;
   };
   if (plan_.presorted > 0) {
-    part_rows_ = limit_.value_or(part_rows_);
-    if (part_rows_ < kBatchRows) input_->Hint({.rows = part_rows_ + 1});
-  } else if (limit_ && *limit_ > 0 && *limit_ <= kBatchRows &&
+    run_.part_rows = run_.limit.value_or(run_.part_rows);
+    if (run_.part_rows < kBatchRows) input_->Hint({.rows = run_.part_rows + 1});
+  } else if (run_.limit && *run_.limit > 0 && *run_.limit <= kBatchRows &&
              std::ranges::all_of(plan_.keys, is_column)) {
-    const TopRows top{.order = order_.columns(), .count = *limit_};
+    const TopRows top{.order = order_.columns(), .count = *run_.limit};
     input_->Hint({.top = &top});
   }
   return absl::OkStatus();
 }
 
 Task<absl::Status> SortCursor::SortPart() {
-  if (std::exchange(begun_, true)) {
+  if (std::exchange(run_.begun, true)) {
     sorter_.Rewind();
-    part_rows_ = std::min<uint64_t>(2 * part_rows_, kBatchRows);
+    run_.part_rows = std::min<uint64_t>(2 * run_.part_rows, kBatchRows);
   } else {
     CO_RETURN_IF_ERROR(Begin());
   }
-  is_last_part_ = true;
-  if (limit_ == 0U) co_return absl::OkStatus();
-  if (limit_) sorter_.set_limit(*limit_);
-  added_ = 0;
+  run_.is_last_part = true;
+  if (run_.limit == 0U) co_return absl::OkStatus();
+  if (run_.limit) sorter_.set_limit(*run_.limit);
+  run_.added = 0;
   if (!later_.empty()) CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::exchange(later_, {})); }));
   for (size_t read = 0; later_.empty() && !input_->ended();) {
     // Under a limit, most rows are dropped at once, so they are not worth converting.
-    if (plan_.presorted == 0 && (input_->by_column() || (!limit_ && read >= kBatchRows))) {
-      long_sort_ =
-          OpenLongSort(plan_, limit_.value_or(SIZE_MAX), &sorter_, input_.get(), &context_);
+    if (plan_.presorted == 0 && (input_->by_column() || (!run_.limit && read >= kBatchRows))) {
+      run_.long_sort =
+          OpenLongSort(plan_, run_.limit.value_or(SIZE_MAX), &sorter_, input_.get(), &context_);
       co_return absl::OkStatus();
     }
     CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
@@ -123,7 +126,7 @@ Task<absl::Status> SortCursor::SortPart() {
     CO_RETURN_IF_ERROR(Guarded([&] { return Add(std::move(batch)); }));
   }
   // The first part has all rows within a limit.
-  is_last_part_ = later_.empty() || limit_.has_value();
+  run_.is_last_part = later_.empty() || run_.limit.has_value();
   co_return Guarded([&] { return sorter_.Finish(); });
 }
 
@@ -134,12 +137,12 @@ absl::Status SortCursor::Add(Batch batch) {
     Row& row = batch[i];
     RETURN_IF_ERROR(order_.AddKeys(&row));
     if (!presorted.empty()) {
-      if (added_ >= part_rows_ && CompareRows(presorted, edge_, row) != 0) {
+      if (run_.added >= run_.part_rows && CompareRows(presorted, run_.edge, row) != 0) {
         row.resize(plan_.input->output.size());
         later_ = SplitBatch(&batch, i);
         break;
       }
-      if (++added_ == part_rows_) edge_ = row;
+      if (++run_.added == run_.part_rows) run_.edge = row;
     }
     RETURN_IF_ERROR(sorter_.Add(std::move(row)));
   }

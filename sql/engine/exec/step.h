@@ -5,8 +5,10 @@
 // memory budget (memory_hold.h).
 //
 // A step that can be rewound may serve the runs of many sessions. So its constructor reads only the
-// plan, and the fields of the context that come from the plan. Its Rewind() resets each field that
-// a run changes, and repeats the hints that the constructor has given to the inputs.
+// plan, and the fields of the context that come from the plan. What a run changes belongs in the
+// step's RunState, which Rewind() assigns anew. Only buffers that are kept for speed
+// (spill/kept_buffer.h) and parts with a Rewind() of their own stand apart. Rewind() also repeats
+// the hints that the constructor has given to the inputs.
 #ifndef SQL_ENGINE_EXEC_STEP_H_
 #define SQL_ENGINE_EXEC_STEP_H_
 

@@ -111,39 +111,37 @@ class SubqueryCursor final : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     if (rows_.empty()) {
-      const bool announces = plan_.announces_runs && !has_effects_ && !may_stop_early_ &&
+      const bool announces = plan_.announces_runs && !has_effects_ && !run_.may_stop_early &&
                              !context_.has_volatile_calls && context_.rehearsal == nullptr;
       CO_ASSIGN_OR_RETURN(
-          rows_, co_await (announces || !later_.empty() ? NextAnnounced() : input_->Next()));
+          rows_, co_await (announces || !run_.later.empty() ? NextAnnounced() : input_->Next()));
     }
     size_t done = 0;
     for (BatchMeter meter; done < rows_.size() && !meter.IsFull(rows_, done); ++done) {
       Row& row = rows_[done];
-      if (!value_ || reads_input_) {
+      if (!run_.value || reads_input_) {
         const size_t runs = reads_input_ ? rows_.size() : 1;
         CO_RETURN_IF_ERROR(SetVariables(plan_.arguments, row, &context_));
-        CO_ASSIGN_OR_RETURN(
-            value_, co_await (plan_.shared ? SharedResult() : ahead_.Run(done, runs, Result())));
+        CO_ASSIGN_OR_RETURN(run_.value, co_await (plan_.shared ? SharedResult()
+                                                               : ahead_.Run(done, runs, Result())));
       }
-      row.push_back(*value_);
+      row.push_back(*run_.value);
     }
     ahead_.Reset();
     co_return std::exchange(rows_, SplitBatch(&rows_, done));
   }
   bool TakeHints(const CursorHints& hints) override {
-    may_stop_early_ |= hints.sets_pace();
-    if (hints.alternate && has_effects_ && reads_input_ && !std::exchange(single_, true))
+    run_.may_stop_early |= hints.sets_pace();
+    if (hints.alternate && has_effects_ && reads_input_ && !std::exchange(run_.single, true))
       input_ = OneByOne(std::move(input_));
     return input_->Hint(hints.Pace());
   }
   bool Rewind() override {
-    if (single_ || !input_->Rewind()) return false;
-    if (has_effects_) input_->Hint({.alternate = true});
-    value_.reset();
-    later_.clear();
-    may_stop_early_ = false;
+    if (run_.single || !input_->Rewind()) return false;
+    run_ = {};
     ClearBuffer(&rows_);
     ahead_.Rewind();
+    if (has_effects_) input_->Hint({.alternate = true});
     return true;
   }
 
@@ -174,23 +172,28 @@ class SubqueryCursor final : public Cursor {
   CursorPtr input_;
   ExecutionContext& context_;
   const bool has_effects_ = RunHasEffects(*plan_.subquery, context_);
-  bool single_ = false;  // `input_` returns one row at a time.
   // Otherwise the subquery reads at most the rows of outer queries, and runs only once.
   const bool reads_input_ = std::ranges::any_of(plan_.arguments, [](const SubqueryArgument& one) {
     return As<VariableRef>(one.value) == nullptr;
   });
-  std::optional<Datum> value_;              // The result of the last run.
-  Batch rows_;                              // The input rows that were not yet returned.
-  std::list<absl::StatusOr<Batch>> later_;  // What the input has returned after those.
-  bool may_stop_early_ = false;
   ReadAhead ahead_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
+  Batch rows_;  // The input rows that were not yet returned.
+
+  struct RunState {
+    bool single = false;                     // `input_` returns one row at a time.
+    std::optional<Datum> value;              // The last result of the subquery.
+    std::list<absl::StatusOr<Batch>> later;  // What the input has returned after `rows_`.
+    bool may_stop_early = false;
+  } run_;
 };
 
 Task<absl::StatusOr<Batch>> SubqueryCursor::NextAnnounced() {
   constexpr size_t kAnnouncedRunsMax = 16 * kBatchRows;
-  if (later_.empty()) {
+  if (run_.later.empty()) {
     for (size_t rows = 0, bytes = 0; rows < kAnnouncedRunsMax && bytes < kBatchBytes;) {
-      const absl::StatusOr<Batch>& batch = later_.emplace_back(co_await input_->Next());
+      const absl::StatusOr<Batch>& batch = run_.later.emplace_back(co_await input_->Next());
       // Only a data exception waits for the rows before it. Others may have ended the transaction.
       if (!batch.ok() && !ReportOf(batch.status()).sqlstate.starts_with("22"))
         co_return batch.status();
@@ -200,8 +203,8 @@ Task<absl::StatusOr<Batch>> SubqueryCursor::NextAnnounced() {
     }
     AnnounceLater();
   }
-  absl::StatusOr<Batch> first = std::move(later_.front());
-  later_.pop_front();
+  absl::StatusOr<Batch> first = std::move(run_.later.front());
+  run_.later.pop_front();
   co_return first;
 }
 
@@ -212,7 +215,7 @@ void SubqueryCursor::AnnounceLater() {
     AnnouncedRuns& runs = context_.kept->RunsWith(argument.variable);
     ++runs.number;
     runs.values.clear();
-    for (const absl::StatusOr<Batch>& batch : later_) {
+    for (const absl::StatusOr<Batch>& batch : run_.later) {
       if (!batch.ok()) break;
       for (const Row& row : *batch) {
         if (!row[column->slot].is_null()) runs.values.push_back(row[column->slot]);

@@ -27,77 +27,82 @@ class SortedAggregateCursor final : public Cursor {
       : plan_(*plan), input_(OpenPlan(*plan->input, context)), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (groups_ == nullptr || groups_->size() == 0) CO_RETURN_IF_ERROR(co_await ReadGroups());
-    co_return Guarded([&] { return groups_->TakeBatch(); });
+    if (run_.groups == nullptr || run_.groups->size() == 0)
+      CO_RETURN_IF_ERROR(co_await ReadGroups());
+    co_return Guarded([&] { return run_.groups->TakeBatch(); });
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
-    if (groups_ == nullptr || groups_->size() == 0) CO_RETURN_IF_ERROR(co_await ReadGroups());
-    co_return Guarded([&] { return groups_->TakeColumns(); });
+    if (run_.groups == nullptr || run_.groups->size() == 0)
+      CO_RETURN_IF_ERROR(co_await ReadGroups());
+    co_return Guarded([&] { return run_.groups->TakeColumns(); });
   }
-  bool by_column() const override { return !columns_.empty(); }
+  bool by_column() const override { return !run_.columns.empty(); }
   bool TakeHints(const CursorHints& hints) override {
     // The size of a group is a guess. If it is too low, the input's later batches grow.
     constexpr size_t kGroupRows = 4;
     CursorHints passed{.alternate = hints.alternate};
     if (hints.rows && *hints.rows < kBatchRows && !plan_.groups.empty()) {
-      expected_ = *hints.rows;
+      run_.expected = *hints.rows;
       passed.rows = kGroupRows * (*hints.rows + 1);
     }
     return input_->Hint(passed);
   }
   bool Rewind() override {
-    groups_.reset();
+    run_ = {};
     ClearBuffer(&rows_);
-    next_ = expected_ = 0;
-    input_ended_ = false;
-    columns_.Set({});
     return input_->Rewind();
   }
 
  private:
   // Reads the groups that begin in the current batch of input.
   Task<absl::Status> ReadGroups() {
-    if (groups_ == nullptr) {
-      groups_ = std::make_unique<Groups>(&plan_, &context_);
+    if (run_.groups == nullptr) {
+      run_.groups = std::make_unique<Groups>(&plan_, &context_);
     } else {
-      groups_->BeginPass();
+      run_.groups->BeginPass();
     }
-    const size_t expected = std::exchange(expected_, 0);
-    while (!input_ended_) {
-      if (!columns_.empty()) {
-        CO_RETURN_IF_ERROR(Guarded([&] { return groups_->AddColumns(&columns_); }));
-        if (!columns_.empty()) break;
+    const size_t expected = std::exchange(run_.expected, 0);
+    while (!run_.input_ended) {
+      if (!run_.columns.empty()) {
+        CO_RETURN_IF_ERROR(Guarded([&] { return run_.groups->AddColumns(&run_.columns); }));
+        if (!run_.columns.empty()) break;
       }
-      if (next_ == rows_.size()) {
-        if (groups_->size() > 0) groups_->Close();
-        if (input_->by_column() && groups_->TakesColumns()) {
+      if (run_.next == rows_.size()) {
+        if (run_.groups->size() > 0) run_.groups->Close();
+        if (input_->by_column() && run_.groups->TakesColumns()) {
           CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await input_->NextColumns());
-          columns_.Set(std::move(batch));
-          input_ended_ = columns_.empty();
+          run_.columns.Set(std::move(batch));
+          run_.input_ended = run_.columns.empty();
           continue;
         }
         CO_ASSIGN_OR_RETURN(rows_, co_await input_->Next());
-        next_ = 0;
-        input_ended_ = rows_.empty();
+        run_.next = 0;
+        run_.input_ended = rows_.empty();
         continue;
       }
-      CO_ASSIGN_OR_RETURN(const bool added, Guarded([&] { return groups_->Add(rows_[next_]); }));
+      CO_ASSIGN_OR_RETURN(const bool added,
+                          Guarded([&] { return run_.groups->Add(rows_[run_.next]); }));
       if (!added) break;
-      ++next_;
-      if (groups_->size() == expected) groups_->Close();
+      ++run_.next;
+      if (run_.groups->size() == expected) run_.groups->Close();
     }
-    co_return Guarded([&] { return groups_->EndInput(); });
+    co_return Guarded([&] { return run_.groups->EndInput(); });
   }
 
   const AggregatePlan& plan_;
   const CursorPtr input_;
   const ExecutionContext& context_;
-  std::unique_ptr<Groups> groups_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
   Batch rows_;
-  size_t next_ = 0;
-  size_t expected_ = 0;  // If not 0, so many groups suffice for the next batch.
-  PendingColumns columns_;
-  bool input_ended_ = false;
+
+  struct RunState {
+    std::unique_ptr<Groups> groups;
+    size_t next = 0;
+    size_t expected = 0;  // If not 0, so many groups suffice for the next batch.
+    PendingColumns columns;
+    bool input_ended = false;
+  } run_;
 };
 
 // For input in any order.
@@ -109,63 +114,66 @@ class HashAggregateCursor final : public Cursor {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (groups_ == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
+    if (run_.groups == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
     CO_RETURN_IF_ERROR(Refill());
-    co_return Guarded([&] { return groups_->TakeBatch(); });
+    co_return Guarded([&] { return run_.groups->TakeBatch(); });
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
-    if (groups_ == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
+    if (run_.groups == nullptr) CO_RETURN_IF_ERROR(co_await ReadInput());
     CO_RETURN_IF_ERROR(Refill());
-    co_return Guarded([&] { return groups_->TakeColumns(); });
+    co_return Guarded([&] { return run_.groups->TakeColumns(); });
   }
   // It holds once a first batch has not been enough.
-  bool by_column() const override { return groups_ != nullptr && !ended(); }
+  bool by_column() const override { return run_.groups != nullptr && !ended(); }
   bool ended() const override {
-    return groups_ != nullptr && groups_->size() == 0 && !groups_->has_further_pass();
+    return run_.groups != nullptr && run_.groups->size() == 0 && !run_.groups->has_further_pass();
   }
   bool Rewind() override {
     // An input that has delegated its work serves no other run.
     if (plan_.at_shards || !input_->Rewind()) return false;
     if (takes_any_order_) input_->Hint({.any_order = true});
-    groups_.reset();
+    run_ = {};
     return true;
   }
 
  private:
   Task<absl::Status> ReadInput() {
-    groups_ = std::make_unique<Groups>(&plan_, &context_);
+    run_.groups = std::make_unique<Groups>(&plan_, &context_);
     bool ended = false;
     if (plan_.at_shards) {
       CO_ASSIGN_OR_RETURN(ended,
-                          co_await SumAtShards(&plan_, input_.get(), groups_.get(), &context_));
+                          co_await SumAtShards(&plan_, input_.get(), run_.groups.get(), &context_));
     }
     while (!ended) {
-      if (input_->by_column() && groups_->TakesColumns()) {
+      if (input_->by_column() && run_.groups->TakesColumns()) {
         CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await input_->NextColumns());
         PendingColumns columns;
         columns.Set(std::move(batch));
         ended = columns.empty();
-        CO_RETURN_IF_ERROR(Guarded([&] { return groups_->AddColumns(&columns); }));
+        CO_RETURN_IF_ERROR(Guarded([&] { return run_.groups->AddColumns(&columns); }));
         continue;
       }
       CO_ASSIGN_OR_RETURN(const Batch batch, co_await input_->Next());
       for (const Row& row : batch)
-        CO_RETURN_IF_ERROR(Guarded([&] { return groups_->Add(row).status(); }));
+        CO_RETURN_IF_ERROR(Guarded([&] { return run_.groups->Add(row).status(); }));
       ended = batch.empty() || input_->ended();
     }
-    co_return Guarded([&] { return groups_->EndInput(); });
+    co_return Guarded([&] { return run_.groups->EndInput(); });
   }
 
   absl::Status Refill() {
-    if (groups_->size() > 0 || !groups_->has_further_pass()) return absl::OkStatus();
-    return Guarded([&] { return groups_->RunFurtherPass(); });
+    if (run_.groups->size() > 0 || !run_.groups->has_further_pass()) return absl::OkStatus();
+    return Guarded([&] { return run_.groups->RunFurtherPass(); });
   }
 
   const AggregatePlan& plan_;
   const CursorPtr input_;
   ExecutionContext& context_;
   const bool takes_any_order_ = std::ranges::all_of(plan_.aggregates, TakesAnyOrder);
-  std::unique_ptr<Groups> groups_;
+
+  struct RunState {
+    std::unique_ptr<Groups> groups;
+  } run_;
 };
 
 }  // namespace

@@ -47,15 +47,14 @@ class DistinctCursor final : public TwoFormCursor {
         rows_(TypesOf(keys_), key_columns_.slots(), key_columns_.keyed_width(), context->memory) {}
 
   bool TakeHints(const CursorHints& hints) override {
-    is_paced_ |= hints.sets_pace();
+    run_.is_paced |= hints.sets_pace();
     // The order of the input still decides which row of a key is the first.
     if (hints.any_order) rows_.IgnoreOrder();
     return input_->Hint(hints.Pace());
   }
   bool Rewind() override {
+    run_ = {};
     rows_.Rewind();
-    columns_.Set({});
-    is_long_ = has_deferred_ = is_paced_ = false;
     DropResult();
     return input_->Rewind();
   }
@@ -65,8 +64,8 @@ class DistinctCursor final : public TwoFormCursor {
     while (!ComputesByColumn()) {
       CO_ASSIGN_OR_RETURN(Batch batch, co_await input_->Next());
       if (batch.empty()) {
-        CO_ASSIGN_OR_RETURN(has_deferred_, Guarded([&] { return rows_.Finish(); }));
-        if (!has_deferred_) co_return batch;
+        CO_ASSIGN_OR_RETURN(run_.has_deferred, Guarded([&] { return rows_.Finish(); }));
+        if (!run_.has_deferred) co_return batch;
       }
       CO_RETURN_IF_ERROR(Guarded([&] { return KeepFirsts(&batch); }));
       if (!batch.empty()) co_return batch;
@@ -75,34 +74,34 @@ class DistinctCursor final : public TwoFormCursor {
   }
   bool ComputesByColumn() const override {
     const auto runs = [](const ExpressionPtr& key) { return RunsByBatch(*key); };
-    return has_deferred_ || is_long_ ||
-           (!is_paced_ && input_->by_column() && std::ranges::all_of(keys_, runs));
+    return run_.has_deferred || run_.is_long ||
+           (!run_.is_paced && input_->by_column() && std::ranges::all_of(keys_, runs));
   }
   Task<absl::StatusOr<ColumnBatch>> ComputeColumns() override {
-    is_long_ = true;
-    if (!has_deferred_ && columns_.empty()) {
+    run_.is_long = true;
+    if (!run_.has_deferred && run_.columns.empty()) {
       absl::StatusOr<ColumnBatch> more = co_await input_->NextColumns();
       if (!more.ok()) {
         Stop(more.status());
         co_return ColumnBatch();
       }
-      columns_.Set(*std::move(more));
-      if (columns_.empty()) {
-        CO_ASSIGN_OR_RETURN(has_deferred_, Guarded([&] { return rows_.Finish(); }));
+      run_.columns.Set(*std::move(more));
+      if (run_.columns.empty()) {
+        CO_ASSIGN_OR_RETURN(run_.has_deferred, Guarded([&] { return rows_.Finish(); }));
       }
     }
     co_return Guarded([&] { return TakeFirsts(); });
   }
 
-  // Takes them from `columns_`, or from the deferred rows if the input has ended.
+  // Takes them from `run_.columns`, or from the deferred rows if the input has ended.
   absl::StatusOr<ColumnBatch> TakeFirsts() {
     ColumnBatch batch;
-    if (columns_.empty()) {
+    if (run_.columns.empty()) {
       ASSIGN_OR_RETURN(batch, rows_.Take());
       if (batch.selected.empty()) Stop(absl::OkStatus());
     } else {
       absl::Status error;
-      batch = key_columns_.Take(On(&context_, nullptr), &columns_, &error);
+      batch = key_columns_.Take(On(&context_, nullptr), &run_.columns, &error);
       if (!error.ok()) Stop(std::move(error));
       RETURN_IF_ERROR(rows_.KeepFirsts(&batch));
     }
@@ -127,11 +126,16 @@ class DistinctCursor final : public TwoFormCursor {
   const std::vector<ExpressionPtr> keys_;
   const KeyColumns key_columns_;
   const ExecutionContext& context_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
   DistinctRows rows_;
-  PendingColumns columns_;
-  bool is_long_ = false;       // It has changed to columns, and keeps to them.
-  bool has_deferred_ = false;  // The input has ended, and `rows_` has further rows.
-  bool is_paced_ = false;      // The caller may stop early, or has effects for each row.
+
+  struct RunState {
+    PendingColumns columns;
+    bool is_long = false;       // It has changed to columns, and keeps to them.
+    bool has_deferred = false;  // The input has ended, and `rows_` has further rows.
+    bool is_paced = false;      // The caller may stop early, or has effects for each row.
+  } run_;
 };
 
 }  // namespace

@@ -16,7 +16,7 @@ absl::StatusOr<bool> DistinctRows::Add(const Row& key, const Row& row) {
   Row entry = row;
   entry.resize(width_);
   for (size_t part = 0; part < key.size(); ++part) entry[seen_.slots()[part]] = key[part];
-  if (keeps_order_) entry.emplace_back(next_number_++);
+  if (run_.keeps_order) entry.emplace_back(run_.next_number++);
   RETURN_IF_ERROR(seen_.Defer(std::move(entry)));
   return false;
 }
@@ -38,10 +38,10 @@ absl::Status DistinctRows::KeepFirsts(ColumnBatch* batch) {
       batch->selected.push_back(rows[i]);
       ++known;
     }
-    if (!unknown.empty() && keeps_order_ && entries.size() == width_) {
+    if (!unknown.empty() && run_.keeps_order && entries.size() == width_) {
       std::vector<int64_t> places(rows.size());
-      std::iota(places.begin(), places.end(), next_number_);
-      next_number_ += std::ssize(places);
+      std::iota(places.begin(), places.end(), run_.next_number);
+      run_.next_number += std::ssize(places);
       entries.push_back(ShareColumn(ColumnValues::OfIntegers(std::move(places))));
     }
     RETURN_IF_ERROR(seen_.Defer(SpillingKeys::Kind::kRows, entries, unknown));
@@ -52,9 +52,9 @@ absl::Status DistinctRows::KeepFirsts(ColumnBatch* batch) {
 absl::StatusOr<bool> DistinctRows::Finish() {
   RETURN_IF_ERROR(seen_.EndPass());
   const bool has_deferred = seen_.has_further_pass();
-  if (has_deferred && keeps_order_) RETURN_IF_ERROR(SortFirsts());
+  if (has_deferred && run_.keeps_order) RETURN_IF_ERROR(SortFirsts());
   seen_.BeginPass();
-  if (firsts_ != nullptr) RETURN_IF_ERROR(firsts_->Finish());
+  if (run_.firsts != nullptr) RETURN_IF_ERROR(run_.firsts->Finish());
   return has_deferred;
 }
 
@@ -67,24 +67,25 @@ absl::StatusOr<ColumnBatch> DistinctRows::NextOfPass() {
 }
 
 absl::Status DistinctRows::SortFirsts() {
-  firsts_ = std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}}, &budget_);
+  run_.firsts =
+      std::make_unique<RowSorter>(std::vector<SortColumn>{{width_, kBigintType}}, &budget_);
   while (seen_.has_further_pass()) {
     seen_.BeginPass();
     for (;;) {
       ASSIGN_OR_RETURN(const ColumnBatch batch, NextOfPass());
       if (batch.selected.empty()) break;
       for (const uint32_t row : batch.selected)
-        RETURN_IF_ERROR(firsts_->AddToRun(RowOfBatch(batch, row)));
+        RETURN_IF_ERROR(run_.firsts->AddToRun(RowOfBatch(batch, row)));
     }
-    RETURN_IF_ERROR(firsts_->EndRun());
+    RETURN_IF_ERROR(run_.firsts->EndRun());
   }
   return absl::OkStatus();
 }
 
 absl::StatusOr<ColumnBatch> DistinctRows::Take() {
-  if (firsts_ != nullptr) {
-    ASSIGN_OR_RETURN(const Batch rows,
-                     CollectBatch(firsts_->remaining(), [this] { return firsts_->Take(); }));
+  if (run_.firsts != nullptr) {
+    ASSIGN_OR_RETURN(const Batch rows, CollectBatch(run_.firsts->remaining(),
+                                                    [this] { return run_.firsts->Take(); }));
     return ColumnBatch::OfRows(rows, width_);
   }
   ASSIGN_OR_RETURN(ColumnBatch batch, NextOfPass());
@@ -95,9 +96,7 @@ absl::StatusOr<ColumnBatch> DistinctRows::Take() {
 
 void DistinctRows::Rewind() {
   seen_.Rewind();
-  firsts_.reset();
-  keeps_order_ = true;
-  next_number_ = 0;
+  run_ = {};
 }
 
 }  // namespace sql

@@ -28,7 +28,7 @@ class DistinctRows {
       : width_(width), budget_(*budget), seen_(key_types, std::move(key_slots), budget) {}
 
   // Allows Take() to return its rows in any order. Call it before the first row.
-  void IgnoreOrder() { keeps_order_ = false; }
+  void IgnoreOrder() { run_.keeps_order = false; }
   // Returns true if `row` is the first with its key, and false if it is a duplicate or was
   // deferred. The row may lack parts of the key at its end.
   absl::StatusOr<bool> Add(const Row& key, const Row& row);
@@ -45,15 +45,20 @@ class DistinctRows {
  private:
   // Returns the next first rows of the current pass. If there are none, it ends the pass.
   absl::StatusOr<ColumnBatch> NextOfPass();
-  // Runs all further passes, each of which gives `firsts_` a run.
+  // Runs all further passes, each of which gives `run_.firsts` a run.
   absl::Status SortFirsts();
 
   const size_t width_;
   MemoryBudget& budget_;
+
+  // Rewind() empties this, and keeps its memory for the next run.
   SpillingKeys seen_;
-  bool keeps_order_ = true;  // Each deferred row then ends with its number.
-  int64_t next_number_ = 0;
-  std::unique_ptr<RowSorter> firsts_;
+
+  struct RunState {
+    bool keeps_order = true;  // Each deferred row then ends with its number.
+    int64_t next_number = 0;
+    std::unique_ptr<RowSorter> firsts;
+  } run_;
 };
 
 }  // namespace sql

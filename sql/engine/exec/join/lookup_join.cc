@@ -112,23 +112,24 @@ class LookupJoinCursor final : public Cursor {
         context_(*context),
         found_(context),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
-                plan->right.columns.size(), context),
-        meter_(plan->condition, left_.get()) {}
+                plan->right.columns.size(), context) {
+    run_.meter = JoinMeter(plan_.condition, left_.get());
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
     Batch batch;
-    while (hashed_ == nullptr && !meter_.IsFull(batch)) {
-      if (!in_row_ && next_left_ == group_end_) {
+    while (run_.hashed == nullptr && !run_.meter.IsFull(batch)) {
+      if (!run_.in_row && run_.next_left == run_.group_end) {
         // Return the rows at hand before reading more.
         if (!batch.empty()) break;
         CO_RETURN_IF_ERROR(co_await NextGroup());
-        if (next_left_ == group_end_) break;
+        if (run_.next_left == run_.group_end) break;
       }
       CO_RETURN_IF_ERROR(Join(&batch));
       if (joined_.waits()) co_await joined_.Wait();
     }
-    if (hashed_ == nullptr) co_return batch;
-    CO_ASSIGN_OR_RETURN(batch, co_await hashed_->Next());
+    if (run_.hashed == nullptr) co_return batch;
+    CO_ASSIGN_OR_RETURN(batch, co_await run_.hashed->Next());
     for (Row& row : batch) row.resize(joined_.width());
     co_return batch;
   }
@@ -137,7 +138,7 @@ class LookupJoinCursor final : public Cursor {
     if (hints.matches != nullptr && hints.matches->slot < left_width_)
       passed.matches = hints.matches;
     const bool left_alternates = left_->Hint(passed);
-    return hints.alternate && meter_.Alternate(left_alternates);
+    return hints.alternate && run_.meter.Alternate(left_alternates);
   }
   bool Rewind() override;
 
@@ -183,26 +184,30 @@ class LookupJoinCursor final : public Cursor {
   const size_t left_width_;
   const ScanPlan& right_;
   ExecutionContext& context_;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   std::map<size_t, Source> sources_;  // By leaf.
   FoundRows found_;
   JoinedRows joined_;
-  JoinMeter meter_;
-
-  CursorPtr hashed_;  // Set once the hash join has taken over.
-  size_t left_rows_seen_ = 0;
   Batch left_rows_;
-  size_t next_left_ = 0;
-  // Left rows before this position have been looked up.
-  size_t group_end_ = 0;
-  // The number of left rows per group. It shrinks when each has many matches.
-  size_t group_rows_ = kBatchRows;
   std::vector<Lookup> lookups_;  // The current group's lookups, ordered by left row.
-  size_t next_lookup_ = 0;
-  bool in_row_ = false;  // The current left row is only partly joined.
+
+  struct RunState {
+    JoinMeter meter;
+    CursorPtr hashed;  // Set once the hash join has taken over.
+    size_t left_rows_seen = 0;
+    size_t next_left = 0;
+    // Left rows before this position have been looked up.
+    size_t group_end = 0;
+    // The number of left rows per group. It shrinks when each has many matches.
+    size_t group_rows = kBatchRows;
+    size_t next_lookup = 0;
+    bool in_row = false;  // The current left row is only partly joined.
+  } run_;
 };
 
 bool LookupJoinCursor::Rewind() {
-  hashed_.reset();
+  run_ = {};
   // Each run opens the partitions that it needs.
   if (right_.partitions != nullptr || !left_->Rewind()) return false;
   for (auto& [leaf, source] : sources_) {
@@ -210,48 +215,45 @@ bool LookupJoinCursor::Rewind() {
     ClearBuffer(&source.keys);
     ClearBuffer(&source.ranges);
   }
-  meter_ = JoinMeter(plan_.condition, left_.get());
+  run_.meter = JoinMeter(plan_.condition, left_.get());
   found_.Rewind();
   joined_.Rewind();
   ClearBuffer(&left_rows_);
   ClearBuffer(&lookups_);
-  left_rows_seen_ = next_left_ = group_end_ = next_lookup_ = 0;
-  group_rows_ = kBatchRows;
-  in_row_ = false;
   return true;
 }
 
 Task<absl::Status> LookupJoinCursor::NextGroup() {
-  if (next_left_ == left_rows_.size()) {
+  if (run_.next_left == left_rows_.size()) {
     CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
-    next_left_ = 0;
-    left_rows_seen_ += left_rows_.size();
-    if (plan_.hashed != nullptr && left_rows_seen_ - left_rows_.size() >= plan_.hashed_after &&
+    run_.next_left = 0;
+    run_.left_rows_seen += left_rows_.size();
+    if (plan_.hashed != nullptr && run_.left_rows_seen - left_rows_.size() >= plan_.hashed_after &&
         !left_rows_.empty()) {
       CO_RETURN_IF_ERROR(Guarded([&] {
-        hashed_ = OpenHashJoin(
+        run_.hashed = OpenHashJoin(
             {.plan = std::get<HashJoinPlan>(plan_.hashed->node)}, &context_,
             std::make_unique<ResumedCursor>(std::exchange(left_rows_, {}), left_.get()));
-        if (meter_.alternates()) hashed_->Hint({.alternate = true});
+        if (run_.meter.alternates()) run_.hashed->Hint({.alternate = true});
       }));
     }
   }
   const MeasuredWork work(&context_, plan_.right_step);
   lookups_.clear();
-  next_lookup_ = 0;
+  run_.next_lookup = 0;
   CO_RETURN_IF_ERROR(Guarded([&] { return ChooseGroup(); }));
   ResetFound();
-  if (next_left_ == group_end_) co_return absl::OkStatus();
+  if (run_.next_left == run_.group_end) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR(co_await LookUpGroup());
   found_.Sort();
-  CountFigure(context_, &StepFigures::loops, group_end_ - next_left_);
+  CountFigure(context_, &StepFigures::loops, run_.group_end - run_.next_left);
   CountFigure(context_, &StepFigures::rows, found_.size());
   for (Lookup& lookup : lookups_) lookup.runs = found_.RunsIn(lookup.range);
   // Adapt the group size so that a group's matches fill only a few batches.
   if (found_.size() > 8 * kBatchRows || found_.spilled()) {
-    group_rows_ = std::max<size_t>(1, group_rows_ / 8);
+    run_.group_rows = std::max<size_t>(1, run_.group_rows / 8);
   } else if (found_.size() < kBatchRows) {
-    group_rows_ = std::min(kBatchRows, 2 * group_rows_);
+    run_.group_rows = std::min(kBatchRows, 2 * run_.group_rows);
   }
   co_return absl::OkStatus();
 }
@@ -315,9 +317,9 @@ void LookupJoinCursor::ResetFound() {
 }
 
 absl::Status LookupJoinCursor::ChooseGroup() {
-  const size_t end = std::min(left_rows_.size(), next_left_ + group_rows_);
-  for (group_end_ = next_left_; group_end_ < end && lookups_.size() < kGroupLookupsMax;)
-    RETURN_IF_ERROR(AddLookups(group_end_++));
+  const size_t end = std::min(left_rows_.size(), run_.next_left + run_.group_rows);
+  for (run_.group_end = run_.next_left; run_.group_end < end && lookups_.size() < kGroupLookupsMax;)
+    RETURN_IF_ERROR(AddLookups(run_.group_end++));
   return absl::OkStatus();
 }
 
@@ -423,15 +425,15 @@ Task<absl::Status> LookupJoinCursor::AddRemaining(Source* source) {
 }
 
 absl::Status LookupJoinCursor::Join(Batch* batch) {
-  if (!in_row_) {
-    joined_.Begin(std::move(left_rows_[next_left_]));
-    in_row_ = true;
+  if (!run_.in_row) {
+    joined_.Begin(std::move(left_rows_[run_.next_left]));
+    run_.in_row = true;
   }
-  for (; next_lookup_ < lookups_.size() && lookups_[next_lookup_].left == next_left_;
-       ++next_lookup_) {
-    Lookup& lookup = lookups_[next_lookup_];
+  for (; run_.next_lookup < lookups_.size() && lookups_[run_.next_lookup].left == run_.next_left;
+       ++run_.next_lookup) {
+    Lookup& lookup = lookups_[run_.next_lookup];
     while (!lookup.runs.empty() && !joined_.decided()) {
-      if (meter_.IsFull(*batch)) return absl::OkStatus();
+      if (run_.meter.IsFull(*batch)) return absl::OkStatus();
       const FoundRows::Run& run = lookup.runs.front();
       ASSIGN_OR_RETURN(const Row* const right, found_.At(run.begin + lookup.joined));
       RETURN_IF_ERROR(joined_.Show(*right, batch).status());
@@ -441,8 +443,8 @@ absl::Status LookupJoinCursor::Join(Batch* batch) {
       lookup.joined = 0;
     }
   }
-  in_row_ = false;
-  ++next_left_;
+  run_.in_row = false;
+  ++run_.next_left;
   joined_.End(batch);
   return absl::OkStatus();
 }

@@ -23,39 +23,39 @@ class NestedLoopCursor final : public Cursor {
         right_(OpenPlan(*plan->right, context)),
         joined_(plan->kind, plan->condition.get(), plan->left->output.size(),
                 plan->right->output.size(), context),
-        meter_(plan->condition, left_.get()),
-        rows_(context->memory) {}
+        rows_(context->memory) {
+    run_.meter = JoinMeter(plan_.condition, left_.get());
+  }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_) CO_RETURN_IF_ERROR(co_await ReadRight());
-    begun_ = true;
-    const size_t enough = std::exchange(enough_, kBatchRows);
+    if (!run_.begun) CO_RETURN_IF_ERROR(co_await ReadRight());
+    run_.begun = true;
+    const size_t enough = std::exchange(run_.enough, kBatchRows);
     Batch batch;
-    while (!meter_.IsFull(batch) && !left_ended_) {
-      if (!in_row_ && next_left_ == left_rows_.size()) {
+    while (!run_.meter.IsFull(batch) && !run_.left_ended) {
+      if (!run_.in_row && run_.next_left == left_rows_.size()) {
         if (batch.size() >= enough) break;
         CO_ASSIGN_OR_RETURN(left_rows_, co_await left_->Next());
-        next_left_ = 0;
-        left_ended_ = left_rows_.empty();
+        run_.next_left = 0;
+        run_.left_ended = left_rows_.empty();
         continue;
       }
       CO_RETURN_IF_ERROR(Guarded([&] { return Join(&batch); }));
       if (joined_.waits()) co_await joined_.Wait();
     }
-    if (left_ended_ && joined_.keeps_unmatched_right()) CO_RETURN_IF_ERROR(AddUnmatched(&batch));
+    if (run_.left_ended && joined_.keeps_unmatched_right())
+      CO_RETURN_IF_ERROR(AddUnmatched(&batch));
     co_return batch;
   }
   bool TakeHints(const CursorHints& hints) override {
-    if (hints.rows) enough_ = ExpectOfLeftInput(*hints.rows, *plan_.left, left_.get());
-    return hints.alternate && meter_.Alternate(left_->Hint({.alternate = true}));
+    if (hints.rows) run_.enough = ExpectOfLeftInput(*hints.rows, *plan_.left, left_.get());
+    return hints.alternate && run_.meter.Alternate(left_->Hint({.alternate = true}));
   }
   bool Rewind() override {
     if (!left_->Rewind() || !right_->Rewind()) return false;
-    meter_ = JoinMeter(plan_.condition, left_.get());
+    run_ = {};
+    run_.meter = JoinMeter(plan_.condition, left_.get());
     joined_.Rewind();
-    begun_ = left_ended_ = in_row_ = false;
-    next_left_ = candidate_ = next_unmatched_ = 0;
-    enough_ = kBatchRows;
     ClearBuffer(&matched_);
     ClearBuffer(&left_rows_);
     rows_.Rewind();
@@ -76,25 +76,26 @@ class NestedLoopCursor final : public Cursor {
 
   // Joins one left row, and pauses if the batch fills up or the condition waits.
   absl::Status Join(Batch* batch) {
-    if (!in_row_) joined_.Begin(std::move(left_rows_[next_left_++]));
-    if (!in_row_) candidate_ = 0;
-    in_row_ = true;
-    for (; candidate_ < rows_.size() && !joined_.decided(); ++candidate_) {
-      if (meter_.IsFull(*batch)) return absl::OkStatus();
-      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(candidate_));
+    if (!run_.in_row) joined_.Begin(std::move(left_rows_[run_.next_left++]));
+    if (!run_.in_row) run_.candidate = 0;
+    run_.in_row = true;
+    for (; run_.candidate < rows_.size() && !joined_.decided(); ++run_.candidate) {
+      if (run_.meter.IsFull(*batch)) return absl::OkStatus();
+      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(run_.candidate));
       ASSIGN_OR_RETURN(const bool matches, joined_.Show(*right, batch));
       if (joined_.waits()) return absl::OkStatus();
-      if (matches) matched_[candidate_] = true;
+      if (matches) matched_[run_.candidate] = true;
     }
-    in_row_ = false;
+    run_.in_row = false;
     joined_.End(batch);
     return absl::OkStatus();
   }
 
   absl::Status AddUnmatched(Batch* batch) {
-    for (; next_unmatched_ < rows_.size() && !meter_.IsFull(*batch); ++next_unmatched_) {
-      if (matched_[next_unmatched_]) continue;
-      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(next_unmatched_));
+    for (; run_.next_unmatched < rows_.size() && !run_.meter.IsFull(*batch);
+         ++run_.next_unmatched) {
+      if (matched_[run_.next_unmatched]) continue;
+      ASSIGN_OR_RETURN(const Row* const right, reader_.Get(run_.next_unmatched));
       batch->push_back(joined_.WithoutLeft(*right));
     }
     return absl::OkStatus();
@@ -103,19 +104,24 @@ class NestedLoopCursor final : public Cursor {
   const NestedLoopPlan& plan_;
   const CursorPtr left_;
   const CursorPtr right_;
-  bool begun_ = false;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   std::vector<bool> matched_;
   JoinedRows joined_;
-  JoinMeter meter_;
-  size_t enough_ = kBatchRows;  // The next batch may end at this many rows.
   Batch left_rows_;
-  size_t next_left_ = 0;
-  bool left_ended_ = false;
-  bool in_row_ = false;  // The current left row is only partly joined.
-  size_t candidate_ = 0;
-  size_t next_unmatched_ = 0;
   RowStore rows_;  // The right rows.
   RowStore::Reader reader_{&rows_};
+
+  struct RunState {
+    bool begun = false;
+    JoinMeter meter;
+    size_t enough = kBatchRows;  // The next batch may end at this many rows.
+    size_t next_left = 0;
+    bool left_ended = false;
+    bool in_row = false;  // The current left row is only partly joined.
+    size_t candidate = 0;
+    size_t next_unmatched = 0;
+  } run_;
 };
 
 }  // namespace

@@ -101,13 +101,12 @@ absl::StatusOr<bool> IndexReader::DecodeRow(const RowDecoder& decoder, const txn
 }
 
 void IndexReader::Rewind() {
+  run_ = {};
   entry_fetch_.Rewind();
   row_fetch_.Rewind();
   ClearBuffer(&unread_keys_);
   ClearBuffer(&unfollowed_entries_);
   ClearBuffer(&unfollowed_rows_);
-  filter_at_shards_.reset();
-  has_scanned_ = false;
 }
 
 ReadTask IndexReader::ReadEntries(std::vector<txn::Key> keys, std::vector<txn::Key>* kept) {
@@ -148,21 +147,23 @@ Task<absl::StatusOr<IndexReader::Found>> IndexReader::Get(std::vector<txn::Key> 
 Task<absl::StatusOr<IndexReader::Found>> IndexReader::Scan(txn::UnreadRanges* unread,
                                                            size_t ranges_max, size_t rows_max,
                                                            bool backward) {
-  if (!std::exchange(has_scanned_, true) && plan_.filter_at_shards)
-    CO_RETURN_IF_ERROR(Guarded([&] { filter_at_shards_ = ScanProgram::Make(plan_, context_); }));
+  if (!std::exchange(run_.has_scanned, true) && plan_.filter_at_shards)
+    CO_RETURN_IF_ERROR(
+        Guarded([&] { run_.filter_at_shards = ScanProgram::Make(plan_, context_); }));
   std::vector<txn::ScanQuery> queries = unread->NextQueries(ranges_max, rows_max, backward);
   const ReadAhead::Source source{plan_.table, plan_.index, plan_.lock};
   CO_ASSIGN_OR_RETURN(
       std::vector<txn::ScanPage> stored,
-      co_await ReadAhead::ScanEach(&context_, source, std::move(queries), filter_at_shards_,
+      co_await ReadAhead::ScanEach(&context_, source, std::move(queries), run_.filter_at_shards,
                                    ColumnsLockedBy(plan_, *plan_.index, context_)));
   Found found;
   uint64_t entries = 0;
   std::vector<txn::Key> row_keys;
   for (txn::ScanPage& part : stored) {
-    if (filter_at_shards_ == nullptr) CountFigure(context_, &StepFigures::read, part.rows.size());
-    entries +=
-        filter_at_shards_ == nullptr ? part.rows.size() : TakeTallies(&part.rows, context_.running);
+    if (run_.filter_at_shards == nullptr)
+      CountFigure(context_, &StepFigures::read, part.rows.size());
+    entries += run_.filter_at_shards == nullptr ? part.rows.size()
+                                                : TakeTallies(&part.rows, context_.running);
     unread->Advance(&part);
     if (!omits_keys_) found.keys.reserve(found.keys.size() + part.rows.size());
     found.rows.reserve(found.rows.size() + part.rows.size());

@@ -95,14 +95,19 @@ class IndexReader {
   bool filters_entries_ = false;  // The index has all columns that the filter uses.
   FetchSize entry_fetch_;
   FetchSize row_fetch_;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   std::vector<txn::Key> unread_keys_;  // The keys that Get() has left for More().
   // Keys of the entries that More() has yet to follow, and of their rows.
   std::vector<txn::Key> unfollowed_entries_;
   std::vector<txn::Key> unfollowed_rows_;
-  // The first Scan() of a run makes it, because it has the values of the parameters. It is null if
-  // there is no filter or it must run locally.
-  txn::RowProgramPtr filter_at_shards_;
-  bool has_scanned_ = false;
+
+  struct RunState {
+    // The first Scan() of a run makes it, because it has the values of the parameters. It is null if
+    // there is no filter or it must run locally.
+    txn::RowProgramPtr filter_at_shards;
+    bool has_scanned = false;
+  } run_;
 };
 
 }  // namespace sql

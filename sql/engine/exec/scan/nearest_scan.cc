@@ -246,28 +246,28 @@ class NearestInputCursor final : public Cursor {
       : plan_(*plan), context_(*context) {}
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (input_ == nullptr) CO_RETURN_IF_ERROR(co_await Begin());
-    CO_ASSIGN_OR_RETURN(Batch rows, co_await input_->Next());
-    if (count_ > 0) CO_RETURN_IF_ERROR(Guarded([&] { return LowerCutoff(rows); }));
+    if (run_.input == nullptr) CO_RETURN_IF_ERROR(co_await Begin());
+    CO_ASSIGN_OR_RETURN(Batch rows, co_await run_.input->Next());
+    if (run_.count > 0) CO_RETURN_IF_ERROR(Guarded([&] { return LowerCutoff(rows); }));
     co_return rows;
   }
   bool Rewind() override {
-    input_.reset();
-    distances_ = {};
+    run_ = {};
     return true;
   }
 
  private:
   Task<absl::Status> Begin() {
     CO_ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
-    count_ = limit && *limit <= kNearestCandidatesMax ? *limit : 0;
+    run_.count = limit && *limit <= kNearestCandidatesMax ? *limit : 0;
     const CursorPtr source = OpenPlan(*plan_.target, &context_);
     CO_ASSIGN_OR_RETURN(Batch target, co_await source->Next());
     const NearestSearch& search = *plan_.nearest;
     context_.variables[search.target] = std::move(target.front().front());
-    context_.variables[search.count] = count_ > 0 ? Datum(static_cast<int64_t>(count_)) : Datum();
+    context_.variables[search.count] =
+        run_.count > 0 ? Datum(static_cast<int64_t>(run_.count)) : Datum();
     context_.variables[search.cutoff] = Datum();
-    co_return Guarded([&] { input_ = OpenPlan(*plan_.input, &context_); });
+    co_return Guarded([&] { run_.input = OpenPlan(*plan_.input, &context_); });
   }
 
   absl::Status LowerCutoff(const Batch& rows) {
@@ -275,19 +275,22 @@ class NearestInputCursor final : public Cursor {
       ASSIGN_OR_RETURN(const Datum distance,
                        Evaluate(*plan_.keys.front().expression, On(&context_, &row)));
       if (distance.is_null() || std::isnan(distance.real())) continue;
-      distances_.push(distance.real());
-      if (distances_.size() > count_) distances_.pop();
+      run_.distances.push(distance.real());
+      if (run_.distances.size() > run_.count) run_.distances.pop();
     }
-    if (distances_.size() == count_)
-      context_.variables[plan_.nearest->cutoff] = Datum(distances_.top());
+    if (run_.distances.size() == run_.count)
+      context_.variables[plan_.nearest->cutoff] = Datum(run_.distances.top());
     return absl::OkStatus();
   }
 
   const SortPlan& plan_;
   ExecutionContext& context_;
-  CursorPtr input_;
-  size_t count_ = 0;                       // 0 if the sort gets all rows.
-  std::priority_queue<double> distances_;  // The lowest so far.
+
+  struct RunState {
+    CursorPtr input;
+    size_t count = 0;                       // 0 if the sort gets all rows.
+    std::priority_queue<double> distances;  // The lowest so far.
+  } run_;
 };
 
 }  // namespace

@@ -35,11 +35,12 @@ class ScanCursor final : public Cursor {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!begun_ && !plan_.keys.empty()) CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
-    if (!begun_) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
+    if (!run_.begun && !plan_.keys.empty())
+      CO_RETURN_IF_ERROR(co_await ComputeKeys(&plan_, &context_));
+    if (!run_.begun) CO_RETURN_IF_ERROR(Guarded([&] { return Begin(); }));
     while (!ended()) {
       Batch batch;
-      if (reader_.has_more() || next_point_ == points_.size()) {
+      if (reader_.has_more() || run_.next_point == points_.size()) {
         CO_ASSIGN_OR_RETURN(batch, co_await Read());
       } else if (reader_.covers()) {
         std::vector<txn::Key> keys;
@@ -52,43 +53,46 @@ class ScanCursor final : public Cursor {
         CO_ASSIGN_OR_RETURN(IndexReader::Found found, co_await reader_.Get(TakePoints()));
         batch = std::move(found.rows);
       }
-      if (batch.size() > left_) batch.resize(left_);
-      left_ -= batch.size();
+      if (batch.size() > run_.left) batch.resize(run_.left);
+      run_.left -= batch.size();
       if (!batch.empty()) co_return batch;
     }
     co_return Batch();
   }
   Task<absl::StatusOr<ColumnBatch>> NextColumns() override {
     if (!by_column()) co_return co_await Cursor::NextColumns();
-    CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await long_scan_->NextColumns());
-    if (batch.selected.empty()) ranges_ = {};
+    CO_ASSIGN_OR_RETURN(ColumnBatch batch, co_await run_.long_scan->NextColumns());
+    if (batch.selected.empty()) run_.ranges = {};
     co_return batch;
   }
   bool by_column() const override {
-    return long_scan_ != nullptr && !may_stop_early_ && !ended() && long_scan_->by_column();
+    return run_.long_scan != nullptr && !run_.may_stop_early && !ended() &&
+           run_.long_scan->by_column();
   }
   bool ended() const override {
-    const bool has_more = reader_.has_more() || next_point_ < points_.size() || !ranges_.done();
-    return begun_ && (left_ == 0 || !has_more);
+    const bool has_more =
+        reader_.has_more() || run_.next_point < points_.size() || !run_.ranges.done();
+    return run_.begun && (run_.left == 0 || !has_more);
   }
   bool TakeHints(const CursorHints& hints) override {
     if (hints.rows) {
-      page_rows_ = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
-      may_stop_early_ |= *hints.rows < kBatchRows;
+      run_.page_rows = std::clamp<size_t>(*hints.rows, 1, kBatchRows);
+      run_.may_stop_early |= *hints.rows < kBatchRows;
     }
     if (hints.omitted != nullptr) reader_.Omit(*hints.omitted, hints.appends_stored);
     // Under a limit, dropping a row would bring another one in.
     if (plan_.limit != nullptr) return false;
-    if (hints.matches != nullptr) hints_.joins.push_back(*hints.matches);
-    if (hints.top != nullptr) hints_.top = *hints.top;
+    if (hints.matches != nullptr) run_.hints.joins.push_back(*hints.matches);
+    if (hints.top != nullptr) run_.hints.top = *hints.top;
     return false;
   }
   Task<absl::StatusOr<bool>> Delegate(ShardWork* work) override {
     work->scan = &plan_;
-    work->hints = hints_;
+    work->hints = run_.hints;
     if (work->rest) work->rest = UnreadParts();
-    const bool can_go_on = work->rest && is_long_ && long_scan_ == nullptr && !reader_.has_more();
-    co_return (!begun_ || can_go_on) && plan_.keys.empty() &&
+    const bool can_go_on =
+        work->rest && run_.is_long && run_.long_scan == nullptr && !reader_.has_more();
+    co_return (!run_.begun || can_go_on) && plan_.keys.empty() &&
         plan_.limit == nullptr&& reader_.covers() && IsShared(plan_.lock) &&
         !reader_.spans().are_points() && !context_.batch;
   }
@@ -97,20 +101,20 @@ class ScanCursor final : public Cursor {
  private:
   absl::Status Begin();
   std::vector<txn::KeyRange> UnreadParts() const {
-    const std::vector<txn::KeyRange>& parts = ranges_.parts();
-    return {parts.begin() + static_cast<ptrdiff_t>(ranges_.first()), parts.end()};
+    const std::vector<txn::KeyRange>& parts = run_.ranges.parts();
+    return {parts.begin() + static_cast<ptrdiff_t>(run_.ranges.first()), parts.end()};
   }
   void KeepToBatch(std::vector<txn::KeyRange>* ranges);
   Task<absl::StatusOr<Batch>> Read() {
     if (reader_.has_more()) return WithLaterRanges(RestOfRead());
-    if (is_long_) return NextOfLongScan();
-    range_ = ranges_.first();
+    if (run_.is_long) return NextOfLongScan();
+    run_.range = run_.ranges.first();
     return WithLaterRanges(NextPage());
   }
   // Lets the first pages of the later ranges travel with a read of the current one.
   Task<absl::StatusOr<Batch>> WithLaterRanges(Task<absl::StatusOr<Batch>> read) {
-    if (ahead_ == nullptr || page_rows_ < kBatchRows) return read;
-    return ahead_->Run(range_, ranges_.parts().size(), std::move(read));
+    if (run_.ahead == nullptr || run_.page_rows < kBatchRows) return read;
+    return run_.ahead->Run(run_.range, run_.ranges.parts().size(), std::move(read));
   }
   void PrepareReadAhead();
   Task<absl::Status> Rehearse(size_t range, ExecutionContext* context) const;
@@ -125,43 +129,40 @@ class ScanCursor final : public Cursor {
 
   const ScanPlan& plan_;
   ExecutionContext& context_;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   IndexReader reader_;
-  bool begun_ = false;
-  uint64_t left_ = std::numeric_limits<uint64_t>::max();
-  // The keys or the ranges to read (never both), in scan order.
-  std::vector<txn::Key> points_;
-  txn::UnreadRanges ranges_;
-  size_t next_point_ = 0;
-  size_t range_ = 0;  // The range of the last page.
-  size_t page_rows_ = kBatchRows;
-  bool may_stop_early_ = false;
-  std::unique_ptr<ReadAhead> ahead_;  // Null unless there are several ranges.
-  ScanHints hints_;
-  bool is_long_ = false;
-  CursorPtr long_scan_;
+  std::vector<txn::Key> points_;  // The keys to read, in scan order.
+
+  struct RunState {
+    bool begun = false;
+    uint64_t left = std::numeric_limits<uint64_t>::max();
+    txn::UnreadRanges ranges;  // In scan order. A scan has either these or `points_`.
+    size_t next_point = 0;
+    size_t range = 0;  // The range of the last page.
+    size_t page_rows = kBatchRows;
+    bool may_stop_early = false;
+    std::unique_ptr<ReadAhead> ahead;  // Null unless there are several ranges.
+    ScanHints hints;
+    bool is_long = false;
+    CursorPtr long_scan;
+  } run_;
 };
 
 bool ScanCursor::Rewind() {
-  long_scan_.reset();
-  ahead_.reset();
+  run_ = {};
   reader_.Rewind();
-  begun_ = may_stop_early_ = is_long_ = false;
-  left_ = std::numeric_limits<uint64_t>::max();
   ClearBuffer(&points_);
-  ranges_ = {};
-  next_point_ = range_ = 0;
-  page_rows_ = kBatchRows;
-  hints_ = {};
   return true;
 }
 
 absl::Status ScanCursor::Begin() {
-  begun_ = true;
+  run_.begun = true;
   ASSIGN_OR_RETURN(const std::optional<uint64_t> limit, LimitOf(plan_.limit, &context_));
   if (limit) {
-    left_ = *limit;
-    may_stop_early_ = true;
-    page_rows_ = std::clamp<uint64_t>(*limit, 1, page_rows_);
+    run_.left = *limit;
+    run_.may_stop_early = true;
+    run_.page_rows = std::clamp<uint64_t>(*limit, 1, run_.page_rows);
   }
   const Evaluation in = On(&context_, nullptr);
   std::vector<txn::KeyRange> ranges;
@@ -184,7 +185,7 @@ absl::Status ScanCursor::Begin() {
     PrepareReadAhead();
   }
   CountScans(context_.links.usage, plan_, ranges.size());
-  ranges_ = txn::UnreadRanges(std::move(ranges));
+  run_.ranges = txn::UnreadRanges(std::move(ranges));
   return absl::OkStatus();
 }
 
@@ -200,17 +201,17 @@ void ScanCursor::KeepToBatch(std::vector<txn::KeyRange>* ranges) {
 
 void ScanCursor::PrepareReadAhead() {
   // FOR UPDATE with a LIMIT must leave the other rows free.
-  const bool locks_all = !may_stop_early_ && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
+  const bool locks_all = !run_.may_stop_early && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
   if (plan_.lock != RowLock::kPlain && !locks_all) return;
-  ahead_ = std::make_unique<ReadAhead>(
+  run_.ahead = std::make_unique<ReadAhead>(
       &context_, [this](size_t item, ExecutionContext* in) { return Rehearse(item, in); },
       plan_.lock);
-  if (may_stop_early_) ahead_->Expect(1);
+  if (run_.may_stop_early) run_.ahead->Expect(1);
 }
 
 Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context) const {
   IndexReader reader(&plan_, context);
-  txn::UnreadRanges one({ranges_.parts()[range]});
+  txn::UnreadRanges one({run_.ranges.parts()[range]});
   if (one.done()) co_return absl::OkStatus();
   CO_RETURN_IF_ERROR((co_await reader.Scan(&one, 1, kBatchRows, plan_.backward)).status());
   while (reader.has_more()) CO_RETURN_IF_ERROR((co_await reader.More()).status());
@@ -219,40 +220,42 @@ Task<absl::Status> ScanCursor::Rehearse(size_t range, ExecutionContext* context)
 
 std::vector<txn::Key> ScanCursor::TakePoints() {
   if (points_.size() <= kBatchRows) return std::exchange(points_, {});
-  const auto first = std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(next_point_));
-  const size_t count = std::min(points_.size() - next_point_, kBatchRows);
-  next_point_ += count;
+  const auto first =
+      std::make_move_iterator(points_.begin() + static_cast<ptrdiff_t>(run_.next_point));
+  const size_t count = std::min(points_.size() - run_.next_point, kBatchRows);
+  run_.next_point += count;
   return {first, first + static_cast<ptrdiff_t>(count)};
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextPage() {
   CO_ASSIGN_OR_RETURN(IndexReader::Found found,
-                      co_await reader_.Scan(&ranges_, 1, page_rows_, plan_.backward));
-  const bool range_goes_on = ranges_.first() == range_;
-  is_long_ = page_rows_ == kBatchRows && range_goes_on && MayReadAhead();
+                      co_await reader_.Scan(&run_.ranges, 1, run_.page_rows, plan_.backward));
+  const bool range_goes_on = run_.ranges.first() == run_.range;
+  run_.is_long = run_.page_rows == kBatchRows && range_goes_on && MayReadAhead();
   // If most rows pass the filter, twice the missing rows will probably reach the limit.
-  const uint64_t missing = left_ - std::min<uint64_t>(left_, found.rows.size());
-  const bool nearly_done = missing < page_rows_ && 2 * found.rows.size() > page_rows_;
+  const uint64_t missing = run_.left - std::min<uint64_t>(run_.left, found.rows.size());
+  const bool nearly_done = missing < run_.page_rows && 2 * found.rows.size() > run_.page_rows;
   // A short first range, as that of (a, b) > (1, 2), says nothing about the filter.
-  const size_t growth = range_ == 0 && !range_goes_on ? 1 : 4;
-  page_rows_ = std::min<uint64_t>(nearly_done ? 2 * missing + 1 : growth * page_rows_, kBatchRows);
+  const size_t growth = run_.range == 0 && !range_goes_on ? 1 : 4;
+  run_.page_rows =
+      std::min<uint64_t>(nearly_done ? 2 * missing + 1 : growth * run_.page_rows, kBatchRows);
   co_return std::move(found.rows);
 }
 
 bool ScanCursor::MayReadAhead() const {
-  const bool ends_soon = plan_.filter == nullptr && left_ < 8 * kBatchRows;
+  const bool ends_soon = plan_.filter == nullptr && run_.left < 8 * kBatchRows;
   return reader_.covers() && !ends_soon && (IsShared(plan_.lock) || IsExclusive(plan_.lock));
 }
 
 Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
-  if (long_scan_ == nullptr) {
+  if (run_.long_scan == nullptr) {
     CO_RETURN_IF_ERROR(Guarded([&] {
-      long_scan_ = OpenLongScan(plan_, UnreadParts(), std::move(hints_),
-                                /*reads_all=*/!may_stop_early_, &context_);
+      run_.long_scan = OpenLongScan(plan_, UnreadParts(), std::move(run_.hints),
+                                    /*reads_all=*/!run_.may_stop_early, &context_);
     }));
   }
-  CO_ASSIGN_OR_RETURN(Batch batch, co_await long_scan_->Next());
-  if (batch.empty()) ranges_ = {};
+  CO_ASSIGN_OR_RETURN(Batch batch, co_await run_.long_scan->Next());
+  if (batch.empty()) run_.ranges = {};
   co_return batch;
 }
 

@@ -52,22 +52,22 @@ class InsertCursor final : public Cursor {
   }
 
   Task<absl::StatusOr<Batch>> Next() override {
-    if (!std::exchange(begun_, true)) {
+    if (!std::exchange(run_.begun, true)) {
       changer_.BeginRun();
       if (changer_.triggers() != nullptr) CO_RETURN_IF_ERROR(co_await BeginStatement());
     }
     for (;;) {
-      if (next_ == proposed_.size()) {
-        if (drained_ || input_->ended()) break;
+      if (run_.next == proposed_.size()) {
+        if (run_.drained || input_->ended()) break;
         CO_ASSIGN_OR_RETURN(proposed_, co_await input_->Next());
-        next_ = 0;
+        run_.next = 0;
         if (proposed_.empty()) break;
         if (WantsMore()) CO_RETURN_IF_ERROR(co_await Gather());
         if (ReadsAhead()) CO_RETURN_IF_ERROR(co_await changer_.ReadAhead(&proposed_));
       }
       Batch batch;
       if (context_.row_by_row) {
-        batch.push_back(std::move(proposed_[next_++]));
+        batch.push_back(std::move(proposed_[run_.next++]));
       } else {
         batch.swap(proposed_);
       }
@@ -88,9 +88,8 @@ class InsertCursor final : public Cursor {
     if (!changer_.Rewind() || !input_->Rewind()) return false;
     if (context_.row_by_row) input_->Hint({.alternate = true});
     if (on_conflict_) on_conflict_->Rewind();
-    begun_ = drained_ = false;
+    run_ = {};
     ClearBuffer(&proposed_);
-    next_ = 0;
     return true;
   }
 
@@ -112,13 +111,13 @@ class InsertCursor final : public Cursor {
   bool WantsMore() {
     return proposed_.size() + kBatchRows <= changer_.writer().rows_wanted() &&
            proposed_.size() % kBatchRows == 0 && !on_conflict_ && plan_.returning.empty() &&
-           !drained_ && !input_->ended();
+           !run_.drained && !input_->ended();
   }
   Task<absl::Status> Gather() {
     proposed_.reserve(changer_.writer().rows_wanted());
     while (WantsMore()) {
       CO_ASSIGN_OR_RETURN(Batch more, co_await input_->Next());
-      drained_ = more.empty();
+      run_.drained = more.empty();
       std::ranges::move(more, std::back_inserter(proposed_));
     }
     co_return absl::OkStatus();
@@ -166,12 +165,17 @@ class InsertCursor final : public Cursor {
   const bool counts_skipped_;  // COPY counts a row even if an INSTEAD OF trigger returns null.
   CursorPtr input_;
   ExecutionContext& context_;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   RowChanger changer_;
   std::optional<OnConflict> on_conflict_;
-  bool begun_ = false;
-  bool drained_ = false;  // Gather() has met the end of the input.
   Batch proposed_;
-  size_t next_ = 0;
+
+  struct RunState {
+    bool begun = false;
+    bool drained = false;  // Gather() has met the end of the input.
+    size_t next = 0;
+  } run_;
 };
 
 }  // namespace

@@ -39,12 +39,12 @@ class ChangeCursor : public Cursor {
 
   Task<absl::StatusOr<Batch>> Next() override {
     TableTriggers* const triggers = changer_.triggers();
-    if (!std::exchange(begun_, true)) {
+    if (!std::exchange(run_.begun, true)) {
       changer_.BeginRun();
       if (triggers != nullptr) CO_RETURN_IF_ERROR(co_await triggers->BeginStatement(event_));
       if (input_ == nullptr) OpenInput();
     }
-    while (!input_ended_ && next_returned_ == returned_.size()) {
+    while (!run_.input_ended && run_.next_returned == returned_.size()) {
       if (context_.row_by_row) {
         CO_RETURN_IF_ERROR(co_await ReadOne());
       } else {
@@ -52,33 +52,32 @@ class ChangeCursor : public Cursor {
         EndInput();
       }
       CO_RETURN_IF_ERROR(co_await WriteAll());
-      if (input_ended_ && triggers != nullptr)
+      if (run_.input_ended && triggers != nullptr)
         CO_RETURN_IF_ERROR(co_await triggers->EndStatement(event_));
     }
-    co_return returned_.TakeBatch(&next_returned_);
+    co_return returned_.TakeBatch(&run_.next_returned);
   }
-  bool ended() const override { return input_ended_ && next_returned_ == returned_.size(); }
+  bool ended() const override { return run_.input_ended && run_.next_returned == returned_.size(); }
   bool TakeHints(const CursorHints& /*hints*/) override { return context_.row_by_row; }
   bool Rewind() override {
     if (!changer_.Rewind()) return false;
-    if (input_ != nullptr && !input_ended_) RewindOrClose(&input_);
-    begun_ = input_ended_ = false;
+    if (input_ != nullptr && !run_.input_ended) RewindOrClose(&input_);
+    run_ = {};
     found_.Rewind();
     returned_.Rewind();
-    next_found_ = next_returned_ = 0;
     return true;
   }
 
  protected:
   virtual Task<absl::Status> WriteAll() = 0;
 
-  bool has_more() const { return next_found_ < found_.size(); }
+  bool has_more() const { return run_.next_found < found_.size(); }
   absl::StatusOr<Batch> TakeFound(bool only_one) {
     Batch rows;
     if (only_one) {
-      ASSIGN_OR_RETURN(rows.emplace_back(), found_.Take(next_found_++));
+      ASSIGN_OR_RETURN(rows.emplace_back(), found_.Take(run_.next_found++));
     } else {
-      ASSIGN_OR_RETURN(rows, found_.TakeBatch(&next_found_));
+      ASSIGN_OR_RETURN(rows, found_.TakeBatch(&run_.next_found));
     }
     RETURN_IF_ERROR(changer_.SkipWritten(&rows));
     return rows;
@@ -107,13 +106,13 @@ class ChangeCursor : public Cursor {
     if (context_.row_by_row) input_ = OneByOne(std::move(input_));
   }
   void EndInput() {
-    input_ended_ = true;
+    run_.input_ended = true;
     RewindOrClose(&input_);
   }
   Task<absl::Status> ReadOne() {
     found_.Clear();
     returned_.Clear();
-    next_found_ = next_returned_ = 0;
+    run_.next_found = run_.next_returned = 0;
     CO_ASSIGN_OR_RETURN(Batch one, co_await input_->Next());
     if (!one.empty()) co_return found_.Add(std::move(one.front()));
     EndInput();
@@ -122,13 +121,18 @@ class ChangeCursor : public Cursor {
 
   const Trigger::Event event_;
   const std::vector<size_t> untouched_;
-  bool begun_ = false;
   CursorPtr input_;  // Each run opens it anew, unless it could be rewound.
-  bool input_ended_ = false;
+
+  // Rewind() empties these, and keeps their memory for the next run.
   RowStore found_;
-  size_t next_found_ = 0;
   RowStore returned_;
-  size_t next_returned_ = 0;
+
+  struct RunState {
+    bool begun = false;
+    bool input_ended = false;
+    size_t next_found = 0;
+    size_t next_returned = 0;
+  } run_;
 };
 
 class UpdateCursor final : public ChangeCursor<UpdatePlan> {

@@ -160,7 +160,7 @@ absl::StatusOr<std::optional<TableWriter::Conflict>> TableWriter::ConflictOf(
     for (size_t i = 0; i < keys.size(); ++i) {
       const std::optional<std::string>& value = locked_.At(keys[i]);
       if (!value) continue;
-      const PeerIndexes::Peer* const peer = i > 0 ? &part.peers->peers()[i - 1] : nullptr;
+      const PeerIndexes::Peer* const peer = i > 0 ? &part.run.peers->peers()[i - 1] : nullptr;
       Conflict conflict{std::move(keys[i]), peer != nullptr ? peer->table : &table_};
       if (part.primary || index == nullptr) return conflict;
       const IndexCodec& codec = peer != nullptr ? peer->codec : part.codec;

@@ -49,7 +49,7 @@ bool AreConsecutive(const Table& table, const Index& index, const Row& first, co
 
 bool TableWriter::MayLockRange(const Part& part, const Change& first, const Change& last,
                                size_t count) const {
-  return part.ascending + count >= kKeysBeforeRanges ||
+  return part.run.ascending + count >= kKeysBeforeRanges ||
          (part.primary && count >= kConsecutiveKeysMin &&
           AreConsecutive(table_, *part.index, *first.after, *last.after, count));
 }
@@ -60,7 +60,7 @@ Task<absl::StatusOr<bool>> TableWriter::LockIfEmpty(Part* part, txn::Key first,
   CO_ASSIGN_OR_RETURN(const txn::ScanPage page,
                       co_await context_.writes->Scan(query, RowLock::kExclusive));
   const bool empty = page.rows.empty() && !page.rest;
-  if (!empty) part->ascending = 0;
+  if (!empty) part->run.ascending = 0;
   co_return empty;
 }
 
@@ -69,7 +69,7 @@ Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
   for (Entry& entry : *entries) {
     if (entry.part != part || !entry.is_checked) continue;
     if (!checked.empty() && entry.added->key <= checked.back()->added->key) {
-      part->ascending = 0;
+      part->run.ascending = 0;
       co_return absl::OkStatus();
     }
     checked.push_back(&entry);
@@ -78,7 +78,7 @@ Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
   const Entry& first = *checked.front();
   const Entry& last = *checked.back();
   const bool locks = MayLockRange(*part, *first.change, *last.change, checked.size());
-  part->ascending += checked.size();
+  part->run.ascending += checked.size();
   if (!locks) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const bool empty,
                       co_await LockIfEmpty(part, first.added->key, last.added->key));
@@ -90,7 +90,7 @@ Task<absl::Status> TableWriter::CheckAsRange(Part* part, Entries* entries) {
 
 bool TableWriter::IsLoad(const Changes& changes) const {
   // The entries of an interleaved index must share the files of the rows around them.
-  return changes.size() > kForeseenLocksMax && !reads_ahead_ && !context_.batch &&
+  return changes.size() > kForeseenLocksMax && !run_.reads_ahead && !context_.batch &&
          std::ranges::none_of(changes, &Change::before) &&
          std::ranges::none_of(table_.indexes, &Index::interleave_depth);
 }
@@ -149,7 +149,7 @@ Task<absl::Status> TableWriter::PackParts(const Changes* changes, PackedParts* p
     if (!packs) continue;
     CO_ASSIGN_OR_RETURN(txn::SortedRows rows, co_await Pack(&part, changes));
     if (!rows.empty() && (part.primary || part.index->unique)) {
-      part.ascending += rows.size();
+      part.run.ascending += rows.size();
       CO_ASSIGN_OR_RETURN(const bool empty, co_await LockIfEmpty(&part, txn::Key(rows.first_key()),
                                                                  txn::Key(rows.last_key())));
       if (!empty) continue;
@@ -178,7 +178,7 @@ absl::Status TableWriter::WritePacked(const PackedParts& packed) {
   const bool may_grow = std::ranges::any_of(table_.columns, &Column::generated);
   const size_t wanted =
       all_packed && !may_grow ? kLoadStepBytesMax * packed.front().size() / bytes : 0;
-  rows_wanted_ = static_cast<uint32_t>(std::min(kLoadStepRowsMax, wanted));
+  run_.rows_wanted = static_cast<uint32_t>(std::min(kLoadStepRowsMax, wanted));
   return absl::OkStatus();
 }
 

@@ -52,14 +52,11 @@ void TableWriter::BeginRun() {
 }
 
 void TableWriter::Rewind() {
+  run_ = {};
   locked_.Rewind();
-  reads_ahead_ = false;
-  rows_wanted_ = 0;
   for (Part& part : parts_) {
     part.rows.Rewind();
-    part.ascending = 0;
-    part.peers.reset();
-    part.catalog_of_peers = nullptr;
+    part.run = {};
   }
 }
 
@@ -91,12 +88,12 @@ absl::StatusOr<const PeerIndexes*> TableWriter::PeersOf(const Part& part) const 
   // A routine of the statement may have added a partition.
   const Catalog* const catalog =
       HasSchemaChanged(context_) ? &context_.partitions->KeepPresentCatalog() : context_.catalog;
-  if (part.catalog_of_peers != catalog) {
-    ASSIGN_OR_RETURN(part.peers,
+  if (part.run.catalog_of_peers != catalog) {
+    ASSIGN_OR_RETURN(part.run.peers,
                      PeerIndexes::ForWrites(*catalog, table_.id, part.index->id, context_.rows));
-    part.catalog_of_peers = catalog;
+    part.run.catalog_of_peers = catalog;
   }
-  return part.peers->peers().empty() ? nullptr : &*part.peers;
+  return part.run.peers->peers().empty() ? nullptr : &*part.run.peers;
 }
 
 absl::Status TableWriter::AddPeerKeys(const Part& part, const Row& row,
@@ -273,10 +270,10 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     marker_.BeginWrite(pass != Pass::kAdditions, pass != Pass::kRemovals);
   CO_RETURN_IF_ERROR(NotePassage(entries));
   // The writes below make the cached reads stale.
-  if (!reads_ahead_) locked_.Forget();
+  if (!run_.reads_ahead) locked_.Forget();
   for (Entry& entry : entries) {
-    if (reads_ahead_ && entry.added) locked_.Forget(entry.added->key);
-    if (reads_ahead_ && entry.removed) locked_.Forget(*entry.removed);
+    if (run_.reads_ahead && entry.added) locked_.Forget(entry.added->key);
+    if (run_.reads_ahead && entry.removed) locked_.Forget(*entry.removed);
     if (entry.removed) CO_RETURN_IF_ERROR(context_.writes->Delete(*std::move(entry.removed)));
   }
   for (Entry& entry : entries) {
@@ -355,7 +352,7 @@ absl::Status TableWriter::MarkArrival(const Entry& entry) {
 }
 
 Task<absl::Status> TableWriter::ReadAhead(const std::vector<Row>* rows) {
-  reads_ahead_ = true;
+  run_.reads_ahead = true;
   locked_.Forget();
   const auto add_keys = [this](const Row& row, bool with_peers, std::vector<txn::Key>* keys) {
     for (const Part& part : parts_) {

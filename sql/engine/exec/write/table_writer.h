@@ -67,7 +67,7 @@ class TableWriter {
   enum class Pass : uint8_t { kBoth, kRemovals, kAdditions };
   runtime::Task<absl::Status> Write(Changes changes, Pass pass, bool notes);
   // The number of rows that a load should bring to the next Write(), or 0 if any number will do.
-  size_t rows_wanted() const { return rows_wanted_; }
+  size_t rows_wanted() const { return run_.rows_wanted; }
   // Reads the unique keys of `rows` in one call, for rows that will be written one by one.
   runtime::Task<absl::Status> ReadAhead(const std::vector<Row>* rows);
   // Whether an update may change a unique key. Otherwise each batch can be written on its own.
@@ -108,10 +108,12 @@ class TableWriter {
     IndexRows rows;
     bool primary = false;
     bool touched = false;  // An update may change this index's entries.
-    size_t ascending = 0;  // The number of recent checked keys that came in ascending order.
-    // Read these through PeersOf(). The catalog is null until its first call.
-    mutable std::optional<PeerIndexes> peers = {};
-    mutable const Catalog* catalog_of_peers = nullptr;
+    struct RunState {
+      size_t ascending = 0;  // The number of recent checked keys that came in ascending order.
+      // Read these through PeersOf(). The catalog is null until its first call.
+      mutable std::optional<PeerIndexes> peers = {};
+      mutable const Catalog* catalog_of_peers = nullptr;
+    } run = {};
   };
   // The effect of one change on one index.
   struct Entry {
@@ -195,11 +197,14 @@ class TableWriter {
   std::vector<size_t> copied_;
   bool needs_old_rows_ = false;
   bool moves_unique_keys_ = false;
-  bool reads_ahead_ = false;
   bool index_waits_ = false;
-  uint32_t rows_wanted_ = 0;
   LockedRows locked_;
   MoveMarker marker_;
+
+  struct RunState {
+    bool reads_ahead = false;
+    uint32_t rows_wanted = 0;
+  } run_;
 };
 
 }  // namespace sql
