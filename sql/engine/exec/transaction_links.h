@@ -2,7 +2,7 @@
 //
 // The defaults serve a plan that runs outside a statement, such as one of a schema change.
 //
-// Owner:       whoever runs the plan. The targets of the pointers outlive the run.
+// Owner:       the caller of Open(). The targets of the pointers outlive the run.
 // Concurrency: that of the RowAccess.
 #ifndef SQL_ENGINE_EXEC_TRANSACTION_LINKS_H_
 #define SQL_ENGINE_EXEC_TRANSACTION_LINKS_H_
@@ -77,7 +77,7 @@ struct TransactionLinks {
     return read_point != nullptr ? read_point->IsWrittenAfterReadPoint(key) : false;
   }
 
-  // That of ExecutionContext::rows. It is null if those reads always see all writes.
+  // The read point of ExecutionContext::rows. It is null if those reads always see all writes.
   StatementReadPoint* read_point = nullptr;
   const RowMarks* marks = &kNoRowMarks;
   const WriteListener* listener = &kNoWriteListener;

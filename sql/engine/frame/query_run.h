@@ -66,7 +66,7 @@ class QueryRun : public runtime::Recycled {
   void Expect(size_t rows) {
     if (!started_) cursor().Hint({.rows = rows});
   }
-  // For a caller that may not take all rows (CursorHints::alternate). Call it before the first Next().
+  // For a caller that may not take all rows (CursorHints). Call it before the first Next().
   bool Alternate() { return cursor().Hint({.alternate = true}); }
   // For a plan from PlanBatch(). Call it before the first Next().
   void KeepTo(BatchRange batch) { context().batch = std::move(batch); }

@@ -103,8 +103,8 @@ class IndexReader {
   std::vector<txn::Key> unfollowed_rows_;
 
   struct RunState {
-    // The first Scan() of a run makes it, because it has the values of the parameters. It is null if
-    // there is no filter or it must run locally.
+    // The first Scan() of a run makes it, because it has the values of the parameters. It is null
+    // if there is no filter or it must run locally.
     txn::RowProgramPtr filter_at_shards;
     bool has_scanned = false;
   } run_;

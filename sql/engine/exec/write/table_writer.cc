@@ -281,9 +281,8 @@ Task<absl::Status> TableWriter::Write(Changes changes, Pass pass, bool notes) {
     CO_RETURN_IF_ERROR(MarkArrival(entry));
     if (const Index& index = *entry.part->index; index.excludes())
       CO_RETURN_IF_ERROR(context_.constraints->NoteEntry(table_, index, AsEntryRow(*entry.added)));
-    CO_RETURN_IF_ERROR(context_.writes->Write({.key = std::move(entry.added->key),
-                                               .value = std::move(entry.added->value),
-                                               .columns = entry.columns}));
+    auto& [key, value] = *entry.added;
+    CO_RETURN_IF_ERROR(context_.writes->Write({std::move(key), std::move(value), entry.columns}));
   }
   if (!packed.empty()) CO_RETURN_IF_ERROR(WritePacked(packed));
   if (pass != Pass::kRemovals) CountChanges(changes);
