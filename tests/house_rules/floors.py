@@ -15,7 +15,7 @@ ROOMS = {
     "runtime/real": ["threads", "process", "files", "tls", "sockets", "network", "objects"],
     "storage": ["log", "files", "store", "repair"],
     "storage/store": ["guards", "extents", "scans", "upkeep", "snapshots"],
-    "txn/gateway": ["writes", "snapshots", "shortcuts", "read_write"],
+    "txn/gateway": ["writes", "snapshots", "read_write", "shortcuts"],
     "txn": ["kernel", "shard", "calls", "leader", "gateway"],
     "cluster": ["directory", "loops", "levels", "founding", "recovery"],
     "sql/engine/types": ["text", "numbers", "time", "json", "containers"],

@@ -355,12 +355,12 @@ TEST_F(ColumnsTest, ABlockFollowsUntilItShowsAColumnInDoubt) {
   ASSERT_TRUE(block->Update("a", "2", kTotal).ok());
   EXPECT_TRUE(*StartRead(block, kTax));
   EXPECT_TRUE(*Start(block->Get({"b"}, LockMode::kExclusive)));
-  EXPECT_TRUE(block->follows());
+  EXPECT_TRUE(block->IsDue(Effect::kError));
 
   const auto shown = StartRead(block, kTotal);
   EXPECT_FALSE(*shown || *written);
   EXPECT_EQ(Finish(shown).value().values, Values{"2"});
-  EXPECT_FALSE(block->follows());
+  EXPECT_FALSE(block->IsDue(Effect::kError));
   EXPECT_GT(Await(block->Commit()).value(), Finish(written).value());
 }
 

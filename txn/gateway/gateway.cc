@@ -9,8 +9,10 @@
 #include "txn/gateway/gateway_core.h"
 #include "txn/gateway/read_write/read_write.h"
 #include "txn/gateway/session_errors.h"
+#include "txn/gateway/shortcuts/fast_transaction.h"
 #include "txn/gateway/snapshots/newest_nearby.h"
 #include "txn/gateway/snapshots/snapshot_reads.h"
+#include "txn/gateway/yielding_transaction.h"
 
 namespace txn {
 
@@ -59,7 +61,12 @@ std::unique_ptr<Transaction> Gateway::Begin(TransactionOptions options) {
   absl::Status refused;
   const TransactionId own = core_->NewId(&refused);
   const TransactionId id = options.delegation ? options.delegation->id : own;
-  return std::make_unique<ReadWrite>(core_.get(), id, std::move(options), std::move(refused));
+  GatewayCore* const core = core_.get();
+  if (options.gives_way)
+    return std::make_unique<YieldingTransaction>(core, id, &options, std::move(refused));
+  if (options.disabled == ShortcutSet::All())
+    return std::make_unique<ReadWrite>(core, id, &options, std::move(refused));
+  return std::make_unique<FastTransaction>(core, id, &options, std::move(refused));
 }
 
 absl::StatusOr<TransactionId> Gateway::NewId() {

@@ -31,6 +31,7 @@
 #include "storage/files/builder_options.h"
 #include "storage/ids.h"
 #include "txn/gateway/read_only.h"
+#include "txn/gateway/shortcuts.h"
 #include "txn/gateway/transaction.h"
 #include "txn/kernel/outcomes.h"
 
@@ -113,6 +114,8 @@ struct Delegation {
 
 // The options of Gateway::Begin(). They do not change during the attempt.
 struct TransactionOptions {
+  bool Takes(Shortcut shortcut) const { return !disabled.Has(shortcut); }
+
   // To retry an aborted transaction, pass its age.
   std::optional<Age> age = {};
   // Runs the attempt for another gateway. It commits under this id and coordinator, or not at all.
@@ -128,6 +131,10 @@ struct TransactionOptions {
   bool defers_locks = false;
   // Records a latency breakdown.
   bool keeps_timeline = false;
+  ShortcutSet disabled = {};
+  // Until Transaction::KeepLocks(), a write or a stronger lock, its shared and update locks only
+  // serve to keep its reads true. If it loses them, it goes on as a snapshot (TX-GIVE-WAY).
+  bool gives_way = false;
 };
 
 class Gateway {

@@ -61,6 +61,11 @@ Task<void> GatewayCore::Close() {
   co_await releases_.Join();
 }
 
+bool GatewayCore::HasDistantLeader(GroupId group) const {
+  const std::optional<runtime::NodeId> leader = caller_.LeaderOf(group);
+  return leader && replicas_.IsDistant(*leader);
+}
+
 absl::StatusOr<Timestamp> GatewayCore::NowLatest() const {
   const Timestamp latest = truetime_.Now().latest;
   // PX-STALL: the clock is checked after it is read, so the check covers the reading.
@@ -176,25 +181,27 @@ TransactionId GatewayCore::NewId(absl::Status* refused) {
 
 void GatewayCore::Add(ReadWrite* transaction) { open_.emplace(transaction->id(), transaction); }
 
-void GatewayCore::Remove(ReadWrite* transaction) { open_.erase(transaction->id()); }
-
 // --- In the background ---
 
 void GatewayCore::Release(const TransactionId& id, const std::vector<GroupId>& groups,
-                          std::optional<Timestamp> committed) {
+                          std::optional<Timestamp> read_at, bool has_passed) {
   if (Executor::Current().crashing() || releases_.closed()) return;
   for (const GroupId group : groups) {
     // A release may be skipped, because the leader eventually frees a silent transaction's locks.
     if (releases_.size() >= options_.transactions_max) return;
-    releases_.Spawn(SendRelease(group, id, committed.value_or(Timestamp(0))));
+    releases_.Spawn(SendRelease(group, id, read_at.value_or(Timestamp(0)), has_passed));
   }
 }
 
-Task<void> GatewayCore::SendRelease(GroupId group, TransactionId id, Timestamp committed) {
-  if (LeadsHere(group) && (co_await local_->Release(group, id, committed)).ok()) co_return;
+Task<void> GatewayCore::SendRelease(GroupId group, TransactionId id, Timestamp read_at,
+                                    bool has_passed) {
+  // A leader without this guard may hand over, and the next one's clock may be behind.
+  if (!has_passed && !(co_await WaitUntilAfter(read_at, Now() + options_.attempt_max)).ok())
+    co_return;
+  if (LeadsHere(group) && (co_await local_->Release(group, id, read_at)).ok()) co_return;
   proto::ReleaseRequest request;
   wire::Encode(id, request.mutable_id());
-  request.set_committed(committed.nanoseconds());
+  request.set_committed(read_at.nanoseconds());
   (co_await caller_.Call(kRelease, group, std::move(request), Now() + options_.attempt_max))
       .status()
       .IgnoreError();
@@ -202,8 +209,8 @@ Task<void> GatewayCore::SendRelease(GroupId group, TransactionId id, Timestamp c
 
 Task<void> GatewayCore::KeepAlives() {
   while ((co_await runtime::SleepFor(options_.keep_alive_every / kLooksPerKeepAlive)).ok()) {
-    const MonotonicTime now = Now();
-    for (const auto& [id, transaction] : open_) transaction->KeepAlive(now);
+    const MonotonicTime since = Now() - options_.keep_alive_every;
+    for (const auto& [id, transaction] : open_) transaction->KeepAlive(since);
   }
 }
 
@@ -214,9 +221,8 @@ void GatewayCore::KeepAlive(const TransactionId& id, GroupId group,
 
 Task<void> GatewayCore::SendKeepAlive(TransactionId id, GroupId group,
                                       proto::KeepAliveRequest request) {
-  const absl::Status kept = (co_await caller_.Call(kKeepAlive, group, std::move(request),
-                                                   Now() + options_.keep_alive_every))
-                                .status();
+  const absl::StatusOr<proto::KeepAliveReply> kept = co_await caller_.Call(
+      kKeepAlive, group, std::move(request), Now() + options_.keep_alive_every);
   if (const auto found = open_.find(id); found != open_.end()) {
     found->second->KeptAlive(group, kept);
   }

@@ -62,6 +62,7 @@ class GatewayCore {
   const GatewayOptions& options() const { return options_; }
   void SetLocalReads(std::function<bool(const Key&)> test) { has_local_reads_ = std::move(test); }
   bool HasLocalReads(const Key& key) const { return has_local_reads_ && has_local_reads_(key); }
+  bool HasDistantLeader(storage::GroupId group) const;
 
   static MonotonicTime Now() { return runtime::Executor::Current().Now(); }
   // Returns the deadline for a call that starts now.
@@ -106,11 +107,11 @@ class GatewayCore {
   // Registers an open transaction for keep-alives.
   void Add(ReadWrite* transaction);
   // Unregisters an ended transaction. Idempotent.
-  void Remove(ReadWrite* transaction);
-  // Releases the transaction's locks in `groups`, in the background and best effort. `committed` is
-  // its commit timestamp, if it has one.
+  void Remove(const TransactionId& id) { open_.erase(id); }
+  // Releases the transaction's locks in `groups`, in the background and best effort. If it relies
+  // on its reads at `read_at`, that timestamp must pass first (TX-READ-GUARD).
   void Release(const TransactionId& id, const std::vector<storage::GroupId>& groups,
-               std::optional<runtime::Timestamp> committed);
+               std::optional<runtime::Timestamp> read_at, bool has_passed);
   // Sends a keep-alive in the background (TX-ALIVE). The transaction gets the result if still open.
   void KeepAlive(const TransactionId& id, storage::GroupId group,
                  isochron::txn::KeepAliveRequest request);
@@ -122,7 +123,7 @@ class GatewayCore {
   runtime::Task<void> SendKeepAlive(TransactionId id, storage::GroupId group,
                                     isochron::txn::KeepAliveRequest request);
   runtime::Task<void> SendRelease(storage::GroupId group, TransactionId id,
-                                  runtime::Timestamp committed);
+                                  runtime::Timestamp read_at, bool has_passed);
   bool LeadsHere(storage::GroupId group) const {
     return local_ != nullptr && caller_.LeadsHere(group);
   }

@@ -31,6 +31,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "runtime/base/time.h"
+#include "runtime/tasks/done.h"
 #include "runtime/tasks/task.h"
 #include "storage/ids.h"
 #include "txn/calls/row_program.h"
@@ -70,6 +71,11 @@ struct EarlierValues {
 
 // A read of either single keys or ranges.
 struct ReadQuery {
+  // Whether it locks single keys, waits for them in the usual way, and wants their values.
+  bool is_plain_get() const {
+    return !keys.empty() && lock && at_conflict == AtConflict::kWait && !changed_since;
+  }
+
   std::vector<Key> keys = {};
   // Each gives one page, and locks all keys from its start up to the page's `rest`, including gaps.
   std::vector<ScanQuery> scans = {};
@@ -86,8 +92,8 @@ struct ReadQuery {
   // will change (TX-COLUMNS). Under a shared lock, the other columns may be out of date.
   ColumnMask columns = kAllColumns;
   // Under an exclusive lock: the caller shows nothing that follows from other columns than these,
-  // and uses them only for an Update() of their own row. Before it reports an error, it calls
-  // ConfirmReads(). They may then come from commits that are only proposed (TX-FOLLOW-BLOCK).
+  // and uses them only for an Update() of their own row. Its errors pass the
+  // gate. They may then come from commits that are only proposed (TX-FOLLOW-BLOCK).
   ColumnMask shown = kAllColumns;
   AtConflict at_conflict = AtConflict::kWait;
   // In place of the values, looks for a key that another transaction has written above this
@@ -101,8 +107,8 @@ struct ReadQuery {
 
   // --- For scans ---
 
-  // Locks all that each scan has in its first shard, and then reads a page of it, for all scans at
-  // once (TX-LOCKED-SNAPSHOT). Two round trips pay only for large pages or several scans.
+  // Asks to lock what each scan has in its first shard, and then to read a page of it, for all
+  // scans at once (TX-LOCKED-SNAPSHOT). Two round trips pay only for large pages or several scans.
   bool at_once = false;
   // If set, the pages hold its output. With `at_once`, it runs at the shards where it can.
   RowProgramPtr program = nullptr;
@@ -123,9 +129,29 @@ struct Speculation {
   // Keys under an exclusive lock may come from commits that are only proposed (TX-FOLLOW).
   bool follows_writers = false;
   // If not null, the caller may draw ids or read its clock, and counts that here (TX-DRAW). The
-  // transaction then aborts if the count changes while owes_locks(), and follows a commit of
+  // transaction then aborts if the count changes while a check is due, and follows a commit of
   // another node only once its timestamp has passed. The counter serves all further reads.
   const std::atomic<uint64_t>* draws = nullptr;
+};
+
+// What may follow from a transaction's reads, and cannot be taken back if they prove wrong. Each
+// must pass the gate first (TX-GATE).
+enum class Effect : uint8_t {
+  kRow,           // A row or a count goes to the client.
+  kError,         // The client or a handler gets an error of the statement.
+  kInterruption,  // The client gets a timeout or a cancel, whose context may quote a row.
+  kNotice,        // The client gets the notices of a statement that has failed.
+  kDrawnValue,    // A value is drawn from a sequence (TX-DRAW).
+  kLastingCall,   // A function acts outside the transaction.
+  kLongWork,      // A sleep or a loop begins, which a wrong row could make endless.
+  kOtherRead,     // An inner statement or a snapshot may show the transaction's own writes.
+};
+
+// What is left of a transaction that has given way.
+struct GivenWay {
+  runtime::Timestamp snapshot;
+  absl::Status cause;  // What has ended its locks.
+  bool was_idle = false;
 };
 
 class Transaction {
@@ -154,24 +180,9 @@ class Transaction {
   // No version that the reads so far have returned is newer than this, unless it was read ahead.
   virtual runtime::Timestamp newest_read() const = 0;
 
-  // Announces locks on single keys that will be needed soon. The next read of keys takes them too,
-  // so that LockExistence() and the commit need no round trip for them.
-  virtual void Foresee(std::vector<Lock> locks) = 0;
   // Makes a patient transaction end with `error` when a request has waited for `limit`. It serves
   // calls that do long work besides waiting, such as Flush().
   virtual void LimitLockWaits(runtime::Duration limit, absl::Status error) = 0;
-
-  // From now on the caller shows nothing that follows from its reads, not even an error, until
-  // Commit() or ConfirmReads() has succeeded.
-  virtual void Speculate(Speculation speculation) = 0;
-  // Ends that, and takes the deferred locks. Returns ABORTED unless the rows that were read are
-  // committed and still the newest. The next read sees all that has been committed by then.
-  virtual runtime::Task<absl::Status> ConfirmReads() = 0;
-  // Whether a read with `shown` relies on a commit whose outcome is not known yet. Later reads wait
-  // for it where they must, and so do ConfirmReads() and HoldLocksThrough().
-  virtual bool follows() const = 0;
-  // Whether it has deferred a lock, or its next read may do so (TX-DEFER).
-  virtual bool defers() const = 0;
 
   // Returns a reader of one snapshot, with this transaction's writes laid over it. It takes no
   // locks, its errors do not end the transaction, and it must not outlive the transaction.
@@ -189,6 +200,8 @@ class Transaction {
   // Like Put(), for a value that differs only in `columns` from the row that was read for it.
   virtual absl::Status Update(Key key, std::string value, ColumnMask columns) = 0;
   virtual absl::Status Delete(Key key) = 0;
+  // Like Put() for each row. It is much faster in a transaction that outgrows its buffer.
+  virtual absl::Status PutAll(const SortedRows& rows) = 0;
 
   // Rolling back to a savepoint undoes writes but keeps locks.
   using Savepoint = size_t;
@@ -230,19 +243,40 @@ class Transaction {
   // with its writes, and has no commit deadline.
   virtual runtime::Task<bool> Reopen() = 0;
   virtual runtime::Task<void> Rollback() = 0;
-  // Makes all further reads lock at once. The next one also takes the deferred locks.
-  virtual void StopDeferring() = 0;
 
-  // --- Loads ---
+  // --- Hints for the shortcuts, which the plain transaction ignores ---
 
-  // Like Put() for each row. It is much faster in a transaction that outgrows its buffer.
-  virtual absl::Status PutAll(const SortedRows& rows) = 0;
+  // Announces locks on single keys that will be needed soon. The next read of keys takes them too,
+  // so that LockExistence() and the commit need no round trip for them.
+  virtual void Foresee(std::vector<Lock> /*locks*/) {}  // NOLINT(*-unnecessary-value-param)
+  // From now on each Effect of the caller passes the gate, or follows a successful Commit().
+  virtual void Speculate(Speculation /*speculation*/) {}
+  // Makes all further reads lock at once. The next one also takes the deferred locks (TX-DEFER).
+  virtual void StopDeferring() {}
 
-  // --- Drawn values (TX-DRAW) ---
+  // --- The gate (TX-GATE) ---
 
-  // Whether a read has returned a row ahead of a lock that is not optional. ConfirmReads() takes
-  // it, so that the caller can draw. It is false without Speculation::draws.
-  virtual bool owes_locks() const = 0;
+  // Whether the effect must wait for ConfirmReads().
+  virtual bool IsDue(Effect /*effect*/) const { return false; }
+  // Ends the speculation, and takes the deferred locks. Returns ABORTED unless the rows that were
+  // read are committed and still the newest.
+  virtual runtime::Task<absl::Status> ConfirmReads() { return runtime::Done(); }
+
+  // --- With TransactionOptions::gives_way (TX-GIVE-WAY) ---
+
+  // Whether it has read, and has done nothing else.
+  virtual bool may_give_way() const { return false; }
+  // Nullopt while it has its locks. Afterwards all reads see the snapshot, whatever timestamp
+  // HoldLocksThrough() is given, and Commit() returns the snapshot's timestamp.
+  virtual std::optional<GivenWay> given_way() const { return std::nullopt; }
+  // Gives up the locks now, if it has only read. Returns whether it has given way.
+  virtual bool GiveWay(const absl::Status& /*cause*/) { return false; }
+  // The caller is idle from now on. After this long, the transaction gives way if a request waits
+  // for it, unless it has update locks. Nullopt says that the caller is at work again.
+  virtual void YieldAfter(std::optional<runtime::Duration> /*idle*/) {}
+  // The caller is going to write, or relies on its locks. From now on their loss aborts the
+  // transaction. Returns ABORTED if it has given way already.
+  virtual absl::Status KeepLocks() { return absl::OkStatus(); }
 
  protected:
   Transaction() = default;

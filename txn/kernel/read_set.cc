@@ -97,6 +97,11 @@ void ReadSet::Settle(Ground ground) {
   std::erase_if(unlocked_, [ground](const Unlocked& read) { return read.ground == ground; });
 }
 
+void ReadSet::NoteCommit() {
+  Settle(Ground::kNone);
+  Settle(Ground::kProposedCommit);
+}
+
 void ReadSet::EndGuard(GroupId group) {
   const auto found = locked_.find(group);
   if (found != locked_.end()) found->second.through = found->second.at;
@@ -115,6 +120,12 @@ Timestamp ReadSet::HoldsThrough(Ground ground) const {
   for (const Unlocked& read : unlocked_) {
     if (read.ground == ground) through = std::min(through, read.through);
   }
+  return through;
+}
+
+Timestamp ReadSet::HoldsThrough() const {
+  Timestamp through = std::min(HoldsThrough(Ground::kLock), HoldsThrough(Ground::kProposedCommit));
+  for (const Unlocked& read : unlocked_) through = std::min(through, read.through);
   return through;
 }
 

@@ -11,6 +11,7 @@
 #ifndef TXN_KERNEL_READ_SET_H_
 #define TXN_KERNEL_READ_SET_H_
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -85,10 +86,20 @@ class ReadSet {
   void Done(const Duty& duty, runtime::Timestamp through = runtime::Timestamp::Min());
   // Records that the reads on `ground`, which is not kLock, no longer need it.
   void Settle(Ground ground);
+  // Records that a commit request has checked the reads that were speculative.
+  void NoteCommit();
   // Records that the group's leader has ended its guard (TX-PROMISE).
   void EndGuard(storage::GroupId group);
   // Replaces the locks by those of `reclaimed`, which were checked from their `at` (TX-RECLAIM).
   void ReplaceLocks(ReadSet reclaimed);
+
+  // --- The snapshot: a ground for all reads together, which needs no lock (TX-GIVE-WAY) ---
+
+  // All reads are true at `t`. The snapshot moves there, unless it is later already.
+  void FixSnapshot(runtime::Timestamp t) { snapshot_ = std::max(t, snapshot_.value_or(t)); }
+  // Nothing can extend a snapshot, so a transaction that writes must rely on its other grounds.
+  void DropSnapshot() { snapshot_.reset(); }
+  const std::optional<runtime::Timestamp>& snapshot() const { return snapshot_; }
 
   // --- Looking ---
 
@@ -96,6 +107,13 @@ class ReadSet {
   runtime::Timestamp newest() const { return newest_; }
   // The timestamp through which all reads on `ground` hold. Max() if there are none.
   runtime::Timestamp HoldsThrough(Ground ground) const;
+  // The same for the reads on all grounds.
+  runtime::Timestamp HoldsThrough() const;
+  bool has_unlocked() const { return !unlocked_.empty(); }
+  // Whether all reads have locks, and these are known to hold through newest().
+  bool IsLockedThroughNewest() const {
+    return !has_unlocked() && HoldsThrough(Ground::kLock) >= newest_;
+  }
   // The number of groups with locks, of ranges without, or of proposed commits.
   size_t Count(Ground ground) const;
   // Whether a read may never have been true together with the others.
@@ -124,6 +142,7 @@ class ReadSet {
   std::vector<Unlocked> unlocked_;
   std::map<TransactionId, storage::GroupId> proposed_;
   runtime::Timestamp newest_ = runtime::Timestamp::Min();
+  std::optional<runtime::Timestamp> snapshot_;
 };
 
 }  // namespace txn

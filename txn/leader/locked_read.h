@@ -37,7 +37,7 @@ struct LockedRead {
   runtime::Duration promise_for{};
   bool timed = false;
   // The gateway may serve the request at its own replica instead (TX-DEFER). This is not sent.
-  bool may_defer = false;
+  bool lock_is_optional = false;
   std::optional<runtime::Timestamp> pin = {};
 };
 

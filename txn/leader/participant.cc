@@ -494,6 +494,9 @@ absl::StatusOr<proto::KeepAliveReply> Participant::KeepAlive(
   proto::KeepAliveReply reply;
   const Duration promise_for(request.promise_for());
   reply.set_promised(Promise(group, attempt.id, promise_for, group->Now()).nanoseconds());
+  if (request.asks_for_waiters() && locks_.table().waiting() > 0) {
+    reply.set_has_waiters(!locks_.table().WaitersFor(attempt.id).empty());
+  }
   return reply;
 }
 

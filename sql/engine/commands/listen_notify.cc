@@ -17,6 +17,7 @@ Task<absl::Status> AddChannelCommand(Frame* frame, ResultSink*) {
   CO_RETURN_IF_ERROR(co_await frame->UseCatalogOfTransaction());
   CO_RETURN_IF_ERROR(co_await transaction.reader().FixSnapshot());
   transaction.Begin();
+  CO_RETURN_IF_ERROR(transaction.KeepLocks());
   co_return transaction.channel_commands().Add(&frame->session().channels, frame->process_id(),
                                                frame->node<syntax::ChannelCommand>());
 }

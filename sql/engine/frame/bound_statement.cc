@@ -78,6 +78,11 @@ BoundStatement BoundStatement::Within(const syntax::Statement& inner) const {
 
 bool BoundStatement::IsQuery() const { return syntax::IsQuery(*statement); }
 
+bool BoundStatement::IsWrite() const {
+  if (const auto* const copy = std::get_if<syntax::Copy>(&statement->node)) return copy->from;
+  return IsQuery() && !IsPlainSelect();
+}
+
 bool BoundStatement::IsPlainSelect() const {
   const auto* const select = std::get_if<syntax::Select>(&statement->node);
   return select != nullptr && select->locking == syntax::Select::Locking::kNone;

@@ -50,6 +50,8 @@ struct BoundStatement {
   bool IsQuery() const;
   // Whether the statement is a SELECT without a locking clause. Only its plan says if it writes.
   bool IsPlainSelect() const;
+  // Whether its text shows that it changes or locks rows.
+  bool IsWrite() const;
   // The plan takes the parameter types and returns the columns of `described`, whatever has
   // happened to the schema since. Where no such plan exists, this fails. `session` helps estimates.
   // For a template, `values` receives the parameters with which the plan must run.

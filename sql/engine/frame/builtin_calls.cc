@@ -102,10 +102,11 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
     co_return NotSupported(function->name + "() in this place");
   if (function->Has(kWritesRows) && transaction->read_only())
     co_return ReadOnlyViolation(function->name + "()");
+  if (function->Has(kWritesRows)) CO_RETURN_IF_ERROR(transaction->KeepLocks());
   if (function->Has(kInTransaction) && function->Has(kReadsRows) && frame->stored_catalog())
     CO_RETURN_IF_ERROR(CheckNotCopying(*frame->stored_catalog()));
   if (transaction != nullptr && (function->Has(kLastingEffect) || function->Has(kInTransaction)))
-    CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+    CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kLastingCall));
   if (function->Has(kUnrepeatable)) {
     CO_RETURN_IF_ERROR(session.inputs.NoteUnrepeatable(QualifiedName(*function)));
     session.request.lasting = true;

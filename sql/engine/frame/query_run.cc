@@ -233,6 +233,9 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
   SqlTransaction& transaction = *caller->transaction();
   auto run = std::make_unique<QueryRun>(caller, query);
   transaction.SetLockTimeout(session.settings.effects().lock_timeout);
+  // TX-GIVE-WAY: a write must not be planned with the catalog of an old snapshot.
+  if (transaction.may_give_way() && query != nullptr && query->IsWrite())
+    CO_RETURN_IF_ERROR(transaction.KeepLocks());
   if (transaction.reader().wants_tables()) run->AnnounceTables(options);
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.BeginQuery());
   const absl::Status copied = CheckNotCopying(*catalog);

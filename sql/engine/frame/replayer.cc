@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -14,6 +15,7 @@
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
+#include "runtime/world/network.h"
 #include "sql/engine/frame/frame.h"
 #include "sql/engine/frame/results/held_results.h"
 #include "sql/engine/frame/running_step.h"
@@ -31,6 +33,10 @@ using runtime::Task;
 using StepKind = BlockStep::Kind;
 
 namespace {
+
+// A block that has given way tries so often to catch up in one step, and waits so long for a lock.
+constexpr int kCatchUpsMax = 5;
+constexpr runtime::Duration kCatchUpWaitMax = std::chrono::seconds(1);
 
 // Whether the error comes from a timeout, a fault or a conflict, and so tells nothing about the
 // data. The step's writes are undone before the block goes on, so a replay can leave it out.
@@ -110,11 +116,14 @@ class Replayer::StepOfBlock final : public RunningStep {
       : RunningStep(caller, &step->inputs, sink, traced_bytes), step_(*step) {
     step_.settings = old_settings();
     if (!HasSteps(&block_.log())) session().sequences.BeginAttempt();
+    if (step_.step.kind == StepKind::kPortal) unused_work_ = step_.step.work;
   }
 
   Task<absl::Status> Try() override {
     return block_.loss().ok() ? RunOnce(&step_, &held_, &traced(), &summary_) : ReplayAndTry();
   }
+  // Takes the outcome of a step that has run in a snapshot, and returns the one for the client.
+  Task<absl::Status> CatchUp(absl::Status outcome);
   Task<absl::Status> Release() { return held_.Release(); }
   // Adds the step, which has ended with `status`, to the block's log.
   void Log(const absl::Status& status);
@@ -135,6 +144,12 @@ class Replayer::StepOfBlock final : public RunningStep {
   Task<absl::Status> RunOnce(LoggedStep* step, ResultSink* sink, const TracedResults* results,
                              StepInputs::Summary* summary);
   Task<absl::Status> ReplayAndTry();
+  Task<absl::Status> TryAfterReplay();
+  // Whether the step can run once more, with any result.
+  bool MayRunAnew(const absl::Status& outcome) const;
+  // Replays the block in a new attempt. If that fails, it returns false and has changed nothing.
+  Task<bool> ReplayBesideSnapshot();
+  Task<absl::Status> RepeatStepsWithoutLongWaits();
   // These two fail with ABORTED, which is final if an outcome differs.
   Task<absl::Status> RepeatSteps();
   Task<absl::Status> Repeat(LoggedStep* step, KeptValues* values, VoidSteps* void_steps);
@@ -143,6 +158,8 @@ class Replayer::StepOfBlock final : public RunningStep {
   void Restore(const LoggedStep& step) const;
 
   SqlTransaction& transaction() const { return *block_.transaction(); }
+  // Returns the version of the newest catalog, if the block has only read and a lease says which.
+  std::optional<uint64_t> LeasedVersion() const;
   runtime::Experiments& experiments() const { return gateway().experiments(); }
   const ReplayCounters& counters() const { return session().database.shared().replay_counters(); }
 
@@ -151,6 +168,7 @@ class Replayer::StepOfBlock final : public RunningStep {
   const bool had_begun_ = block_.begun();
   HeldResults held_{&traced(), kHeldBytesMax};
   StepInputs::Summary summary_;
+  BlockStep::Work unused_work_;  // A copy, because the work of a portal remembers its first run.
 };
 
 void Replayer::NotePlan(const PlannedStatement& plan) {
@@ -183,12 +201,19 @@ Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink
   absl::Status status = block.loss();
   if (status.ok()) status = co_await current.Try();
   if (absl::IsAborted(status)) status = co_await current.RepeatAfter(std::move(status));
+  if (block.may_catch_up()) status = co_await current.CatchUp(std::move(status));
   if (status.ok()) status = co_await current.Release();
   current.Log(status);
   if (!status.ok() && replays && !absl::IsAborted(status) && !commits) {
     co_await runtime::Shielded(RestartIfEnded(&block));
   }
   co_return status;
+}
+
+std::optional<uint64_t> Replayer::StepOfBlock::LeasedVersion() const {
+  if (transaction().begun() && !transaction().may_give_way()) return std::nullopt;
+  const std::optional<CatalogLease> newest = session().database.catalogs().NewestAtOnce();
+  return newest ? std::optional(newest->catalog->version()) : std::nullopt;
 }
 
 Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* sink,
@@ -204,6 +229,7 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
   state.inputs.Begin(&step->inputs, finished ? Mode::kRepetition : first_run);
   if (!step->inputs.has_values())
     step->drawn_after = state.database.catalogs().truetime().Now().earliest;
+  const std::optional<uint64_t> version = finished ? std::nullopt : LeasedVersion();
   state.replayer.running_ = step;
   Frame frame(finished ? &caller().base() : &caller(), step->step.statement, &transaction());
   absl::Status status =
@@ -211,6 +237,11 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
                           : step->step.work(&frame, sink));
   state.replayer.running_ = nullptr;
   if (status.ok()) status = state.inputs.CheckLastingCalls();
+  // If a table was altered meanwhile, the step can still run again without its client noticing.
+  if (version && status.ok() && transaction().may_give_way() && LeasedVersion() != version &&
+      MayRunAnew(status)) {
+    status = (co_await transaction().Catalog()).status();
+  }
   const NotedLocks locks = transaction().lock_marks().TakeRecent();
   if (status.ok() && !finished) block_.NoteExplicitLocks(locks);
   *summary = state.inputs.End();
@@ -241,10 +272,66 @@ Task<absl::Status> Replayer::StepOfBlock::ReplayAndTry() {
     block_.Restart(cause());
     co_return replayed;
   }
+  co_return co_await TryAfterReplay();
+}
+
+Task<absl::Status> Replayer::StepOfBlock::TryAfterReplay() {
   block_.Recovered();
   counters().same.Add();
   ++session().record.replays;
   co_return CheckCaughtUp(co_await RunOnce(&step_, &held_, &traced(), &summary_));
+}
+
+// TX-GIVE-WAY: the block may yet write, and rows that it has seen in a snapshot would then fail it.
+// So it goes on in the present if its earlier results are the same there.
+Task<absl::Status> Replayer::StepOfBlock::CatchUp(absl::Status outcome) {
+  for (int tries = 0; tries < kCatchUpsMax && block_.may_catch_up() && MayRunAnew(outcome);
+       ++tries) {
+    if (!co_await ReplayBesideSnapshot()) break;
+    held_.Forget();
+    UndoOwnEffects();
+    if (unused_work_) step_.step.work = unused_work_;
+    outcome = co_await RepeatAfter(co_await TryAfterReplay());
+  }
+  co_return outcome;
+}
+
+bool Replayer::StepOfBlock::MayRunAnew(const absl::Status& outcome) const {
+  return step_.step.kind != StepKind::kCommit && !held_.seen() && !traced().seen() && !Obstacle() &&
+         step_.inputs.calls.empty() && (outcome.ok() || !IsAccident(outcome, &experiments()));
+}
+
+Task<bool> Replayer::StepOfBlock::ReplayBesideSnapshot() {
+  SessionState& state = session();
+  const Settings::Mark settings = state.settings.Save();
+  const SessionSequences sequences = state.sequences;
+  set_cause(absl::AbortedError(transaction().given_way()->cause.message()));
+  state.sequences.UndoAttempt();
+  block_.SetAside(step_.step);
+  const bool same = (co_await RepeatStepsWithoutLongWaits()).ok();
+  experiments().Probe(same ? "sql.reader_caught_up" : "sql.reader_stayed_in_snapshot");
+  Restore(step_);
+  if (same) {
+    block_.DropAside();
+    co_return true;
+  }
+  block_.ReturnToAside();
+  state.sequences = sequences;
+  state.settings.RollBackTo(settings);
+  state.ApplySettings();
+  co_return false;
+}
+
+Task<absl::Status> Replayer::StepOfBlock::RepeatStepsWithoutLongWaits() {
+  if (!HasSteps(&block_.log())) co_return co_await RepeatSteps();
+  // The attempt must not begin before its first catalog.
+  CO_RETURN_IF_ERROR((co_await transaction().Catalog()).status());
+  txn::Transaction& attempt = transaction().underlying();
+  attempt.LimitLockWaits(kCatchUpWaitMax + 8 * session().database.world().network().round_trip(),
+                         cause());
+  CO_RETURN_IF_ERROR(co_await RepeatSteps());
+  attempt.LimitLockWaits(runtime::Duration::max(), absl::OkStatus());
+  co_return attempt.given_way() ? cause() : absl::OkStatus();
 }
 
 Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {

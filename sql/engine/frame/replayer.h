@@ -7,6 +7,9 @@
 // the aborted step is tried again (running_step.h). Otherwise that step fails, and the error says
 // why.
 //
+// A block that has only read is not aborted, but goes on as a snapshot (TX-GIVE-WAY). It then tries
+// a replay too, and keeps the snapshot if that fails.
+//
 // Concurrency: the session's loop, one step at a time.
 #ifndef SQL_ENGINE_FRAME_REPLAYER_H_
 #define SQL_ENGINE_FRAME_REPLAYER_H_

@@ -73,7 +73,7 @@ Task<absl::StatusOr<Datum>> ReadFactOfVersion(Frame* frame, VersionFact fact, Ro
   if (transaction == nullptr || frame->plan() == nullptr)
     co_return NotSupported("the system column xmin in this place");
   CO_RETURN_IF_ERROR(co_await database.world().level().Require(kIdsAsValues));
-  CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kOtherRead));
   const TableId table(static_cast<uint64_t>(arguments[version_argument::kTable].integer()));
   if (arguments.size() == 1) co_return co_await FactOfOwnRow(frame, fact, table);
   CO_ASSIGN_OR_RETURN(const txn::Key key, KeyOfVersion(*frame->plan()->catalog, table, arguments));

@@ -55,12 +55,16 @@ std::optional<std::string> RunningStep::Obstacle() const {
 
 void RunningStep::Undo(const absl::Status& cause) {
   cause_ = cause;
+  session().sequences.UndoAttempt();
+  UndoOwnEffects();
+}
+
+void RunningStep::UndoOwnEffects() {
   traced_.StartOver();
   ForgetNotices();
   session().settings.RollBackTo(old_settings_);
   session().ApplySettings();
   session().locks.UndoAttempt();
-  session().sequences.UndoAttempt();
   inputs_.keeps_old_values = gateway().experiments().Without("TX-REPLAY/values");
 }
 

@@ -42,6 +42,8 @@ class RunningStep : public txn::Attempts {
   // Returns `cause` as a final abort, with what the client should learn about it.
   absl::Status Stop(const absl::Status& cause, absl::string_view why);
   void ForgetNotices() const;
+  // Does what Undo() does, but leaves the sequence values, which belong to all steps of a block.
+  void UndoOwnEffects();
 
   virtual Isolation isolation() const = 0;
   virtual Remedy RemedyForConflict() = 0;
@@ -50,10 +52,12 @@ class RunningStep : public txn::Attempts {
   SessionState& session() const { return caller_.session(); }
   StepInputs::Record& inputs() const { return inputs_; }
   TracedResults& traced() { return traced_; }
+  const TracedResults& traced() const { return traced_; }
   // The settings from before the step.
   const Settings::Mark& old_settings() const { return old_settings_; }
   // Why the previous attempt was aborted.
   const absl::Status& cause() const { return cause_; }
+  void set_cause(const absl::Status& cause) { cause_ = cause; }
 
  private:
   Frame& caller_;

@@ -198,7 +198,8 @@ SqlTransactionOptions SessionState::WriteOptions() {
           .session = &record,
           .advisory_locks = &locks,
           .lock_waited = &request.lock_waited,
-          .inputs = &inputs};
+          .inputs = &inputs,
+          .settings = &settings};
 }
 
 SqlTransactionOptions SessionState::BlockOptions(bool only_reads, Isolation level) {

@@ -94,7 +94,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
 Task<absl::Status> RunWithinStep(Frame* caller, BlockStep step, ResultSink* sink) {
   SqlTransaction* const transaction = caller->transaction();
   transaction->ExpectSeveral();
-  CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kOtherRead));
   Frame frame(caller, step.statement, transaction);
   co_return co_await step.work(&frame, sink);
 }
@@ -111,7 +111,7 @@ Route* RouteFor(const Frame& frame, const SqlTransactionOptions& options) {
 // Call it before the first result leaves the statement.
 Task<absl::Status> ConfirmResults(const SessionState* session, SqlTransaction* transaction) {
   CO_RETURN_IF_ERROR(session->StayHome());
-  co_return co_await transaction->ConfirmReads();
+  co_return co_await transaction->PassGate(txn::Effect::kRow);
 }
 
 // A step outside a block. Each attempt has a transaction of its own, and commits it. For a guest,
@@ -200,7 +200,8 @@ Task<absl::Status> LoneStep::Try() {
 
 Task<void> LoneStep::ConfirmNotices(SqlTransaction* transaction, absl::Status error) {
   // A commit whose outcome is unknown may have failed its check.
-  if (absl::IsUnknown(error) || !(co_await transaction->ConfirmReads()).ok()) ForgetNotices();
+  if (absl::IsUnknown(error) || !(co_await transaction->PassGate(txn::Effect::kNotice)).ok())
+    ForgetNotices();
 }
 
 bool LoneStep::Fail(const absl::Status& error, bool has_sent) {
@@ -228,8 +229,10 @@ Task<absl::Status> RunAlone(Frame* caller, BlockStep step, SqlTransactionOptions
   co_return outcome;
 }
 
-// Gives `frame` the catalog of `transaction`.
-Task<absl::Status> TakeCatalogFrom(SqlTransaction* transaction, Frame* frame) {
+// Gives `frame` the catalog of `transaction`. A write needs the newest one (TX-GIVE-WAY).
+Task<absl::Status> TakeCatalogFrom(SqlTransaction* transaction, Frame* frame,
+                                   bool for_write = false) {
+  if (for_write && transaction->may_give_way()) CO_RETURN_IF_ERROR(transaction->KeepLocks());
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction->Catalog());
   frame->UseCatalog(std::move(catalog));
   co_return absl::OkStatus();
@@ -258,8 +261,8 @@ Task<absl::Status> LoadCatalog(Frame* frame, const BoundStatement* query) {
     if (session.block.failed()) co_return co_await TakeCatalogFrom(transaction, frame);
     // A lookup is never replayed, so it may refer to the frame.
     BlockStep step{.kind = BlockStep::Kind::kLookup};
-    step.work = [frame](Frame* lookup, ResultSink*) {
-      return TakeCatalogFrom(lookup->transaction(), frame);
+    step.work = [frame, query](Frame* lookup, ResultSink*) {
+      return TakeCatalogFrom(lookup->transaction(), frame, query != nullptr && query->IsWrite());
     };
     co_return co_await session.replayer.Run(frame, std::move(step), /*sink=*/nullptr);
   }

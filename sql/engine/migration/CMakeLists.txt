@@ -3,7 +3,8 @@ add_floor(
   SOURCES build.cc build_keys.cc claims.cc commits.cc foreign_key_job.cc migration.cc
           online_builds.cc removal_worker.cc row_job.cc schema_service.cc table_job.cc
           centroids.cc
-          transaction_catalog.cc sorted_entries.cc expiry_schedules.cc
+          transaction_catalog.cc transaction_catalog_reader.cc
+          sorted_entries.cc expiry_schedules.cc
           library_watch.cc stored_keys.cc peer_job.cc new_row_notes.cc entry_sorter.cc
           entry_list.cc table_shares.cc
   FLOORS runtime truetime storage txn sql/engine/types sql/engine/syntax sql/engine/catalog

@@ -148,6 +148,13 @@ void TransactionCatalog::UseNames(ObjectId database, std::set<std::string> names
   used_names_.merge(names);
 }
 
+absl::Status TransactionCatalog::CheckUsesAgainst(const Catalog& newest) const {
+  for (const Usage& usage : uses_) {
+    if (RevisionIn(newest, usage.id) != usage.revision) return Changed(usage.id);
+  }
+  return uses_names() ? CheckNamesAgainst(newest) : absl::OkStatus();
+}
+
 absl::Status TransactionCatalog::CheckNamesAgainst(const Catalog& newest) const {
   const auto is_used = [this](const ObjectName& name) {
     return (name.database == ObjectId() || name.database == database_of_names_) &&
@@ -200,10 +207,7 @@ absl::Status TransactionCatalog::Rebase(std::shared_ptr<const Catalog> newest) {
   if (legacy_rows_ && !newest->holds_roles()) {
     ASSIGN_OR_RETURN(newest, WithLegacyRows(*newest, *legacy_rows_));
   }
-  for (const Usage& usage : uses_) {
-    if (RevisionIn(*newest, usage.id) != usage.revision) return Changed(usage.id);
-  }
-  if (uses_names()) RETURN_IF_ERROR(CheckNamesAgainst(*newest));
+  RETURN_IF_ERROR(CheckUsesAgainst(*newest));
   if (!edited_ids_.empty()) RETURN_IF_ERROR(CheckEditsAgainst(*newest));
   if (!edited_ids_.empty() || !regranted_ids_.empty()) RETURN_IF_ERROR(CheckAclsAgainst(*newest));
   const Edits edits{committed_, edited_};
@@ -337,7 +341,7 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::PrepareCommit(txn::Transacti
   AfterCommit(absl::AbortedError("the transaction was reopened"));
   if (uses_.empty() && !uses_names()) co_return Timestamp::Max();
   // TX-NO-WRITES: the timestamp may be in the past, but not before a definition that was used.
-  if (advanced_ && transaction->writes().empty()) {
+  if (advanced_ && transaction->writes().empty() && !transaction->may_give_way()) {
     CO_RETURN_IF_ERROR(co_await transaction->HoldLocksThrough(catalogs_.truetime().Now().latest));
   }
   co_return co_await KeepDefinitions(transaction);
@@ -378,6 +382,8 @@ Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitions(txn::Transac
              leased_commits_++ < kLeasedCommitsMax) {
     lease = catalogs_.LeaseCommit(objects);
   }
+  if (transaction->may_give_way())
+    co_return co_await KeepDefinitionsOfReader(transaction, std::move(lease));
   if (!lease) {
     CO_RETURN_IF_ERROR(co_await LockDefinitions(transaction));
     // A database that the cluster starts with may have no record to lock.

@@ -40,6 +40,10 @@ class TransactionCatalog : public TransactionPart {
   runtime::Task<absl::Status> Refresh();
   // The same, with a version that the caller has obtained.
   absl::Status Advance(std::shared_ptr<const Catalog> newest);
+  // Like these two, for a transaction that may give way; `newest` may be null. It gives way if a
+  // used object has changed, and from then on has the version of its snapshot (TX-GIVE-WAY).
+  runtime::Task<absl::Status> RefreshForReader(txn::Transaction* reader,
+                                               std::shared_ptr<const Catalog> newest);
   // Unless the committed catalog holds the roles and comments, reads them anew and adds them. Call
   // it before they are read or edited.
   runtime::Task<absl::Status> LoadLegacyRows();
@@ -113,12 +117,17 @@ class TransactionCatalog : public TransactionPart {
 
   absl::Status Changed(TableId id) const;
   absl::Status CheckStandby() const;
+  absl::Status CheckUsesAgainst(const Catalog& newest) const;
   absl::Status CheckNamesAgainst(const Catalog& newest) const;
   absl::Status CheckEditsAgainst(const Catalog& newest) const;
   absl::Status CheckAclsAgainst(const Catalog& newest) const;
   absl::Status Rebase(std::shared_ptr<const Catalog> newest);
   CatalogChanges changes() const;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitions(txn::Transaction* transaction);
+  runtime::Task<absl::StatusOr<runtime::Timestamp>> KeepDefinitionsOfReader(
+      txn::Transaction* reader, std::optional<CommitLease> lease);
+  // Requires that the reader has given way.
+  runtime::Task<absl::Status> MoveToSnapshotOf(const txn::Transaction* reader);
   runtime::Task<absl::Status> LockDefinitions(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockNames(txn::Transaction* transaction);
   runtime::Task<absl::Status> LockAndTakeOver(txn::Transaction* transaction, bool takes_over);
@@ -131,6 +140,7 @@ class TransactionCatalog : public TransactionPart {
   std::shared_ptr<const Catalog> edited_;  // `committed_` with the changes, if there are any.
   absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
   bool advanced_ = false;                  // The transaction has moved to a newer catalog.
+  bool is_of_snapshot_ = false;            // MoveToSnapshotOf() has succeeded.
   std::optional<LegacyRows> legacy_rows_;  // Those that `committed_` includes.
   ObjectId database_of_names_;
   std::set<std::string> used_names_;

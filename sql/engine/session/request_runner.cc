@@ -412,6 +412,7 @@ void RequestRunner::BeginStatement(absl::string_view text) {
 
 void RequestRunner::BeginStatement(absl::string_view text, size_t shown_bytes) {
   ShowState("active", session_.database.Now());
+  if (SqlTransaction* const open = session_.block.transaction()) open->YieldAfter(std::nullopt);
   session_.request.began = runtime::Now();
   if (SchemaLease* const lease = session_.database.schema_lease()) lease->NoteUse();
   session_.record.query.assign(text.data(), shown_bytes);
@@ -442,6 +443,8 @@ void RequestRunner::EndStatement(runtime::MonotonicTime now) {
             : session_.block.failed() ? "idle in transaction (aborted)"
                                       : "idle in transaction",
             ended);
+  if (SqlTransaction* const open = session_.block.transaction())
+    open->YieldAfter(session_.settings.effects().yield_reads_after);
   const DatabaseOptions& options = session_.database.options();
   const runtime::Duration duration = record.since - started;
   if (was_active && duration >= options.slow_after && options.on_slow_statement &&

@@ -31,6 +31,7 @@ AdvisoryKey AdvisoryKeyOf(const Row& arguments, const Catalog& catalog) {
 }
 
 Task<absl::StatusOr<Datum>> TakeAdvisoryLock(unsigned how, AdvisoryKey key, Frame* frame) {
+  if (frame->transaction() != nullptr) CO_RETURN_IF_ERROR(frame->transaction()->CheckInPresent());
   SessionState& session = frame->session();
   const AdvisoryLocks::Wanted wanted{.key = key,
                                      .process_id = frame->process_id(),
@@ -51,6 +52,8 @@ Task<absl::StatusOr<Datum>> TakeAdvisoryLock(unsigned how, AdvisoryKey key, Fram
       co_await runtime::Under(&scope, session.locks.Lock(wanted, savepoint));
   co_await watcher.Close();
   if (!granted.ok()) co_return scope.cancelled() ? scope.reason() : granted.status();
+  // The client expects to see what the lock's earlier holders have written.
+  if (*granted && frame->transaction() != nullptr) co_await frame->transaction()->SeeThePresent();
   co_return wanted.wait ? VoidValue() : Datum(*granted);
 }
 

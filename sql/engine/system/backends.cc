@@ -44,8 +44,8 @@ Task<absl::StatusOr<Datum>> SleepSeconds(const Function*, Row arguments, Frame* 
   const double seconds =
       frame->session().inputs.repeating() ? 0 : std::clamp(arguments[0].real(), 0.0, kSecondsMax);
   // TX-READ-AHEAD: the time to sleep may come from an outdated row.
-  if (frame->transaction() != nullptr && !frame->block().open())
-    CO_RETURN_IF_ERROR(co_await frame->transaction()->ConfirmReads());
+  if (frame->transaction() != nullptr)
+    CO_RETURN_IF_ERROR(co_await frame->transaction()->PassGate(txn::Effect::kLongWork));
   CO_RETURN_IF_ERROR(co_await runtime::SleepFor(
       std::chrono::duration_cast<runtime::Duration>(std::chrono::duration<double>(seconds))));
   co_return VoidValue();

@@ -107,14 +107,19 @@ absl::Status ForwardToCounter(const Frame& frame, const SequenceDefinition& sequ
   return route->NoteKeys(*frame.transaction(), absl::MakeConstSpan(&last_row, 1), /*writes=*/true);
 }
 
+// TX-GIVE-WAY: the catalog of a snapshot may name a counter that a restart has replaced.
+absl::Status CheckNewestCounter(const Frame& frame) {
+  return frame.transaction() != nullptr ? frame.transaction()->CheckInPresent() : absl::OkStatus();
+}
+
 Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame* frame) {
+  CO_RETURN_IF_ERROR(CheckNewestCounter(*frame));
   CO_ASSIGN_OR_RETURN(
       const Table* const sequence,
       UsableSequence(*frame, arguments[0].integer(), privilege::kUsage | privilege::kUpdate));
   // TX-DRAW: a new attempt could draw in order too, but would leave a gap.
-  if (SqlTransaction* const transaction = frame->transaction();
-      transaction != nullptr && transaction->owes_locks()) {
-    CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+  if (SqlTransaction* const transaction = frame->transaction()) {
+    CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kDrawnValue));
   }
   const TableId id = sequence->id;
   SessionSequences& own = frame->session().sequences;
@@ -140,6 +145,7 @@ Task<absl::StatusOr<Datum>> NextValue(const Function* self, Row arguments, Frame
 }
 
 Task<absl::StatusOr<Datum>> SetSequenceValue(const Function* self, Row arguments, Frame* frame) {
+  CO_RETURN_IF_ERROR(CheckNewestCounter(*frame));
   CO_ASSIGN_OR_RETURN(const Table* const sequence,
                       UsableSequence(*frame, arguments[0].integer(), privilege::kUpdate));
   const TableId id = sequence->id;

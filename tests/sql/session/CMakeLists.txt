@@ -30,6 +30,7 @@ add_isochron_test(
     late_locks_test.cc
     read_ahead_test.cc
     replay_test.cc
+    give_way_test.cc
     retry_test.cc
     rights_test.cc
     roles_and_comments_test.cc

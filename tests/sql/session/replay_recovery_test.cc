@@ -274,7 +274,7 @@ TEST_F(RecoveryTest, AConflictNamesItsRemedy) {
   Ada("ROLLBACK");
 
   BeginBoth("SERIALIZABLE");
-  Ada("SELECT n FROM t WHERE id = 2");
+  Ada("SELECT n FROM t WHERE id = 2; LISTEN c");  // LISTEN keeps it from giving way.
   EXPECT_TRUE(Waits("ada", "SELECT n FROM t WHERE id = 1"));
   EXPECT_EQ(Bob("UPDATE t SET n = n + 1 WHERE id = 2; COMMIT"), "COMMIT");
   EXPECT_THAT(Await("ada"), StartsWith("40001"));

@@ -151,10 +151,15 @@ constexpr auto kKnownFields = std::to_array<KnownFields>({
 constexpr auto kSettingsOfLevel3 = std::to_array<const char*>(
     {"isochron.defer_locks", "isochron.disabled_rewrites", "isochron.postgres_fdw", "track_counts",
      "isochron.priority", "isochron.queue_timeout", "isochron.rebalance_vectors"});
+// The same holds for release 0.3.0 and these.
+constexpr auto kSettingsOfLevel4 =
+    std::to_array<const char*>({"isochron.disabled_shortcuts", "isochron.yield_reads_after"});
 
 void AddNeedOfSetting(const isochron::sql::StoredSetting& setting, LevelNeed* need) {
   if (std::ranges::count(kSettingsOfLevel3, setting.name()) > 0)
     need->Add(Level::k3, "a stored value of " + setting.name());
+  if (std::ranges::count(kSettingsOfLevel4, setting.name()) > 0)
+    need->Add(Level::k4, "a stored value of " + setting.name());
   if (setting.name() == kFormerResultsSetting) need->Add(runtime::feature::kCorrectedResults);
 }
 

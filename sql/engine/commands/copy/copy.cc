@@ -19,9 +19,11 @@
 #include "sql/engine/commands/copy/copy_receiver.h"
 #include "sql/engine/exec/spill/row_store.h"
 #include "sql/engine/frame/cursor_row.h"
+#include "sql/engine/frame/identity.h"
 #include "sql/engine/frame/query_run.h"
 #include "sql/engine/frame/settings/search_path.h"
 #include "sql/engine/frame/transact.h"
+#include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/plan/planner.h"
 #include "sql/engine/types/altered_types.h"
 #include "sql/engine/types/error.h"
@@ -262,6 +264,12 @@ Task<absl::Status> RunCopyFrom(Frame* frame, ResultSink* sink) {
   progress = {.running = true, .from = true};
   const absl::Cleanup ended = [&progress] { progress = {}; };
   CO_ASSIGN_OR_RETURN(const CopyOptions options, ReadCopyOptions(copy));
+  // TX-GIVE-WAY: the frame may have the catalog of a snapshot, and a write needs the newest one.
+  if (const SqlTransaction* const open = frame->block().transaction();
+      open != nullptr && open->given_way()) {
+    CO_RETURN_IF_ERROR(co_await LoadCatalog(frame, &frame->statement()));
+    CO_RETURN_IF_ERROR(co_await UseRightsInForce(frame));
+  }
   // The planner checks the table before the client is asked for data.
   CO_ASSIGN_OR_RETURN(const PlannedStatement plan, PlanCopyFrom(copy, frame->visible_catalog()));
   CO_RETURN_IF_ERROR(CheckRightsOf(plan, *frame));

@@ -73,8 +73,9 @@ struct PortalReader::State {
   }
 
   Task<absl::Status> ReadAhead(SqlTransaction* transaction) {
-    // The first read needs a fresh lease of the catalog.
-    if (!transaction->begun() && !transaction->takes_snapshots()) {
+    // The first read needs a fresh lease of the catalog. A later one must not move the block's
+    // snapshot past a schema change (TX-GIVE-WAY).
+    if ((!transaction->begun() && !transaction->takes_snapshots()) || transaction->may_give_way()) {
       CO_RETURN_IF_ERROR((co_await transaction->Catalog()).status());
     }
     CO_ASSIGN_OR_RETURN(Batch batch, co_await run->Next());
@@ -91,6 +92,18 @@ struct PortalReader::State {
     run.reset();
     ahead.clear();
     read_point.reset();
+  }
+
+  // Rewinds the state, and returns how to undo that. Only a block that has not written needs to.
+  static BlockStep::PutBack TakeRunOf(const std::shared_ptr<State>& state) {
+    const auto taken = std::make_shared<State>();
+    taken->run = std::move(state->run);
+    taken->ahead = std::move(state->ahead);
+    state->Rewind();
+    return [state, taken] {
+      state->run = std::move(taken->run);
+      state->ahead = std::move(taken->ahead);
+    };
   }
 
   std::unique_ptr<QueryRun> run;
@@ -120,7 +133,7 @@ BlockStep PortalReader::MakeStep(const BoundStatement* query, bool opens, Extent
           .statement = query,
           .kind = BlockStep::Kind::kPortal,
           .bytes = sizeof(State) + sizeof(State::Step),
-          .rewind = [state = state_] { state->Rewind(); }};
+          .rewind = [state = state_] { return State::TakeRunOf(state); }};
 }
 
 BlockStep PortalReader::Open(const BoundStatement* query, Extent extent) {

@@ -96,8 +96,8 @@ absl::Status Machine::Execute(const Jump& jump) {
   }
   next_ = program_.labels[jump.to];
   RETURN_IF_ERROR(Leave(jump.scopes));
-  if (++jumps_ == kConfirmingJump && frame_.transaction() != nullptr && !frame_.block().open())
-    return Await(frame_.transaction()->ConfirmReads());
+  if (++jumps_ == kConfirmingJump && frame_.transaction() != nullptr)
+    return Await(frame_.transaction()->PassGate(txn::Effect::kLongWork));
   return runtime::CheckInterrupt();
 }
 

@@ -61,8 +61,12 @@ Task<absl::Status> AnalyzeTables(Frame* frame) {
   SqlTransaction* const transaction =
       frame->transaction() != nullptr ? frame->transaction() : frame->block().transaction();
   // The samples include the transaction's own writes (TX-FOLLOW-BLOCK).
-  if (transaction != nullptr) CO_RETURN_IF_ERROR(co_await transaction->ConfirmReads());
+  if (transaction != nullptr)
+    CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kOtherRead));
   const SnapshotMaker snapshot = [transaction, &database] {
+    // The rows must fit the definitions that the block sees.
+    if (const auto given = transaction != nullptr ? transaction->given_way() : std::nullopt)
+      return database.gateway().BeginReadOnly(txn::ReadBound::At(given->snapshot));
     const txn::ReadBound now = txn::ReadBound::At(database.catalogs().truetime().Now().latest);
     return transaction != nullptr && transaction->writes() != nullptr
                ? transaction->underlying().Snapshot(now)

@@ -66,7 +66,7 @@ Task<absl::Status> EmptyAtCommit(Frame* frame, std::vector<std::string> names) {
   QueryOptions options;
   if (frame->stored_catalog()->enforces_rights()) options.planner = &PlanWithoutRights;
   frame->transaction()->ExpectSeveral();
-  CO_RETURN_IF_ERROR(co_await frame->transaction()->ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await frame->transaction()->PassGate(txn::Effect::kOtherRead));
   CO_ASSIGN_OR_RETURN(const std::unique_ptr<QueryRun> run,
                       co_await QueryRun::Open(frame, &deletion, std::move(options)));
   co_return (co_await run->Next()).status();
@@ -76,7 +76,8 @@ Task<absl::Status> EmptyAtCommit(Frame* frame, std::vector<std::string> names) {
 
 Task<absl::Status> RunOnCommitClauses(Frame* frame) {
   SqlTransaction& transaction = *frame->transaction();
-  if (transaction.is_snapshot() || !transaction.begun()) co_return absl::OkStatus();
+  if (transaction.is_snapshot() || !transaction.begun() || transaction.may_give_way())
+    co_return absl::OkStatus();
   // A commit needs no rights. The statements of the clauses pass the gate themselves.
   CO_ASSIGN_OR_RETURN(std::shared_ptr<const Catalog> catalog, co_await transaction.Catalog());
   frame->UseCatalog(std::move(catalog));

@@ -400,6 +400,7 @@ absl::Status CheckNewBody(Frame* frame, ObjectId id) {
 Task<absl::Status> ChangeSchema(const Portals* portals, Frame* frame, ResultSink* sink) {
   SessionState& session = frame->session();
   const syntax::Statement* const statement = frame->statement().statement;
+  CO_RETURN_IF_ERROR(frame->transaction()->KeepLocks());
   // The claim of an online build must differ from an earlier attempt's.
   session.inputs.UseFreshRandom();
   frame->transaction()->SetLockTimeout(session.settings.effects().lock_timeout);

@@ -209,6 +209,7 @@ Task<absl::Status> LockNamedTables(Frame* frame, ResultSink*) {
   const bool needs_locks = !transaction->is_snapshot() || lock.mode != TableLockMode::kAccessShare;
   if (needs_locks && frame->block().open()) transaction = &frame->block().lock_holder();
   if (needs_locks && transaction->is_snapshot()) co_return ReadOnlyViolation("LOCK TABLE");
+  CO_RETURN_IF_ERROR(transaction->KeepLocks());
   transaction->SetLockTimeout(lock.nowait ? kNowaitTimeout
                                           : frame->settings().effects().lock_timeout);
   CO_ASSIGN_OR_RETURN(const auto catalog, co_await transaction->Catalog());

@@ -21,6 +21,7 @@
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/format.h"
 #include "sql/engine/types/time/time_zone.h"
+#include "txn/gateway/shortcuts.h"
 
 namespace sql {
 namespace {
@@ -283,6 +284,14 @@ Checked RewriteList(const SettingDefinition& setting, const Values& values) {
   for (const RewriteName& rewrite : RewriteNames()) names.emplace_back(rewrite.name);
   return Invalid(setting, value,
                  absl::StrCat("Available values: ", absl::StrJoin(names, ", "), "."));
+}
+
+Checked ShortcutList(const SettingDefinition& setting, const Values& values) {
+  std::string value = absl::StrJoin(values, ", ");
+  if (txn::ShortcutSet::Parse(value).has_value()) return value;
+  const std::vector<std::string> names(txn::kShortcutNames.begin(), txn::kShortcutNames.end());
+  return Invalid(setting, value,
+                 absl::StrCat("Available values: all, ", absl::StrJoin(names, ", "), "."));
 }
 
 Checked TimeOrOff(const SettingDefinition& setting, const Values& values) {

@@ -46,6 +46,7 @@ Checked Tablespace(const SettingDefinition& setting, const Values& values);
 Checked Staleness(const SettingDefinition& setting, const Values& values);
 Checked PastTimestamp(const SettingDefinition& setting, const Values& values);
 Checked RewriteList(const SettingDefinition& setting, const Values& values);
+Checked ShortcutList(const SettingDefinition& setting, const Values& values);
 // A time that -1 turns off.
 Checked TimeOrOff(const SettingDefinition& setting, const Values& values);
 

@@ -123,6 +123,9 @@ SettingEffects EffectsOf(const std::vector<std::string>& values) {
   effects.replay = Known(values, "isochron.replay") == "on";
   effects.learn_locks = Known(values, "isochron.learn_locks") == "on";
   effects.defer_locks = Known(values, "isochron.defer_locks") == "on";
+  effects.disabled_shortcuts = txn::ShortcutSet::Parse(Known(values, "isochron.disabled_shortcuts"))
+                                   .value_or(txn::ShortcutSet());
+  effects.yield_reads_after = TimeoutOf(values, "isochron.yield_reads_after");
   effects.forward = Known(values, "isochron.forward") == "on";
   effects.priority = PriorityNamed(Known(values, kPrioritySetting));
   effects.queue_timeout = TimeoutOf(values, "isochron.queue_timeout");

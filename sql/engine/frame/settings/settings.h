@@ -23,6 +23,7 @@
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/format.h"
 #include "sql/engine/types/time/time_zone.h"
+#include "txn/gateway/shortcuts.h"
 
 namespace sql {
 
@@ -53,6 +54,8 @@ struct SettingEffects {
   bool replay = true;
   bool learn_locks = true;
   bool defer_locks = false;
+  txn::ShortcutSet disabled_shortcuts;
+  std::optional<runtime::Duration> yield_reads_after;
   bool forward = true;
   LoggedStatements log_statement = LoggedStatements::kNone;
   size_t work_mem = 0;  // In bytes.

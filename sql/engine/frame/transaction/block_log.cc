@@ -76,11 +76,13 @@ void BlockLog::Clear() {
   if (room.capacity() <= kKeptStepsMax) steps_ = std::move(room);
 }
 
-void BlockLog::Rewind() const {
+std::vector<BlockStep::PutBack> BlockLog::Rewind() const {
+  std::vector<BlockStep::PutBack> taken;
   for (const LoggedStep& logged : steps_) {
-    if (logged.step.rewind) logged.step.rewind();
+    if (logged.step.rewind) taken.push_back(logged.step.rewind());
     if (logged.action.rewind) logged.action.rewind();
   }
+  return taken;
 }
 
 void BlockLog::NoteRollBack(size_t first, LoggedStep::Fate fate) {

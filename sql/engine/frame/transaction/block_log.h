@@ -42,6 +42,7 @@ struct BlockStep {
     kUnrepeatable,  // May be retried until it has finished, but not later.
     kCommit,
   };
+  using PutBack = std::function<void()>;
   // The frame has the transaction, and `statement` as its statement.
   using Work = std::function<runtime::Task<absl::Status>(Frame*, ResultSink*)>;
 
@@ -51,14 +52,15 @@ struct BlockStep {
   Work work = {};
   const BoundStatement* statement = nullptr;  // May be null. The log keeps a copy.
   Kind kind = Kind::kStatement;
-  size_t bytes = 0;                   // The memory that `work` owns.
-  std::function<void()> rewind = {};  // Drops what the work has made in an attempt that is over.
+  size_t bytes = 0;  // The memory that `work` owns.
+  // Takes away what the work has made in an attempt. The result owns that, and can put it back.
+  std::function<PutBack()> rewind = {};
 };
 
 // A change of the transaction that cannot fail and tells the client nothing, such as a savepoint.
 struct BlockAction {
   std::function<void(SqlTransaction*)> apply = {};
-  std::function<void()> rewind = {};  // As in BlockStep.
+  std::function<void()> rewind = {};  // Drops what it has made in an attempt that is over.
 };
 
 // Holds a step or an action.
@@ -118,7 +120,8 @@ class BlockLog {
   // Makes it the empty log of the next block.
   void Clear();
 
-  void Rewind() const;
+  // Rewinds all steps and actions. To undo that for the steps, call the results in reverse order.
+  std::vector<BlockStep::PutBack> Rewind() const;
   // Gives this fate to the steps from the position `first` on.
   void NoteRollBack(size_t first, LoggedStep::Fate fate);
 

@@ -3,7 +3,9 @@
 #include <string>
 #include <utility>
 
+#include "runtime/tasks/done.h"
 #include "runtime/world/world.h"
+#include "sql/engine/frame/settings/settings.h"
 #include "sql/engine/frame/shared/error_names.h"
 #include "sql/engine/frame/shared/statement_counts.h"
 #include "sql/engine/frame/transaction/lock_timeout.h"
@@ -39,15 +41,19 @@ txn::Transaction& LazyTransaction::Begin() {
   };
   const bool is_sampled = options_.tally != nullptr && options_.tally->wants_timeline;
   const bool serializable = options_.level() == Isolation::kSerializable;
-  transaction_ =
-      inherited_ != nullptr
-          ? std::move(inherited_)
-          : schema_.gateway().Begin({.age = age_,
-                                     .delegation = options_.delegation,
-                                     .patient_owner = describe,
-                                     .spares_locks = serializable,
-                                     .defers_locks = serializable && defers_locks_,
-                                     .keeps_timeline = options_.timeline != nullptr || is_sampled});
+  transaction_ = std::move(inherited_);
+  if (transaction_ == nullptr) {
+    transaction_ = schema_.gateway().Begin(
+        {.age = age_,
+         .delegation = options_.delegation,
+         .patient_owner = describe,
+         .spares_locks = serializable,
+         .defers_locks = serializable && defers_locks_,
+         .keeps_timeline = options_.timeline != nullptr || is_sampled,
+         .disabled = options_.settings != nullptr ? options_.settings->effects().disabled_shortcuts
+                                                  : txn::ShortcutSet(),
+         .gives_way = serializable && gives_way_});
+  }
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
   if (speculates_) Speculate(may_draw_);
@@ -82,15 +88,22 @@ void LazyTransaction::Speculate(bool may_draw) {
                            .draws = draws ? options_.inputs->draw_counter() : nullptr});
 }
 
+runtime::Task<absl::Status> LazyTransaction::PassGate(txn::Effect effect) {
+  if (transaction_ != nullptr)
+    return transaction_->IsDue(effect) ? ConfirmReads() : runtime::Done();
+  // What follows a first row or call passes no further gate. Each draw passes its own.
+  if (effect != txn::Effect::kDrawnValue) speculates_ = false;
+  return runtime::Done();
+}
+
 runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
-  const bool speculated = std::exchange(speculates_, false);
-  if (transaction_ == nullptr || !(speculated || transaction_->follows() || transaction_->defers()))
-    co_return absl::OkStatus();
-  absl::Status confirmed =
-      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads());
-  // A routine may catch the error, so the next call must fail too.
-  speculates_ = speculated && !confirmed.ok();
-  co_return NoteLoss(std::move(confirmed));
+  co_return NoteLoss(
+      co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
+}
+
+absl::Status LazyTransaction::KeepLocks() {
+  gives_way_ = false;
+  return transaction_ != nullptr ? NoteLoss(transaction_->KeepLocks()) : absl::OkStatus();
 }
 
 void LazyTransaction::StopDeferring() {

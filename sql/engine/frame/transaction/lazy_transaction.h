@@ -43,9 +43,17 @@ class LazyTransaction : public TransactionPart {
 
   // These are like the methods of txn::Transaction, but do not begin it.
   void Speculate(bool may_draw);
-  bool speculates() const { return speculates_; }
-  runtime::Task<absl::Status> ConfirmReads();
+  bool speculates() const {
+    return transaction_ != nullptr ? transaction_->IsDue(txn::Effect::kRow) : speculates_;
+  }
+  // Confirms the reads, under the lock timeout, if the effect must wait for that (TX-GATE).
+  runtime::Task<absl::Status> PassGate(txn::Effect effect);
   void StopDeferring();
+  bool may_give_way() const { return transaction_ != nullptr && transaction_->may_give_way(); }
+  std::optional<txn::GivenWay> given_way() const {
+    return transaction_ != nullptr ? transaction_->given_way() : std::nullopt;
+  }
+  absl::Status KeepLocks();
   txn::ReadPoint TakeReadPoint();
 
   // The limit on the lock waits of one call. Nullopt means no limit.
@@ -56,16 +64,19 @@ class LazyTransaction : public TransactionPart {
   void RollBackTo(const Saved& saved) override;
 
  private:
+  runtime::Task<absl::Status> ConfirmReads();
+
   SchemaService& schema_;
   const SqlTransactionOptions& options_;
   std::optional<txn::Age> age_;
   std::optional<runtime::Duration> lock_timeout_;
-  bool speculates_ = false;
+  bool speculates_ = false;  // It counts only until Begin().
   bool lost_ = false;
   // A savepoint or a read point is older than `transaction_`. Without one, writes need no undo
   // records, and a load can send them early (TX-STAGE-AHEAD).
   bool saves_beginning_ = false;
-  bool defers_locks_ = options_.defers_locks;
+  bool defers_locks_ = options_.of_block;
+  bool gives_way_ = options_.of_block;
   bool may_draw_ = false;
   std::unique_ptr<txn::Transaction> transaction_;
   std::unique_ptr<txn::Transaction> inherited_;  // Null after Begin().

@@ -17,11 +17,17 @@ namespace {
 
 constexpr runtime::Duration kLearnedWaitMax = std::chrono::seconds(3);
 
-// Cancels a read after a while, unless its results are flowing to the client by then.
+absl::Status WaitedInVain() {
+  return absl::AbortedError("a read has waited too long for the update lock that it learned");
+}
+
+// Cancels a read after a while, unless its results are flowing to the client by then. A block that
+// has only read gives way instead.
 class PatienceScope final : public runtime::CancelScope, private runtime::Timer {
  public:
-  PatienceScope(runtime::CancelScope* parent, runtime::Duration after, const TracedResults* results)
-      : CancelScope(parent), results_(*results) {
+  PatienceScope(runtime::CancelScope* parent, runtime::Duration after, const TracedResults* results,
+                SqlTransaction* transaction)
+      : CancelScope(parent), results_(*results), transaction_(*transaction) {
     runtime::Executor& loop = runtime::Executor::Current();
     loop.StartTimer(*this, loop.Now() + after);
   }
@@ -30,10 +36,12 @@ class PatienceScope final : public runtime::CancelScope, private runtime::Timer 
  private:
   void Fire() override {
     expired_ = !results_.seen() && !cancelled();
-    if (expired_) Cancel(absl::CancelledError("the wait for an update lock took too long"));
+    if (expired_ && !transaction_.GiveWay(WaitedInVain()))
+      Cancel(absl::CancelledError("the wait for an update lock took too long"));
   }
 
   const TracedResults& results_;
+  SqlTransaction& transaction_;
   bool expired_ = false;
 };
 
@@ -91,15 +99,16 @@ Task<absl::Status> LockLearner::RunForUpdate(LoggedStep* step, Frame* frame,
   for (const auto& limit : {effects.lock_timeout, effects.statement_timeout}) {
     if (limit) patience = std::min(patience, *limit / 2);
   }
-  PatienceScope scope(co_await runtime::CurrentCancelScope(), patience, results);
+  PatienceScope scope(co_await runtime::CurrentCancelScope(), patience, results, transaction);
   locked_ = true;
   transaction->reader().ReadForUpdate(true);
   absl::Status status = co_await runtime::Under(&scope, step->step.work(frame, sink));
   transaction->reader().ReadForUpdate(false);
-  if (status.ok() || !scope.expired()) co_return status;
+  const bool gave_way = transaction->given_way().has_value();
+  if (!scope.expired() || (status.ok() && !gave_way)) co_return status;
   waited_in_vain_ = true;
   node_.learned_locks().Report(KindOf(*step), LearnedLocks::Use::kNotGranted);
-  co_return absl::AbortedError("a read has waited too long for the update lock that it learned");
+  co_return gave_way ? status : WaitedInVain();
 }
 
 void LockLearner::Blame(LoggedStep* read) {

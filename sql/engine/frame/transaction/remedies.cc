@@ -24,7 +24,7 @@ Remedy RemedyForBlock(BlockLog* log, const LoggedStep& failed) {
 }
 
 std::string DescribeRemedy(Remedy remedy, absl::string_view database) {
-  const char* first = "";
+  std::string first;
   switch (remedy) {
     case Remedy::kLockInOrder:
       return "To avoid this, let all transactions lock their rows in the same order.";
@@ -37,9 +37,10 @@ std::string DescribeRemedy(Remedy remedy, absl::string_view database) {
     case Remedy::kReadCommitted:
       break;
     case Remedy::kIdleReader:
-      first =
+      first = absl::StrCat(
           "An idle transaction holds read locks. End it, and start transactions that only read "
-          "with BEGIN READ ONLY. ";
+          "with BEGIN READ ONLY. To make idle readers give way: ALTER DATABASE ",
+          QuoteIdentifier(database), " SET isochron.yield_reads_after = '1s'. ");
       break;
   }
   return absl::StrCat(first, "At READ COMMITTED, plain reads take no locks: ALTER DATABASE ",

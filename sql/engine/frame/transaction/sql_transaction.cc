@@ -76,10 +76,10 @@ Task<absl::Status> SqlTransaction::Reconsider(absl::Status error) {
   const bool stopped = absl::IsCancelled(error) || absl::IsDeadlineExceeded(error) ||
                        HasState(error, sqlstate::kLockNotAvailable) ||
                        HasState(error, sqlstate::kQueryCancelled);
-  // The error may come from a row that was read ahead, or from a commit that is only proposed. In a
-  // statement that speculates, even a timeout can have such a row's values in its context.
-  if (!absl::IsAborted(error) && (!stopped || core_.transaction.speculates())) {
-    if (absl::Status failed = co_await ConfirmReads(); !failed.ok()) error = std::move(failed);
+  if (!absl::IsAborted(error)) {
+    absl::Status passed =
+        co_await PassGate(stopped ? txn::Effect::kInterruption : txn::Effect::kError);
+    if (!passed.ok()) error = std::move(passed);
   }
   const std::string state = ReportOf(error).sqlstate;
   const bool about_rows =
@@ -106,10 +106,33 @@ void SqlTransaction::ReadAt(const txn::ReadPoint& point) {
   if (txn::Transaction* const transaction = core_.transaction.get()) transaction->ReadAt(point);
 }
 
+// --- A block that has only read ---
+
+bool SqlTransaction::GiveWay(const absl::Status& cause) {
+  return core_.transaction.may_give_way() && core_.transaction.get()->GiveWay(cause);
+}
+
+void SqlTransaction::YieldAfter(std::optional<runtime::Duration> idle) {
+  if (txn::Transaction* const transaction = core_.transaction.get()) transaction->YieldAfter(idle);
+}
+
+Task<void> SqlTransaction::SeeThePresent() {
+  txn::Transaction* const transaction = core_.transaction.get();
+  if (transaction == nullptr || isolation() != Isolation::kSerializable) co_return;
+  if (transaction->may_give_way()) {
+    absl::Status held = co_await reader_->RefreshCatalog();
+    const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
+    if (held.ok()) held = co_await transaction->HoldLocksThrough(now);
+    if (held.ok() && !given_way()) co_return;
+  }
+  KeepLocks().IgnoreError();
+}
+
 // --- Parts ---
 
 Migration& SqlTransaction::migration() {
   if (core_.migration == nullptr) {
+    KeepLocks().IgnoreError();  // The first read or write returns its error.
     // An online build takes its first lock late, but must be older than the writers of that time.
     core_.migration = std::make_unique<Joined<Migration>>(
         &core_.parts, &core_.schema, &core_.catalog, this, core_.transaction.FixAge());

@@ -117,14 +117,13 @@ class SqlTransaction final : public RowAccess {
   void ExpectSeveral();
   // Lets the transaction's only statement read keys before it locks them (TX-READ-AHEAD), and build
   // on commits that are still being replicated (TX-FOLLOW). Has no effect after ExpectSeveral().
-  // The caller must then call ConfirmReads() before anything leaves the transaction other than by
-  // Commit() or Reconsider(). `may_draw` says that it may draw ids or read the clock (TX-DRAW).
+  // `may_draw` says that it may draw ids or read the clock (TX-DRAW).
   void Speculate(bool may_draw);
-  // Whether a value that is drawn now would come before a lock, unless ConfirmReads() is called.
-  bool owes_locks() const {
-    return core_.transaction.get() != nullptr && core_.transaction.get()->owes_locks();
+  // Await this before each effect that an abort cannot take back, apart from those after Commit()
+  // or Reconsider(). It checks the reads that are not certain yet (TX-GATE).
+  runtime::Task<absl::Status> PassGate(txn::Effect effect) {
+    return core_.transaction.PassGate(effect);
   }
-  runtime::Task<absl::Status> ConfirmReads() { return core_.transaction.ConfirmReads(); }
   // Makes all further reads take their locks at once (TX-DEFER).
   void StopDeferring() { core_.transaction.StopDeferring(); }
   // Makes later locking reads fail with 55P03 after `timeout`. nullopt means no limit.
@@ -134,6 +133,19 @@ class SqlTransaction final : public RowAccess {
   // After ReadAt() of a point, reads see only the writes before it. A null point ends that.
   txn::ReadPoint TakeReadPoint() { return core_.transaction.TakeReadPoint(); }
   void ReadAt(const txn::ReadPoint& point);
+
+  // --- A block that has only read, as in txn::Transaction (TX-GIVE-WAY) ---
+
+  bool may_give_way() const { return core_.transaction.may_give_way(); }
+  std::optional<txn::GivenWay> given_way() const { return core_.transaction.given_way(); }
+  bool GiveWay(const absl::Status& cause);
+  void YieldAfter(std::optional<runtime::Duration> idle);
+  // Call it before a statement that writes or takes explicit locks.
+  absl::Status KeepLocks() { return core_.transaction.KeepLocks(); }
+  // For work that needs the newest definitions. Returns ABORTED if the block has given way.
+  absl::Status CheckInPresent() { return given_way() ? KeepLocks() : absl::OkStatus(); }
+  // Makes further reads see all that has been committed so far, or else fail with ABORTED.
+  runtime::Task<void> SeeThePresent();
 
   // --- Parts ---
 

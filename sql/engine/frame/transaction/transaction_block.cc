@@ -1,6 +1,7 @@
 #include "sql/engine/frame/transaction/transaction_block.h"
 
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -17,10 +18,54 @@ using runtime::Timestamp;
 
 void TransactionBlock::MakeTransaction() {
   options_.shown_id = &record_.transaction;
-  options_.defers_locks = true;
-  transaction_.emplace(&database_.schema(), options_);
+  options_.of_block = true;
+  stays_in_snapshot_ = false;
+  transaction_ = &attempts_.at(current_).emplace(&database_.schema(), options_);
   transaction_->RefuseWrites(writes_refused_);
   for (Savepoint& savepoint : savepoints_) *savepoint.writes = transaction_->Save();
+}
+
+void TransactionBlock::DropTransaction() {
+  transaction_ = nullptr;
+  attempts_.at(current_).reset();
+}
+
+bool TransactionBlock::may_catch_up() const {
+  if (stays_in_snapshot_ || transaction_ == nullptr) return false;
+  const std::optional<txn::GivenWay> given = transaction_->given_way();
+  return given && !given->was_idle;
+}
+
+void TransactionBlock::SetAside(const BlockStep& running) {
+  aside_.portals = log_.Rewind();
+  if (running.rewind) aside_.portals.push_back(running.rewind());
+  for (const Savepoint& savepoint : savepoints_) aside_.savepoints.push_back(*savepoint.writes);
+  loss_ = transaction_->given_way()->cause;
+  if (options_.lost_age != nullptr) *options_.lost_age = transaction_->underlying().age();
+  record_.transaction.reset();
+  current_ = 1 - current_;
+  MakeTransaction();
+}
+
+void TransactionBlock::DropAside() {
+  aside_ = {};
+  std::optional<SqlTransaction>& old = attempts_.at(1 - current_);
+  old->KeepLocks().IgnoreError();  // It then counts as aborted.
+  old.reset();
+  record_.transaction = transaction_->id();
+}
+
+void TransactionBlock::ReturnToAside() {
+  log_.Rewind();
+  DropTransaction();
+  current_ = 1 - current_;
+  transaction_ = &*attempts_.at(current_);
+  for (; !aside_.portals.empty(); aside_.portals.pop_back()) aside_.portals.back()();
+  for (size_t i = 0; i < savepoints_.size(); ++i) *savepoints_[i].writes = aside_.savepoints[i];
+  aside_ = {};
+  record_.transaction = transaction_->id();
+  stays_in_snapshot_ = true;
+  Recovered();
 }
 
 void TransactionBlock::Restart(absl::Status cause) {
@@ -54,12 +99,12 @@ Task<absl::StatusOr<ExplicitLocks::Verdict>> TransactionBlock::RegainExplicitLoc
 
 void TransactionBlock::MakeExplicit() {
   explicit_ = true;
-  if (!explicit_locks_.empty() && transaction_ && transaction_->id())
+  if (!explicit_locks_.empty() && transaction_ != nullptr && transaction_->id())
     transaction_->underlying().PromiseLocks();
 }
 
 void TransactionBlock::Apply(BlockAction action) {
-  if (loss_.ok() && transaction_) action.apply(&*transaction_);
+  if (loss_.ok() && transaction_ != nullptr) action.apply(transaction_);
   log_.Add(std::move(action));
 }
 
@@ -79,7 +124,8 @@ void TransactionBlock::Open(bool is_explicit, SqlTransactionOptions options) {
 }
 
 absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
-  if (!transaction_) return InternalError("the mode of a transaction is set outside a block");
+  if (transaction_ == nullptr)
+    return InternalError("the mode of a transaction is set outside a block");
   if (options_.imported && !options.time.is_past()) options.time = options_.time;
   if (read_only() == options.read_only && options_.time == options.time) return absl::OkStatus();
   // ROLLBACK TO restores the mode, so after a savepoint the kind of transaction has to stay. Locks
@@ -108,7 +154,7 @@ absl::Status TransactionBlock::SetMode(SqlTransactionOptions options) {
 }
 
 absl::Status TransactionBlock::ImportSnapshot(Timestamp snapshot) {
-  if (!transaction_) return InternalError("a snapshot is imported outside a block");
+  if (transaction_ == nullptr) return InternalError("a snapshot is imported outside a block");
   if (begun() || transaction_->queried() || !savepoints_.empty() || options_.imported) {
     return SqlError(sqlstate::kActiveTransaction,
                     "SET TRANSACTION SNAPSHOT must be called before any query");
@@ -120,7 +166,8 @@ absl::Status TransactionBlock::ImportSnapshot(Timestamp snapshot) {
 }
 
 absl::Status TransactionBlock::SetIsolation(Isolation isolation) {
-  if (!transaction_) return InternalError("the level of a transaction is set outside a block");
+  if (transaction_ == nullptr)
+    return InternalError("the level of a transaction is set outside a block");
   if (isolation == options_.isolation) return absl::OkStatus();
   if (begun() || transaction_->queried() || snapshot_locks_ || options_.imported) {
     return SqlError(sqlstate::kActiveTransaction,
@@ -140,7 +187,7 @@ void TransactionBlock::End() {
   log_.Clear();
   loss_ = absl::OkStatus();
   explicit_locks_.RollBackTo(0);
-  transaction_.reset();
+  DropTransaction();
   savepoints_.clear();
   settings_before_.reset();
   snapshot_locks_.reset();
@@ -179,7 +226,7 @@ void TransactionBlock::Fail() {
   // Without savepoints the block cannot recover, so release its locks now.
   if (!savepoints_.empty()) return;
   log_.Drop("it has failed");
-  transaction_.reset();
+  DropTransaction();
   snapshot_locks_.reset();
   record_.table_locks.clear();
 }
@@ -195,7 +242,7 @@ absl::StatusOr<size_t> TransactionBlock::Find(absl::string_view name) const {
   for (size_t i = savepoints_.size(); i > 0; --i) {
     if (savepoints_[i - 1].name == name) return i - 1;
   }
-  if (failed_ && !transaction_.has_value()) {
+  if (failed_ && transaction_ == nullptr) {
     return SqlError({.sqlstate = sqlstate::kFailedTransaction,
                      .message = "the transaction was rolled back, with its savepoints",
                      .hint = "End it with ROLLBACK, and try it again from its beginning."});

@@ -6,6 +6,7 @@
 #ifndef SQL_ENGINE_FRAME_TRANSACTION_TRANSACTION_BLOCK_H_
 #define SQL_ENGINE_FRAME_TRANSACTION_TRANSACTION_BLOCK_H_
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -36,12 +37,12 @@ class TransactionBlock {
   bool is_explicit() const { return explicit_; }
   bool failed() const { return failed_; }
   // Whether an attempt has begun (SqlTransaction::begun()), even one that is now lost.
-  bool begun() const { return !loss_.ok() || (transaction_ && transaction_->begun()); }
+  bool begun() const { return !loss_.ok() || (transaction_ != nullptr && transaction_->begun()); }
   bool read_only() const { return options_.read_only || writes_refused_; }
   Isolation isolation() const { return options_.isolation; }
   // Returns null if no block is open, or if it has failed without savepoints.
-  SqlTransaction* transaction() { return transaction_ ? &*transaction_ : nullptr; }
-  const SqlTransaction* transaction() const { return transaction_ ? &*transaction_ : nullptr; }
+  SqlTransaction* transaction() { return transaction_; }
+  const SqlTransaction* transaction() const { return transaction_; }
 
   // Does nothing in an open block. SetMode() can change `options` until the transaction begins.
   void Open(bool is_explicit, SqlTransactionOptions options);
@@ -69,6 +70,13 @@ class TransactionBlock {
   void Restart(absl::Status cause);
   const absl::Status& loss() const { return loss_; }
   void Recovered() { loss_ = absl::OkStatus(); }
+  // Like Restart(), for an attempt that has given way. It stays until one of the next two calls,
+  // with the runs of the logged portals and of `running` (TX-GIVE-WAY).
+  void SetAside(const BlockStep& running);
+  void DropAside();
+  void ReturnToAside();
+  // Whether the attempt has given way for a conflict, and has not been set aside yet.
+  bool may_catch_up() const;
   BlockLog& log() { return log_; }
   LockLearner& learner() { return learner_; }
 
@@ -100,8 +108,14 @@ class TransactionBlock {
     uint64_t number;
     size_t logged;  // The length of the log when it was set, or last rolled back to.
   };
+  struct Aside {
+    std::vector<SqlTransaction::Savepoint> savepoints = {};
+    std::vector<BlockStep::PutBack> portals = {};
+  };
+
   absl::StatusOr<size_t> Find(absl::string_view name) const;
   void MakeTransaction();
+  void DropTransaction();
   void Apply(BlockAction action);
   void End();
 
@@ -114,8 +128,13 @@ class TransactionBlock {
   bool failed_ = false;
   SqlTransactionOptions options_;
   bool writes_refused_ = false;  // The block became read-only too late to use a snapshot.
-  // A new attempt takes the same address, because open cursors point to it.
-  std::optional<SqlTransaction> transaction_;
+  // A new attempt takes the same address, because open cursors point to it. The other place is for
+  // an attempt that is set aside.
+  std::array<std::optional<SqlTransaction>, 2> attempts_;
+  size_t current_ = 0;
+  SqlTransaction* transaction_ = nullptr;  // The current one, if there is any.
+  Aside aside_;
+  bool stays_in_snapshot_ = false;
   std::optional<SqlTransaction> snapshot_locks_;
   uint64_t last_savepoint_ = 0;
   std::optional<Settings::Mark> settings_before_;

@@ -149,6 +149,7 @@ Task<absl::StatusOr<uint64_t>> TransactionIds::Assign(const SessionFacts* sessio
   txn::Transaction* const holder = core_.transaction.get();
   const std::optional<IdLedger> ledger = LedgerOf(*session);
   if (ledger) {
+    CO_RETURN_IF_ERROR(core_.transaction.KeepLocks());  // The commit writes the ledger.
     const auto token = static_cast<uint64_t>(session->NewRowId());
     CO_ASSIGN_OR_RETURN(own_, co_await ledger->Draw(holder, token, AboveUntrackedIds()));
     if (holder != nullptr) open_in_.emplace(*ledger);

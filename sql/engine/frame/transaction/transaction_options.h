@@ -16,6 +16,7 @@ namespace sql {
 class HeldLocks;
 class Route;
 struct SessionRecord;
+class Settings;
 struct StatementTally;
 class StepInputs;
 
@@ -28,7 +29,9 @@ struct SqlTransactionOptions {
   // A read-only transaction may write temporary tables. In place of SERIALIZABLE it then runs at
   // REPEATABLE READ, which reads the same snapshot, and no other session sees those tables.
   bool writes_temporary = false;
-  bool defers_locks = false;  // At SERIALIZABLE, plain reads may defer their locks (TX-DEFER).
+  // At SERIALIZABLE, the plain reads of a block may defer their locks, and give way (TX-DEFER,
+  // TX-GIVE-WAY).
+  bool of_block = false;
   // From SET TRANSACTION SNAPSHOT. A read-only transaction has it in `time` too.
   std::optional<runtime::Timestamp> imported = {};
   // Carries the age across retries (TX-LOCKS). The transaction inherits an age stored here, and
@@ -52,6 +55,8 @@ struct SqlTransactionOptions {
   std::optional<txn::Delegation> delegation = {};  // Set if the statement was forwarded.
   // If not null, counts the values that the statements draw, for LockMarks and TX-DRAW.
   const StepInputs* inputs = nullptr;
+  // If not null, names the shortcuts that are off when the transaction begins.
+  const Settings* settings = nullptr;
 
   // The level at which the transaction runs.
   Isolation level() const {

@@ -32,10 +32,14 @@ void LockingReader::ReadForUpdate(bool on) {
 
 Task<absl::StatusOr<Timestamp>> LockingReader::ExportSnapshot() {
   if (exported_ != nullptr) co_return exported_->timestamp();
-  CO_RETURN_IF_ERROR(co_await core_.transaction.ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await core_.transaction.PassGate(txn::Effect::kOtherRead));
   CO_ASSIGN_OR_RETURN(CatalogLease now, co_await core_.schema.catalogs().ReadNewest());
   // What the transaction has read so far must be true in the snapshot too.
   CO_RETURN_IF_ERROR(co_await underlying().HoldLocksThrough(now.through));
+  if (const std::optional<txn::GivenWay> given = core_.transaction.given_way()) {
+    CO_RETURN_IF_ERROR(co_await RefreshCatalog());
+    now = {core_.catalog.committed(), given->snapshot};
+  }
   exported_ = std::make_unique<Joined<ExportedSnapshot>>(&core_.parts, &core_, &Rows(),
                                                          std::move(now.catalog), now.through);
   co_return exported_->timestamp();
@@ -49,7 +53,8 @@ Task<absl::StatusOr<Timestamp>> LockingReader::TimeOfRead(txn::Key key, RowLock 
   if (exported_ != nullptr) co_return exported_->timestamp();
   const Timestamp now = core_.schema.catalogs().truetime().Now().latest;
   CO_RETURN_IF_ERROR(co_await underlying().HoldLocksThrough(now));
-  co_return std::max(now, underlying().newest_read());
+  const Timestamp newest = underlying().newest_read();
+  co_return core_.transaction.given_way() ? newest : std::max(now, newest);
 }
 
 // --- The catalog ---
@@ -67,10 +72,17 @@ CatalogTask LockingReader::NextCatalog() {
 Task<absl::Status> LockingReader::RefreshCatalog() {
   VersionedCatalog& catalogs = core_.schema.catalogs();
   lease_ = catalogs.Kept().value_or(CatalogLease());
-  if (lease_.catalog != nullptr) return runtime::Done(core_.catalog.Advance(lease_.catalog));
-  if (std::optional<CatalogLease> newest = catalogs.NewestAtOnce())
-    return runtime::Done(core_.catalog.Advance(std::move(newest->catalog)));
-  return core_.catalog.Refresh();
+  std::shared_ptr<const Catalog> newest = lease_.catalog;
+  if (newest == nullptr) {
+    if (std::optional<CatalogLease> leased = catalogs.NewestAtOnce())
+      newest = std::move(leased->catalog);
+  }
+  if (core_.transaction.may_give_way() && core_.catalog.committed() != nullptr &&
+      (newest != core_.catalog.committed() || has_old_catalog())) {
+    return core_.catalog.RefreshForReader(core_.transaction.get(), std::move(newest));
+  }
+  return newest != nullptr ? runtime::Done(core_.catalog.Advance(std::move(newest)))
+                           : core_.catalog.Refresh();
 }
 
 CatalogTask LockingReader::CatalogWithRoles() {
@@ -91,6 +103,9 @@ void LockingReader::UseDefinitionsOf(const PlannedStatement& plan) {
 
 Task<absl::Status> LockingReader::Admit(const PlannedStatement* plan) {
   if (absl::Status reach = CheckReach(*plan); !reach.ok()) return runtime::Done(std::move(reach));
+  if (absl::Status kept = plan->writes ? core_.transaction.KeepLocks() : absl::OkStatus();
+      !kept.ok())
+    return runtime::Done(std::move(kept));
   UseDefinitionsOf(*plan);
   return exported_ != nullptr ? runtime::Done(exported_->Admit(*plan)) : runtime::Done();
 }

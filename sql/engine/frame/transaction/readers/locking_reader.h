@@ -2,7 +2,8 @@
 //
 // Reads lock, and see the newest rows under the transaction's own writes. Each statement gets the
 // newest catalog, and the definitions that it uses must stay in force until the commit.
-// After ExportSnapshot(), reads go through an ExportedSnapshot.
+// After ExportSnapshot(), reads go through an ExportedSnapshot. A block that has given way sees the
+// rows and the catalog of its snapshot (TX-GIVE-WAY).
 #ifndef SQL_ENGINE_FRAME_TRANSACTION_READERS_LOCKING_READER_H_
 #define SQL_ENGINE_FRAME_TRANSACTION_READERS_LOCKING_READER_H_
 
@@ -30,6 +31,7 @@ class LockingReader : public Reader {
   CatalogTask NextCatalog() override;
   CatalogTask CatalogWithRoles() override;
   const Catalog& committed_catalog() const override { return *core_.catalog.committed(); }
+  bool has_old_catalog() const override { return core_.transaction.given_way().has_value(); }
   runtime::Task<absl::Status> RefreshCatalog() override;
 
   runtime::Task<absl::Status> Admit(const PlannedStatement* plan) override;

@@ -127,12 +127,14 @@ Task<absl::Status> QuerySnapshotReader::LockAlteredTables() {
   }
   // Finishing a build takes long, and the shards may change meanwhile.
   CO_RETURN_IF_ERROR(co_await FinishBuilds());
-  // Such a read locks all that a scan has in its first shard, whatever the limit on rows.
-  txn::ReadQuery locks{.at_once = true};
-  for (txn::KeyRange& range : CutAtShards(std::move(ranges)))
-    locks.scans.push_back({.range = std::move(range), .rows_max = 1});
-  CO_RETURN_IF_ERROR(
-      (co_await RunRead(std::move(allowed), underlying().Read(std::move(locks)))).status());
+  // A scan locks all that it has in its first shard, whatever the limit on rows. If it has met a
+  // split, the other half needs a scan of its own.
+  for (std::vector<txn::KeyRange> cut; cut != CutAtShards(ranges);) {
+    cut = CutAtShards(ranges);
+    txn::ReadQuery locks{.at_once = true};
+    for (const txn::KeyRange& range : cut) locks.scans.push_back({.range = range, .rows_max = 1});
+    CO_RETURN_IF_ERROR((co_await RunRead(allowed, underlying().Read(std::move(locks)))).status());
+  }
   altered_.NoteLocked(tables);
   co_return absl::OkStatus();
 }
@@ -168,7 +170,7 @@ ReadTask QuerySnapshotReader::InSnapshot(absl::Status allowed, RowRead read) {
   CO_RETURN_IF_ERROR(allowed);
   const txn::ReadBound bound = txn::ReadBound::At(block_snapshot_.value_or(read_at_));
   // A wrong guess would repeat the statement with another snapshot, where it should wait for a row.
-  if (core_.transaction.speculates()) CO_RETURN_IF_ERROR(co_await core_.transaction.ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await core_.transaction.PassGate(txn::Effect::kOtherRead));
   txn::Transaction* const transaction = core_.transaction.get();
   // If a lock was lost, a later snapshot may have a version that contradicts an own write.
   if (transaction != nullptr && isolation() == Isolation::kReadCommitted) {
@@ -214,7 +216,7 @@ ReadTask QuerySnapshotReader::GetSameRows(std::vector<txn::Key> keys, RowLock lo
 
 Task<absl::StatusOr<bool>> QuerySnapshotReader::HasSameRow(txn::Key key) {
   // The row may be that of a commit which is only proposed, and whose marks are not stored yet.
-  CO_RETURN_IF_ERROR(co_await core_.transaction.ConfirmReads());
+  CO_RETURN_IF_ERROR(co_await core_.transaction.PassGate(txn::Effect::kOtherRead));
   storage::VersionQuery since{
       .ranges = {RowWithMarks(key)}, .after = read_at_, .with_previous = true};
   CO_ASSIGN_OR_RETURN(const storage::VersionPage page, co_await ScanVersions(std::move(since)));

@@ -1,0 +1,59 @@
+// The catalog of a transaction that may give way (TX-GIVE-WAY). The definitions that it uses must
+// be in force at its snapshot, so the two move on together or not at all.
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "runtime/base/status_macros.h"
+#include "sql/engine/migration/transaction_catalog.h"
+
+namespace sql {
+
+using runtime::Task;
+using runtime::Timestamp;
+
+Task<absl::Status> TransactionCatalog::RefreshForReader(txn::Transaction* reader,
+                                                        std::shared_ptr<const Catalog> newest) {
+  if (newest == nullptr && !reader->given_way()) {
+    CO_ASSIGN_OR_RETURN(CatalogLease lease, co_await catalogs_.Newest());
+    newest = std::move(lease.catalog);
+  }
+  if (!reader->given_way() && newest->version() > committed_->version()) {
+    if (const absl::Status changed = CheckUsesAgainst(*newest); !changed.ok()) {
+      reader->GiveWay(changed);
+    } else {
+      CO_RETURN_IF_ERROR(co_await reader->HoldLocksThrough(catalogs_.truetime().Now().latest));
+    }
+  }
+  if (reader->given_way()) co_return co_await MoveToSnapshotOf(reader);
+  co_return Advance(std::move(newest));
+}
+
+Task<absl::Status> TransactionCatalog::MoveToSnapshotOf(const txn::Transaction* reader) {
+  if (is_of_snapshot_) co_return absl::OkStatus();
+  const txn::GivenWay given = *reader->given_way();
+  CO_ASSIGN_OR_RETURN(CatalogLease then, co_await catalogs_.AtOrKept(given.snapshot));
+  if (then.catalog->version() < committed_->version())
+    co_return absl::AbortedError("it has used a newer catalog than its snapshot has");
+  CO_RETURN_IF_ERROR(Advance(std::move(then.catalog)));
+  // A region that is cut off vouches only for the objects that it keeps.
+  is_of_snapshot_ = then.region == nullptr;
+  co_return absl::OkStatus();
+}
+
+Task<absl::StatusOr<Timestamp>> TransactionCatalog::KeepDefinitionsOfReader(
+    txn::Transaction* reader, std::optional<CommitLease> lease) {
+  if (lease) {
+    in_flight_ = std::move(lease->in_flight);
+    const bool unchanged = lease->catalog->version() <= committed_->version() ||
+                           CheckUsesAgainst(*lease->catalog).ok();
+    if (unchanged && reader->newest_read() <= lease->deadline) co_return lease->deadline;
+    AfterCommit(absl::AbortedError("the commit needs no lease"));
+  }
+  reader->GiveWay(absl::AbortedError("a definition may have changed"));
+  CO_RETURN_IF_ERROR(co_await MoveToSnapshotOf(reader));
+  co_return Timestamp::Max();
+}
+
+}  // namespace sql

@@ -1,0 +1,306 @@
+// Tests the blocks that only read, and go on as snapshots when they lose their locks (TX-GIVE-WAY).
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+
+#include "tests/sql/session/replay_fixture.h"
+
+namespace sql {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using testing::StartsWith;
+
+class GiveWayTest : public ReplayTest {
+ protected:
+  GiveWayTest() { Bob("CREATE TABLE u (id int PRIMARY KEY, n int); INSERT INTO u VALUES (1, 0)"); }
+
+  // Ada runs `first`, which reads t. Her `second` then reads u, and is the victim of a deadlock
+  // with Bob, who increments the first row of both. Returns the outcome of `second`.
+  std::string LoseDeadlock(const std::string& first,
+                           const std::string& second = "SELECT n FROM u") {
+    EXPECT_EQ(Bob("BEGIN; UPDATE u SET n = n + 1 WHERE id = 1"), "UPDATE 1");
+    Ada("BEGIN; " + first);
+    EXPECT_TRUE(Waits("ada", second));
+    EXPECT_EQ(Bob("UPDATE t SET n = n + 1 WHERE id = 1; COMMIT"), "COMMIT");
+    return Await("ada");
+  }
+  // Ada runs `first`, and is idle while Bob increments the first rows of t and u.
+  void IdleThrough(const std::string& first = "SELECT * FROM t") {
+    Ada("SET isochron.yield_reads_after = '1s'");
+    Ada("BEGIN; " + first);
+    EXPECT_EQ(Bob("UPDATE t SET n = n + 1 WHERE id = 1; UPDATE u SET n = n + 1"), "UPDATE 1");
+  }
+  // Expects that Bob's `write` waits until Ada commits.
+  void ExpectLockStays(const std::string& write) {
+    EXPECT_TRUE(Waits("bob", write));
+    cluster_.cluster().RunFor(5s);
+    EXPECT_TRUE(cluster_.client("bob")->running()) << write;
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+    EXPECT_TRUE(cluster_.Await("bob"));
+  }
+  runtime::Duration TimeOfBob(const std::string& text) {
+    const runtime::Timestamp began = cluster_.cluster().universe().true_time();
+    EXPECT_EQ(Bob(text), "UPDATE 1");
+    return cluster_.cluster().universe().true_time() - began;
+  }
+};
+
+// --- Conflicts ---
+
+TEST_F(GiveWayTest, AVictimGoesOnAsASnapshotAndCommitsThere) {
+  EXPECT_EQ(LoseDeadlock("SELECT * FROM t"), "0");
+  EXPECT_EQ(Ada("SELECT n FROM t WHERE id = 1"), "10");
+  EXPECT_EQ(Bob("UPDATE t SET n = 0"), "UPDATE 3");
+  EXPECT_EQ(Ada("SELECT sum(n) FROM t"), "60");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  Bob("SET isochron.read_timestamp = '" + Ada("SHOW isochron.commit_timestamp") + "'");
+  EXPECT_EQ(Bob("SELECT sum(n) FROM t"), "60");
+}
+
+TEST_F(GiveWayTest, AVictimNeedsNoReplay) {
+  EXPECT_EQ(LoseDeadlock("SET LOCAL isochron.replay = off; SELECT * FROM t"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_EQ(LoseDeadlock("SELECT clock_timestamp(), n FROM t"), "1");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AVictimDoesNotWaitForTheWinner) {
+  Bob("BEGIN; UPDATE u SET n = 1");
+  Ada("BEGIN; SELECT * FROM t");
+  EXPECT_TRUE(Waits("ada", "SELECT n FROM u"));
+  EXPECT_EQ(Bob("UPDATE t SET n = 1"), "UPDATE 3");
+  EXPECT_EQ(Await("ada"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AVictimWhoseResultsStillHoldSeesThePresentAndMayWrite) {
+  EXPECT_EQ(LoseDeadlock("SELECT count(*) FROM t WHERE n > 0"), "1");
+  EXPECT_EQ(Ada("UPDATE u SET n = n + 1; COMMIT"), "COMMIT");
+  EXPECT_EQ(Bob("SELECT n FROM u"), "2");
+}
+
+TEST_F(GiveWayTest, AWriteAfterAnOutdatedResultFails) {
+  for (const char* const write : {"INSERT INTO u VALUES (2, 0)", "NOTIFY c", "CREATE TABLE w ()",
+                                  "DO 'BEGIN DELETE FROM u; END'", "SELECT lo_create(0)"}) {
+    LoseDeadlock("SELECT * FROM t");
+    EXPECT_THAT(Ada(write), HasSubstr("the result of \"SELECT * FROM t\" has changed")) << write;
+    Ada("ROLLBACK; DELETE FROM fuse");  // After a commit, Ada is the younger one again.
+  }
+}
+
+TEST_F(GiveWayTest, CursorsSavepointsAndSettingsOutliveAReplayThatFails) {
+  Bob("CREATE SEQUENCE s");
+  EXPECT_EQ(LoseDeadlock("DECLARE c CURSOR FOR SELECT i FROM generate_series(1, 5000) i; FETCH c; "
+                         "SAVEPOINT p; SELECT nextval('s'); SELECT * FROM t",
+                         "SELECT set_config('a.b', n::text, true) FROM u"),
+            "0");
+  EXPECT_EQ(Ada("SELECT currval('s'), current_setting('a.b')"), "1|0");
+  EXPECT_EQ(Ada("ROLLBACK TO p; MOVE 3998 c; FETCH c"), "4000");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AFetchCanBeTheVictim) {
+  const std::string declare = "DECLARE c CURSOR FOR SELECT n FROM u WHERE n % 2 = 1; ";
+  EXPECT_EQ(LoseDeadlock(declare + "SELECT count(*) FROM t WHERE n > 0", "FETCH ALL c"), "1");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_EQ(LoseDeadlock(declare + "SELECT * FROM t", "FETCH ALL c"), "1");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AReaderOutlivesTheLossOfItsLocks) {
+  cluster_.client("far", 1);
+  for (const bool reads_on : {true, false}) {
+    const std::string before = Ada("BEGIN; SELECT sum(n) FROM t");
+    cluster_.cluster().universe().Partition(
+        {{runtime::NodeId(1), runtime::NodeId(2), runtime::NodeId(3)}, {runtime::NodeId(kNode)}});
+    EXPECT_EQ(Run("far", "UPDATE t SET n = n + 1"), "UPDATE 3");
+    cluster_.cluster().universe().Heal();
+    if (reads_on) EXPECT_EQ(Ada("SELECT sum(n) FROM t"), before);
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  }
+}
+
+// --- Definitions and rights ---
+
+TEST_F(GiveWayTest, ASchemaChangeLeavesAReaderWithTheOldDefinition) {
+  Ada("BEGIN; SELECT * FROM u");
+  EXPECT_EQ(Bob("ALTER TABLE u ADD m int DEFAULT 7"), "ALTER TABLE");
+  EXPECT_EQ(Ada("SELECT * FROM u"), "1|0");
+  EXPECT_EQ(Ada("COMMIT; BEGIN; SELECT * FROM u"), "1|0|7");
+  EXPECT_EQ(Bob("DROP TABLE u"), "DROP TABLE");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, ASchemaChangeAfterTheSnapshotIsNotSeen) {
+  IdleThrough();
+  EXPECT_EQ(Bob("CREATE INDEX ON u (n); CREATE TABLE w (id int)"), "CREATE TABLE");
+  EXPECT_EQ(Ada("SET LOCAL enable_seqscan = off; SELECT id FROM u WHERE n = 0"), "1");
+  EXPECT_THAT(Ada("INSERT INTO w VALUES (1)"), StartsWith("40001"));
+}
+
+TEST_F(GiveWayTest, AWriteIsNeverPlannedWithTheOldDefinition) {
+  Ada("BEGIN; SELECT * FROM u");
+  Bob("ALTER TABLE u ADD m int");
+  EXPECT_THAT(Ada("UPDATE u SET m = 1"), StartsWith("40001"));
+  Ada("ROLLBACK");
+  IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+  Bob("CREATE TABLE w (id int)");
+  Bind("p", "INSERT INTO w VALUES (1) RETURNING id");
+  EXPECT_EQ(Execute("p"), "1");
+  Ada("ROLLBACK");
+  IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+  Bob("CREATE TABLE x (id int)");
+  EXPECT_EQ(Ada("COPY x FROM STDIN", "1\n"), "COPY 1");
+}
+
+TEST_F(GiveWayTest, ASequenceIsThatOfThePresent) {
+  Bob("CREATE SEQUENCE s");
+  IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+  Bob("ALTER SEQUENCE s RESTART WITH 1000");
+  EXPECT_EQ(Ada("SELECT nextval('s')"), "1000");
+}
+
+TEST_F(GiveWayTest, ACursorOutlivesAChangeOfItsTable) {
+  Bob("INSERT INTO u SELECT generate_series(2, 5000), 0");
+  Ada("BEGIN; DECLARE c CURSOR FOR SELECT * FROM u; FETCH c");
+  Bob("ALTER TABLE u ADD m int");
+  Bob("INSERT INTO t VALUES (4, 0)");
+  EXPECT_EQ(Ada("MOVE 4998 c; FETCH c"), "5000|0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AQueryThatWaitsForASchemaChangeShowsTheNewDefinition) {
+  Bob("BEGIN; UPDATE u SET n = 1");
+  EXPECT_TRUE(Waits("ada", "BEGIN; SELECT * FROM u"));
+  EXPECT_EQ(Bob("ALTER TABLE u ADD m int; COMMIT"), "COMMIT");
+  EXPECT_EQ(Await("ada"), "1|1|NULL");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, ATemporaryTableThatIsEmptiedAtEachCommitMakesNoWriter) {
+  Ada("CREATE TEMP TABLE scratch (id int) ON COMMIT DELETE ROWS");
+  IdleThrough();
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, ASchemaChangeThatAReaderHasSeenIsInItsSnapshot) {
+  Ada("SET isochron.yield_reads_after = '1s'; BEGIN; SELECT * FROM t");
+  Bob("CREATE VIEW v AS SELECT 5");
+  EXPECT_EQ(Ada("TABLE v"), "5");
+  EXPECT_EQ(Bob("UPDATE t SET n = 0"), "UPDATE 3");
+  EXPECT_EQ(Ada("TABLE v"), "5");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, TheVersionOfARowAndAnExportAreThoseOfTheSnapshot) {
+  const std::string version = Ada("SELECT xmin FROM u");
+  IdleThrough();
+  EXPECT_EQ(Ada("SELECT xmin FROM u"), version);
+  const std::string name = Ada("SELECT pg_export_snapshot()");
+  Bob("BEGIN ISOLATION LEVEL SERIALIZABLE READ ONLY; SET TRANSACTION SNAPSHOT '" + name + "'");
+  EXPECT_EQ(Bob("SELECT n FROM u"), "0");
+  EXPECT_EQ(Ada("SELECT n FROM u"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+// --- Idle readers ---
+
+TEST_F(GiveWayTest, AnIdleReaderKeepsItsLocksUnlessItIsSetTo) {
+  Ada("BEGIN; SELECT * FROM t");
+  ExpectLockStays("UPDATE t SET n = 1");
+}
+
+TEST_F(GiveWayTest, AnIdleReaderDelaysAWriterByTheSettingAndNoMore) {
+  const std::string write = "UPDATE t SET n = n + 1 WHERE id = 1";
+  const runtime::Duration alone = TimeOfBob(write);
+  for (const runtime::Duration idle : {0ms, 500ms, 1100ms, 60'000ms}) {
+    const std::string before = Ada("BEGIN; SELECT sum(n) FROM t");
+    Ada("SET LOCAL isochron.yield_reads_after = '1s'");
+    cluster_.cluster().RunFor(idle);
+    const runtime::Duration took = TimeOfBob(write);
+    EXPECT_GE(took + idle, 990ms);
+    EXPECT_LE(took, 1s + alone + 50ms);
+    EXPECT_EQ(Ada("SELECT sum(n) FROM t"), before);
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  }
+}
+
+TEST_F(GiveWayTest, AnIdleReaderInNobodysWayStaysInThePresent) {
+  Ada("SET isochron.yield_reads_after = '1s'; BEGIN; SELECT * FROM t");
+  cluster_.cluster().RunFor(5s);
+  Bob("UPDATE u SET n = 5");
+  EXPECT_EQ(Ada("SELECT n FROM u"), "5");
+  EXPECT_EQ(Ada("UPDATE t SET n = 0; COMMIT"), "COMMIT");
+  EXPECT_EQ(Replays(), "0");
+}
+
+TEST_F(GiveWayTest, AReaderAtWorkIsNotIdle) {
+  Ada("SET isochron.yield_reads_after = '1s'; BEGIN; SELECT * FROM t");
+  EXPECT_TRUE(Waits("ada", "SELECT pg_sleep(5); UPDATE t SET n = 1; COMMIT"));
+  EXPECT_EQ(Bob("UPDATE t SET n = n + 1 WHERE id = 1 RETURNING n"), "2");
+  EXPECT_EQ(Await("ada"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AnIdleReaderThatWritesAfterAllIsReplayed) {
+  IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+  EXPECT_EQ(Ada("UPDATE u SET n = n + 1 RETURNING n"), "2");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  IdleThrough();
+  EXPECT_THAT(Ada("UPDATE u SET n = 0"), HasSubstr("gave up its read locks for a writer"));
+}
+
+// --- Locks that never give way ---
+
+TEST_F(GiveWayTest, ExplicitLocksAndTheReadsOfAWriterStay) {
+  Ada("SET isochron.yield_reads_after = '1s'");
+  for (const std::string lock :
+       {"SELECT * FROM t FOR SHARE", "SELECT * FROM t FOR KEY SHARE", "SELECT * FROM t FOR UPDATE",
+        "LOCK t IN SHARE MODE", "UPDATE u SET n = 1; SELECT * FROM t"}) {
+    Ada("BEGIN; SELECT * FROM u; " + lock);
+    ExpectLockStays("UPDATE t SET n = n + 1");
+  }
+}
+
+TEST_F(GiveWayTest, AnExplicitLockAfterGivingWayIsReallyTaken) {
+  Bob("CREATE VIEW locked AS SELECT n FROM u FOR SHARE");
+  int n = 0;
+  for (const char* const lock :
+       {"SELECT n FROM u FOR SHARE", "TABLE locked", "LOCK u IN SHARE MODE; SELECT n FROM u"}) {
+    IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+    EXPECT_EQ(Ada(lock), std::to_string(++n));
+    ExpectLockStays("UPDATE u SET n = n");
+  }
+}
+
+TEST_F(GiveWayTest, AnAdvisoryLockStaysAndShowsWhatItsEarlierHoldersWrote) {
+  IdleThrough("SELECT count(*) FROM t WHERE n > 0");
+  EXPECT_EQ(Ada("SELECT pg_advisory_xact_lock(1); SELECT n FROM u"), "1");
+  EXPECT_EQ(Bob("UPDATE u SET n = 2"), "UPDATE 1");
+  ExpectLockStays("SELECT pg_advisory_xact_lock(1)");
+}
+
+TEST_F(GiveWayTest, ALearnedLockStaysAndAReaderBehindItDoesNotFail) {
+  for (int round = 0; round < 2; ++round) EXPECT_FALSE(LoadAndSave(1));
+  const std::string n =
+      Ada("SET isochron.yield_reads_after = '1s'; BEGIN; SELECT n FROM t WHERE id = 1");
+  Run("eve", "BEGIN; SELECT * FROM u");
+  EXPECT_TRUE(Waits("eve", "SELECT n FROM t WHERE id = 1"));
+  EXPECT_EQ(Bob("UPDATE u SET n = 1"), "UPDATE 1");
+  EXPECT_EQ(Await("eve"), n);
+  EXPECT_EQ(Run("eve", "COMMIT"), "COMMIT");
+  ExpectLockStays("UPDATE t SET n = 0");
+}
+
+TEST_F(GiveWayTest, ItNeedsNoShortcut) {
+  EXPECT_THAT(Ada("SET isochron.disabled_shortcuts = 'some'"), StartsWith("22023"));
+  EXPECT_EQ(Ada("SET isochron.disabled_shortcuts = 'all'"), "SET");
+  EXPECT_EQ(LoseDeadlock("SELECT * FROM t"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+}  // namespace
+}  // namespace sql
