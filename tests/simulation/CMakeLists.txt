@@ -20,6 +20,7 @@ if(NOT ISOCHRON_CORE)
       rule_switch_test.cc
       serial_test.cc
       shop_test.cc
+      shortcuts_test.cc
       true_reads_test.cc
       zoned_cluster.cc
       far_rows_test.cc
@@ -59,7 +60,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
         paxos-witness paxos-slow paxos-rest witnesses
         ${transactional}
         hot-row reads reference large hand-over cycles wound-wait ${steered}
-        routes planned thresholds
+        routes planned give-way thresholds
         truetime-leap truetime-neighbours gossip
         sql-constraints sql-levels sql-load
         sql-history sql-jobs sql-liveness sql-bulk sql-forward sql-local-reads sql-cut-off
@@ -91,7 +92,7 @@ foreach(scenario runtime truetime truetime-liar storage last-copy paxos paxos-re
   elseif(scenario STREQUAL "routes")
     set(first 1-24 1)
     set(more 25-150 4)
-  elseif(scenario STREQUAL "planned")
+  elseif(scenario MATCHES "^(planned|give-way)$")
     set(first 1-16 1)
     set(more 17-80 4)
   elseif(scenario STREQUAL "thresholds")  # One seed for each of its workloads.

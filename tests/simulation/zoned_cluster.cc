@@ -205,8 +205,11 @@ bool ZonedCluster::Leads(int node, const storage::Key& key) {
 }
 
 void ZonedCluster::CreateTable(const std::string& definition, int node) {
-  const Answer made = Run(1, {absl::StrCat("CREATE TABLE ", definition,
-                                           " WITH (leader_zone = 'zone ", node % 3, "')")});
+  const std::vector<std::string>& regions = universe_.options().geography.regions();
+  const std::string zone =
+      regions.empty() ? absl::StrCat("zone ", node % 3) : regions.at(static_cast<size_t>(node) - 1);
+  const Answer made =
+      Run(1, {absl::StrCat("CREATE TABLE ", definition, " WITH (leader_zone = '", zone, "')")});
   CHECK(made.status.ok()) << made.status;
   placed_.push_back({definition.substr(0, definition.find(' ')), node});
 }

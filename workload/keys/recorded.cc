@@ -38,8 +38,11 @@ txn::ScanQuery SomeScan(KeyRange range, runtime::Random* random) {
 
 txn::TransactionOptions OptionsFor(const WorkloadClient& client, std::optional<txn::Age> age,
                                    bool spares_locks) {
-  txn::TransactionOptions options{
-      .age = age, .spares_locks = spares_locks, .defers_locks = spares_locks};
+  txn::TransactionOptions options{.age = age,
+                                  .spares_locks = spares_locks,
+                                  .defers_locks = spares_locks,
+                                  .disabled = client.timing.disabled,
+                                  .gives_way = client.timing.gives_way};
   if (client.timing.patient) options.patient_owner = [] { return std::string(); };
   return options;
 }
@@ -156,19 +159,42 @@ void RecordedTransaction::Answered(std::vector<Answer> answers) {
   if (!speculates_) answers_.Confirmed(attempt_, journal_.TrueTime(), transaction_->newest_read());
 }
 
+void RecordedTransaction::CheckReaderGoesOn(bool was_reader, const absl::Status& outcome) {
+  if (!was_reader || !absl::IsAborted(outcome)) return;
+  journal_.Wrong(
+      absl::StrCat("TX-GIVE-WAY: a transaction that only reads gets ", outcome.ToString()));
+}
+
+runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::ReadAsReader(
+    txn::ReadQuery query) {
+  const bool is_reader = transaction_->may_give_way() && query.lock == txn::LockMode::kShared &&
+                         query.at_conflict == txn::AtConflict::kWait;
+  transaction_->YieldAfter(std::nullopt);
+  absl::StatusOr<txn::ReadResult> result = co_await transaction_->Read(std::move(query));
+  CheckReaderGoesOn(is_reader, result.status());
+  if (client_.random->Chance(0.5)) transaction_->YieldAfter(client_.random->Exponential(5ms));
+  co_return result;
+}
+
 runtime::Task<absl::StatusOr<txn::ReadResult>> RecordedTransaction::Read(txn::ReadQuery query) {
   co_await Think();
   const runtime::Timestamp begun = journal_.TrueTime();
   const AnswerLog::SkippingCall skipping = BeginSkipping(query);
   has_read_ = true;
-  CO_ASSIGN_OR_RETURN(txn::ReadResult result, co_await transaction_->Read(query));
+  CO_ASSIGN_OR_RETURN(
+      txn::ReadResult result,
+      co_await (client_.timing.gives_way ? ReadAsReader(query) : transaction_->Read(query)));
   answers_.EndSkipping(skipping, result.locked);
   if (query.lock) {
     std::vector<Answer> answers = AnswersTo(query, result);
-    ClaimFor(query, result, answers);
+    if (!transaction_->given_way()) ClaimFor(query, result, answers);
     DemandFloors(transaction_->newest_read());
     ShowColumns(query, &answers);
     Answered(std::move(answers));
+    co_return result;
+  }
+  if (transaction_->given_way()) {
+    Answered(AnswersTo(query, result));
     co_return result;
   }
   // A read without a lock need not fit the others.
@@ -246,6 +272,7 @@ runtime::Task<absl::StatusOr<std::vector<bool>>> RecordedTransaction::LockExiste
 
 runtime::Task<absl::Status> RecordedTransaction::LockUnchanged(std::vector<Key> keys,
                                                                txn::LockMode mode) {
+  CO_RETURN_IF_ERROR(transaction_->KeepLocks());
   const std::unique_ptr<txn::ReadOnly> snapshot = transaction_->Snapshot(txn::ReadBound::Strong());
   CO_ASSIGN_OR_RETURN(const txn::Values values, co_await snapshot->Get(keys));
   std::vector<Answer> seen = answers_.OfKeys(keys, values, writes_);
@@ -333,7 +360,9 @@ runtime::Task<absl::StatusOr<runtime::Timestamp>> RecordedTransaction::RequestCo
 
 runtime::Task<absl::Status> RecordedTransaction::Commit() {
   journal_.Commits(entry_, /*writes=*/!writes_.empty());
+  const bool is_reader = transaction_->may_give_way();
   absl::StatusOr<runtime::Timestamp> committed = co_await RequestCommit();
+  CheckReaderGoesOn(is_reader, committed.status());
   while (absl::IsAborted(committed.status())) {
     if (!co_await transaction_->Reopen()) break;
     client_.gateway->experiments().Probe("workload.reopened");

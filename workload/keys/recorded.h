@@ -85,6 +85,9 @@ class RecordedTransaction {
 
  private:
   runtime::Task<void> Think();
+  // Makes the call. A transaction that has only read must not be aborted (TX-GIVE-WAY).
+  runtime::Task<absl::StatusOr<txn::ReadResult>> ReadAsReader(txn::ReadQuery query);
+  void CheckReaderGoesOn(bool was_reader, const absl::Status& outcome);
   // Returns null unless the query skips locked keys.
   AnswerLog::SkippingCall BeginSkipping(const txn::ReadQuery& query);
   // Called after a read that must have confirmed the locks of all earlier ones (TX-TRUE-READS).

@@ -33,7 +33,9 @@ struct ClientTiming {
   runtime::Duration long_pause = std::chrono::seconds(3);
   // If set, a snapshot read that fails or takes longer is a violation.
   std::optional<runtime::Duration> read_max = {};
-  bool patient = false;  // Lock waits have no time limit, as in SQL.
+  bool patient = false;    // Lock waits have no time limit, as in SQL.
+  bool gives_way = false;  // As in txn::TransactionOptions. Readers then also yield when idle.
+  txn::ShortcutSet disabled = {};
 };
 
 // A client that runs one transaction at a time. The objects that it points to must outlive it.

@@ -15,6 +15,7 @@
 #include "simulation/nodes/servers/session_connection.h"
 #include "sql/engine/frame/settings/exact_time.h"
 #include "sql/engine/types/error.h"
+#include "txn/gateway/shortcuts.h"
 #include "workload/sql/sql_trouble.h"
 
 namespace simulation::serial {
@@ -40,6 +41,17 @@ bool LeavesOutcomeOpen(const absl::Status& error) {
   const sql::ErrorReport report = sql::ReportOf(error);
   return report.sqlstate == sql::sqlstate::kUnknownOutcome ||
          (workload::IsBroken(error) && !absl::StrContains(report.hint, "Nothing was done"));
+}
+
+// Returns the shortcuts that a session leaves out. In every fifth seed, those are all.
+std::string SomeShortcuts(uint64_t seed, runtime::Random* random) {
+  if (seed % 5 == 0) return "all";
+  std::string names;
+  if (random->Chance(0.7)) return names;
+  for (const std::string_view name : txn::kShortcutNames) {
+    if (random->Chance(0.4)) names.append(name).append(",");
+  }
+  return names;
 }
 
 }  // namespace
@@ -80,6 +92,19 @@ Task<absl::Status> Client::UpdateWhile(const bool* wanted) {
   co_return absl::OkStatus();
 }
 
+Task<absl::Status> Client::Read() {
+  while (author_.progress() < 1) {
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random_.Exponential(2 * kPause)));
+    // A new session draws other settings.
+    if (connection_ == nullptr || random_.Chance(0.2)) co_await Connect();
+    if (connection_ == nullptr) continue;
+    transaction_ = &history_.Add();
+    co_await RunReadingBlock();
+  }
+  connection_.reset();
+  co_return absl::OkStatus();
+}
+
 Task<absl::Status> Client::Race(const Piece* piece) {
   constexpr int kRoundsOfRace = 4;
   for (int round = 0; round < kRoundsOfRace; ++round) {
@@ -105,6 +130,9 @@ Task<void> Client::Connect() {
   if (random_.Chance(0.15)) settings += "; SET lock_timeout = 100";
   // Learned locks prevent many of the deadlocks that cause replays.
   if (random_.Chance(0.7)) settings += "; SET isochron.learn_locks = off";
+  if (random_.Chance(0.5)) settings += "; SET isochron.yield_reads_after = 10";
+  absl::StrAppend(&settings, "; SET isochron.disabled_shortcuts = '",
+                  SomeShortcuts(universe_.seed(), &random_), "'");
   if (!(co_await connection_->Run(settings)).ok()) connection_.reset();
 }
 
@@ -145,7 +173,31 @@ Task<void> Client::RunLonePiece(const Piece* piece) {
 Task<void> Client::RunBlock() {
   bool open = co_await Send("BEGIN");
   if (open) open = co_await RunPieces(Author::Context::kBlock, 0);
-  if (open && random_.Chance(0.95)) {
+  co_await EndBlock(open && random_.Chance(0.95));
+}
+
+Task<void> Client::RunReadingBlock() {
+  bool open = co_await Send("BEGIN");
+  std::vector<std::string> closings;
+  for (int64_t left = random_.Uniform(2, 4); open && left > 0; --left) {
+    const Piece& piece = Readings()[random_.Next() % Readings().size()];
+    const Choices choices = Choose();
+    open = co_await Send(absl::StrReplaceAll(piece.text, choices));
+    if (*piece.closing != '\0') closings.push_back(absl::StrReplaceAll(piece.closing, choices));
+    (co_await runtime::SleepFor(random_.Exponential(kPause / 2))).IgnoreError();
+  }
+  for (size_t i = 0; open && i < closings.size(); ++i) open = co_await Send(closings[i]);
+  const bool writes = open && random_.Chance(0.2);
+  if (writes) open = co_await Send(absl::StrReplaceAll(Repertoire().front().text, Choose()));
+  co_await EndBlock(open);
+  const std::string conflict = sql::sqlstate::kSerializationFailure;
+  if (writes || std::ranges::count(transaction_->requests, conflict, &Request::error) == 0)
+    co_return;
+  universe_.Fail("TX-GIVE-WAY: a block that only reads gets 40001" + Describe(*transaction_));
+}
+
+Task<void> Client::EndBlock(bool commits) {
+  if (commits) {
     co_await Send("COMMIT");
     co_await NoteCommit();
     if (transaction_->outcome == Transaction::Outcome::kCommitted) co_return;

@@ -41,6 +41,8 @@ class Client {
   runtime::Task<absl::Status> Work();
   // Runs equally long, but sends only plain updates, and only while `*wanted` is true.
   runtime::Task<absl::Status> UpdateWhile(const bool* wanted);
+  // Runs equally long, and sends blocks that only read, with pauses. None may get 40001.
+  runtime::Task<absl::Status> Read();
   // Sends a lone piece a few times in a row.
   runtime::Task<absl::Status> Race(const Piece* piece);
 
@@ -51,6 +53,9 @@ class Client {
   runtime::Task<void> Connect();
   runtime::Task<void> RunLonePiece(const Piece* piece);
   runtime::Task<void> RunBlock();
+  runtime::Task<void> RunReadingBlock();
+  // Commits the block if `commits` is set, and else rolls it back.
+  runtime::Task<void> EndBlock(bool commits);
   // Records what the last request says about the commit, and asks for its timestamp.
   runtime::Task<void> NoteCommit();
 

@@ -290,6 +290,24 @@ const std::vector<Piece>& Repertoire() {
   return *pieces;
 }
 
+const std::vector<Piece>& Readings() {
+  static const auto* const kReadings = new std::vector<Piece>{
+      {.name = "account", .text = "SELECT site, n FROM accounts WHERE id = {a}"},
+      {.name = "sum", .text = "SELECT sum(n), max(site) FROM accounts WHERE id >= {a}"},
+      {.name = "count", .text = "SELECT count(*) FROM accounts WHERE n >= 0 AND id <= {a}"},
+      {.name = "tills",
+       .text = "SELECT rate FROM tills WHERE id = {g}; SELECT site, n FROM items WHERE id = {h}",
+       .closing = "SELECT site, n FROM tills WHERE id = {g}"},
+      {.name = "cursor",
+       .text = "DECLARE {name} CURSOR FOR SELECT site, n FROM accounts WHERE id = {a} "
+               "UNION ALL SELECT site, n FROM accounts WHERE id = {b}; FETCH {name}",
+       .closing = "FETCH ALL {name}; CLOSE {name}"},
+      {.name = "savepoint",
+       .text = "SAVEPOINT {name}; SELECT site, n FROM accounts WHERE id = {b}; ROLLBACK TO {name}"},
+  };
+  return *kReadings;
+}
+
 const std::vector<Piece>& Races() {
   static const auto* const races = new std::vector<Piece>{
       // The holders of this lock leave the row as it is.

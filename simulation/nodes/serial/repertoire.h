@@ -54,6 +54,9 @@ const std::vector<Piece>& Repertoire();
 // These lone statements lock one row and then draw. The clients race with each (TX-DRAW).
 const std::vector<Piece>& Races();
 
+// These only read, in tables that no piece alters (TX-GIVE-WAY).
+const std::vector<Piece>& Readings();
+
 // `ticket` comes from a sequence and `tick` from a clock. Only these two have a promised order.
 const std::vector<std::string>& DrawnColumns();
 

@@ -120,6 +120,7 @@ void RunSerialScenario(simulated::Universe* universe) {
   for (int i = 0; i < kClients; ++i) {
     cluster.Begin(clients.emplace_back(universe, &author, &history, seat).Work());
   }
+  cluster.Begin(clients.emplace_back(universe, &author, &history, seat).Read());
   // Few forwarded writes would meet a merge by chance.
   bool merging = false;
   cluster.Begin(
@@ -160,7 +161,8 @@ Scenario SqlSerialScenario() {
       serial::RunSerialScenario,
       {"serial.ordered.tick", "serial.ordered.ticket", "sql.replay.explicit_lock_lost",
        "sql.replay.step_repeated", "sql.replay.result_changed", "sql.forwarded",
-       "txn.block_follows", "txn.lock_deferred"},
+       "txn.block_follows", "txn.lock_deferred", "txn.idle_reader_gave_way",
+       "txn.read_after_giving_way"},
       {"us", "us", "us-west"}};
   for (const auto* const pieces : {&serial::Repertoire(), &serial::Races()}) {
     for (const serial::Piece& piece : *pieces)

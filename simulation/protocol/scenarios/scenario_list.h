@@ -46,6 +46,7 @@ Scenario ReshapeFaultsScenario();
 Scenario ForgetScenario();
 Scenario ClocksScenario();
 Scenario ReadsScenario();
+Scenario GiveWayScenario();
 Scenario RoutesScenario();
 Scenario PlannedScenario();
 

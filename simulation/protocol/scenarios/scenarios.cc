@@ -119,6 +119,12 @@ std::vector<Scenario> TransactionScenarios() {
        {"txn.locks_inherited", "simulation.lock_went_to_child", "txn.reclaim_searched"}},
       {"txn-liar", "clocks exceed their error bounds: transactions stay serializable",
        RunTransactionLiarScenario},
+  };
+}
+
+// These aim at single moments, routes or limits of a transaction.
+std::vector<Scenario> AimedScenarios() {
+  return {
       CyclesScenario(),
       WoundWaitScenario(),
       ReshapeScenario(),
@@ -126,6 +132,7 @@ std::vector<Scenario> TransactionScenarios() {
       ForgetScenario(),
       ClocksScenario(),
       ReadsScenario(),
+      GiveWayScenario(),
       RoutesScenario(),
       PlannedScenario(),
       {"thresholds", "several workloads while pages, batches, parts and caches are tiny",
@@ -137,6 +144,7 @@ std::vector<Scenario>& KnownScenarios() {
   static auto* const scenarios = [] {
     auto* const all = new std::vector<Scenario>(LowerScenarios());
     for (Scenario& scenario : TransactionScenarios()) all->push_back(std::move(scenario));
+    for (Scenario& scenario : AimedScenarios()) all->push_back(std::move(scenario));
     return all;
   }();
   return *scenarios;

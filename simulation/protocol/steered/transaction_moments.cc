@@ -195,6 +195,23 @@ void RunReads(Universe* universe) {
               {waits, Outages(universe), /*every=*/5s, /*lasts=*/300ms}});
 }
 
+// Wide intervals put snapshots into the future, where only guards protect them.
+void RunGiveWay(Universe* universe) {
+  const auto adjust = [universe](TransactionNodeOptions* node) {
+    MakeLocksFrail(&universe->random(), node);
+    node->client.timing.gives_way = true;
+  };
+  TransactionClusterOptions options = DenseCluster(universe, /*reshapes=*/true, adjust);
+  options.workload = "mixed";
+  TransactionCluster cluster(universe, std::move(options));
+  const std::vector<const char*> waits = {"workload.wait.between_reads", "txn.wait.locks",
+                                          "txn.idle_reader_gave_way"};
+  RunSteered(universe, &cluster, 6s,
+             {{waits, PlannedChanges(universe), /*every=*/1500ms, /*lasts=*/50ms},
+              {waits, Outages(universe), /*every=*/6s, /*lasts=*/300ms},
+              {{"txn.wait.locks"}, {WideInterval(universe)}, /*every=*/700ms, /*lasts=*/300ms}});
+}
+
 // Opens the routes that a read may take, and varies the guards that protect it.
 void OpenRoutes(runtime::Random* random, TransactionNodeOptions* node) {
   node->clients = node->of_host.nodes.size() > 3 ? 1 : 2;
@@ -297,6 +314,14 @@ Scenario ReadsScenario() {
            "txn.reclaim_searched", "txn.locks_inherited", "txn.request_withdrawn",
            "workload.reopened", "workload.changed_since_snapshot", "txn.stored_journal_read",
            "txn.shards_asked_by_node", "txn.lock_deferred", "txn.deferred_read_changed"}};
+}
+
+Scenario GiveWayScenario() {
+  return {"give-way",
+          "readers lose their locks, go on as snapshots, and are never aborted",
+          RunGiveWay,
+          {"txn.read_after_giving_way", "txn.idle_reader_gave_way", "txn.promised_read",
+           "txn.lock_deferred"}};
 }
 
 Scenario ReshapeScenario() {

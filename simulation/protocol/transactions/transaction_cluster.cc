@@ -97,6 +97,11 @@ TransactionCluster::TransactionCluster(Universe* universe, TransactionClusterOpt
   const auto groups = static_cast<int>(universe_.random().Uniform(2, 4));
   for (int i = 1; i <= nodes; ++i) nodes_.emplace_back(static_cast<uint32_t>(i));
   DrawOptions();
+  // Every fourth seed goes without some shortcuts, and every sixteenth without all.
+  if (const uint64_t seed = universe_.seed(); seed % 4 == 0) {
+    node_options_.client.timing.disabled =
+        seed % 16 == 0 ? txn::ShortcutSet::All() : txn::ShortcutSet(runtime::Random(seed).Next());
+  }
   if (options_.adjust) options_.adjust(&node_options_);
   AddGroups(groups);
   if (options_.interleaved) Interleave();

@@ -151,6 +151,20 @@ Task<absl::Status> MixedReadWorkload::RunBlock(Attempt attempt) {
   co_return random->Chance(0.7) ? WriteColumn(attempt) : absl::OkStatus();
 }
 
+Task<absl::Status> MixedReadWorkload::RunReader(Attempt attempt) {
+  Random* const random = attempt.client->random;
+  for (int64_t reads = random->Uniform(2, 6); reads > 0; --reads) {
+    txn::ReadQuery query = SomeQuery(attempt);
+    query.lock = LockMode::kShared;
+    query.at_conflict = txn::AtConflict::kWait;
+    CO_RETURN_IF_ERROR((co_await attempt.transaction->Read(std::move(query))).status());
+    attempt.client->gateway->experiments().Probe("workload.wait.between_reads");
+    if (random->Chance(0.6))
+      CO_RETURN_IF_ERROR(co_await runtime::SleepFor(random->Exponential(25ms)));
+  }
+  co_return random->Chance(0.2) ? WriteColumn(attempt) : absl::OkStatus();
+}
+
 Task<absl::Status> MixedReadWorkload::RunStatement(Attempt attempt) {
   Random* const random = attempt.client->random;
   RecordedTransaction* const transaction = attempt.transaction;
@@ -175,8 +189,10 @@ Task<void> MixedReadWorkload::Act(WorkloadClient* client) {
     co_return (co_await Look(client, bound, SomeRange(random, column))).IgnoreError();
   }
   const bool speculates = kind < 0.45;
+  const bool only_reads = client->timing.gives_way && kind > 0.75;
   const RecordedBody body = [&](RecordedTransaction* transaction) {
     const Attempt attempt{client, transaction, column, speculates};
+    if (only_reads) return RunReader(attempt);
     return speculates ? RunStatement(attempt) : RunBlock(attempt);
   };
   (co_await RunRecorded(client, body, /*spares_locks=*/random->Chance(0.7))).IgnoreError();

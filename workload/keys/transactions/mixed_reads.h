@@ -44,6 +44,8 @@ class MixedReadWorkload final : public TransactionWorkload {
   txn::ReadQuery SomeQuery(const Attempt& attempt) const;
 
   runtime::Task<absl::Status> RunBlock(Attempt attempt);
+  // Only reads, with pauses. It seldom writes in the end.
+  runtime::Task<absl::Status> RunReader(Attempt attempt);
   // Imitates a single statement, which shows nothing before it has committed or confirmed.
   runtime::Task<absl::Status> RunStatement(Attempt attempt);
   runtime::Task<absl::Status> ReadSome(Attempt attempt);
