@@ -277,6 +277,17 @@ TEST_F(CoordinationTest, ATransactionThatBeginsOnAWokenNodeKnowsTheTime) {
             "right");
 }
 
+TEST_F(CoordinationTest, AStaleReadOnAWokenNodeIsNoOlderThanItAsks) {
+  ASSERT_EQ(Ask(1, "CREATE TABLE t AS SELECT 'too old' AS age"), "");
+  Pass(std::chrono::seconds(3));
+  ASSERT_EQ(Ask(kGatewayOnly, "SET isochron.read_staleness = '1s'"), "");
+  ASSERT_EQ(Ask(kGatewayOnly, "SELECT age FROM t"), "too old");
+  cluster().cluster().world(kGatewayOnly).Suspend();
+  ASSERT_EQ(Ask(1, "UPDATE t SET age = 'recent'"), "");
+  Pass(std::chrono::seconds(20));
+  EXPECT_THAT(AskOnWaking(kGatewayOnly, "SELECT age FROM t"), testing::AnyOf("recent", "57P03"));
+}
+
 TEST_F(CoordinationTest, ALockOutlastsAChangeOfLeader) {
   ASSERT_EQ(Ask(kGatewayOnly, "SELECT pg_try_advisory_lock(1)"), "t");
   CutOff(cluster().cluster().AwaitLeader(1));

@@ -147,6 +147,7 @@ TEST_F(Templates, ArePlannedAnewForAValueThatThePlannerHasRead) {
   for (const char* form : {"SELECT 'a'::varchar($0)", "SELECT id FROM t WHERE id = ANY ('{$0}')"}) {
     EXPECT_FALSE(SharesPlan(form)) << form;
   }
+  EXPECT_EQ(Run("SELECT id FROM t WHERE id = ANY ('{15}')"), "15");
 }
 
 TEST_F(Templates, PinLiteralsWithTooManyPairsToCompare) {
