@@ -98,6 +98,7 @@ Task<absl::Status> YieldingTransaction::ExtendOrGiveWay(Task<absl::Status> call)
 }
 
 Task<absl::Status> YieldingTransaction::HoldLocksThrough(Timestamp snapshot) {
+  if (only_reads_) snapshot = std::max(snapshot, state_.id.begun);
   return ExtendOrGiveWay(FastTransaction::HoldLocksThrough(snapshot));
 }
 
@@ -138,9 +139,11 @@ void YieldingTransaction::Fire() {
 void YieldingTransaction::KeptAlive(GroupId group,
                                     const absl::StatusOr<proto::KeepAliveReply>& reply) {
   FastTransaction::KeptAlive(group, reply);
+  if (!state_.is_open() || GatewayCore::Now() < yields_from_) return;
   // After a split, this leader does not know who waits for the keys that it has given away.
-  const bool in_the_way = reply.ok() ? reply->has_waiters() : IsWrongRange(reply.status());
-  if (!in_the_way || !state_.is_open() || GatewayCore::Now() < yields_from_) return;
+  if (IsWrongRange(reply.status()))
+    GiveWay(absl::AbortedError("it gave up its read locks when they moved while it was idle"));
+  if (!reply.ok() || !reply->has_waiters()) return;
   state_.Probe("txn.idle_reader_gave_way");
   was_idle_ = GiveWay(absl::AbortedError(
       absl::StrCat("it gave up its read locks for a writer, after it was idle for ",

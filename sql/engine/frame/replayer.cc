@@ -106,6 +106,32 @@ Task<void> RestartIfEnded(TransactionBlock* block) {
       absl::AbortedError("the transaction lost its locks when a statement was interrupted")));
 }
 
+// Whether the block has only read, and its node knows a newer catalog than it has.
+bool ReaderHasOldCatalog(SessionState* session) {
+  const SqlTransaction& attempt = *session->block.transaction();
+  return attempt.may_give_way() && attempt.queried() &&
+         session->database.catalogs().LastKnownVersion() > attempt.committed_catalog().version();
+}
+
+// TX-GIVE-WAY: a step that streams its results could not catch up afterwards.
+bool ShouldCatchUpBefore(const BlockStep& step, SessionState* session) {
+  return step.kind != StepKind::kLookup && step.kind != StepKind::kCommit &&
+         (session->block.may_catch_up() || ReaderHasOldCatalog(session));
+}
+
+Task<absl::Status> RenewCatalog(Frame* frame, ResultSink*) {
+  co_return (co_await frame->transaction()->Catalog()).status();
+}
+
+absl::Status WithHintOfOldCatalog(absl::Status error, SessionState* session) {
+  if (!ReaderHasOldCatalog(session) || !session->block.transaction()->given_way()) return error;
+  ErrorReport report = ReportOf(error);
+  constexpr std::array kUnknownNames = {"42703", "42704", "42883", "42P01"};
+  if (std::ranges::count(kUnknownNames, report.sqlstate) == 0) return error;
+  report.hint = "The schema has changed since this transaction's snapshot. Try a new transaction.";
+  return SqlError(std::move(report));
+}
+
 }  // namespace
 
 // The step that the client waits for.
@@ -183,6 +209,10 @@ bool Replayer::MayFollow(const BoundStatement* query) const {
 
 Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink) {
   TransactionBlock& block = session_.block;
+  if (ShouldCatchUpBefore(step, &session_)) {
+    BlockStep lookup{.work = &RenewCatalog, .kind = StepKind::kLookup};
+    CO_RETURN_IF_ERROR(co_await Run(caller, std::move(lookup), /*sink=*/nullptr));
+  }
   SqlTransaction* const attempt = block.transaction();
   const bool commits = step.kind == StepKind::kCommit;
   // No conflict aborts a snapshot once it has its timestamp.
@@ -207,7 +237,7 @@ Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink
   if (!status.ok() && replays && !absl::IsAborted(status) && !commits) {
     co_await runtime::Shielded(RestartIfEnded(&block));
   }
-  co_return status;
+  co_return status.ok() ? status : WithHintOfOldCatalog(std::move(status), &session_);
 }
 
 std::optional<uint64_t> Replayer::StepOfBlock::LeasedVersion() const {

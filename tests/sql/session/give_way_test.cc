@@ -157,6 +157,27 @@ TEST_F(GiveWayTest, AWriteIsNeverPlannedWithTheOldDefinition) {
   EXPECT_EQ(Ada("COPY x FROM STDIN", "1\n"), "COPY 1");
 }
 
+TEST_F(GiveWayTest, ABlockCatchesUpBeforeItStreamsRows) {
+  Ada("BEGIN; SELECT sum(n) FROM t");
+  Bob("ALTER TABLE t ADD m int; UPDATE u SET n = 2");
+  EXPECT_THAT(Ada("COPY u (n) TO STDOUT"), StartsWith("2"));
+  EXPECT_EQ(Ada("UPDATE t SET n = 0; COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, ABlockThatBeginsWithAnExportOutlivesASchemaChange) {
+  Ada("BEGIN; SELECT pg_export_snapshot(); SELECT * FROM u");
+  Bob("ALTER TABLE u ADD m int");
+  EXPECT_EQ(Ada("SELECT * FROM u"), "1|0");
+  EXPECT_THAT(Ada("SAVEPOINT p; SELECT m FROM u"), StartsWith("42703"));
+  EXPECT_THAT(ReportOf(cluster_.client("ada")->status()).hint, HasSubstr("new transaction"));
+  EXPECT_EQ(Ada("ROLLBACK TO p; COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, PreparingAWriteIsNoWrite) {
+  IdleThrough("SELECT * FROM t; PREPARE before AS DELETE FROM u");
+  EXPECT_EQ(Ada("PREPARE after AS DELETE FROM t; COMMIT"), "COMMIT");
+}
+
 TEST_F(GiveWayTest, ASequenceIsThatOfThePresent) {
   Bob("CREATE SEQUENCE s");
   IdleThrough("SELECT count(*) FROM t WHERE n > 0");
