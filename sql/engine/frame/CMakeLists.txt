@@ -3,6 +3,7 @@ add_floor(
   SOURCES
     bound_statement.cc
     builtin_calls.cc
+    catch_up.cc
     diagnosis.cc
     loop_access.cc
     loop_links.cc

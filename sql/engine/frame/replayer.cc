@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -15,11 +14,9 @@
 #include "runtime/tasks/deadline.h"
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
-#include "runtime/world/network.h"
 #include "sql/engine/frame/frame.h"
-#include "sql/engine/frame/results/held_results.h"
-#include "sql/engine/frame/running_step.h"
 #include "sql/engine/frame/session_sequences.h"
+#include "sql/engine/frame/step_of_block.h"
 #include "sql/engine/frame/transaction/kept_values.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/frame/transaction/void_steps.h"
@@ -33,20 +30,6 @@ using runtime::Task;
 using StepKind = BlockStep::Kind;
 
 namespace {
-
-// A block that has given way tries so often to catch up in one step, and waits so long for a lock.
-constexpr int kCatchUpsMax = 5;
-constexpr runtime::Duration kCatchUpWaitMax = std::chrono::seconds(1);
-
-// Whether the error comes from a timeout, a fault or a conflict, and so tells nothing about the
-// data. The step's writes are undone before the block goes on, so a replay can leave it out.
-bool IsAccident(const absl::Status& error, runtime::Experiments* experiments) {
-  // RAISE gives this code with any SQLSTATE.
-  if (absl::IsInvalidArgument(error) && !experiments->Without("TX-REPLAY/errors")) return false;
-  constexpr std::array kPrefixes = {"08", "40", "53", "55P03", "57", "58", "72", "XX"};
-  const std::string state = ReportOf(error).sqlstate;
-  return std::ranges::any_of(kPrefixes, [&](const char* each) { return state.starts_with(each); });
-}
 
 Digest OutcomeOf(const absl::Status& status, TracedResults* results, const Digest& effects) {
   Digest outcome;
@@ -77,12 +60,6 @@ std::string DescribeChange(const BlockStep& step, const absl::Status& status) {
   return absl::StrCat(name, " now fails: ", ReportOf(status).message);
 }
 
-// Whether a replay would run any statement again.
-bool HasSteps(BlockLog* log) {
-  return std::ranges::any_of(log->steps(),
-                             [](const LoggedStep& step) { return !step.action.apply; });
-}
-
 // Returns currval() of each sequence from which the step has drawn. That of lastval() comes last.
 LoggedStep::CurrentValues CurrentValuesAfter(const LoggedStep& step,
                                              const SessionSequences& sequences) {
@@ -106,96 +83,21 @@ Task<void> RestartIfEnded(TransactionBlock* block) {
       absl::AbortedError("the transaction lost its locks when a statement was interrupted")));
 }
 
-// Whether the block has only read, and its node knows a newer catalog than it has.
-bool ReaderHasOldCatalog(SessionState* session) {
-  const SqlTransaction& attempt = *session->block.transaction();
-  return attempt.may_give_way() && attempt.queried() &&
-         session->database.catalogs().LastKnownVersion() > attempt.committed_catalog().version();
-}
-
-// TX-GIVE-WAY: a step that streams its results could not catch up afterwards.
-bool ShouldCatchUpBefore(const BlockStep& step, SessionState* session) {
-  return step.kind != StepKind::kLookup && step.kind != StepKind::kCommit &&
-         (session->block.may_catch_up() || ReaderHasOldCatalog(session));
-}
-
-Task<absl::Status> RenewCatalog(Frame* frame, ResultSink*) {
-  co_return (co_await frame->transaction()->Catalog()).status();
-}
-
-absl::Status WithHintOfOldCatalog(absl::Status error, SessionState* session) {
-  if (!ReaderHasOldCatalog(session) || !session->block.transaction()->given_way()) return error;
-  ErrorReport report = ReportOf(error);
-  constexpr std::array kUnknownNames = {"42703", "42704", "42883", "42P01"};
-  if (std::ranges::count(kUnknownNames, report.sqlstate) == 0) return error;
-  report.hint = "The schema has changed since this transaction's snapshot. Try a new transaction.";
-  return SqlError(std::move(report));
-}
-
 }  // namespace
 
-// The step that the client waits for.
-class Replayer::StepOfBlock final : public RunningStep {
- public:
-  // The pointers must outlive this object.
-  StepOfBlock(Frame* caller, LoggedStep* step, ResultSink* sink, size_t traced_bytes)
-      : RunningStep(caller, &step->inputs, sink, traced_bytes), step_(*step) {
-    step_.settings = old_settings();
-    if (!HasSteps(&block_.log())) session().sequences.BeginAttempt();
-    if (step_.step.kind == StepKind::kPortal) unused_work_ = step_.step.work;
-  }
+bool Replayer::StepOfBlock::IsAccident(const absl::Status& error,
+                                       runtime::Experiments* experiments) {
+  // RAISE gives this code with any SQLSTATE.
+  if (absl::IsInvalidArgument(error) && !experiments->Without("TX-REPLAY/errors")) return false;
+  constexpr std::array kPrefixes = {"08", "40", "53", "55P03", "57", "58", "72", "XX"};
+  const std::string state = ReportOf(error).sqlstate;
+  return std::ranges::any_of(kPrefixes, [&](const char* each) { return state.starts_with(each); });
+}
 
-  Task<absl::Status> Try() override {
-    return block_.loss().ok() ? RunOnce(&step_, &held_, &traced(), &summary_) : ReplayAndTry();
-  }
-  // Takes the outcome of a step that has run in a snapshot, and returns the one for the client.
-  Task<absl::Status> CatchUp(absl::Status outcome);
-  Task<absl::Status> Release() { return held_.Release(); }
-  // Adds the step, which has ended with `status`, to the block's log.
-  void Log(const absl::Status& status);
-
- private:
-  std::optional<std::string> Obstacle() const override {
-    return block_.log().obstacle() ? block_.log().obstacle() : RunningStep::Obstacle();
-  }
-  void Undo(const absl::Status& cause) override;
-  absl::Status GiveUp(const absl::Status& cause, absl::string_view why) override {
-    counters().impossible.Add();
-    return RunningStep::GiveUp(cause, why);
-  }
-  Isolation isolation() const override { return transaction().isolation(); }
-  Remedy RemedyForConflict() override { return RemedyForBlock(&block_.log(), step_); }
-
-  // Runs this step or a logged one. `summary` receives all that it did besides results and writes.
-  Task<absl::Status> RunOnce(LoggedStep* step, ResultSink* sink, const TracedResults* results,
-                             StepInputs::Summary* summary);
-  Task<absl::Status> ReplayAndTry();
-  Task<absl::Status> TryAfterReplay();
-  // Whether the step can run once more, with any result.
-  bool MayRunAnew(const absl::Status& outcome) const;
-  // Replays the block in a new attempt. If that fails, it returns false and has changed nothing.
-  Task<bool> ReplayBesideSnapshot();
-  Task<absl::Status> RepeatStepsWithoutLongWaits();
-  // These two fail with ABORTED, which is final if an outcome differs.
-  Task<absl::Status> RepeatSteps();
-  Task<absl::Status> Repeat(LoggedStep* step, KeptValues* values, VoidSteps* void_steps);
-  // Does only what a rollback has left of the step.
-  Task<absl::Status> LeaveOut(const LoggedStep* step);
-  void Restore(const LoggedStep& step) const;
-
-  SqlTransaction& transaction() const { return *block_.transaction(); }
-  // Returns the version of the newest catalog, if the block has only read and a lease says which.
-  std::optional<uint64_t> LeasedVersion() const;
-  runtime::Experiments& experiments() const { return gateway().experiments(); }
-  const ReplayCounters& counters() const { return session().database.shared().replay_counters(); }
-
-  TransactionBlock& block_ = session().block;
-  LoggedStep& step_;
-  const bool had_begun_ = block_.begun();
-  HeldResults held_{&traced(), kHeldBytesMax};
-  StepInputs::Summary summary_;
-  BlockStep::Work unused_work_;  // A copy, because the work of a portal remembers its first run.
-};
+bool Replayer::StepOfBlock::HasSteps(BlockLog* log) {
+  return std::ranges::any_of(log->steps(),
+                             [](const LoggedStep& step) { return !step.action.apply; });
+}
 
 void Replayer::NotePlan(const PlannedStatement& plan) {
   if (plan.writes && !plan.changes_rows) session_.inputs.NoteExplicitLock();
@@ -209,10 +111,7 @@ bool Replayer::MayFollow(const BoundStatement* query) const {
 
 Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink) {
   TransactionBlock& block = session_.block;
-  if (ShouldCatchUpBefore(step, &session_)) {
-    BlockStep lookup{.work = &RenewCatalog, .kind = StepKind::kLookup};
-    CO_RETURN_IF_ERROR(co_await Run(caller, std::move(lookup), /*sink=*/nullptr));
-  }
+  CO_RETURN_IF_ERROR(co_await StepOfBlock::CatchUpBefore(step.kind, caller));
   SqlTransaction* const attempt = block.transaction();
   const bool commits = step.kind == StepKind::kCommit;
   // No conflict aborts a snapshot once it has its timestamp.
@@ -237,13 +136,7 @@ Task<absl::Status> Replayer::Run(Frame* caller, BlockStep step, ResultSink* sink
   if (!status.ok() && replays && !absl::IsAborted(status) && !commits) {
     co_await runtime::Shielded(RestartIfEnded(&block));
   }
-  co_return status.ok() ? status : WithHintOfOldCatalog(std::move(status), &session_);
-}
-
-std::optional<uint64_t> Replayer::StepOfBlock::LeasedVersion() const {
-  if (transaction().begun() && !transaction().may_give_way()) return std::nullopt;
-  const std::optional<CatalogLease> newest = session().database.catalogs().NewestAtOnce();
-  return newest ? std::optional(newest->catalog->version()) : std::nullopt;
+  co_return status.ok() ? status : current.WithHintOfOldCatalog(std::move(status));
 }
 
 Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* sink,
@@ -310,58 +203,6 @@ Task<absl::Status> Replayer::StepOfBlock::TryAfterReplay() {
   counters().same.Add();
   ++session().record.replays;
   co_return CheckCaughtUp(co_await RunOnce(&step_, &held_, &traced(), &summary_));
-}
-
-// TX-GIVE-WAY: the block may yet write, and rows that it has seen in a snapshot would then fail it.
-// So it goes on in the present if its earlier results are the same there.
-Task<absl::Status> Replayer::StepOfBlock::CatchUp(absl::Status outcome) {
-  for (int tries = 0; tries < kCatchUpsMax && block_.may_catch_up() && MayRunAnew(outcome);
-       ++tries) {
-    if (!co_await ReplayBesideSnapshot()) break;
-    held_.Forget();
-    UndoOwnEffects();
-    if (unused_work_) step_.step.work = unused_work_;
-    outcome = co_await RepeatAfter(co_await TryAfterReplay());
-  }
-  co_return outcome;
-}
-
-bool Replayer::StepOfBlock::MayRunAnew(const absl::Status& outcome) const {
-  return step_.step.kind != StepKind::kCommit && !held_.seen() && !traced().seen() && !Obstacle() &&
-         step_.inputs.calls.empty() && (outcome.ok() || !IsAccident(outcome, &experiments()));
-}
-
-Task<bool> Replayer::StepOfBlock::ReplayBesideSnapshot() {
-  SessionState& state = session();
-  const Settings::Mark settings = state.settings.Save();
-  const SessionSequences sequences = state.sequences;
-  set_cause(absl::AbortedError(transaction().given_way()->cause.message()));
-  state.sequences.UndoAttempt();
-  block_.SetAside(step_.step);
-  const bool same = (co_await RepeatStepsWithoutLongWaits()).ok();
-  experiments().Probe(same ? "sql.reader_caught_up" : "sql.reader_stayed_in_snapshot");
-  Restore(step_);
-  if (same) {
-    block_.DropAside();
-    co_return true;
-  }
-  block_.ReturnToAside();
-  state.sequences = sequences;
-  state.settings.RollBackTo(settings);
-  state.ApplySettings();
-  co_return false;
-}
-
-Task<absl::Status> Replayer::StepOfBlock::RepeatStepsWithoutLongWaits() {
-  if (!HasSteps(&block_.log())) co_return co_await RepeatSteps();
-  // The attempt must not begin before its first catalog.
-  CO_RETURN_IF_ERROR((co_await transaction().Catalog()).status());
-  txn::Transaction& attempt = transaction().underlying();
-  attempt.LimitLockWaits(kCatchUpWaitMax + 8 * session().database.world().network().round_trip(),
-                         cause());
-  CO_RETURN_IF_ERROR(co_await RepeatSteps());
-  attempt.LimitLockWaits(runtime::Duration::max(), absl::OkStatus());
-  co_return attempt.given_way() ? cause() : absl::OkStatus();
 }
 
 Task<absl::Status> Replayer::StepOfBlock::RepeatSteps() {

@@ -306,6 +306,10 @@ Task<absl::Status> RunCopyTo(Frame* frame, ResultSink* sink) {
   const auto send = [](Frame* inner, ResultSink* results) {
     return WorkOnCursorRow(inner, &SendCopyData, results);
   };
+  // TX-GIVE-WAY: a reader learns of a schema change first. It cannot catch up once it sends rows.
+  const SqlTransaction* const block = frame->session().block.transaction();
+  if (block != nullptr && block->queried() && block->may_give_way())
+    CO_RETURN_IF_ERROR(co_await LoadCatalog(frame));
   BlockStep step{.work = send, .statement = &frame->statement()};
   co_return co_await Transact(frame, std::move(step), writes, sink);
 }
