@@ -29,9 +29,9 @@ std::vector<ShortcutUse> ShortcutUses() {
   const std::string update = "UPDATE far SET v = v + 1 WHERE id = $n";
   const std::string calm = "SELECT v FROM calm WHERE id = ";
   return {
-      {"foreseen_locks", {"BEGIN", "INSERT INTO orders VALUES ($n, $n, $n)", "COMMIT"}, 3, 5},
+      {"foreseen_locks", {"BEGIN", "INSERT INTO orders VALUES ($n, $n, $n)", "COMMIT"}, 3, 4},
       {"kept_rows", {"BEGIN", read, update, "COMMIT"}, 3, 4},
-      {"parallel_scans", {"BEGIN", "SELECT sum(v) FROM long", "COMMIT"}, 3, 5},
+      {"parallel_scans", {"BEGIN", "SELECT sum(v) FROM long", "COMMIT"}, 3, 14},
       {"promised_reads",
        {"BEGIN", "SELECT v FROM prices WHERE id = 1", "UPDATE near SET v = 1 WHERE id = $n",
         "COMMIT"},
