@@ -224,6 +224,7 @@ ReadTask LoopRows::ReadPages(RowRead&& read) {
 ReadTask LoopRows::Read(RowRead read) {
   const runtime::OnLoop on_loop;
   if (absl::Status routed = CheckRoute(read); !routed.ok()) return RefusedRead(std::move(routed));
+  rows_->lock_marks().PromiseIfDrawn();
   CountKeys(read.keys);
   if (read.kind == RowRead::Kind::kKeys) return ReadKeys(std::move(read));
   if (read.kind == RowRead::Kind::kScans) return ReadPages(std::move(read));

@@ -298,5 +298,24 @@ TEST_F(ReplayLocksTest, ALockThatHasExpiredIsRegainedOnlyIfNoOtherHolderHasCommi
   }
 }
 
+TEST_F(ReplayLocksTest, AStatementThatLosesItsLockDrawsAnew) {
+  Bob("CREATE TABLE drawn (who text PRIMARY KEY, at timestamptz)");
+  const std::string draw = "INSERT INTO drawn VALUES (current_user, clock_timestamp());";
+  const std::string sleep = "PERFORM pg_sleep(3);";
+  // The lock is missed by the commit, by a read after a write, and by a read before any write.
+  for (const std::string& work : {draw + sleep, draw + sleep + "PERFORM FROM t;",
+                                  "at := clock_timestamp();" + sleep +
+                                      "INSERT INTO drawn SELECT 'ada', at FROM t LIMIT 1;"}) {
+    Bob("DELETE FROM drawn");
+    Ada("SET isochron.forward = off");
+    EXPECT_TRUE(Waits("ada", absl::StrCat("DO $$ DECLARE at timestamptz; BEGIN PERFORM FROM (",
+                                          kLockRow, ") gate;", work, " END $$")));
+    cluster_.cluster().RunFor(std::chrono::seconds(1));
+    ExpireLocks(absl::StrCat("BEGIN; ", kLockRow, "; ", draw, " COMMIT"));
+    EXPECT_EQ(Await("ada"), "DO");
+    EXPECT_EQ(Bob("SELECT who FROM drawn ORDER BY at"), "cy ada") << work;
+  }
+}
+
 }  // namespace
 }  // namespace sql

@@ -225,6 +225,11 @@ bool LockMarks::HasDrawn() const {
   return inputs != nullptr && draws_before_.has_value() && *draws_before_ != inputs->draws();
 }
 
+void LockMarks::PromiseIfDrawn() const {
+  txn::Transaction* const transaction = core_.transaction.get();
+  if (transaction != nullptr && HasDrawn()) transaction->PromiseLocks();
+}
+
 bool LockMarks::HasCommitWork(CommitStage stage) const {
   if (stage != CommitStage::kRows || all_.modes.empty()) return false;
   const bool writes = !core_.transaction.get()->writes().empty();

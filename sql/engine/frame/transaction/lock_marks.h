@@ -65,6 +65,10 @@ class LockMarks : public TransactionPart {
   // The definitions under which the locks were taken, without the transaction's own changes.
   std::shared_ptr<const Catalog> catalog() const { return core_.catalog.committed(); }
 
+  // Promises the locks if a value was drawn under them (TX-DRAW). If one were lost and taken again,
+  // a later value could commit first. Call this before each read, write and commit.
+  void PromiseIfDrawn() const;
+
   // Makes the commit leave marks in any case. Otherwise it does so only if the transaction writes,
   // and has drawn a value under a lock or has run several statements.
   void Require() { required_ = true; }

@@ -171,6 +171,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::Commit(const Form
                        .rows = this,
                        .catalog = core_.catalog.current(),
                        .format = format};
+  lock_marks_.PromiseIfDrawn();
   absl::Status prepared = co_await PrepareToCommit(&core_, &commit);
   if (!prepared.ok()) co_return co_await Reconsider(std::move(prepared));
   CO_ASSIGN_OR_RETURN(const Timestamp committed, co_await CommitPrepared(&core_, &commit));
@@ -196,6 +197,7 @@ ReadTask SqlTransaction::Read(RowRead read) {
 }
 
 absl::Status SqlTransaction::Write(RowWrite&& write) {
+  lock_marks_.PromiseIfDrawn();
   if (write.deletes) has_deletions_ = true;
   return reader_->Write(std::move(write));
 }
