@@ -1,6 +1,5 @@
 // Tests TX-TRUE-READS on complete nodes: a transaction that has lost a lock in one shard gets no
 // false row or error from another.
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
@@ -61,11 +60,19 @@ TEST_P(TrueReadsTest, OneSelectSeesNoHalfTransfer) {
   EXPECT_EQ(Bob("BEGIN"), "ok");
   stage_.Send(bob_, "", "SELECT sum(balance) FROM accounts");
   AdaFinishesHerTransfer();
-  EXPECT_THAT(stage_.Await(bob_), testing::AnyOf("200", "error 40001"));
+  EXPECT_EQ(stage_.Await(bob_), "200");
 }
 
 TEST_P(TrueReadsTest, TwoSelectsSeeNoHalfTransfer) {
   EXPECT_EQ(Bob("BEGIN; SELECT balance FROM accounts WHERE id = 1"), "100");
+  AdaFinishesHerTransfer();
+  EXPECT_EQ(Bob("SELECT balance FROM accounts WHERE id = 2"), "100");
+  EXPECT_EQ(Bob("COMMIT"), "ok");
+}
+
+TEST_P(TrueReadsTest, TwoSelectsOfAWriterSeeNoHalfTransfer) {
+  EXPECT_EQ(Bob("BEGIN; INSERT INTO invoices VALUES (1)"), "ok");
+  EXPECT_EQ(Bob("SELECT balance FROM accounts WHERE id = 1"), "100");
   AdaFinishesHerTransfer();
   EXPECT_EQ(Bob("SELECT balance FROM accounts WHERE id = 2"), "error 40001");
 }

@@ -30,6 +30,7 @@ const QUESTIONS = {
   'far-replicas': 'What does a commit cost when the replicas are far away?',
   'quick-failover': 'Must a failover wait for the whole lease?',
   'parent-row': 'What does a foreign key lock?',
+  'next-lock': 'Does each check of an INSERT cost a round trip?',
   'false-total': 'What does a transaction see after it has lost a lock?',
   'only-reads': 'Does a block that only reads need a commit?',
   'locked-sum': 'How is a locked range added up?',
