@@ -302,10 +302,12 @@ TEST_F(ReplayLocksTest, AStatementThatLosesItsLockDrawsAnew) {
   Bob("CREATE TABLE drawn (who text PRIMARY KEY, at timestamptz)");
   const std::string draw = "INSERT INTO drawn VALUES (current_user, clock_timestamp());";
   const std::string sleep = "PERFORM pg_sleep(3);";
-  // The lock is missed by the commit, by a read after a write, and by a read before any write.
-  for (const std::string& work : {draw + sleep, draw + sleep + "PERFORM FROM t;",
-                                  "at := clock_timestamp();" + sleep +
-                                      "INSERT INTO drawn SELECT 'ada', at FROM t LIMIT 1;"}) {
+  const std::string keep = "at := clock_timestamp();" + sleep;
+  const std::string store = "INSERT INTO drawn VALUES ('ada', at);";
+  // The loss is noticed by the commit, by a read after a write, or before any write.
+  for (const std::string& work : {draw + sleep, absl::StrCat(draw, sleep, "PERFORM FROM t;"),
+                                  absl::StrCat(keep, "PERFORM FROM t;", store),
+                                  absl::StrCat(keep, "LOCK t IN SHARE MODE;", store)}) {
     Bob("DELETE FROM drawn");
     Ada("SET isochron.forward = off");
     EXPECT_TRUE(Waits("ada", absl::StrCat("DO $$ DECLARE at timestamptz; BEGIN PERFORM FROM (",

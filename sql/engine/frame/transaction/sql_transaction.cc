@@ -148,6 +148,7 @@ TransactionIds& SqlTransaction::ids() {
 
 Task<absl::StatusOr<Datum>> SqlTransaction::CallOnLargeObject(LargeObjectCalls::Method method,
                                                               LargeObjectCalls::Call call) {
+  lock_marks_.PromiseIfDrawn();
   std::unique_ptr<SqlTransaction> present;
   if (read_time().needs_privilege()) {
     present =
@@ -192,6 +193,7 @@ Task<absl::StatusOr<std::optional<Timestamp>>> SqlTransaction::CommitChannelComm
 // --- The RowAccess interface ---
 
 ReadTask SqlTransaction::Read(RowRead read) {
+  lock_marks_.PromiseIfDrawn();
   read.columns = read.shown = txn::kAllColumns;
   return reader_->Read(std::move(read));
 }
