@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/container/inlined_vector.h"
 #include "absl/strings/str_cat.h"
 #include "runtime/base/format.h"
 #include "runtime/base/status_macros.h"
@@ -39,6 +40,14 @@ Task<absl::Status> ScanPageOf(ReadOnly* snapshot, ScanQuery query, RowProgramPtr
   co_return absl::OkStatus();
 }
 
+// Returns a copy of the query, and leaves it without keys.
+ReadQuery CopyAndTakeKeys(ReadQuery* query) {
+  std::vector<Key> keys = std::exchange(query->keys, {});
+  ReadQuery copy = *query;
+  copy.keys = std::move(keys);
+  return copy;
+}
+
 }  // namespace
 
 // --- Reads ---
@@ -53,9 +62,12 @@ Task<absl::StatusOr<ReadResult>> YieldingTransaction::ReadOrGiveWay(ReadQuery qu
     // TX-EXTERNAL: the snapshot must have each commit that was acknowledged before the beginning.
     state_.reads.Saw(state_.id.begun);
     has_update_locks_ = has_update_locks_ || query.lock == LockMode::kUpdate;
-    absl::StatusOr<ReadResult> result = co_await FastTransaction::Read(query);
+    // The snapshot may need the keys again. This copy allocates nothing for a few short ones.
+    const absl::InlinedVector<Key, 2> keys(query.keys.begin(), query.keys.end());
+    absl::StatusOr<ReadResult> result = co_await FastTransaction::Read(CopyAndTakeKeys(&query));
     if (result.ok() && state_.is_open()) AdvanceSnapshot();
     if (!has_given_way() || (!result.ok() && !absl::IsAborted(result.status()))) co_return result;
+    query.keys.assign(keys.begin(), keys.end());
   }
   co_return co_await ReadSnapshot(std::move(query));
 }
