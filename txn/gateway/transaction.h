@@ -147,7 +147,7 @@ enum class Effect : uint8_t {
   kOtherRead,     // An inner statement or a snapshot may show the transaction's own writes.
 };
 
-// What is left of a transaction that has given way.
+// Describes a reader that has given way: its snapshot, and why it lost its locks (TX-GIVE-WAY).
 struct GivenWay {
   runtime::Timestamp snapshot;
   absl::Status cause;  // What has ended its locks.

@@ -59,7 +59,7 @@ Task<absl::StatusOr<ReadResult>> YieldingTransaction::Read(ReadQuery query) {
 
 Task<absl::StatusOr<ReadResult>> YieldingTransaction::ReadOrGiveWay(ReadQuery query) {
   if (!has_given_way()) {
-    // TX-EXTERNAL: the snapshot must have each commit that was acknowledged before the beginning.
+    // TX-EXTERNAL: the snapshot must include all commits acknowledged before this reader began.
     state_.reads.Saw(state_.id.begun);
     has_update_locks_ = has_update_locks_ || query.lock == LockMode::kUpdate;
     // The snapshot may need the keys again. This copy allocates nothing for a few short ones.
