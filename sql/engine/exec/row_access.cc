@@ -75,6 +75,7 @@ Task<absl::StatusOr<txn::ScanPage>> ScanAtOnce(txn::Transaction* transaction, tx
                                                txn::LockMode mode) {
   CO_ASSIGN_OR_RETURN(txn::ScanPage page, co_await transaction->Scan(query, txn::kNoLock));
   std::vector<txn::Key> keys;
+  keys.reserve(page.rows.size());
   for (txn::ScannedRow& row : page.rows) keys.push_back(std::move(row.key));
   CO_RETURN_IF_ERROR(co_await LockAtOnce(transaction, std::move(keys), mode));
   co_return co_await transaction->Scan(std::move(query), mode);

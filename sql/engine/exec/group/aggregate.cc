@@ -161,7 +161,7 @@ class HashAggregateCursor final : public Cursor {
     co_return Guarded([&] { return run_.groups->EndInput(); });
   }
 
-  absl::Status Refill() {
+  absl::Status Refill() const {
     if (run_.groups->size() > 0 || !run_.groups->has_further_pass()) return absl::OkStatus();
     return Guarded([&] { return run_.groups->RunFurtherPass(); });
   }
