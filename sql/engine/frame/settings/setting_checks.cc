@@ -71,7 +71,9 @@ Checked Quantity(const SettingDefinition& setting, const Values& values,
   constexpr double kQuantityMax = 3e12;  // As milliseconds, about a hundred years.
   ASSIGN_OR_RETURN(const std::string value, One(setting, values));
   const std::optional<double> number = ParseQuantity(value, scales);
-  if (number.has_value() && *number >= 0 && *number <= kQuantityMax) {
+  if (number.has_value() && !std::isnan(*number)) {
+    if (*number < 0) return Invalid(setting, value, "The value must not be negative.");
+    if (*number > kQuantityMax) return Invalid(setting, value, "The value is too large.");
     if (*number == 0) return "0";
     // A short timeout must not be rounded to 0, which turns it off.
     const double whole = std::max(1.0, std::rint(*number));
