@@ -154,6 +154,14 @@ struct GivenWay {
   bool was_idle = false;
 };
 
+// What a reader relies on without a lock, such as the definitions of its tables (TX-GIVE-WAY).
+class Premise {
+ public:
+  virtual ~Premise() = default;
+  // Returns ABORTED if it no longer holds at `t`.
+  virtual runtime::Task<absl::Status> CheckAt(runtime::Timestamp t) = 0;
+};
+
 class Transaction {
  public:
   Transaction(const Transaction&) = delete;
@@ -269,6 +277,9 @@ class Transaction {
   // Nullopt while it has its locks. Afterwards all reads see the snapshot, whatever timestamp
   // HoldLocksThrough() is given, and Commit() returns the snapshot's timestamp.
   virtual std::optional<GivenWay> given_way() const { return std::nullopt; }
+  // A reader gives way rather than move its snapshot to a time at which the premise fails.
+  // The premise must outlive the reads that follow.
+  virtual void RelyOn(Premise* /*premise*/) {}
   // Gives up the locks now, if it has only read. Returns whether it has given way.
   virtual bool GiveWay(const absl::Status& /*cause*/) { return false; }
   // The caller is idle from now on. After this long, the transaction gives way if a request waits

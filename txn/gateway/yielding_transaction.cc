@@ -58,27 +58,37 @@ Task<absl::StatusOr<ReadResult>> YieldingTransaction::Read(ReadQuery query) {
 }
 
 Task<absl::StatusOr<ReadResult>> YieldingTransaction::ReadOrGiveWay(ReadQuery query) {
-  if (!has_given_way()) {
+  if (!may_give_way() && state_.is_open()) {
     // TX-EXTERNAL: the snapshot must include all commits acknowledged before this reader began.
     state_.reads.Saw(state_.id.begun);
+    CO_RETURN_IF_ERROR(co_await AdvanceSnapshot());
+  }
+  if (!has_given_way()) {
     has_update_locks_ = has_update_locks_ || query.lock == LockMode::kUpdate;
     // The snapshot may need the keys again. This copy allocates nothing for a few short ones.
     const absl::InlinedVector<Key, 2> keys(query.keys.begin(), query.keys.end());
     absl::StatusOr<ReadResult> result = co_await FastTransaction::Read(CopyAndTakeKeys(&query));
-    if (result.ok() && state_.is_open()) AdvanceSnapshot();
+    if (result.ok() && state_.is_open()) CO_RETURN_IF_ERROR(co_await AdvanceSnapshot());
     if (!has_given_way() || (!result.ok() && !absl::IsAborted(result.status()))) co_return result;
     query.keys.assign(keys.begin(), keys.end());
   }
   co_return co_await ReadSnapshot(std::move(query));
 }
 
-void YieldingTransaction::AdvanceSnapshot() {
+Task<absl::Status> YieldingTransaction::AdvanceSnapshot() {
   const Timestamp t = std::min(state_.reads.newest(), state_.reads.HoldsThrough());
   // A read that was cancelled may have left locks that are not confirmed that far.
-  if (t < state_.id.begun) return;
+  if (t < state_.id.begun || t <= state_.reads.snapshot()) co_return absl::OkStatus();
+  if (premise_ != nullptr) {
+    const absl::Status holds = co_await premise_->CheckAt(t);
+    if (!holds.ok() && !absl::IsAborted(holds)) co_return holds;
+    if (!holds.ok()) Abort(holds);
+    if (!state_.is_open()) co_return has_given_way() ? absl::OkStatus() : state_.end();
+  }
   state_.reads.FixSnapshot(t);
   if (!history_.is_linked()) state_.core.snapshots().Add(&history_);
   history_.timestamp = *state_.reads.snapshot();
+  co_return absl::OkStatus();
 }
 
 Task<absl::StatusOr<ReadResult>> YieldingTransaction::ReadSnapshot(ReadQuery query) {
@@ -105,7 +115,7 @@ Timestamp YieldingTransaction::newest_read() const {
 Task<absl::Status> YieldingTransaction::ExtendOrGiveWay(Task<absl::Status> call) {
   if (has_given_way()) co_return absl::OkStatus();
   const absl::Status extended = co_await std::move(call);
-  if (extended.ok() && only_reads_ && state_.is_open()) AdvanceSnapshot();
+  if (extended.ok() && only_reads_ && state_.is_open()) co_return co_await AdvanceSnapshot();
   co_return has_given_way() && absl::IsAborted(extended) ? absl::OkStatus() : extended;
 }
 

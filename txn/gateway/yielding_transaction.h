@@ -2,7 +2,8 @@
 // written (TX-GIVE-WAY).
 //
 // Snapshot:    after each read, the read set notes a timestamp at which all reads so far are true.
-//              No loss of a lock can change that, so the reads need no other ground.
+//              No loss of a lock can change that, so the reads need no other ground. The
+//              caller's Premise holds there too.
 // Giving way:  when the locking attempt behind this class ends, for whatever reason, further reads
 //              see that snapshot, and Commit() returns its timestamp.
 // Writes:      a write, a stronger lock or KeepLocks() drops the snapshot. If the transaction has
@@ -28,6 +29,7 @@ class YieldingTransaction final : public FastTransaction, private runtime::Timer
 
   bool may_give_way() const override { return state_.reads.snapshot().has_value(); }
   std::optional<GivenWay> given_way() const override;
+  void RelyOn(Premise* premise) override { premise_ = premise; }
   bool GiveWay(const absl::Status& cause) override;
   void YieldAfter(std::optional<runtime::Duration> idle) override;
   absl::Status KeepLocks() override;
@@ -53,14 +55,16 @@ class YieldingTransaction final : public FastTransaction, private runtime::Timer
   void Fire() override;
 
   bool has_given_way() const { return state_.ended() && may_give_way(); }
-  // Moves the snapshot up to the newest version that was read.
-  void AdvanceSnapshot();
+  // Moves the snapshot up to the newest version that was read, or ends the locking attempt if the
+  // premise fails there.
+  runtime::Task<absl::Status> AdvanceSnapshot();
   runtime::Task<absl::StatusOr<ReadResult>> ReadOrGiveWay(ReadQuery query);
   runtime::Task<absl::StatusOr<ReadResult>> ReadSnapshot(ReadQuery query);
   // Runs a call that extends the read set. It succeeds if the transaction gives way instead.
   runtime::Task<absl::Status> ExtendOrGiveWay(runtime::Task<absl::Status> call);
   runtime::Task<absl::StatusOr<runtime::Timestamp>> CommitAtSnapshot();
 
+  Premise* premise_ = nullptr;
   bool only_reads_ = true;
   bool has_update_locks_ = false;
   bool was_idle_ = false;                             // It has given way while it was idle.

@@ -26,10 +26,11 @@
 #include "sql/engine/catalog/leases/versioned_catalog.h"
 #include "sql/engine/catalog/records/catalog_rows.h"
 #include "sql/engine/exec/transaction_part.h"
+#include "txn/gateway/transaction.h"
 
 namespace sql {
 
-class TransactionCatalog : public TransactionPart {
+class TransactionCatalog : public TransactionPart, public txn::Premise {
  public:
   explicit TransactionCatalog(VersionedCatalog* catalogs) : catalogs_(*catalogs) {}
   ~TransactionCatalog() override;
@@ -44,6 +45,8 @@ class TransactionCatalog : public TransactionPart {
   // used object has changed, and from then on has the version of its snapshot (TX-GIVE-WAY).
   runtime::Task<absl::Status> RefreshForReader(txn::Transaction* reader,
                                                std::shared_ptr<const Catalog> newest);
+  // Returns ABORTED if a used object has changed by `t`. Under the lease it sends no message.
+  runtime::Task<absl::Status> CheckAt(runtime::Timestamp t) final;
   // Unless the committed catalog holds the roles and comments, reads them anew and adds them. Call
   // it before they are read or edited.
   runtime::Task<absl::Status> LoadLegacyRows();

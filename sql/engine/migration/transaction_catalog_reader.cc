@@ -1,6 +1,7 @@
 // The catalog of a transaction that may give way (TX-GIVE-WAY). The definitions that it uses must
 // be in force at its snapshot, so the two move on together or not at all.
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -20,14 +21,31 @@ Task<absl::Status> TransactionCatalog::RefreshForReader(txn::Transaction* reader
     newest = std::move(lease.catalog);
   }
   if (!reader->given_way() && newest->version() > committed_->version()) {
-    if (const absl::Status changed = CheckUsesAgainst(*newest); !changed.ok()) {
-      reader->GiveWay(changed);
-    } else {
-      CO_RETURN_IF_ERROR(co_await reader->HoldLocksThrough(catalogs_.truetime().Now().latest));
-    }
+    // This calls CheckAt(). A further change may commit meanwhile, and lie below the new snapshot.
+    CO_RETURN_IF_ERROR(co_await reader->HoldLocksThrough(catalogs_.truetime().Now().latest));
+    CO_ASSIGN_OR_RETURN(CatalogLease then, co_await catalogs_.AtOrKept(reader->newest_read()));
+    newest = std::move(then.catalog);
   }
   if (reader->given_way()) co_return co_await MoveToSnapshotOf(reader);
   co_return Advance(std::move(newest));
+}
+
+Task<absl::Status> TransactionCatalog::CheckAt(Timestamp t) {
+  if (committed_ == nullptr) co_return absl::OkStatus();
+  CO_ASSIGN_OR_RETURN(const CatalogLease then, co_await catalogs_.AtOrKept(t));
+  if (then.catalog->version() <= committed_->version()) co_return absl::OkStatus();
+  CO_RETURN_IF_ERROR(CheckUsesAgainst(*then.catalog));
+  // A running routine can call any other routine of the old catalog without a new statement.
+  const auto is_routine = [this](TableId id) {
+    const Object* const object = committed_->Find(id);
+    return object != nullptr && object->kind == Object::Kind::kRoutine;
+  };
+  if (std::ranges::none_of(uses_, is_routine, &Usage::id)) co_return absl::OkStatus();
+  for (const auto& [id, object] : then.catalog->objects().ChangesSince(committed_->objects())) {
+    if (is_routine(id) && (object == nullptr || object->revision != committed_->Find(id)->revision))
+      co_return Changed(id);
+  }
+  co_return absl::OkStatus();
 }
 
 Task<absl::Status> TransactionCatalog::MoveToSnapshotOf(const txn::Transaction* reader) {

@@ -34,6 +34,16 @@ class GiveWayTest : public ReplayTest {
     Ada("BEGIN; " + first);
     EXPECT_EQ(Bob("UPDATE t SET n = n + 1 WHERE id = 1; UPDATE u SET n = n + 1"), "UPDATE 1");
   }
+  // Ada runs `first`. While her `second` waits for Bob's write of u, he commits it with `change`.
+  // Returns the outcome of `second`.
+  std::string MeetChange(const std::string& first, const std::string& second,
+                         const std::string& change) {
+    Ada("BEGIN; " + first);
+    Bob("BEGIN; UPDATE u SET n = n + 1");
+    EXPECT_TRUE(Waits("ada", second));
+    EXPECT_EQ(Bob(change + "; COMMIT"), "COMMIT");
+    return Await("ada");
+  }
   // Expects that Bob's `write` waits until Ada commits.
   void ExpectLockStays(const std::string& write) {
     EXPECT_TRUE(Waits("bob", write));
@@ -202,6 +212,49 @@ TEST_F(GiveWayTest, AQueryThatWaitsForASchemaChangeShowsTheNewDefinition) {
   EXPECT_EQ(Ada("COMMIT"), "COMMIT");
 }
 
+TEST_F(GiveWayTest, AStatementDoesNotReadPastAChangeOfWhatItsBlockHasSeen) {
+  EXPECT_EQ(MeetChange("TABLE t", "SELECT n FROM u", "ALTER TABLE t ADD m int"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_THAT(MeetChange("TABLE t", "COPY u (n) TO STDOUT", "TRUNCATE t"), StartsWith("1"));
+  EXPECT_EQ(Ada("SELECT count(*) FROM t"), "3");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+  EXPECT_EQ(MeetChange("TABLE t; DECLARE c CURSOR FOR TABLE u", "FETCH c", "DROP TABLE t"), "1|2");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AStatementThatHasSentRowsBeforeItsFirstReadOutlivesAChange) {
+  EXPECT_THAT(
+      MeetChange("", "COPY (SELECT generate_series(7, 99999) UNION ALL SELECT n FROM u) TO STDOUT",
+                 "ALTER TABLE u ADD m int"),
+      StartsWith("7"));
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AStatementReadsPastAChangeThatLeavesTheResultsAsTheyAre) {
+  EXPECT_EQ(MeetChange("SELECT n FROM t", "SELECT n FROM u", "ALTER TABLE t ADD m int"), "1");
+  EXPECT_EQ(Ada("UPDATE t SET m = 1; COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AFunctionFindsTheDefinitionsOfTheRowsThatItHasRead) {
+  Bob("CREATE TABLE w AS SELECT 1 AS id; CREATE FUNCTION f() RETURNS text LANGUAGE plpgsql AS $$ "
+      "DECLARE seen int := (SELECT n FROM u); "
+      "BEGIN RETURN seen || '|' || (SELECT count(*) FROM w); END $$");
+  EXPECT_THAT(MeetChange("TABLE t", "COPY (SELECT f()) TO STDOUT", "TRUNCATE w"),
+              StartsWith("1|0"));
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, AFunctionCallsTheFunctionsOfItsSnapshot) {
+  const std::string g = "CREATE OR REPLACE FUNCTION g() RETURNS text LANGUAGE plpgsql AS ";
+  Bob(g +
+      "$$ BEGIN RETURN 'old'; END $$; CREATE FUNCTION f() RETURNS text LANGUAGE plpgsql AS $$ "
+      "DECLARE seen int := (SELECT n FROM u); BEGIN RETURN seen || g(); END $$");
+  EXPECT_THAT(
+      MeetChange("TABLE t", "COPY (SELECT f()) TO STDOUT", g + "$$ BEGIN RETURN 'new'; END $$"),
+      StartsWith("0old"));
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
 TEST_F(GiveWayTest, ATemporaryTableThatIsEmptiedAtEachCommitMakesNoWriter) {
   Ada("CREATE TEMP TABLE scratch (id int) ON COMMIT DELETE ROWS");
   IdleThrough();
@@ -233,6 +286,11 @@ TEST_F(GiveWayTest, TheVersionOfARowAndAnExportAreThoseOfTheSnapshot) {
 TEST_F(GiveWayTest, AnIdleReaderKeepsItsLocksUnlessItIsSetTo) {
   Ada("BEGIN; SELECT * FROM t");
   ExpectLockStays("UPDATE t SET n = 1");
+}
+
+TEST_F(GiveWayTest, ANegativeIdleTimeIsRefused) {
+  EXPECT_THAT(Ada("SET isochron.yield_reads_after = '-1s'"), StartsWith("22023"));
+  EXPECT_THAT(ReportOf(cluster_.client("ada")->status()).hint, HasSubstr("negative"));
 }
 
 TEST_F(GiveWayTest, AnIdleReaderDelaysAWriterByTheSettingAndNoMore) {

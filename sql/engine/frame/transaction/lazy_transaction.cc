@@ -13,8 +13,9 @@
 
 namespace sql {
 
-LazyTransaction::LazyTransaction(SchemaService* schema, const SqlTransactionOptions* options)
-    : schema_(*schema), options_(*options) {
+LazyTransaction::LazyTransaction(SchemaService* schema, const SqlTransactionOptions* options,
+                                 txn::Premise* definitions)
+    : schema_(*schema), options_(*options), definitions_(definitions) {
   if (options_.lost_age != nullptr) age_ = *options_.lost_age;
 }
 
@@ -54,6 +55,7 @@ txn::Transaction& LazyTransaction::Begin() {
                                                   : txn::ShortcutSet(),
          .gives_way = serializable && gives_way_});
   }
+  transaction_->RelyOn(definitions_);
   age_ = transaction_->age();
   if (options_.shown_id != nullptr) *options_.shown_id = transaction_->id();
   if (speculates_) Speculate(may_draw_);

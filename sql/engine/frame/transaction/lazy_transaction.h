@@ -24,8 +24,9 @@ namespace sql {
 
 class LazyTransaction : public TransactionPart {
  public:
-  // Both arguments must outlive this object.
-  LazyTransaction(SchemaService* schema, const SqlTransactionOptions* options);
+  // The arguments must outlive this object.
+  LazyTransaction(SchemaService* schema, const SqlTransactionOptions* options,
+                  txn::Premise* definitions);
   ~LazyTransaction() override;
 
   // Returns null until Begin().
@@ -68,6 +69,7 @@ class LazyTransaction : public TransactionPart {
 
   SchemaService& schema_;
   const SqlTransactionOptions& options_;
+  txn::Premise* const definitions_;
   std::optional<txn::Age> age_;
   std::optional<runtime::Duration> lock_timeout_;
   bool speculates_ = false;  // It counts only until Begin().

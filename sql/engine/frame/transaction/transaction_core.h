@@ -33,7 +33,7 @@ struct TransactionCore {
   const SqlTransactionOptions options;
   TransactionParts parts;
   Joined<TransactionCatalog> catalog{&parts, &schema.catalogs()};
-  Joined<LazyTransaction> transaction{&parts, &schema, &options};
+  Joined<LazyTransaction> transaction{&parts, &schema, &options, &catalog};
   std::unique_ptr<Migration> migration;  // Null until a statement changes the schema.
   bool several_statements = false;       // A statement has run inside another one.
   bool one_read = false;                 // The transaction will make only one read.
