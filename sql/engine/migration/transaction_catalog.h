@@ -144,6 +144,7 @@ class TransactionCatalog : public TransactionPart, public txn::Premise {
   absl::InlinedVector<Usage, 4> uses_;     // Sorted by id.
   bool advanced_ = false;                  // The transaction has moved to a newer catalog.
   bool is_of_snapshot_ = false;            // MoveToSnapshotOf() has succeeded.
+  bool moves_with_snapshot_ = false;       // RefreshForReader() is moving the snapshot.
   std::optional<LegacyRows> legacy_rows_;  // Those that `committed_` includes.
   ObjectId database_of_names_;
   std::set<std::string> used_names_;

@@ -14,6 +14,14 @@ namespace sql {
 using runtime::Task;
 using runtime::Timestamp;
 
+namespace {
+
+absl::Status NewerThanSnapshot() {
+  return absl::AbortedError("it has used a newer catalog than its snapshot has");
+}
+
+}  // namespace
+
 Task<absl::Status> TransactionCatalog::RefreshForReader(txn::Transaction* reader,
                                                         std::shared_ptr<const Catalog> newest) {
   if (newest == nullptr && !reader->given_way()) {
@@ -22,7 +30,10 @@ Task<absl::Status> TransactionCatalog::RefreshForReader(txn::Transaction* reader
   }
   if (!reader->given_way() && newest->version() > committed_->version()) {
     // This calls CheckAt(). A further change may commit meanwhile, and lie below the new snapshot.
-    CO_RETURN_IF_ERROR(co_await reader->HoldLocksThrough(catalogs_.truetime().Now().latest));
+    moves_with_snapshot_ = true;
+    const absl::Status held = co_await reader->HoldLocksThrough(catalogs_.truetime().Now().latest);
+    moves_with_snapshot_ = false;
+    CO_RETURN_IF_ERROR(held);
     CO_ASSIGN_OR_RETURN(CatalogLease then, co_await catalogs_.AtOrKept(reader->newest_read()));
     newest = std::move(then.catalog);
   }
@@ -33,14 +44,16 @@ Task<absl::Status> TransactionCatalog::RefreshForReader(txn::Transaction* reader
 Task<absl::Status> TransactionCatalog::CheckAt(Timestamp t) {
   if (committed_ == nullptr) co_return absl::OkStatus();
   CO_ASSIGN_OR_RETURN(const CatalogLease then, co_await catalogs_.AtOrKept(t));
-  if (then.catalog->version() <= committed_->version()) co_return absl::OkStatus();
+  if (then.catalog->version() == committed_->version()) co_return absl::OkStatus();
+  if (then.catalog->version() < committed_->version()) co_return NewerThanSnapshot();
   CO_RETURN_IF_ERROR(CheckUsesAgainst(*then.catalog));
   // A running routine can call any other routine of the old catalog without a new statement.
   const auto is_routine = [this](TableId id) {
     const Object* const object = committed_->Find(id);
     return object != nullptr && object->kind == Object::Kind::kRoutine;
   };
-  if (std::ranges::none_of(uses_, is_routine, &Usage::id)) co_return absl::OkStatus();
+  if (moves_with_snapshot_ || std::ranges::none_of(uses_, is_routine, &Usage::id))
+    co_return absl::OkStatus();
   for (const auto& [id, object] : then.catalog->objects().ChangesSince(committed_->objects())) {
     if (is_routine(id) && (object == nullptr || object->revision != committed_->Find(id)->revision))
       co_return Changed(id);
@@ -52,8 +65,7 @@ Task<absl::Status> TransactionCatalog::MoveToSnapshotOf(const txn::Transaction* 
   if (is_of_snapshot_) co_return absl::OkStatus();
   const txn::GivenWay given = *reader->given_way();
   CO_ASSIGN_OR_RETURN(CatalogLease then, co_await catalogs_.AtOrKept(given.snapshot));
-  if (then.catalog->version() < committed_->version())
-    co_return absl::AbortedError("it has used a newer catalog than its snapshot has");
+  if (then.catalog->version() < committed_->version()) co_return NewerThanSnapshot();
   CO_RETURN_IF_ERROR(Advance(std::move(then.catalog)));
   // A region that is cut off vouches only for the objects that it keeps.
   is_of_snapshot_ = then.region == nullptr;

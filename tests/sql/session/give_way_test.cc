@@ -255,6 +255,35 @@ TEST_F(GiveWayTest, AFunctionCallsTheFunctionsOfItsSnapshot) {
   EXPECT_EQ(Ada("COMMIT"), "COMMIT");
 }
 
+TEST_F(GiveWayTest, AChangeOfAnotherFunctionLeavesABlockItsLocks) {
+  const std::string rest = "() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN 1; END'";
+  Bob("CREATE FUNCTION f" + rest + "; CREATE FUNCTION g" + rest);
+  EXPECT_EQ(Ada("SET isochron.replay = off; BEGIN; SELECT f(), n FROM u"), "1|0");
+  EXPECT_EQ(Bob("DROP FUNCTION g"), "DROP FUNCTION");
+  EXPECT_EQ(Ada("TABLE u; UPDATE u SET n = 1; COMMIT"), "COMMIT");
+}
+
+TEST_F(GiveWayTest, TheFirstSnapshotIsNotOlderThanTheCatalog) {
+  Ada("SET isochron.replay = off");
+  for (const std::string first : {"SELECT txid_current()", "SET CONSTRAINTS ALL DEFERRED"}) {
+    Ada("BEGIN; " + first);
+    Bob("TRUNCATE u; INSERT INTO u VALUES (1, 5)");
+    EXPECT_EQ(MeetChange("", "SELECT n FROM u", "ALTER TABLE u ALTER n SET DEFAULT 1"), "5")
+        << first;
+    EXPECT_EQ(Ada("COMMIT"), "COMMIT") << first;
+  }
+}
+
+TEST_F(GiveWayTest, ACursorThatHasNotReadYetOutlivesAChangeOfItsTable) {
+  Ada("BEGIN; DECLARE c CURSOR FOR TABLE u");
+  Bob("ALTER TABLE u ADD m int");
+  EXPECT_EQ(Ada("FETCH c"), "1|0");
+  Ada("COMMIT; BEGIN; DECLARE c CURSOR FOR SELECT n FROM u");
+  EXPECT_EQ(Bob("DROP TABLE u"), "DROP TABLE");
+  EXPECT_EQ(Ada("FETCH c"), "0");
+  EXPECT_EQ(Ada("COMMIT"), "COMMIT");
+}
+
 TEST_F(GiveWayTest, ATemporaryTableThatIsEmptiedAtEachCommitMakesNoWriter) {
   Ada("CREATE TEMP TABLE scratch (id int) ON COMMIT DELETE ROWS");
   IdleThrough();

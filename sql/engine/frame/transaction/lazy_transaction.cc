@@ -103,6 +103,12 @@ runtime::Task<absl::Status> LazyTransaction::ConfirmReads() {
       co_await WithLockTimeout(lock_timeout_, options_.lock_waited, transaction_->ConfirmReads()));
 }
 
+bool LazyTransaction::awaits_snapshot() const {
+  if (!gives_way_ || options_.level() != Isolation::kSerializable) return false;
+  if (transaction_ == nullptr) return inherited_ == nullptr;
+  return transaction_->newest_read() == runtime::Timestamp::Min() && transaction_->writes().empty();
+}
+
 absl::Status LazyTransaction::KeepLocks() {
   gives_way_ = false;
   return transaction_ != nullptr ? NoteLoss(transaction_->KeepLocks()) : absl::OkStatus();

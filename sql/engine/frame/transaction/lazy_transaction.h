@@ -56,6 +56,8 @@ class LazyTransaction : public TransactionPart {
   }
   absl::Status KeepLocks();
   txn::ReadPoint TakeReadPoint();
+  // Whether it is a serializable block that has neither read nor written (TX-GIVE-WAY).
+  bool awaits_snapshot() const;
 
   // The limit on the lock waits of one call. Nullopt means no limit.
   std::optional<runtime::Duration> lock_timeout() const { return lock_timeout_; }

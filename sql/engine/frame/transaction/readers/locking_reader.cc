@@ -30,6 +30,13 @@ void LockingReader::ReadForUpdate(bool on) {
   if (rows_.has_value()) rows_->ReadForUpdate(on);
 }
 
+// The reads still lock. The block falls back on this snapshot if a definition changes before them.
+Task<absl::Status> LockingReader::FixSnapshot() {
+  if (!core_.transaction.awaits_snapshot()) return runtime::Done();
+  txn::Transaction& transaction = underlying();
+  return transaction.HoldLocksThrough(transaction.id().begun);
+}
+
 Task<absl::StatusOr<Timestamp>> LockingReader::ExportSnapshot() {
   if (exported_ != nullptr) co_return exported_->timestamp();
   CO_RETURN_IF_ERROR(co_await core_.transaction.PassGate(txn::Effect::kOtherRead));
@@ -77,7 +84,9 @@ Task<absl::Status> LockingReader::RefreshCatalog() {
     if (std::optional<CatalogLease> leased = catalogs.NewestAtOnce())
       newest = std::move(leased->catalog);
   }
-  if (core_.transaction.may_give_way() && core_.catalog.committed() != nullptr &&
+  const bool is_reader =
+      core_.transaction.may_give_way() || (begun() && core_.transaction.awaits_snapshot());
+  if (is_reader && core_.catalog.committed() != nullptr &&
       (newest != core_.catalog.committed() || has_old_catalog())) {
     return core_.catalog.RefreshForReader(core_.transaction.get(), std::move(newest));
   }

@@ -33,6 +33,7 @@ class LockingReader : public Reader {
   const Catalog& committed_catalog() const override { return *core_.catalog.committed(); }
   bool has_old_catalog() const override { return core_.transaction.given_way().has_value(); }
   runtime::Task<absl::Status> RefreshCatalog() override;
+  runtime::Task<absl::Status> FixSnapshot() override;
 
   runtime::Task<absl::Status> Admit(const PlannedStatement* plan) override;
   runtime::Task<absl::StatusOr<runtime::Timestamp>> ExportSnapshot() override;
