@@ -74,15 +74,17 @@ storage::StoreOptions StoreOptionsFor(const NodeSizes& sizes) {
 truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
   truetime::ChronySourceOptions chrony;
   if (!options.chrony.empty()) chrony.addresses = {options.chrony};
+  chrony.reference_error = options.reference_error;
   return chrony;
 }
 
-// Fails if chronyd is absent. An unsynchronized chronyd is fine: the node waits for it later.
+// Fails if chronyd is absent or a flag about it is wrong. An unsynchronized chronyd is fine: the node waits for it later.
 Task<absl::Status> CheckTime(runtime::World* world, RealNodeOptions options) {
   if (options.fixed_epsilon) co_return absl::OkStatus();
   truetime::ChronySource source(world, ChronyOptions(options));
   const absl::Status read = (co_await source.Read()).status();
-  if (read.ok() || !absl::IsNotFound(read)) co_return absl::OkStatus();
+  if (absl::IsFailedPrecondition(read)) co_return read;
+  if (!absl::IsNotFound(read)) co_return absl::OkStatus();
   co_return absl::UnavailableError(
       absl::StrCat("no chronyd answers on this machine (", std::string(read.message()),
                    "); a cluster whose nodes are all on one machine can do without: "

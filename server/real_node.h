@@ -36,6 +36,7 @@
 #include "server/probation.h"
 #include "sql/engine/exec/spill/workspace.h"
 #include "sql/engine/wire/access_rules.h"
+#include "truetime/reference_error.h"
 
 namespace server {
 
@@ -65,6 +66,7 @@ struct RealNodeOptions {
   // used.
   std::optional<runtime::Duration> fixed_epsilon;
   std::string chrony;  // chronyd's socket path or host:port. Empty for the defaults.
+  truetime::ReferenceError reference_error;
 
   real::TlsOptions tls;
   // Read instead of tls.join_secrets: one secret per line.

@@ -20,6 +20,7 @@ namespace {
 constexpr uint8_t kVersion = 6;
 constexpr uint8_t kRequest = 1;
 constexpr uint8_t kReply = 2;
+constexpr uint16_t kReferenceClockMode = 2;
 
 constexpr size_t kReplyHeaderBytes = 28;
 
@@ -237,7 +238,7 @@ absl::StatusOr<ChronySourceReport> DecodeSourceReply(absl::string_view reply, ui
   source.poll = static_cast<int16_t>(reader.U16());
   source.stratum = reader.U16();
   source.state = reader.U16();
-  reader.U16();  // Skips the mode: client, peer or reference clock.
+  source.reference_clock = reader.U16() == kReferenceClockMode;
   reader.U16();  // Skips the flags.
   source.reachability = reader.U16();
   source.seconds_since_sample = reader.U32();

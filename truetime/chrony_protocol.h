@@ -68,7 +68,8 @@ struct ChronySourceReport {
   static constexpr uint16_t kCombined = 4;  // Its offset is averaged with the selected source's.
 
   std::string address;
-  int16_t poll = 0;  // The interval between two polls is 2^poll seconds.
+  bool reference_clock = false;  // Otherwise it is an NTP server or peer.
+  int16_t poll = 0;              // The interval between two polls is 2^poll seconds.
   uint16_t stratum = 0;
   uint16_t state = 0;         // kSelected for the source that the clock follows.
   uint16_t reachability = 0;  // A bit for each of the last eight polls, set if it was answered.

@@ -1,13 +1,22 @@
 #include "truetime/chrony_source.h"
 
+#include <leveldb/env.h>
+
 #include <algorithm>
+#include <array>
+#include <chrono>
 #include <cmath>
+#include <memory>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "runtime/base/check.h"
+#include "runtime/base/format.h"
 #include "runtime/base/status_macros.h"
+#include "runtime/metrics/log.h"
+#include "runtime/world/blocking.h"
 #include "runtime/world/clocks.h"
 #include "runtime/world/datagrams.h"
 #include "truetime/kernel/leap_smear.h"
@@ -21,6 +30,10 @@ constexpr uint32_t kSourcesMax = 64;
 
 // The limit on chronyd's values. A wider bound is useless, and a sum of three cannot overflow.
 constexpr double kSecondsMax = 1e6;
+
+// The least exact of the usual reference clocks is that of a virtual machine's host. Google aims at
+// 1 ms for it, and Azure's guide gives no figure. An aim is no bound, so this is ten times as much.
+constexpr Duration kAssumedReferenceError = std::chrono::milliseconds(10);
 
 // Seconds to nanoseconds, for numbers within kSecondsMax.
 Duration Nearest(double seconds) { return Duration(std::llround(seconds * 1e9)); }
@@ -90,6 +103,55 @@ Duration Overdue(const ChronySourceReport& source) {
   return RoundedUp(std::clamp(late, 0.0, kSecondsMax));
 }
 
+// Returns UNAVAILABLE unless a reachable source is selected.
+absl::StatusOr<ChronySources> SummariseSources(const std::vector<ChronySourceReport>& reports) {
+  ChronySources sources;
+  bool selected = false;
+  for (const ChronySourceReport& source : reports) {
+    if (source.state == ChronySourceReport::kSelected && source.reachability != 0) {
+      selected = true;
+      sources.overdue = Overdue(source);
+    }
+    if (source.state == ChronySourceReport::kCombined) ++sources.combined;
+  }
+  if (selected) return sources;
+  if (reports.empty()) return absl::UnavailableError("chronyd has no sources");
+  return absl::UnavailableError(
+      absl::StrCat("none of chronyd's ", reports.size(), " sources is reachable and selected"));
+}
+
+// Both replies count, because the selection can change between them.
+bool UsesReferenceClock(const ChronyTracking& tracking,
+                        const std::vector<ChronySourceReport>& reports) {
+  if (tracking.reference_address.empty() && CheckSynchronised(tracking).ok()) return true;
+  return std::ranges::any_of(reports, [](const ChronySourceReport& source) {
+    return source.reference_clock && (source.state == ChronySourceReport::kSelected ||
+                                      source.state == ChronySourceReport::kCombined);
+  });
+}
+
+// Blocks. A failure has no fallback, because a device in trouble may be worse than any default.
+absl::StatusOr<Duration> ReadDeviceBound(leveldb::Env* files, const std::string& path) {
+  leveldb::SequentialFile* opened = nullptr;
+  leveldb::Status read = files->NewSequentialFile(path, &opened);
+  const std::unique_ptr<leveldb::SequentialFile> file(opened);
+  std::array<char, 32> buffer{};
+  leveldb::Slice text;
+  if (read.ok()) read = file->Read(buffer.size(), &text, buffer.data());
+  if (!read.ok()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the file of --refclock-error cannot be read (", read.ToString(), ")"));
+  }
+  uint32_t nanoseconds = 0;
+  if (text.size() == buffer.size() || !absl::SimpleAtoi(text.ToString(), &nanoseconds) ||
+      nanoseconds == 0) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("the file of --refclock-error, ", path,
+                     ", must hold a number of nanoseconds from 1 to 4294967295"));
+  }
+  return Duration(nanoseconds);
+}
+
 }  // namespace
 
 absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
@@ -116,7 +178,8 @@ absl::StatusOr<Reading> ReadingFromTracking(const ChronyTracking& tracking,
       apart > allowed || -apart > allowed + exchange.margins) {
     return absl::UnavailableError("the realtime clock was stepped while chronyd was asked");
   }
-  const Duration half_width = RoundedUp(bound) + Duration(1);
+  // The weights of the average add up to 1, so the error of reference clocks counts once.
+  const Duration half_width = RoundedUp(bound) + sources.reference_error + Duration(1);
   Reading reading;
   reading.before = BaseTime(exchange.raw_before.nanoseconds());
   reading.after = BaseTime(exchange.raw_after.nanoseconds());
@@ -154,7 +217,13 @@ runtime::Task<absl::StatusOr<Reading>> ChronySource::Read() {
     }
     // Check the sources first: their loss is the most useful error to show, whatever the tracking
     // reply says.
-    CO_ASSIGN_OR_RETURN(const ChronySources sources, co_await AskSources(address));
+    CO_ASSIGN_OR_RETURN(const auto reports, co_await AskSources(address));
+    CO_ASSIGN_OR_RETURN(ChronySources sources, SummariseSources(reports));
+    Duration error{0};
+    if (UsesReferenceClock(*tracking, reports)) {
+      CO_ASSIGN_OR_RETURN(error, co_await FindReferenceError());
+    }
+    sources.reference_error = HoldReferenceError(error, tracking->reference_time);
     co_return ReadingFromTracking(*tracking, exchange, sources);
   }
   co_return absl::NotFoundError(absl::StrCat("chronyd is silent: ", absl::StrJoin(failures, "; ")));
@@ -186,30 +255,58 @@ runtime::Task<absl::StatusOr<std::string>> ChronySource::Ask(std::string address
   co_return absl::UnavailableError(absl::StrCat("chronyd is silent: ", answer.status().message()));
 }
 
-runtime::Task<absl::StatusOr<ChronySources>> ChronySource::AskSources(std::string address) {
-  const uint32_t count_sequence = ++sequence_;
-  CO_ASSIGN_OR_RETURN(const std::string count_answer,
-                      co_await Ask(address, EncodeSourceCountRequest(count_sequence)));
-  CO_ASSIGN_OR_RETURN(const uint32_t count, DecodeSourceCountReply(count_answer, count_sequence));
-  ChronySources sources;
-  bool selected = false;
+runtime::Task<absl::StatusOr<std::vector<ChronySourceReport>>> ChronySource::AskSources(
+    std::string address) {
+  const uint32_t sequence = ++sequence_;
+  CO_ASSIGN_OR_RETURN(const std::string answer,
+                      co_await Ask(address, EncodeSourceCountRequest(sequence)));
+  CO_ASSIGN_OR_RETURN(const uint32_t count, DecodeSourceCountReply(answer, sequence));
+  std::vector<ChronySourceReport> reports;
   for (uint32_t index = 0; index < std::min(count, kSourcesMax); ++index) {
-    const uint32_t sequence = ++sequence_;
-    CO_ASSIGN_OR_RETURN(const std::string answer,
-                        co_await Ask(address, EncodeSourceRequest(sequence, index)));
-    const absl::StatusOr<ChronySourceReport> source = DecodeSourceReply(answer, sequence);
+    absl::StatusOr<ChronySourceReport> source = co_await AskSource(address, index);
     if (absl::IsNotFound(source.status())) break;  // The source has just been removed.
     CO_RETURN_IF_ERROR(source.status());
-    if (source->state == ChronySourceReport::kSelected && source->reachability != 0) {
-      selected = true;
-      sources.overdue = Overdue(*source);
-    }
-    if (source->state == ChronySourceReport::kCombined) ++sources.combined;
+    reports.push_back(*std::move(source));
   }
-  if (selected) co_return sources;
-  co_return absl::UnavailableError(
-      count == 0 ? "chronyd has no sources"
-                 : absl::StrCat("none of chronyd's ", count, " sources is reachable and selected"));
+  co_return reports;
+}
+
+runtime::Task<absl::StatusOr<ChronySourceReport>> ChronySource::AskSource(std::string address,
+                                                                          uint32_t index) {
+  const uint32_t sequence = ++sequence_;
+  CO_ASSIGN_OR_RETURN(const std::string answer,
+                      co_await Ask(std::move(address), EncodeSourceRequest(sequence, index)));
+  co_return DecodeSourceReply(answer, sequence);
+}
+
+runtime::Task<absl::StatusOr<Duration>> ChronySource::FindReferenceError() {
+  const ReferenceError& error = options_.reference_error;
+  if (error.stated.has_value()) co_return *error.stated;
+  if (error.file.has_value()) {
+    co_return co_await runtime::RunBlocking(
+        &world_->blocking(),
+        [files = &world_->files(), path = *error.file] { return ReadDeviceBound(files, path); });
+  }
+  if (warning_.empty()) {
+    warning_ = absl::StrCat("chronyd follows a reference clock whose own error is unknown, so ",
+                            runtime::FormatDuration(kAssumedReferenceError),
+                            " is added to epsilon: state the error with --refclock-error.");
+    world_->log().Write(runtime::Severity::kWarning, "truetime.refclock", {{"why", warning_}});
+  }
+  co_return kAssumedReferenceError;
+}
+
+// The estimate rests on past samples, so it keeps an error after the device's bound has fallen or
+// the clock has left the selection. An error therefore counts until the end of the next period.
+Duration ChronySource::HoldReferenceError(Duration error, Timestamp updated) {
+  // chronyd keeps 64 samples of a source, and takes one a second from Amazon's device.
+  constexpr Duration kPeriodMin = std::chrono::seconds(64);
+  const MonotonicTime now = world_->clocks().Raw();
+  if (now - held_.began >= kPeriodMin && updated != held_.updated) {
+    held_ = {.began = now, .updated = updated, .previous = held_.current};
+  }
+  held_.current = std::max(held_.current, error);
+  return std::max(held_.current, held_.previous);
 }
 
 }  // namespace truetime

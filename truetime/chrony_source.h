@@ -4,12 +4,14 @@
 //              it has yet to apply. The estimate is off by at most root dispersion + root delay /
 //              2, both as of the reply. The interval is centred on the estimate, and widened by the
 //              protocol's rounding errors and the duration of the reading.
+//              If a reference clock has a part in the estimate, its own error is added.
 // Comparison:  chrony's manual gives the bound CLOCK_REALTIME +- (|correction| + root dispersion +
 //              root delay / 2). By the triangle inequality it contains the bound above. It is not
 //              used because it hides a jump of the source while chronyd slews to catch up.
 // Errors:      there is no reading if chronyd does not reply, is not synchronised, follows only its
 //              own clock ("local"), or has no reachable source. Without a source, chronyd relies on
 //              an estimate of its drift instead of a bound, so TT-STATES requires holdover.
+// Concurrency: its owner, usually TrueTime, calls it on one loop. A helper thread reads files.
 #ifndef TRUETIME_CHRONY_SOURCE_H_
 #define TRUETIME_CHRONY_SOURCE_H_
 
@@ -18,6 +20,7 @@
 
 #include "runtime/world/world.h"
 #include "truetime/chrony_protocol.h"
+#include "truetime/reference_error.h"
 #include "truetime/source.h"
 
 namespace truetime {
@@ -28,6 +31,7 @@ struct ChronySourceOptions {
   std::vector<std::string> addresses = {"/run/chrony/chronyd.sock", "127.0.0.1:323"};
   // The timeout of each request. chronyd replies within 100 us unless the machine is overloaded.
   Duration answer_timeout = Duration(200'000'000);
+  ReferenceError reference_error{};
 };
 
 // The clock values before and after one request to chronyd, in the order they were read.
@@ -47,6 +51,8 @@ struct ChronySources {
   int combined = 1;
   // The age of the selected source's last sample beyond two polling intervals.
   Duration overdue{0};
+  // The error of the reference clocks among them.
+  Duration reference_error{0};
 };
 
 // Converts chronyd's reply to a reading. Fails if chronyd is not synchronised, its numbers are
@@ -62,22 +68,41 @@ class ChronySource final : public TimeSource {
 
   std::string name() const override { return "chrony"; }
   BaseClock base() const override { return BaseClock::kRaw; }
-  // Returns NOT_FOUND if no chronyd replies.
+  // Returns NOT_FOUND if no chronyd replies, and FAILED_PRECONDITION if a reference clock is in use
+  // and its file has no bound.
   runtime::Task<absl::StatusOr<Reading>> Read() override;
+
+  // Says that the error of a reference clock had to be assumed. Empty until a reading did so.
+  const std::string& warning() const { return warning_; }
 
  private:
   // Sends a tracking request to `address`. Stores the clock values before and after it in
   // `exchange`, which must outlive the task.
   runtime::Task<absl::StatusOr<ChronyTracking>> AskTracking(std::string address,
                                                             ChronyExchange* exchange);
-  // Queries chronyd's sources. Returns UNAVAILABLE unless a reachable source is selected.
-  runtime::Task<absl::StatusOr<ChronySources>> AskSources(std::string address);
+  runtime::Task<absl::StatusOr<std::vector<ChronySourceReport>>> AskSources(std::string address);
+  runtime::Task<absl::StatusOr<ChronySourceReport>> AskSource(std::string address, uint32_t index);
   // Sends a further request to a daemon that has just answered.
   runtime::Task<absl::StatusOr<std::string>> Ask(std::string address, std::string request);
+
+  runtime::Task<absl::StatusOr<Duration>> FindReferenceError();
+  // Notes the present `error`, and returns the largest one that may still be in chronyd's estimate.
+  // `updated` is the time of that estimate.
+  Duration HoldReferenceError(Duration error, Timestamp updated);
 
   runtime::World* const world_;
   const ChronySourceOptions options_;
   uint32_t sequence_ = 0;
+  std::string warning_;
+
+  // The largest errors of reference clocks in this period and in the one before it.
+  struct HeldErrors {
+    MonotonicTime began;
+    Timestamp updated;  // As of `began`.
+    Duration current{0};
+    Duration previous{0};
+  };
+  HeldErrors held_;
 };
 
 }  // namespace truetime

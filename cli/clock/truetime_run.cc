@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/clock/refclock_flag.h"
 #include "cli/clock/truetime_view.h"
 #include "cli/clock/truetime_wait.h"
 #include "cli/common/command.h"
@@ -56,6 +57,7 @@ absl::StatusOr<ViewPlan> Understand(const TrueTimeFlags& flags) {
   plan.chrony = flags.source == "chrony";
   if (!flags.chrony.empty()) plan.chrony_options.addresses = {flags.chrony};
   plan.chrony_conf = flags.chrony_conf;
+  ASSIGN_OR_RETURN(plan.chrony_options.reference_error, ParseRefclockError(flags.refclock_error));
   ASSIGN_OR_RETURN(plan.epsilon, ParseDuration(flags.epsilon));
   return plan;
 }
@@ -65,10 +67,10 @@ std::unique_ptr<truetime::TimeSource> MakeSource(real::RealWorld* world, const V
   return std::make_unique<truetime::FixedSource>(world, plan.epsilon);
 }
 
-TrueTimePicture TakePicture(const truetime::TrueTime& truetime, std::string source,
+TrueTimePicture TakePicture(const truetime::TrueTime& truetime, const truetime::TimeSource& source,
                             std::vector<std::string> warnings) {
   TrueTimePicture picture;
-  picture.source = std::move(source);
+  picture.source = source.name();
   picture.interval = truetime.Now();
   picture.state = truetime.history().back();
   picture.history.assign(truetime.history().begin(), std::prev(truetime.history().end()));
@@ -77,6 +79,9 @@ TrueTimePicture TakePicture(const truetime::TrueTime& truetime, std::string sour
     picture.failure = std::string(truetime.last_failure().message());
   }
   picture.warnings = std::move(warnings);
+  const auto* const chrony = dynamic_cast<const truetime::ChronySource*>(&source);
+  if (chrony != nullptr && !chrony->warning().empty())
+    picture.warnings.push_back(chrony->warning());
   if (picture.reading.has_value()) {
     for (std::string& warning : truetime::CheckReading(picture.reading->detail)) {
       picture.warnings.push_back(std::move(warning));
@@ -95,7 +100,7 @@ runtime::Task<absl::StatusOr<TrueTimePicture>> TakeOnePicture(truetime::TrueTime
     co_return absl::UnavailableError(absl::StrCat(
         "there is no time to show: ", why.empty() ? "the source does not answer" : why));
   }
-  co_return TakePicture(*truetime, truetime->source().name(), std::move(warnings));
+  co_return TakePicture(*truetime, truetime->source(), std::move(warnings));
 }
 
 runtime::Task<absl::Status> WatchLive(truetime::TrueTime* truetime, FullScreen* screen,
@@ -109,7 +114,7 @@ runtime::Task<absl::Status> WatchLive(truetime::TrueTime* truetime, FullScreen* 
       epsilons.push_back(static_cast<double>(truetime->Now().epsilon().count()));
     }
     if (epsilons.size() > kEpsilonsKept) epsilons.erase(epsilons.begin());
-    TrueTimePicture picture = TakePicture(*truetime, truetime->source().name(), warnings);
+    TrueTimePicture picture = TakePicture(*truetime, truetime->source(), warnings);
     picture.epsilons = epsilons;
     screen->Show(DrawScreen(picture, screen->width(), screen->height()));
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(kRedraw));

@@ -10,6 +10,7 @@ struct TrueTimeFlags {
   std::string source = "chrony";
   std::string chrony;
   std::string chrony_conf;
+  std::string refclock_error;
   std::string epsilon = "1ms";
   bool once = false;
   bool json = false;

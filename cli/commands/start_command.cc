@@ -21,6 +21,7 @@
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
+#include "cli/clock/refclock_flag.h"
 #include "cli/common/command.h"
 #include "cli/common/parse.h"
 #include "cli/common/region_flags.h"
@@ -147,6 +148,7 @@ class StartCommand final : public Command {
   server::RealNodeOptions options_;
   std::string round_trips_;
   std::string time_ = "chrony";
+  std::string refclock_error_;
   std::vector<std::string> allow_ = AccessRules::Defaults();
   bool no_console_ = false;
   bool no_rest_ = false;
@@ -181,6 +183,7 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
   add("--round-trips", &round_trips_, "With --experiments: delays to add, such as us:eu=80ms");
   add("--time", &time_,
       "Time source: chrony, chrony:ADDRESS, or fixed:EPSILON if all nodes share one machine");
+  add("--refclock-error", &refclock_error_, kRefclockErrorHelp);
   add("--shards", &options_.shards, "Number of shards that a new cluster starts with");
   add("--replicas", &options_.replicas, "Number of replicas of each shard");
   add("--copy-rate", &options_.copy_rate,
@@ -370,6 +373,7 @@ void StartCommand::EscapeZone() {
 }
 
 absl::Status StartCommand::ReadTime() {
+  ASSIGN_OR_RETURN(options_.reference_error, ParseRefclockError(refclock_error_));
   absl::string_view rest = time_;
   if (absl::ConsumePrefix(&rest, "fixed:")) {
     ASSIGN_OR_RETURN(options_.fixed_epsilon, ParseDuration(rest));
@@ -480,6 +484,7 @@ int StartCommand::Run() {
     WarnOfIdleFlags(*start_, {"--shards"}, "on a cluster that exists");
   else if (has_shards_flag && !options_.join.empty())
     WarnOfIdleFlags(*start_, {"--shards"}, "on a node that joins a cluster");
+  if (options_.fixed_epsilon) WarnOfIdleFlags(*start_, {"--refclock-error"}, "with --time fixed");
   if (no_rest_) {
     WarnOfIdleFlags(*start_, {"--rest-when-idle"}, "with --no-rest-when-idle");
     options_.rest_when_idle = false;

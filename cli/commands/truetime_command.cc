@@ -3,6 +3,7 @@
 #include <memory>
 #include <string>
 
+#include "cli/clock/refclock_flag.h"
 #include "cli/clock/truetime_run.h"
 #include "cli/common/command.h"
 
@@ -21,6 +22,7 @@ class TrueTimeCommand final : public Command {
                          "chronyd's command socket, or address:port (default: the usual ones)");
     truetime->add_option("--chrony-conf", view_.chrony_conf,
                          "chronyd's configuration, to be checked (default: the usual one)");
+    truetime->add_option("--refclock-error", view_.refclock_error, kRefclockErrorHelp);
     truetime->add_option("--epsilon", view_.epsilon, "Half width for --source fixed")
         ->capture_default_str();
     truetime->add_flag("--once", view_.once, "Print once instead of the live view");
@@ -38,14 +40,17 @@ class TrueTimeCommand final : public Command {
   int Run() override {
     if (wait_app_->parsed()) {
       WarnOfIdleFlags(*view_app_,
-                      {"--source", "--chrony", "--chrony-conf", "--epsilon", "--once", "--json"},
+                      {"--source", "--chrony", "--chrony-conf", "--refclock-error", "--epsilon",
+                       "--once", "--json"},
                       "before the word wait");
       return RunWait(wait_);
     }
     if (view_.source == "chrony")
       WarnOfIdleFlags(*view_app_, {"--epsilon"}, "without --source fixed");
-    if (view_.source == "fixed")
-      WarnOfIdleFlags(*view_app_, {"--chrony", "--chrony-conf"}, "with --source fixed");
+    if (view_.source == "fixed") {
+      WarnOfIdleFlags(*view_app_, {"--chrony", "--chrony-conf", "--refclock-error"},
+                      "with --source fixed");
+    }
     return RunView(view_);
   }
 

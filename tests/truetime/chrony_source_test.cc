@@ -218,14 +218,20 @@ class ChronySourceTest : public testing::Test {
 
   absl::StatusOr<Reading> Read(std::vector<std::string> addresses = {"/chronyd.sock"}) {
     ChronySource source(&world_, {.addresses = std::move(addresses)});
-    std::optional<absl::StatusOr<Reading>> reading;
+    return Finish(source.Read());
+  }
+
+  template <typename Result>
+  Result Finish(runtime::Task<Result> task, Duration within = 0s) {
+    std::optional<Result> result;
     std::optional<runtime::TaskScope> scope;
     world_.executor.Do([&] {
       scope.emplace(world_.executor);
-      scope->Spawn(runtime::internal::StoreResult(source.Read(), &reading));
+      scope->Spawn(runtime::internal::StoreResult(std::move(task), &result));
     });
-    world_.executor.Run();
-    return *std::move(reading);
+    world_.executor.RunFor(within);
+    CHECK(result.has_value());
+    return *std::move(result);
   }
 
   FakeWorld world_;
@@ -268,6 +274,72 @@ TEST_F(ChronySourceTest, WithoutAReachableSelectedSourceThereIsNoReading) {
   EXPECT_THAT(Read().status().ToString(), HasSubstr("none of chronyd's 1 sources is reachable"));
   sources_ = 0;
   EXPECT_THAT(Read().status().ToString(), HasSubstr("chronyd has no sources"));
+}
+
+// One ChronySource on a chronyd with a selected NTP server and a reference clock.
+class ReferenceClockTest : public ChronySourceTest {
+ protected:
+  static constexpr char kNotCombined = 5;
+
+  ReferenceClockTest() { sources_ = 2; }
+
+  absl::StatusOr<std::string> Answer(const std::string& request) override {
+    std::string answer = *ChronySourceTest::Answer(request);
+    if (request[5] == 33) {
+      if (tracks_clock_) answer[49] = 0;  // The family of the reference's address.
+      answer[67] = updates_;              // The last byte of the reference time.
+    } else if (request[5] == 15 && request[23] == 1) {
+      answer[53] = clock_state_;
+      answer[55] = 2;  // The mode.
+    }
+    return answer;
+  }
+
+  // chronyd's own bound is below 0.1 ms.
+  int64_t EpsilonMs() { return Finish(source_->Read()).value().interval.epsilon() / 1ms; }
+
+  std::optional<ChronySource> source_{std::in_place, &world_};
+  char clock_state_ = kNotCombined;
+  bool tracks_clock_ = false;
+  char updates_ = 0;
+};
+
+TEST_F(ReferenceClockTest, AnUnusedClockAddsNothing) {
+  EXPECT_EQ(EpsilonMs(), 0);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre());
+}
+
+TEST_F(ReferenceClockTest, ASelectedClockAddsTheDefaultAndWarnsOnce) {
+  source_state_ = kNotCombined;
+  clock_state_ = ChronySourceReport::kSelected;
+  EXPECT_EQ(EpsilonMs(), 10);
+  EXPECT_EQ(EpsilonMs(), 10);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre(HasSubstr("--refclock-error")));
+}
+
+TEST_F(ReferenceClockTest, ACombinedClockAddsItsStatedErrorOnce) {
+  source_.emplace(&world_, ChronySourceOptions{.reference_error = {.stated = 3ms}});
+  clock_state_ = ChronySourceReport::kCombined;
+  EXPECT_EQ(EpsilonMs(), 3);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre());
+}
+
+TEST_F(ReferenceClockTest, AClockThatOnlyTheTrackingReplyNamesCounts) {
+  tracks_clock_ = true;
+  EXPECT_EQ(EpsilonMs(), 10);
+}
+
+TEST_F(ReferenceClockTest, TheErrorCountsUntilTheEstimateIsRidOfIt) {
+  clock_state_ = ChronySourceReport::kCombined;
+  EXPECT_EQ(EpsilonMs(), 10);
+  clock_state_ = kNotCombined;
+  for (; updates_ < 3; ++updates_) EXPECT_EQ(EpsilonMs(), 10);
+  for (int i = 0; i < 3; ++i) {
+    world_.executor.RunFor(100s);
+    EXPECT_EQ(EpsilonMs(), 10);
+  }
+  ++updates_;
+  EXPECT_EQ(EpsilonMs(), 0);
 }
 
 }  // namespace

@@ -1,13 +1,15 @@
 """A node on a real chronyd whose NTP servers the test scripts: a leap second, a fast oscillator,
-several sources that err to one side, and sources that fall silent.
+several sources that err to one side, sources that fall silent, and a reference clock.
 
 Usage: chronyd_test.py ISOCHRON [TEST...]
 
 chronyd runs with -x, so it never touches the machine's clock.
 """
 
+import contextlib
 import getpass
 import glob
+import json
 import os
 import shutil
 import socket
@@ -18,6 +20,7 @@ import tempfile
 import threading
 import time
 import unittest
+from pathlib import Path
 
 from node_process import Node, until
 
@@ -51,6 +54,23 @@ class NtpServer(threading.Thread):
                 self.socket.sendto(reply, client)
 
 
+class ReferenceClock(threading.Thread):
+    """Feeds a `refclock SOCK` with a time that is `ahead` of the machine's."""
+
+    def __init__(self, path, ahead):
+        super().__init__(daemon=True)
+        self.path, self.ahead, self.stopped = path, ahead, threading.Event()
+        self.start()
+
+    def run(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as out:
+            while not self.stopped.wait(0.05):
+                now = divmod(time.time_ns() // 1000, 10**6)
+                sample = struct.pack("lldiiii", *now, self.ahead, 0, 0, 0, 0x534F434B)
+                with contextlib.suppress(OSError):  # chronyd has not started yet, or has ended.
+                    out.sendto(sample, self.path)
+
+
 class ShiftedChronyd(threading.Thread):
     """Relays commands to chronyd and adds a constant to the correction in its tracking replies.
 
@@ -82,7 +102,7 @@ class ShiftedChronyd(threading.Thread):
 
 @unittest.skipUnless(CHRONYD, "chronyd is not installed")
 class Chronyd(unittest.TestCase):
-    def start(self, servers, poll=-2, frequency=0, environment=None):
+    def start(self, servers, poll=-2, frequency=0, environment=None, more=()):
         folder = self.enterContext(tempfile.TemporaryDirectory())
         with open(f"{folder}/drift", "w") as out:
             print(frequency, 0.1, file=out)
@@ -90,12 +110,12 @@ class Chronyd(unittest.TestCase):
         lines = ["server %s port %d" % server.socket.getsockname() +
                  f" minpoll {poll} maxpoll {poll}" for server in servers]
         lines += ["port 0", "cmdport 0", f"bindcmdaddress {self.socket}", f"pidfile {folder}/pid",
-                  f"driftfile {folder}/drift", "leapsecmode slew"]
+                  f"driftfile {folder}/drift", "leapsecmode slew", *more]
         chronyd = subprocess.Popen([CHRONYD, "-x", "-d", "-U", "-u", getpass.getuser(), *lines],
                                    env=environment, stderr=subprocess.DEVNULL)
         self.addCleanup(chronyd.wait)
         self.addCleanup(chronyd.kill)
-        until("a selected source", lambda: "^*" in self.sources())
+        until("a selected source", lambda: "* " in self.sources())
         self.node = Node(ISOCHRON, folder, 1, clock=f"chrony:{self.socket}")
         self.addCleanup(self.node.end)
         return chronyd
@@ -104,8 +124,24 @@ class Chronyd(unittest.TestCase):
         return subprocess.run(["chronyc", "-n", "-h", self.socket, "sources"],
                               capture_output=True, text=True, check=False).stdout
 
-    def start_node(self):
-        self.node.start()
+    def start_with_reference_clock(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.addCleanup(ReferenceClock(f"{folder}/clock", 0.002).stopped.set)
+        self.start([], more=[f"refclock SOCK {folder}/clock poll -2"])
+        return Path(folder)
+
+    def view(self, *flags):
+        return json.loads(subprocess.check_output(
+            [ISOCHRON, "truetime", "--json", "--chrony", self.socket, *flags], timeout=60))
+
+    def refusal(self, *flags):
+        done = subprocess.run(self.node.command(*flags), capture_output=True, text=True,
+                              timeout=60, check=False)
+        self.assertNotEqual(done.returncode, 0)
+        return done.stderr
+
+    def start_node(self, *flags):
+        self.node.start(*flags)
         until("the node answers", self.node.answers)
 
     def epsilon_around(self, truth):
@@ -180,6 +216,36 @@ class Chronyd(unittest.TestCase):
         time.sleep(4)
         self.assertGreater(self.epsilon_around(time.time) - first, 2 * 200e-6)
         self.node.sql("CREATE TABLE t (n int)")
+
+    def test_the_bound_covers_a_reference_clock_that_is_off(self):
+        self.start_with_reference_clock()
+        self.start_node()
+        self.assertGreater(self.epsilon_around(time.time), 0.010)
+        self.assertIn("--refclock-error", str(self.view()["warnings"]))
+        stated = self.view("--refclock-error", "30ms")
+        self.assertGreater(stated["epsilon"], 30e6)
+        self.assertNotIn("--refclock-error", str(stated["warnings"]))
+        self.assertEqual(Path(self.node.log).read_text().count("--refclock-error"), 1)
+
+    def test_a_reference_clock_has_the_bound_of_its_device(self):
+        bound = self.start_with_reference_clock() / "phc_error_bound"
+        flags = ("--refclock-error", str(bound))
+        self.assertIn("absolute path", self.refusal("--refclock-error", bound.name))
+        self.assertIn("cannot be read", self.refusal(*flags))
+        for text in ("", "0", "-5", "3ms", "1 2", "9" * 20, "0" * 31 + "12"):
+            bound.write_text(text)
+            self.assertIn("a number of nanoseconds", self.refusal(*flags))
+        bound.write_text("3000000\n")
+        self.start_node(*flags)
+        self.assertGreater(self.epsilon_around(time.time), 0.003)
+        log = Path(self.node.log)
+        bound.unlink()
+        until("holdover", lambda: "state=holdover" in log.read_text())
+        # The device is exact again, but chronyd's estimate is still 2 ms off.
+        bound.write_text("1000\n")
+        until("a reading", lambda: "synchronised" in log.read_text().split("state=holdover")[-1])
+        self.assertGreater(self.epsilon_around(time.time), 0.003)
+        self.assertNotIn("disrupted", log.read_text())
 
 
 if __name__ == "__main__":
