@@ -227,7 +227,6 @@ CLI::App* StartCommand::Describe(CLI::App* app) {
         "--certificate", "--key", "--config"}) {
     start_->get_option(flag)->type_name("PATH");
   }
-  start_->get_option("--join-secret")->type_name("SECRET");
   return start_;
 }
 
@@ -252,6 +251,7 @@ void StartCommand::DescribeSecurity() {
   start_->add_option(
       "--join-secret", options_.tls.join_secrets,
       "Secret that all nodes share; the first node prints it. It is saved in the data directory");
+  start_->get_option("--join-secret")->type_name("SECRET");
   start_->add_option("--join-secret-file", options_.join_secret_file,
                      "File with the join secret, which keeps it out of the process list");
   start_->add_option("--ca", options_.tls.ca_file,
