@@ -78,13 +78,14 @@ truetime::ChronySourceOptions ChronyOptions(const RealNodeOptions& options) {
   return chrony;
 }
 
-// Fails if chronyd is absent or a flag about it is wrong. An unsynchronized chronyd is fine: the node waits for it later.
+// Fails if chronyd is absent or a flag about it is wrong. An unsynchronized chronyd is fine: the
+// node waits for it later.
 Task<absl::Status> CheckTime(runtime::World* world, RealNodeOptions options) {
   if (options.fixed_epsilon) co_return absl::OkStatus();
   truetime::ChronySource source(world, ChronyOptions(options));
   const absl::Status read = (co_await source.Read()).status();
   if (absl::IsFailedPrecondition(read)) co_return read;
-  if (!absl::IsNotFound(read)) co_return absl::OkStatus();
+  if (!absl::IsNotFound(read)) co_return co_await source.CheckSameClock();
   co_return absl::UnavailableError(
       absl::StrCat("no chronyd answers on this machine (", std::string(read.message()),
                    "); a cluster whose nodes are all on one machine can do without: "

@@ -72,6 +72,10 @@ class ChronySource final : public TimeSource {
   // and its file has no bound.
   runtime::Task<absl::StatusOr<Reading>> Read() override;
 
+  // Returns FAILED_PRECONDITION if the first address is a network address, and its chronyd provably
+  // reads another clock than this process. OK is no proof of the opposite. Usually takes 1 to 3 s.
+  runtime::Task<absl::Status> CheckSameClock();
+
   // Says that the error of a reference clock had to be assumed. Empty until a reading did so.
   const std::string& warning() const { return warning_; }
 
@@ -84,6 +88,14 @@ class ChronySource final : public TimeSource {
   runtime::Task<absl::StatusOr<ChronySourceReport>> AskSource(std::string address, uint32_t index);
   // Sends a further request to a daemon that has just answered.
   runtime::Task<absl::StatusOr<std::string>> Ask(std::string address, std::string request);
+
+  // The report of a source, and chronyd's time of that report if it reads this machine's clock.
+  struct TimedReport {
+    ChronySourceReport source;
+    Interval at;
+  };
+  runtime::Task<absl::StatusOr<TimedReport>> AskTimedReport(std::string address, uint32_t index);
+  runtime::Task<absl::StatusOr<bool>> ReadsAnotherClock(std::string address);
 
   runtime::Task<absl::StatusOr<Duration>> FindReferenceError();
   // Notes the present `error`, and returns the largest one that may still be in chronyd's estimate.

@@ -127,6 +127,8 @@ runtime::Task<absl::StatusOr<TrueTimePicture>> View(real::RealWorld* world, View
                                                     FullScreen* screen) {
   std::vector<std::string> warnings;
   if (plan.chrony) {
+    truetime::ChronySource chrony(world, plan.chrony_options);
+    CO_RETURN_IF_ERROR(co_await chrony.CheckSameClock());
     warnings = co_await runtime::RunBlocking(
         &world->blocking(), [files = &world->files(), path = plan.chrony_conf] {
           return truetime::CheckHost(files, path.empty() ? truetime::FindChronyConf(files) : path);

@@ -342,5 +342,45 @@ TEST_F(ReferenceClockTest, TheErrorCountsUntilTheEstimateIsRidOfIt) {
   EXPECT_EQ(EpsilonMs(), 0);
 }
 
+// A chronyd behind a network address, which samples an NTP server every 4 s.
+class SameClockTest : public ChronySourceTest {
+ protected:
+  absl::StatusOr<std::string> Answer(const std::string& request) override {
+    std::string answer = *ChronySourceTest::Answer(request);
+    world_.fake_clocks.Stall(world_.fake_random.Uniform(2us, delay_max_));
+    if (request[5] == 33) answer.replace(68, 4, "\x00\x80\x00\x00", 4);  // A correction of 250 ms.
+    if (request[5] == 15) {
+      const Duration now = world_.fake_clocks.True() + 250ms - Timestamp(0);
+      const Duration sampled = now - (now - 500ms) % 4s;
+      answer.replace(48, 2, "\x00\x02", 2);  // The polling interval.
+      answer[63] = static_cast<char>(now / 1s - sampled / 1s);
+    }
+    return answer;
+  }
+
+  absl::Status Check() {
+    world_.executor.RunFor(world_.fake_random.Uniform(0s, 4s));
+    ChronySource source(&world_, {.addresses = {"192.0.2.1:323"}});
+    return Finish(source.CheckSameClock(), 15s);
+  }
+
+  Duration delay_max_ = 100us;
+};
+
+TEST_F(SameClockTest, NoDelayMakesOurClockLookLikeAnother) {
+  for (delay_max_ = 10us; delay_max_ < 2s; delay_max_ *= 2) {
+    for (int i = 0; i < 20; ++i) ASSERT_EQ(Check(), absl::OkStatus()) << delay_max_.count();
+  }
+}
+
+TEST_F(SameClockTest, AnotherClockIsRefused) {
+  for (const Duration apart : {2ms, -2ms, 400ms, -7300ms}) {
+    world_.fake_clocks.realtime_offset = apart;
+    for (int i = 0; i < 20; ++i) {
+      ASSERT_THAT(Check().ToString(), HasSubstr("reads another clock")) << apart.count();
+    }
+  }
+}
+
 }  // namespace
 }  // namespace truetime

@@ -22,7 +22,7 @@ import time
 import unittest
 from pathlib import Path
 
-from node_process import Node, until
+from node_process import Node, free_port, until
 
 ISOCHRON = sys.argv.pop(1)
 CHRONYD = shutil.which("chronyd", path=os.environ["PATH"] + ":/usr/sbin")
@@ -129,6 +129,17 @@ class Chronyd(unittest.TestCase):
         self.addCleanup(ReferenceClock(f"{folder}/clock", 0.002).stopped.set)
         self.start([], more=[f"refclock SOCK {folder}/clock poll -2"])
         return Path(folder)
+
+    def start_behind_a_port(self, environment=None):
+        # The first server synchronises chronyd quickly. The second has a usual polling interval.
+        quick, usual = (NtpServer(n, lambda: (time.time() + 0.4, 0), 0.005) for n in (1, 2))
+        port = free_port()
+        self.start([quick], environment=environment,
+                   more=["server %s port %d iburst noselect" % usual.socket.getsockname(),
+                         f"cmdport {port}", "bindcmdaddress 127.0.0.1"])
+        until("a sample of each server", lambda: " - " not in self.sources())
+        usual.silent = True
+        self.node.clock = f"chrony:127.0.0.1:{port}"
 
     def view(self, *flags):
         return json.loads(subprocess.check_output(
@@ -246,6 +257,17 @@ class Chronyd(unittest.TestCase):
         until("a reading", lambda: "synchronised" in log.read_text().split("state=holdover")[-1])
         self.assertGreater(self.epsilon_around(time.time), 0.003)
         self.assertNotIn("disrupted", log.read_text())
+
+    def test_a_port_with_the_same_clock_is_accepted(self):
+        self.start_behind_a_port()
+        self.start_node()
+        self.epsilon_around(lambda: time.time() + 0.4)
+
+    @unittest.skipUnless(FAKETIME, "libfaketime is not installed")
+    def test_a_port_with_another_clock_is_refused(self):
+        # With less than a second, chronyd would use the kernel's unshifted timestamps of packets.
+        self.start_behind_a_port({"LD_PRELOAD": FAKETIME[0], "FAKETIME": "+2.5"})
+        self.assertIn("reads another clock", self.refusal())
 
 
 if __name__ == "__main__":
