@@ -218,14 +218,20 @@ class ChronySourceTest : public testing::Test {
 
   absl::StatusOr<Reading> Read(std::vector<std::string> addresses = {"/chronyd.sock"}) {
     ChronySource source(&world_, {.addresses = std::move(addresses)});
-    std::optional<absl::StatusOr<Reading>> reading;
+    return Finish(source.Read());
+  }
+
+  template <typename Result>
+  Result Finish(runtime::Task<Result> task, Duration within = 0s) {
+    std::optional<Result> result;
     std::optional<runtime::TaskScope> scope;
     world_.executor.Do([&] {
       scope.emplace(world_.executor);
-      scope->Spawn(runtime::internal::StoreResult(source.Read(), &reading));
+      scope->Spawn(runtime::internal::StoreResult(std::move(task), &result));
     });
-    world_.executor.Run();
-    return *std::move(reading);
+    world_.executor.RunFor(within);
+    CHECK(result.has_value());
+    return *std::move(result);
   }
 
   FakeWorld world_;
@@ -268,6 +274,112 @@ TEST_F(ChronySourceTest, WithoutAReachableSelectedSourceThereIsNoReading) {
   EXPECT_THAT(Read().status().ToString(), HasSubstr("none of chronyd's 1 sources is reachable"));
   sources_ = 0;
   EXPECT_THAT(Read().status().ToString(), HasSubstr("chronyd has no sources"));
+}
+
+// One ChronySource on a chronyd with a selected NTP server and a reference clock.
+class ReferenceClockTest : public ChronySourceTest {
+ protected:
+  static constexpr char kNotCombined = 5;
+
+  ReferenceClockTest() { sources_ = 2; }
+
+  absl::StatusOr<std::string> Answer(const std::string& request) override {
+    std::string answer = *ChronySourceTest::Answer(request);
+    if (request[5] == 33) {
+      if (tracks_clock_) answer[49] = 0;  // The family of the reference's address.
+      answer[67] = updates_;              // The last byte of the reference time.
+    } else if (request[5] == 15 && request[23] == 1) {
+      answer[53] = clock_state_;
+      answer[55] = 2;  // The mode.
+    }
+    return answer;
+  }
+
+  // chronyd's own bound is below 0.1 ms.
+  int64_t EpsilonMs() { return Finish(source_->Read()).value().interval.epsilon() / 1ms; }
+
+  std::optional<ChronySource> source_{std::in_place, &world_};
+  char clock_state_ = kNotCombined;
+  bool tracks_clock_ = false;
+  char updates_ = 0;
+};
+
+TEST_F(ReferenceClockTest, AnUnusedClockAddsNothing) {
+  EXPECT_EQ(EpsilonMs(), 0);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre());
+}
+
+TEST_F(ReferenceClockTest, ASelectedClockAddsTheDefaultAndWarnsOnce) {
+  source_state_ = kNotCombined;
+  clock_state_ = ChronySourceReport::kSelected;
+  EXPECT_EQ(EpsilonMs(), 10);
+  EXPECT_EQ(EpsilonMs(), 10);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre(HasSubstr("--refclock-error")));
+}
+
+TEST_F(ReferenceClockTest, ACombinedClockAddsItsStatedErrorOnce) {
+  source_.emplace(&world_, ChronySourceOptions{.reference_error = {.stated = 3ms}});
+  clock_state_ = ChronySourceReport::kCombined;
+  EXPECT_EQ(EpsilonMs(), 3);
+  EXPECT_THAT(world_.fake_log.lines, ElementsAre());
+}
+
+TEST_F(ReferenceClockTest, AClockThatOnlyTheTrackingReplyNamesCounts) {
+  tracks_clock_ = true;
+  EXPECT_EQ(EpsilonMs(), 10);
+}
+
+TEST_F(ReferenceClockTest, TheErrorCountsUntilTheEstimateIsRidOfIt) {
+  clock_state_ = ChronySourceReport::kCombined;
+  EXPECT_EQ(EpsilonMs(), 10);
+  clock_state_ = kNotCombined;
+  for (; updates_ < 3; ++updates_) EXPECT_EQ(EpsilonMs(), 10);
+  for (int i = 0; i < 3; ++i) {
+    world_.executor.RunFor(100s);
+    EXPECT_EQ(EpsilonMs(), 10);
+  }
+  ++updates_;
+  EXPECT_EQ(EpsilonMs(), 0);
+}
+
+// A chronyd behind a network address, which samples an NTP server every 4 s.
+class SameClockTest : public ChronySourceTest {
+ protected:
+  absl::StatusOr<std::string> Answer(const std::string& request) override {
+    std::string answer = *ChronySourceTest::Answer(request);
+    world_.fake_clocks.Stall(world_.fake_random.Uniform(2us, delay_max_));
+    if (request[5] == 33) answer.replace(68, 4, "\x00\x80\x00\x00", 4);  // A correction of 250 ms.
+    if (request[5] == 15) {
+      const Duration now = world_.fake_clocks.True() + 250ms - Timestamp(0);
+      const Duration sampled = now - (now - 500ms) % 4s;
+      answer.replace(48, 2, "\x00\x02", 2);  // The polling interval.
+      answer[63] = static_cast<char>(now / 1s - sampled / 1s);
+    }
+    return answer;
+  }
+
+  absl::Status Check() {
+    world_.executor.RunFor(world_.fake_random.Uniform(0s, 4s));
+    ChronySource source(&world_, {.addresses = {"192.0.2.1:323"}});
+    return Finish(source.CheckSameClock(), 15s);
+  }
+
+  Duration delay_max_ = 100us;
+};
+
+TEST_F(SameClockTest, NoDelayMakesOurClockLookLikeAnother) {
+  for (delay_max_ = 10us; delay_max_ < 2s; delay_max_ *= 2) {
+    for (int i = 0; i < 20; ++i) ASSERT_EQ(Check(), absl::OkStatus()) << delay_max_.count();
+  }
+}
+
+TEST_F(SameClockTest, AnotherClockIsRefused) {
+  for (const Duration apart : {2ms, -2ms, 400ms, -7300ms}) {
+    world_.fake_clocks.realtime_offset = apart;
+    for (int i = 0; i < 20; ++i) {
+      ASSERT_THAT(Check().ToString(), HasSubstr("reads another clock")) << apart.count();
+    }
+  }
 }
 
 }  // namespace
