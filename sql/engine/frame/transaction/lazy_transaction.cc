@@ -10,6 +10,7 @@
 #include "sql/engine/frame/shared/statement_counts.h"
 #include "sql/engine/frame/transaction/lock_timeout.h"
 #include "sql/engine/frame/transaction/step_inputs.h"
+#include "txn/gateway/writes/write_buffer.h"
 
 namespace sql {
 
