@@ -158,7 +158,7 @@ struct GivenWay {
 class Premise {
  public:
   virtual ~Premise() = default;
-  // Returns ABORTED if it no longer holds at `t`.
+  // Returns ABORTED if the premise is false at timestamp `t`, as after a change of a used table.
   virtual runtime::Task<absl::Status> CheckAt(runtime::Timestamp t) = 0;
 };
 
