@@ -4,6 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -144,6 +145,32 @@ TEST(PromiseTest, AShardServesWhileItsHandOverWaitsForAPromise) {
   EXPECT_EQ(cluster.TakeTrips(), 2);
   cluster->RunFor(1s);
   EXPECT_EQ(cluster->AwaitLeader(1), successor);
+}
+
+TEST(PromiseTest, AHandOverWaitsForAPromiseThatCameWithoutALock) {
+  SpreadCluster cluster(1);
+  cluster.Fill(4);
+  ASSERT_TRUE(cluster.Await(4, cluster.Begin(4)->Get({"a"}, LockMode::kExclusive)).ok());
+  cluster->RunFor(1s);  // The holder's own promise ends.
+  ASSERT_FALSE(cluster.Await(4, TryLock(cluster.Begin(4), {"a"}, LockMode::kShared)).value()[0]);
+
+  const int leader = cluster->AwaitLeader(1);
+  const auto group = cluster->program(leader)->host()->FindGroup(storage::GroupId(1));
+  const Participant& participant =
+      cluster->program(leader)->shards().FindShard(group->id())->participant();
+  Timestamp promised = Timestamp::Min();
+  for (const auto& [id, open] : participant.transactions()) {
+    if (participant.lock_table()->HeldBy(id).empty()) promised = std::max(promised, open.promised);
+  }
+  ASSERT_GT(promised, cluster->universe().true_time() + 300ms);
+  EXPECT_GE(participant.GuardedIn({}), promised);
+
+  const runtime::NodeId successor(static_cast<uint32_t>(cluster->FollowerOf(1)));
+  cluster->Begin(leader, HandOverTo(group, successor));
+  cluster->RunFor(100ms);
+  EXPECT_EQ(group->replica().role(), paxos::Role::kLeading);  // It serves while it waits.
+  cluster->RunUntil([&] { return !group->replica().leading_ballot(); });
+  EXPECT_GT(cluster->universe().true_time(), promised);
 }
 
 // Appends "+" to the value of "a", after it has read `keys` ahead. Returns the transaction.

@@ -41,6 +41,12 @@ bool HoldsIn(const LockTable& table, const TransactionId& id, const KeyRange& ra
       table.HeldBy(id), [&range](const HeldLock& one) { return Overlap(one.lock.range, range); });
 }
 
+// Whether the promise of `id` counts for `range`. A request that skipped all its keys got a promise
+// without a lock. That promise covers the next lock, which may be granted during a hand-over.
+bool IsPromisedIn(const LockTable& table, const TransactionId& id, const KeyRange& range) {
+  return table.HeldBy(id).empty() || HoldsIn(table, id, range);
+}
+
 // Concatenated messages parse as one, with all their holders.
 void AppendIfRoom(proto::Bequest::Holder holder, std::string* bequest) {
   proto::Bequest one;
@@ -125,7 +131,8 @@ void Participant::Reopen() {
 Timestamp Participant::GuardedIn(const KeyRange& range) const {
   Timestamp latest = read_through_;
   for (const auto& [id, open] : open_) {
-    if (HoldsIn(locks_.table(), id, range)) latest = std::max({latest, open.guard, open.promised});
+    if (HoldsIn(locks_.table(), id, range)) latest = std::max(latest, open.guard);
+    if (IsPromisedIn(locks_.table(), id, range)) latest = std::max(latest, open.promised);
   }
   return latest;
 }
@@ -134,7 +141,7 @@ bool Participant::StopPromising(const KeyRange& range) {
   promises_from_ = runtime::Now() + context_.options.participant.guard_length;
   return std::ranges::none_of(open_, [&](const auto& one) {
     return !context_.truetime.After(one.second.promised) &&
-           HoldsIn(locks_.table(), one.first, range);
+           IsPromisedIn(locks_.table(), one.first, range);
   });
 }
 
