@@ -486,8 +486,10 @@ void LockWatcher::Core::CheckNoneLost(const LeaderSight& leader,
     return;
   }
   const txn::KeySet keys = leader.keys();
+  // A shard learns of its merge after its neighbour has begun to grant locks on its keys.
+  const bool may_be_merged = leader.machine().prepared().offers_keys();
   for (const auto& [group, known] : transaction->ledger().groups()) {
-    if (!known.ballot) continue;
+    if (!known.ballot || (may_be_merged && group != leader.group->id())) continue;
     for (const Lock& lock : LocksWithin(transaction->reads().LocksIn(group), keys)) {
       if (leader.table().Holds(transaction->id(), lock)) {
         universe_.experiments().Probe(group == leader.group->id()
