@@ -30,17 +30,30 @@ SLAPD = shutil.which("slapd", path=os.environ["PATH"] + ":/usr/sbin")
 SLAPD_CONFIG = """objectclass (1.3.6.1.4.1.32473.1 NAME 'thing' SUP top STRUCTURAL
   MAY (cn $ uid $ userPassword $ description))
 allow bind_anon_dn
+modulepath {unpacked}:/usr/lib/ldap
+moduleload ppolicy.so
 TLSCertificateFile {certificate}
 TLSCertificateKeyFile {key}
 database ldif
 suffix "cn=corp"
 directory {folder}
 access to * by dn.exact="cn=reader,cn=corp" read by * auth
+overlay ppolicy
+ppolicy_default "cn=policy,cn=corp"
 """
+TODAY = time.strftime("%Y%m%d%H%M%SZ", time.gmtime())
 ENTRIES = {
     "cn=corp": "cn: corp",
     "cn=reader,cn=corp": "cn: reader\nuserPassword: marked-reader",
     "cn=guests,cn=corp": "cn: guests",
+    "cn=policy,cn=corp": "cn: policy\nobjectClass: pwdPolicy\npwdAttribute: userPassword\n"
+                         "pwdMaxAge: 86400\npwdLockout: TRUE",
+    "uid=fresh,cn=corp": "uid: fresh\nuserPassword: marked-fresh\npwdChangedTime: " + TODAY,
+    "uid=expired,cn=corp": "uid: expired\nuserPassword: marked-expired\n"
+                           "pwdChangedTime: 20200101000000Z",
+    # This time locks an account until an administrator unlocks it.
+    "uid=locked,cn=corp": "uid: locked\nuserPassword: marked-locked\n"
+                          "pwdAccountLockedTime: 000001010000Z",
     "uid=ada,cn=corp": "uid: ada\nuserPassword: marked-ada\ndescription: analyst",
     "uid=bob,cn=corp": "uid: bob\nuserPassword: marked-bob",
     "uid=staff,cn=corp": "uid: staff\nuserPassword: marked-staff",
@@ -132,9 +145,11 @@ class Ldap(OutsideCase):
         folder = cls.folder / "directory"
         folder.mkdir()
         config = cls.folder / "slapd.conf"
-        config.write_text(SLAPD_CONFIG.format(certificate=certificate, key=key, folder=folder))
-        # An unpacked slapd has its library beside it.
-        environment = {**os.environ, "LD_LIBRARY_PATH": os.path.dirname(SLAPD)}
+        # An unpacked slapd has its library and its module beside it.
+        unpacked = os.path.dirname(SLAPD)
+        config.write_text(SLAPD_CONFIG.format(certificate=certificate, key=key, folder=folder,
+                                              unpacked=unpacked))
+        environment = {**os.environ, "LD_LIBRARY_PATH": unpacked}
         entries = "".join(f"dn: {name}\nobjectClass: thing\n{rest}\n\n"
                           for name, rest in ENTRIES.items())
         subprocess.run([SLAPD, "-T", "add", "-f", config], input=entries, text=True, check=True,
@@ -186,6 +201,14 @@ class Ldap(OutsideCase):
         self.addCleanup(self.reader.write_text, "marked-reader")
         self.assert_unavailable("ada", "marked-ada", "the bind as ldapbinddn failed")
         self.assert_nowhere("marked-")
+
+    def test_an_expired_password_and_a_locked_account(self):
+        self.node.sql("CREATE USER fresh; CREATE USER expired; CREATE USER locked")
+        for names in self.BIND, self.search:
+            self.use_rules(self.rule(names))
+            self.assert_admitted("fresh", "marked-fresh")
+            self.assert_refused("expired", "marked-expired", "Invalid credentials")
+            self.assert_refused("locked", "marked-locked", "Invalid credentials")
 
     def test_a_filter_shuts_out_a_user_and_new_rules_end_a_login_of_the_console(self):
         self.use_rules(self.rule(self.search))
