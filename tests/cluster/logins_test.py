@@ -76,6 +76,12 @@ class Rules(LoginCase):
         self.assertEqual((401, {"message": "A user name has at most 63 bytes."}),
                          self.post(self.browser(), "login", user="u" * 60000, password="x"))
 
+    def test_the_log_cuts_a_long_user_name(self):
+        self.use_rules("host all all all reject")
+        with self.logs("uuu ..."):
+            self.assertIn("rejects", self.wire().log_in("u" * 5000))
+        self.assertNotIn("u" * 600, self.log())
+
     def test_the_console_obeys_the_rules_of_each_database_and_a_reload(self):
         self.use_usual_rules()
         browser = self.browser()

@@ -21,6 +21,7 @@
 #include "sql/engine/frame/shared/loop_shared.h"
 #include "sql/engine/frame/shared/services.h"
 #include "sql/engine/session/database.h"
+#include "sql/engine/session/recorded_text.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/wire/client_channel.h"
 #include "sql/engine/wire/conversation.h"
@@ -46,6 +47,14 @@ Task<absl::Status> Wait(runtime::Event* event) { co_return co_await event->Wait(
 absl::Status InTime(absl::Status status) {
   if (!absl::IsDeadlineExceeded(status)) return status;
   return SqlError(sqlstate::kQueryCancelled, "canceling authentication due to timeout");
+}
+
+// A client that has not logged in chooses the names in its errors.
+std::string CutForLog(absl::string_view text) {
+  constexpr size_t kLoggedBytesMax = 512;
+  std::string cut(text);
+  CutRecordedText(kLoggedBytesMax, &cut);
+  return cut;
 }
 
 void ReportLogin(const Database& database, const SessionOptions& client, int32_t process_id,
@@ -113,9 +122,10 @@ Task<void> ClientServer::Talk(std::unique_ptr<ByteStream> stream) {
   const absl::Status end = co_await Welcome(&channel, connection);
   if (!end.ok() && !channel.gone()) {
     const ErrorReport report = ReportOf(end);
-    world_.log().Write(
-        runtime::Severity::kInfo, "sql.client_ended",
-        {{"client", stream->peer()}, {"sqlstate", report.sqlstate}, {"error", end.message()}});
+    world_.log().Write(runtime::Severity::kInfo, "sql.client_ended",
+                       {{"client", stream->peer()},
+                        {"sqlstate", report.sqlstate},
+                        {"error", CutForLog(end.message())}});
     channel.out().Report(Severity::kFatal, report, /*text=*/{});
     (void)co_await channel.Flush();
   }
@@ -185,7 +195,7 @@ Task<absl::Status> ClientServer::FindDatabase(SessionOptions* session, bool warn
   if (warned_names_.size() == kWarnedNamesMax) warned_names_.clear();
   if (warns && warned_names_.insert(name).second) {
     world_.log().Write(runtime::Severity::kWarning, "sql.unknown_database",
-                       {{"database", name},
+                       {{"database", CutForLog(name)},
                         {"effect", "the name leads to the database isochron"},
                         {"remedy", "list the names in use with --database-names"}});
   }
