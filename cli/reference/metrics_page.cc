@@ -28,7 +28,8 @@ Each node serves its metrics at `/metrics` of its [HTTP port](../operate/operati
 in the text format of Prometheus. Counters start at zero with the node. A histogram `NAME` also has
 the gauge `NAME_quantile`, with the quantiles 0.5, 0.99 and 0.999 since the node started. The
 expiries appear only on a node with a certificate, and the gauges of a schedule while it exists.
-The metrics of a subscription appear on the nodes that have run its job.
+The metrics of a subscription appear on the nodes that have run its job. The expiry with
+`use="clients"` is that of `--server-certificate`.
 )";
 
 struct MetricFamily {
@@ -47,6 +48,8 @@ absl::StatusOr<std::string> MetricsOfNewNode(const std::string& scratch) {
                    server::LocalCluster::Start(std::vector{std::move(options)}));
   runtime::Metrics& metrics = cluster->nodes().front()->world().metrics();
   server::CertificateExpiry(&metrics);
+  metrics.GetGauge("isochron_certificate_expiry_timestamp_seconds",
+                   "When the certificate in use expires", {{"use", "clients"}});
   real::ShowAuthorityExpiry("", &metrics);
   sql::JobMetrics(&metrics).Show({sql::JobSchedule()}, runtime::Timestamp());
   sql::subscriptions::MetricsOfSubscription(&metrics, "");
