@@ -38,6 +38,7 @@
 #include "sql/services/backup/shared_sequences.h"
 #include "sql/services/backup/span_reads.h"
 #include "sql/services/backup/system_rows.h"
+#include "truetime/foreign_time.h"
 #include "truetime/truetime.h"
 
 namespace sql::backup {
@@ -195,6 +196,8 @@ Task<absl::StatusOr<std::string>> RestoreJob::Restore() {
   resumes_rebuild_ = state_.rebuilds();
   if (!resumes_rebuild_) CO_RETURN_IF_ERROR(co_await ReadBack());
   CO_RETURN_IF_ERROR(co_await Rebuild());
+  CO_RETURN_IF_ERROR(
+      co_await truetime::WaitForForeignTime(&base_.schema->catalogs().truetime(), at()));
   base_.world->experiments().Probe("backup.wait.publish");
   // Clients may wait for the locks of this transaction, so it must not rest as the job does.
   CO_RETURN_IF_ERROR(co_await runtime::OnAccount(
@@ -436,6 +439,7 @@ void RestoreJob::DescribeResult(const RestorePlan& plan, const CatalogChanges& c
                                 Notes notes) {
   result_ = absl::StrCat("restored ", DescribeScope(request_.scope()), " as of ", ExactText(at()),
                          ": the checksum of ", state_.written().rows(), " rows matches");
+  result_ += truetime::WarningOfForeignTime(base_.schema->catalogs().truetime(), at());
   if (!doubt_.ok()) absl::StrAppend(&result_, "; ", doubt_.message());
   if (!plan.dropped_keys().empty())
     absl::StrAppend(&result_, "; left out the foreign keys to other tables: ",

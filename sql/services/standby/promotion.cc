@@ -26,6 +26,7 @@
 #include "sql/services/standby/source.h"
 #include "sql/services/standby/standby_rows.h"
 #include "storage/key_encoding.h"
+#include "truetime/foreign_time.h"
 #include "txn/gateway/snapshots/range_reader.h"
 
 namespace sql::standby {
@@ -165,11 +166,15 @@ Task<absl::Status> StorePromotion(LoopShared* database, JobRun* run, Transaction
                       co_await subscriptions::LockProgress(kStandbyId, transaction));
   CO_ASSIGN_OR_RETURN(std::optional<StandbyRecord> record, co_await LockStandby(transaction));
   if (!record || record->promoted) co_return absl::OkStatus();
+  // The lock on the progress keeps the standby from following any further meanwhile.
+  const Timestamp as_of = changes::TimestampAt(progress.position);
+  CO_RETURN_IF_ERROR(
+      co_await truetime::WaitForForeignTime(&database->catalogs().truetime(), as_of));
   CO_RETURN_IF_ERROR(co_await run->Fence(transaction));
   CO_RETURN_IF_ERROR(co_await CancelJobIn(progress.job, transaction));
   CO_RETURN_IF_ERROR(subscriptions::DeleteProgress(kStandbyId, transaction));
   record->promoted = database->Now();
-  record->promoted_as_of = changes::TimestampAt(progress.position);
+  record->promoted_as_of = as_of;
   record->connection = subscriptions::WithoutPassword(record->connection);
   CO_RETURN_IF_ERROR(PutStandby(*record, transaction));
   CO_RETURN_IF_ERROR(co_await AdoptRemovals(transaction));
@@ -225,6 +230,8 @@ Task<absl::StatusOr<std::string>> RunPromotion(LoopShared* database, JobRun* run
     absl::StrAppend(&result, "; if it goes on, drop its slot ", after->record.slot);
   if (!AllSubscriptions(*database->catalogs().LastKnown()).empty())
     result += "; all subscriptions are disabled";
+  result +=
+      truetime::WarningOfForeignTime(database->catalogs().truetime(), after->record.promoted_as_of);
   co_return result;
 }
 
