@@ -102,6 +102,8 @@ Task<absl::StatusOr<Datum>> CallInFrame(Frame* frame, const Function* function, 
     co_return NotSupported(function->name + "() in this place");
   if (function->Has(kWritesRows) && transaction->read_only())
     co_return ReadOnlyViolation(function->name + "()");
+  // TX-DRAW: the gate or the function may confirm the locks, and must not take a lost one again.
+  if (transaction != nullptr) transaction->lock_marks().PromiseIfDrawn();
   if (function->Has(kWritesRows)) CO_RETURN_IF_ERROR(transaction->KeepLocks());
   if (function->Has(kInTransaction) && function->Has(kReadsRows) && frame->stored_catalog())
     CO_RETURN_IF_ERROR(CheckNotCopying(*frame->stored_catalog()));

@@ -94,6 +94,7 @@ Task<absl::Status> CommitTransactionOf(Frame* frame, ResultSink*) {
 Task<absl::Status> RunWithinStep(Frame* caller, BlockStep step, ResultSink* sink) {
   SqlTransaction* const transaction = caller->transaction();
   transaction->ExpectSeveral();
+  transaction->lock_marks().PromiseIfDrawn();  // The gate may confirm the locks (TX-DRAW).
   CO_RETURN_IF_ERROR(co_await transaction->PassGate(txn::Effect::kOtherRead));
   Frame frame(caller, step.statement, transaction);
   co_return co_await step.work(&frame, sink);

@@ -305,17 +305,25 @@ TEST_F(ReplayLocksTest, AStatementThatLosesItsLockDrawsAnew) {
   const std::string keep = "at := clock_timestamp();" + sleep;
   const std::string store = "INSERT INTO drawn VALUES ('ada', at);";
   // The loss is noticed by the commit, by a read after a write, or before any write.
-  for (const std::string& work : {draw + sleep, absl::StrCat(draw, sleep, "PERFORM FROM t;"),
-                                  absl::StrCat(keep, "PERFORM FROM t;", store),
-                                  absl::StrCat(keep, "LOCK t IN SHARE MODE;", store)}) {
-    Bob("DELETE FROM drawn");
-    Ada("SET isochron.forward = off");
-    EXPECT_TRUE(Waits("ada", absl::StrCat("DO $$ DECLARE at timestamptz; BEGIN PERFORM FROM (",
-                                          kLockRow, ") gate;", work, " END $$")));
-    cluster_.cluster().RunFor(std::chrono::seconds(1));
-    ExpireLocks(absl::StrCat("BEGIN; ", kLockRow, "; ", draw, " COMMIT"));
-    EXPECT_EQ(Await("ada"), "DO");
-    EXPECT_EQ(Bob("SELECT who FROM drawn ORDER BY at"), "cy ada") << work;
+  const std::vector<std::string> works = {
+      draw + sleep,
+      absl::StrCat(draw, sleep, "PERFORM FROM t;"),
+      absl::StrCat(keep, "PERFORM FROM t;", store),
+      absl::StrCat(keep, "LOCK t IN SHARE MODE;", store),
+      absl::StrCat(keep, "PERFORM pg_export_snapshot();", store),
+      absl::StrCat("SELECT clock_timestamp(), pg_sleep(3), pg_export_snapshot() INTO at;", store)};
+  Ada("SET isochron.forward = off; SET isochron.isolation_levels = on");
+  for (const char* const level : {"serializable", "read committed"}) {
+    EXPECT_EQ(Ada(absl::StrCat("SET default_transaction_isolation = '", level, "'")), "SET");
+    for (const std::string& work : works) {
+      Bob("DELETE FROM drawn");
+      EXPECT_TRUE(Waits("ada", absl::StrCat("DO $$ DECLARE at timestamptz; BEGIN PERFORM FROM (",
+                                            kLockRow, ") gate;", work, " END $$")));
+      cluster_.cluster().RunFor(std::chrono::seconds(1));
+      ExpireLocks(absl::StrCat("BEGIN; ", kLockRow, "; ", draw, " COMMIT"));
+      EXPECT_EQ(Await("ada"), "DO");
+      EXPECT_EQ(Bob("SELECT who FROM drawn ORDER BY at"), "cy ada") << level << ": " << work;
+    }
   }
 }
 
