@@ -73,6 +73,7 @@ add_floor(
     transaction/void_steps.cc
     shared/learned_locks_keeper.cc
     passing_rows.cc
+    past_reads.cc
     shared/usage_counts.cc
     transaction/readers/table_lock_waits.cc
     cursor_row.cc

@@ -21,6 +21,7 @@
 #include "sql/engine/expression/functions/object_lookup.h"
 #include "sql/engine/frame/features.h"
 #include "sql/engine/frame/identity.h"
+#include "sql/engine/frame/past_reads.h"
 #include "sql/engine/frame/replayer.h"
 #include "sql/engine/frame/routine_call.h"
 #include "sql/engine/frame/transaction/readers/query_snapshot_reader.h"
@@ -262,11 +263,12 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
   }
   // Transact() then starts again with a read-write transaction, before any row has been sent.
-  if ((plan.traits & kWritesRows) && transaction.read_only() && !session.read_only())
+  if (transaction.read_only() && !session.read_only() && CallsWriter(plan, run->frame_))
     co_return ReadOnlyViolation("a function that writes");
   CO_RETURN_IF_ERROR(run->CheckRightsOnce());
   if (!copied.ok() && ReadsStoredRows(plan)) co_return copied;
   CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
+  NoteReadOfPresent(plan, *caller);
   if (TableLockWaits* const waits = TableLockWaitsFor(plan, *caller)) {
     CO_ASSIGN_OR_RETURN(const bool needs_new_snapshot, co_await waits->LockFirst(&plan));
     if (needs_new_snapshot) co_return co_await Open(caller, query, std::move(options));

@@ -15,6 +15,7 @@
 #include "runtime/tasks/sleep.h"
 #include "runtime/world/experiments.h"
 #include "sql/engine/frame/frame.h"
+#include "sql/engine/frame/past_reads.h"
 #include "sql/engine/frame/session_sequences.h"
 #include "sql/engine/frame/step_of_block.h"
 #include "sql/engine/frame/transaction/kept_values.h"
@@ -168,8 +169,9 @@ Task<absl::Status> Replayer::StepOfBlock::RunOnce(LoggedStep* step, ResultSink* 
   const NotedLocks locks = transaction().lock_marks().TakeRecent();
   if (status.ok() && !finished) block_.NoteExplicitLocks(locks);
   *summary = state.inputs.End();
-  for (size_t i = old_notices; i < state.notices.size(); ++i)
-    summary->effects.Add(state.notices[i]);
+  for (size_t i = old_notices; i < state.notices.size(); ++i) {
+    if (!IsNoteOfPresent(state.notices[i])) summary->effects.Add(state.notices[i]);
+  }
   if (finished) state.notices.resize(std::min(old_notices, state.notices.size()));
   // A commit has reconsidered its error already, and only it knows whether it had an effect.
   if (status.ok() || step->step.kind == StepKind::kCommit) co_return status;

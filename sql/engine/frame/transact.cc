@@ -9,6 +9,7 @@
 #include "runtime/base/status_macros.h"
 #include "sql/engine/coordination/held_locks.h"
 #include "sql/engine/frame/diagnosis.h"
+#include "sql/engine/frame/past_reads.h"
 #include "sql/engine/frame/replayer.h"
 #include "sql/engine/frame/results/held_results.h"
 #include "sql/engine/frame/running_step.h"
@@ -300,7 +301,7 @@ Task<absl::StatusOr<bool>> NeedsToWrite(Frame* frame, const BoundStatement* quer
   SessionState& session = frame->session();
   const absl::StatusOr<PlannedPtr> plan = query->Plan(
       frame->visible_catalog(), &session.database.sizes(), Served(session.isolation()), frame);
-  co_return plan.ok() && (*plan)->may_write();
+  co_return plan.ok() && ((*plan)->writes || CallsWriter(**plan, *frame));
 }
 
 // --- The end of a block ---

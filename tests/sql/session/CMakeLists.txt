@@ -56,6 +56,7 @@ add_isochron_test(
     rewrites_test.cc
     file_scans_test.cc
     replay_inputs_test.cc
+    past_reads_test.cc
     past_rights_test.cc
     audit_trail_test.cc
     liveness_test.cc

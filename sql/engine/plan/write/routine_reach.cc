@@ -26,6 +26,13 @@ using syntax::Lexeme;
 constexpr const char* kStatementWords[] = {
     "alter", "call",   "copy",  "create", "discard", "do",    "drop",     "execute",
     "fetch", "insert", "merge", "move",   "refresh", "table", "truncate", "update"};
+// A statement that changes rows has one of these words. So has FOR UPDATE.
+constexpr const char* kChangingWords[] = {"delete", "execute", "insert", "merge", "update"};
+// These count only as the first word of a statement, because columns may have such names.
+constexpr const char* kCommandWords[] = {"alter",   "analyze", "call",    "cluster",  "comment",
+                                         "copy",    "create",  "discard", "do",       "drop",
+                                         "grant",   "listen",  "lock",    "notify",   "reassign",
+                                         "refresh", "reindex", "revoke",  "truncate", "unlisten"};
 constexpr const char* kWordsBeforeStatement[] = {"begin", "else", "loop", "then"};
 // The arguments of these functions may be separated by FROM.
 constexpr std::string_view kFunctionsWithFrom[] = {"extract", "overlay", "substring", "trim"};
@@ -45,7 +52,12 @@ class ReachFinder final : private syntax::TreeVisitor {
       const Routine& routine = *open_.back();
       open_.pop_back();
       if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
-      reach_.varies |= routine.volatility == Routine::Volatility::kVolatile;
+      const bool is_volatile = routine.volatility == Routine::Volatility::kVolatile;
+      reach_.varies |= is_volatile;
+      const bool has_body = !routine.source.empty() || routine.statements.has_value();
+      reach_.writes |= is_volatile && (!has_body || !KeepsSearchPath(routine));
+      ForEachDefinitionOfRoutine(routine,
+                                 [this](const Definition& one) { definitions_.push_back(&one); });
       Read(routine.source);
       OpenOperatorsAndCasts(routine.source);
     }
@@ -95,6 +107,7 @@ class ReachFinder final : private syntax::TreeVisitor {
       Open(catalog.FindTable(use.object));
     }
     absl::StatusOr<syntax::Tree> tree = OpenTree(catalog, definition);
+    reach_.writes |= !tree.ok() || tree->change != nullptr;
     if (tree.ok()) return syntax::Walk(&*tree, this);
     reach_.sequences = reach_.varies = true;
   }
@@ -104,14 +117,22 @@ class ReachFinder final : private syntax::TreeVisitor {
     const auto* const call = std::get_if<syntax::FunctionCall>(&(*expression)->node);
     if (call != nullptr && call->routine == 0) NoteCall(call->name);
   }
+  void Visit(syntax::Select* query) override {
+    const auto changes = [](const syntax::CommonTable& one) { return one.change != nullptr; };
+    reach_.writes |= query->locking != syntax::Select::Locking::kNone ||
+                     std::ranges::any_of(query->with, changes);
+  }
 
   // Whether the text of the body names all that the routine calls, along the caller's search path.
   bool IsReadable(const Routine& routine) const {
     const auto has_default = [](const Routine::Parameter& one) {
       return !one.default_value.empty();
     };
-    if (routine.source.empty() || std::ranges::any_of(routine.parameters, has_default))
-      return false;
+    return !routine.source.empty() && std::ranges::none_of(routine.parameters, has_default) &&
+           KeepsSearchPath(routine);
+  }
+
+  bool KeepsSearchPath(const Routine& routine) const {
     for (const auto& [name, value] : routine.settings) {
       if (name != "search_path") continue;
       const std::vector<std::string> schemas =
@@ -166,9 +187,12 @@ class ReachFinder final : private syntax::TreeVisitor {
                        std::ranges::count(kFunctionsWithFrom, function) == 0);
     if (word.IsWord("execute")) reach_.sequences = reach_.settings = reach_.varies = true;
     const auto is_last = [&last](const char* one) { return last.IsWord(one); };
-    reach_.settings |= (word.IsWord("set") || word.IsWord("reset")) &&
-                       (last.text.empty() || last.text == ";" ||
-                        std::ranges::any_of(kWordsBeforeStatement, is_last));
+    const bool is_first = last.text.empty() || last.text == ";" ||
+                          std::ranges::any_of(kWordsBeforeStatement, is_last);
+    reach_.settings |= is_first && (word.IsWord("set") || word.IsWord("reset"));
+    reach_.writes |= std::ranges::any_of(kChangingWords, is_word) ||
+                     (is_first && std::ranges::any_of(kCommandWords, is_word)) ||
+                     (word.IsWord("share") && (last.IsWord("for") || last.IsWord("key")));
   }
 
   void NoteCall(const std::vector<std::string>& name) {
@@ -177,6 +201,7 @@ class ReachFinder final : private syntax::TreeVisitor {
     for (const Routine* const routine : found->routines) Open(routine);
     for (const Function* const function : found->functions) {
       reach_.settings |= ChangesSetting(*function);
+      reach_.writes |= function->routine == nullptr && HasEffects(*function);
       reach_.varies |= function->volatility == Volatility::kVolatile;
     }
     if (std::ranges::none_of(found->functions, &Function::waits)) return;
@@ -199,6 +224,11 @@ RoutineReach ReachOf(const Routine& routine, Binding* binding) {
 
 bool IsSequenceFunction(std::string_view name) {
   return name == "nextval" || name == "currval" || name == "lastval" || name == "setval";
+}
+
+bool HasEffects(const Function& function) {
+  return (function.traits & (kWritesRows | kLastingEffect | kUnrepeatable)) != 0 ||
+         (function.Has(kInTransaction) && !function.Has(kReadsRows)) || function.name == "nextval";
 }
 
 }  // namespace sql

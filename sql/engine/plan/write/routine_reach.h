@@ -17,6 +17,8 @@ struct RoutineReach {
   bool sequences = false;
   // It may call a volatile built-in function, such as random() or nextval().
   bool varies = false;
+  // It may change or lock rows, run a command, or call a built-in function that HasEffects().
+  bool writes = false;
   // Its text has SET, RESET, EXECUTE or set_config(). Unlike the others, this is false in doubt.
   bool settings = false;
 };
@@ -26,6 +28,8 @@ RoutineReach ReachOf(const Routine& routine, Binding* binding);
 
 // Whether this is the name of one of the four functions above.
 bool IsSequenceFunction(std::string_view name);
+// Whether a built-in function does more than read, as lo_put(), nextval() and pg_notify() do.
+bool HasEffects(const Function& function);
 
 }  // namespace sql
 
