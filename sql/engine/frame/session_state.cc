@@ -167,7 +167,7 @@ Isolation SessionState::isolation() const {
 }
 
 bool SessionState::read_only() const {
-  return block.open() ? block.read_only() : default_read_only();
+  return block.open() && !block.is_one_query() ? block.read_only() : default_read_only();
 }
 
 Isolation SessionState::IsolationFor(Isolation named) const {

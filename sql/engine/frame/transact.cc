@@ -1,5 +1,6 @@
 #include "sql/engine/frame/transact.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -18,6 +19,8 @@
 #include "sql/engine/frame/transaction/route.h"
 #include "sql/engine/frame/transaction/transaction_block.h"
 #include "sql/engine/frame/trigger_calls.h"
+#include "sql/engine/plan/binding.h"
+#include "sql/engine/plan/write/routine_reach.h"
 #include "sql/engine/types/error.h"
 #include "txn/gateway/writes/write_buffer.h"
 
@@ -250,6 +253,14 @@ Task<absl::Status> TakeCatalogFrom(SqlTransaction* transaction, Frame* frame,
   co_return absl::OkStatus();
 }
 
+// Whether a routine of the plan may write, if only through another one, as a stable one can.
+bool ReachesWriter(const PlannedStatement& plan, const Frame& frame) {
+  Binding binding(frame.catalog(), {});
+  return std::ranges::any_of(plan.called, [&binding](const Function* called) {
+    return called->routine != nullptr && ReachOf(*called->routine, &binding).writes;
+  });
+}
+
 void ForgetSinceSavepoint(SessionState* session, uint64_t number) {
   session->locks.RollBackTo(number);
   session->commands->RollBackTo(number);
@@ -301,7 +312,9 @@ Task<absl::StatusOr<bool>> NeedsToWrite(Frame* frame, const BoundStatement* quer
   SessionState& session = frame->session();
   const absl::StatusOr<PlannedPtr> plan = query->Plan(
       frame->visible_catalog(), &session.database.sizes(), Served(session.isolation()), frame);
-  co_return plan.ok() && ((*plan)->writes || CallsWriter(**plan, *frame));
+  if (!plan.ok()) co_return false;
+  co_return (*plan)->writes || CallsWriter(**plan, *frame) ||
+      (!session.ReadOptions().time.is_past() && ReachesWriter(**plan, *frame));
 }
 
 // --- The end of a block ---

@@ -101,6 +101,32 @@ TEST_F(PortalTest, OutsideOfABlockEndsWithSync) {
   EXPECT_THAT(Execute("c", 2, true), ElementsAre("34000"));
 }
 
+// Drivers fetch a single value with a limit of one row, which Sync follows.
+TEST_F(PortalTest, ALoneQueryWithALimitIsReadOnlyOnlyByRequest) {
+  Query(R"(
+    CREATE SEQUENCE s;
+    CREATE FUNCTION adds() RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (4) RETURNING id';
+    CREATE FUNCTION counts() RETURNS int LANGUAGE plpgsql AS 'BEGIN RETURN count(*) FROM t; END';
+    CREATE FUNCTION via_adds() RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN RETURN adds(); END';
+    CREATE FUNCTION via_counts() RETURNS int STABLE LANGUAGE plpgsql
+      AS 'BEGIN RETURN counts(); END')");
+  const auto first_value = [this](const std::string& call) {
+    CHECK(Prepare("", "SELECT " + call).ok() && Bind("", "").ok());
+    const std::string value = Execute("", 1, /*last=*/true).at(0);
+    EXPECT_EQ(Sync(), absl::OkStatus());
+    return value;
+  };
+  EXPECT_EQ(first_value("nextval('s')"), "1");
+  EXPECT_EQ(first_value("setval('s', 9)"), "9");
+  EXPECT_EQ(first_value("current_setting('transaction_read_only')"), "off");
+  EXPECT_EQ(first_value("via_adds()"), "4");
+  EXPECT_EQ(first_value("via_counts()"), "4");
+
+  cluster_.Run("ada", "SET default_transaction_read_only = on");
+  EXPECT_EQ(first_value("nextval('s')"), "25006");
+  EXPECT_EQ(first_value("current_setting('transaction_read_only')"), "on");
+}
+
 TEST_F(PortalTest, StatementsBeforeOneSyncFormOneTransaction) {
   ASSERT_TRUE(Prepare("put", "INSERT INTO t VALUES ($1, 'new')").ok());
   for (const int64_t id : {10, 11}) {

@@ -39,6 +39,8 @@ class TransactionBlock {
   // Whether an attempt has begun (SqlTransaction::begun()), even one that is now lost.
   bool begun() const { return !loss_.ok() || (transaction_ != nullptr && transaction_->begun()); }
   bool read_only() const { return options_.read_only || writes_refused_; }
+  // Whether it holds a lone query whose rows come in parts. Its client has not asked for READ ONLY.
+  bool is_one_query() const { return open_ && options_.one_query; }
   Isolation isolation() const { return options_.isolation; }
   // Returns null if no block is open, or if it has failed without savepoints.
   SqlTransaction* transaction() { return transaction_; }
