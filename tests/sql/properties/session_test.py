@@ -228,7 +228,7 @@ class Session:
             "current_setting('transaction_read_only')::boolean": state.read_only,
             "ARRAY(SELECT id FROM t ORDER BY id)": [-1] * state.has_orphan + sorted(state.rows),
             "to_regclass('extra') IS NOT NULL": state.has_table,
-            "ARRAY(SELECT DISTINCT objid::int FROM pg_locks WHERE locktype = 'advisory'"
+            "ARRAY(SELECT DISTINCT objid::int8 FROM pg_locks WHERE locktype = 'advisory'"
             " AND pid = pg_backend_pid() ORDER BY 1)": sorted(self.locks | state.locks),
         }
         self.walk.cursor.execute(f"SELECT {', '.join(expected)}")
