@@ -2,6 +2,7 @@
 
 import json
 import pathlib
+import re
 import subprocess
 import sys
 import tempfile
@@ -12,6 +13,8 @@ sys.path.insert(0, str(ROOT / "labs"))
 sys.argv.pop(1)  # The labs need no program.
 
 import handout
+
+NO_LIBRARY = {"boost", "nmmintrin"}  # The labs use only their headers.
 
 
 def solutions_of(lab):
@@ -31,6 +34,20 @@ class GapsTest(unittest.TestCase):
                 for solution in solutions_of(lab):
                     self.assertNotIn(solution, empty)
                     self.assertIn(solution, solved)
+
+    def test_each_lab_has_the_sources_and_libraries_of_its_headers(self):
+        for name, lab in handout.LABS.items():
+            with self.subTest(name):
+                sources = sum(handout.units_of(lab).values(), lab["files"])
+                files = handout.with_includes(sources)
+                needed = {file[:-1] + "cc" for file in files if file.endswith(".h")}
+                self.assertEqual([], [file for file in needed - set(sources)
+                                      if (ROOT / file).exists()])
+                text = "".join((ROOT / file).read_text() for file in files)
+                included = set(re.findall(r'^#include [<"](\w+)(?:/|\.h)', text, re.MULTILINE))
+                others = {word for word in included - NO_LIBRARY if not (ROOT / word).is_dir()}
+                linked = " ".join(lab["packages"] + lab["libraries"])
+                self.assertEqual([], [word for word in others if word not in linked])
 
     def test_no_two_labs_share_a_file(self):
         files = [name for lab in handout.LABS.values() for name in lab["files"]]

@@ -18,7 +18,9 @@
 #include "runtime/simulated/trace.h"
 #include "tests/txn/transaction_cluster.h"
 #include "tests/walk_seeds.h"
+#include "txn/leader/participant.h"
 #include "txn/leader/replica_reads.h"
+#include "txn/leader/shard.h"
 #include "txn/leader/shard_context.h"
 
 namespace txn {
