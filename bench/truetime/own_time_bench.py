@@ -37,7 +37,7 @@ class NodeInRegion(Node):
 def start(arguments: argparse.Namespace, stack: contextlib.ExitStack, added: int) -> list[Node]:
     folder = stack.enter_context(tempfile.TemporaryDirectory())
     net = stack.enter_context(network.Network(list(SKEWS)))
-    nodes = []
+    nodes: list[Node] = []
     for number, (name, skew) in enumerate(SKEWS.items(), 1):
         prefix = [*net.inside(name), "env", f"LD_PRELOAD={arguments.skewed_clocks}",
                   f"ISOCHRON_CLOCK_SKEW={skew}"]
@@ -84,8 +84,8 @@ def measure(nodes: list[Node], seconds: float) -> tuple[list[float], list[float]
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("isochron", type=os.path.abspath)
-    parser.add_argument("skewed_clocks", type=os.path.abspath,
+    parser.add_argument("isochron")
+    parser.add_argument("skewed_clocks",
                         help="the library of tests/cluster/skewed_clocks.cc")
     parser.add_argument("--seconds", type=float, default=30, help="for each delay")
     parser.add_argument("--json", help="write the figures to this file")
