@@ -254,10 +254,13 @@ Task<absl::Status> TakeCatalogFrom(SqlTransaction* transaction, Frame* frame,
 }
 
 // Whether a routine of the plan may write, if only through another one, as a stable one can.
+// A stable routine that only has EXECUTE keeps its snapshot, so it waits for no lock.
 bool ReachesWriter(const PlannedStatement& plan, const Frame& frame) {
   Binding binding(frame.catalog(), {});
   return std::ranges::any_of(plan.called, [&binding](const Function* called) {
-    return called->routine != nullptr && ReachOf(*called->routine, &binding).writes;
+    if (called->routine == nullptr) return false;
+    const RoutineReach reach = ReachOf(*called->routine, &binding);
+    return reach.writes && reach.names_writer;
   });
 }
 

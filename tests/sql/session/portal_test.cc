@@ -127,6 +127,21 @@ TEST_F(PortalTest, ALoneQueryWithALimitIsReadOnlyOnlyByRequest) {
   EXPECT_EQ(first_value("current_setting('transaction_read_only')"), "on");
 }
 
+TEST_F(PortalTest, AStableRoutineWithExecuteWaitsForNoLock) {
+  Query(R"(
+    CREATE FUNCTION first_v() RETURNS text STABLE LANGUAGE plpgsql AS $$
+      DECLARE found text;
+      BEGIN EXECUTE 'SELECT v FROM t WHERE id = 1' INTO found; RETURN found; END $$)");
+  Query("BEGIN");
+  Query("SELECT * FROM t FOR UPDATE");
+  cluster_.Run("ada", "SET statement_timeout = '2s'");
+
+  ASSERT_TRUE(Prepare("", "SELECT first_v()").ok() && Bind("", "").ok());
+  EXPECT_THAT(Execute("", 1, /*last=*/true), ElementsAre("one"));
+  EXPECT_EQ(Sync(), absl::OkStatus());
+  EXPECT_EQ(cluster_.Run("ada", "SELECT 1; SELECT first_v()").status(), absl::OkStatus());
+}
+
 TEST_F(PortalTest, StatementsBeforeOneSyncFormOneTransaction) {
   ASSERT_TRUE(Prepare("put", "INSERT INTO t VALUES ($1, 'new')").ok());
   for (const int64_t id : {10, 11}) {

@@ -54,6 +54,7 @@ class ReachFinder final : private syntax::TreeVisitor {
       if (!IsReadable(routine)) reach_.outside = reach_.sequences = reach_.varies = true;
       const bool is_volatile = routine.volatility == Routine::Volatility::kVolatile;
       reach_.varies |= is_volatile;
+      reach_.names_writer |= is_volatile;
       const bool has_body = !routine.source.empty() || routine.statements.has_value();
       reach_.writes |= is_volatile && (!has_body || !KeepsSearchPath(routine));
       ForEachDefinitionOfRoutine(routine,
@@ -202,6 +203,7 @@ class ReachFinder final : private syntax::TreeVisitor {
     for (const Function* const function : found->functions) {
       reach_.settings |= ChangesSetting(*function);
       reach_.writes |= function->routine == nullptr && HasEffects(*function);
+      reach_.names_writer |= function->Has(kWritesRows);
       reach_.varies |= function->volatility == Volatility::kVolatile;
     }
     if (std::ranges::none_of(found->functions, &Function::waits)) return;

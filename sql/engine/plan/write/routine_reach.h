@@ -19,6 +19,9 @@ struct RoutineReach {
   bool varies = false;
   // It may change or lock rows, run a command, or call a built-in function that HasEffects().
   bool writes = false;
+  // It is or names a volatile routine, or names a built-in function that writes rows. Nothing else
+  // needs a read-write transaction. EXECUTE alone does not count.
+  bool names_writer = false;
   // Its text has SET, RESET, EXECUTE or set_config(). Unlike the others, this is false in doubt.
   bool settings = false;
 };
