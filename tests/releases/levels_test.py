@@ -226,6 +226,25 @@ class Levels(unittest.TestCase):
         self.assertEqual(0, finalize(node)[0])
         node.sql(";".join(changes))
 
+    def test_the_row_type_of_a_new_view_waits_for_the_level_of_the_view(self):
+        nodes = self.old_nodes(3, "0.3.0")
+        node = nodes[0]
+        for each in nodes:
+            each.launch("--region", f"region{each.number}", "--shard-loops", "2",
+                        *([] if each is node else ["--join", node.address]))
+        until("all nodes confirm", lambda: self.ask(node, LEVEL) == [f"3|0.3.0|{NEWEST}|{{}}"])
+        node.sql("CREATE TYPE own AS (n int)")
+        patterns = ["CREATE VIEW of_{0} AS SELECT NULL::isochron.{0}::text",
+                    "CREATE FUNCTION f(isochron.{0}) RETURNS int LANGUAGE sql AS 'SELECT 1'",
+                    "CREATE FUNCTION {0}() RETURNS text RETURN NULL::isochron.{0}::text",
+                    "CREATE CAST (isochron.{0} AS own) WITH INOUT"]
+        for pattern in patterns:
+            node.sql(pattern.format("truetime"))
+            with self.assertRaisesRegex(RuntimeError, "needs level 4", msg=pattern):
+                node.sql(pattern.format("cluster_time"))
+        self.assertEqual(0, finalize(node)[0])
+        node.sql(";".join(patterns).format("cluster_time"))
+
     def test_a_restore_needs_level_4_only_to_rebuild_for_new_oids(self):
         nodes = self.old_nodes(3, "0.2.0")
         node = nodes[0]

@@ -13,6 +13,7 @@
 #include "sql/engine/catalog/objects/comments.h"
 #include "sql/engine/catalog/objects/routine.h"
 #include "sql/engine/catalog/objects/system_row_type.h"
+#include "sql/engine/catalog/objects/user_operator.h"
 #include "sql/engine/catalog/records/catalog_records.h"
 #include "sql/engine/define/commands.h"
 #include "sql/engine/define/definitions.h"
@@ -31,6 +32,7 @@
 #include "sql/engine/define/tables/row_work.h"
 #include "sql/engine/define/user_types.h"
 #include "sql/engine/expression/functions/object_lookup.h"
+#include "sql/engine/plan/definitions/definition_level.h"
 #include "sql/engine/plan/write/stamped_columns.h"
 #include "sql/engine/rows/index_classes.h"
 #include "sql/engine/types/standard_domains.h"
@@ -103,12 +105,20 @@ void NoteNeedOfTypes(const Table& changed, define::Editor* editor) {
   }
 }
 
+void NoteNeedOfSystemRows(const Catalog& catalog, const std::vector<uint32_t>& oids,
+                          LevelNeed* need) {
+  for (const uint32_t oid : oids) {
+    if (oid >= kFirstTableId) continue;
+    if (const Type type = TypeOfOid(catalog, oid).value_or(kUnknownType); IsSystemRowType(type))
+      need->Add(SinceOfSystemRowType(catalog, type), "the row type of a system view");
+  }
+}
+
 void NoteNeedOfTypes(const Catalog& catalog, const Routine& routine, LevelNeed* need) {
   std::vector<uint32_t> oids = {routine.result};
   for (const Routine::Parameter& parameter : routine.parameters) oids.push_back(parameter.type);
+  NoteNeedOfSystemRows(catalog, oids, need);
   for (const uint32_t oid : oids) {
-    if (oid < kFirstTableId && IsSystemRowType(TypeOfOid(catalog, oid).value_or(kUnknownType)))
-      need->Add(runtime::Level::k3, "the row type of a system view");
     if (IsAnyRange(oid)) continue;  // It is older than the range types of users.
     const Type type =
         IsAnyMultirange(oid) ? Type{TypeId::kMultirange} : TypeOfOid(oid).value_or(kUnknownType);
@@ -207,6 +217,8 @@ absl::StatusOr<SchemaEdit> EditSchema(const syntax::Statement& statement,
     if (object->database == kTemplateDatabase) return NotSupported("a change of template1");
     if (const auto* const routine = object->As<Routine>())
       NoteNeedOfTypes(*context.catalog, *routine, &editor.result().need);
+    if (const auto* const cast_or_operator = object->As<CallingObject>())
+      NoteNeedOfSystemRows(*context.catalog, cast_or_operator->types, &editor.result().need);
     // One unreadable record would make the whole catalog unreadable.
     const std::string record = EncodeObject(*object);
     if (!DecodeObject(record).ok()) {

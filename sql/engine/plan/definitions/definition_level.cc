@@ -85,7 +85,8 @@ class NeedFinder final : public syntax::TreeVisitor {
 
  private:
   void See(const Type& type) {
-    if (IsSystemRowType(type)) need_.Add(Level::k3, "the type " + TypeName(type));
+    if (IsSystemRowType(type))
+      need_.Add(SinceOfSystemRowType(catalog_, type), "the type " + TypeName(type));
     need_.Add(IsVector(type) ? Level::k2 : SinceOfType(type), "the type " + TypeName(type));
   }
   void See(const syntax::TypedValue& constant) {
@@ -155,6 +156,12 @@ absl::StatusOr<LevelNeed> NeedOfBodyStatement(const DefinitionSource& source,
   LevelNeed need = NeedOfCalls(&binding);
   need.Add(finder.need());
   return need;
+}
+
+Level SinceOfSystemRowType(const Catalog& catalog, const Type& type) {
+  const Table* const table = catalog.FindTable(TableId(IdentityOf(type)));
+  const SystemView* const view = table == nullptr ? nullptr : SystemViewOf(catalog, *table);
+  return view == nullptr ? Level::k3 : std::max(Level::k3, view->since);
 }
 
 }  // namespace sql

@@ -15,6 +15,8 @@ absl::StatusOr<LevelNeed> NeedOfDefinition(const Catalog& catalog, const Definit
 // The same for a statement of BEGIN ATOMIC, or the expression of RETURN.
 absl::StatusOr<LevelNeed> NeedOfBodyStatement(const DefinitionSource& source,
                                               const Definition& definition);
+// The level from which a stored object may name `type`, which is the row type of a system view.
+runtime::Level SinceOfSystemRowType(const Catalog& catalog, const Type& type);
 
 }  // namespace sql
 
