@@ -1,8 +1,9 @@
 """Compares two builds of Isochron on small transactions, in one run.
 
-Each build has three nodes on this machine. The clients of the first node run each workload on both
-builds in turn, and the order changes from round to round. A figure is the median of the rounds'
-ratios of the second build to the first. It needs Debian's packages postgresql and sysbench.
+Each build has three nodes on this machine, and its clients use the first. Both builds run each
+workload at the same time, so a machine whose speed varies slows them alike. A figure is the median
+of the rounds' ratios of the second build to the first. It needs Debian's packages postgresql and
+sysbench.
 """
 
 import argparse
@@ -10,6 +11,7 @@ import contextlib
 import statistics
 import sys
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name)
@@ -21,7 +23,7 @@ from servers import Isochron  # noqa: E402
 from workloads import LOADS, WORKLOADS, Client, Sizes, Workload  # noqa: E402
 
 SIZES = Sizes(scale=4, rows=20_000, warehouses=1, items=1000)
-WARM_UP_SECONDS = 2
+WARM_UP_SECONDS = 15  # A load leaves work in the background.
 
 
 class Build:
@@ -43,15 +45,14 @@ class Build:
 
 def compare(name: str, arguments: argparse.Namespace, report: Report) -> None:
     workload = WORKLOADS[name]
-    rounds = []
-    with contextlib.ExitStack() as stack:
+    with contextlib.ExitStack() as stack, ThreadPoolExecutor(2) as pool:
         builds = [Build(one, workload.load, stack) for one in (arguments.first, arguments.second)]
-        for build in builds:
-            build.sample(workload, WARM_UP_SECONDS)
-        for number in range(arguments.rounds):
-            order = builds[::-1] if number % 2 else builds
-            samples = {build: build.sample(workload, arguments.seconds) for build in order}
-            rounds.append([samples[build] for build in builds])
+
+        def sample_both(seconds: int) -> list[tuple[float, float]]:
+            return list(pool.map(lambda build: build.sample(workload, seconds), builds))
+
+        sample_both(WARM_UP_SECONDS)
+        rounds = [sample_both(arguments.seconds) for _ in range(arguments.rounds)]
     for index, figure in enumerate(("rate", "CPU time of a transaction")):
         ratios = [second[index] / first[index] for first, second in rounds]
         report.record(f"{name}: {figure}, {min(ratios):.2f} to {max(ratios):.2f}",
