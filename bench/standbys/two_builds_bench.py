@@ -49,7 +49,8 @@ def compare(name: str, arguments: argparse.Namespace, report: Report) -> None:
         builds = [Build(one, workload.load, stack) for one in (arguments.first, arguments.second)]
 
         def sample_both(seconds: int) -> list[tuple[float, float]]:
-            return list(pool.map(lambda build: build.sample(workload, seconds), builds))
+            running = [pool.submit(build.sample, workload, seconds) for build in builds]
+            return [one.result() for one in running]
 
         sample_both(WARM_UP_SECONDS)
         rounds = [sample_both(arguments.seconds) for _ in range(arguments.rounds)]

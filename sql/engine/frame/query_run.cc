@@ -263,10 +263,9 @@ runtime::Task<absl::StatusOr<std::unique_ptr<QueryRun>>> QueryRun::Open(Frame* c
     co_return ReadOnlyViolation(CommandThatWrites(plan.kind));
   }
   // Transact() then starts again with a read-write transaction, before any row has been sent.
-  if (transaction.read_only() && !session.read_only() && !session.block.is_one_query() &&
-      CallsWriter(plan, run->frame_)) {
+  const bool may_restart = !session.read_only() && !session.block.is_one_query();
+  if (transaction.read_only() && may_restart && CallsWriter(plan, run->frame_))
     co_return ReadOnlyViolation("a function that writes");
-  }
   CO_RETURN_IF_ERROR(run->CheckRightsOnce());
   if (!copied.ok() && ReadsStoredRows(plan)) co_return copied;
   CO_RETURN_IF_ERROR(co_await transaction.reader().Admit(&plan));
