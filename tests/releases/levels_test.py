@@ -69,6 +69,18 @@ class Levels(unittest.TestCase):
             archive.extractall(self.folder, [one for one in archive if one.name.startswith(name)])
         return [self.node(number, name) for number in range(1, size + 1)]
 
+    def start_old_cluster(self, level):
+        """Starts three nodes on the data of a release, and returns the first."""
+        release = f"0.{level}.0"
+        nodes = self.old_nodes(3, release)
+        node = nodes[0]
+        for each in nodes:
+            each.launch("--region", f"region{each.number}", "--shard-loops", "2",
+                        *([] if each is node else ["--join", node.address]))
+        until("all nodes confirm",
+              lambda: self.ask(node, LEVEL) == [f"{level}|{release}|{NEWEST}|{{}}"])
+        return node
+
     def check_level(self, node, level):
         self.assertEqual([f"{level}|0.{level}.0|{NEWEST}|{{}}"], node.sql(LEVEL))
         self.assertEqual(level, json.loads(page(node, "/status"))["level"])
@@ -227,12 +239,7 @@ class Levels(unittest.TestCase):
         node.sql(";".join(changes))
 
     def test_the_row_type_of_a_new_view_waits_for_the_level_of_the_view(self):
-        nodes = self.old_nodes(3, "0.3.0")
-        node = nodes[0]
-        for each in nodes:
-            each.launch("--region", f"region{each.number}", "--shard-loops", "2",
-                        *([] if each is node else ["--join", node.address]))
-        until("all nodes confirm", lambda: self.ask(node, LEVEL) == [f"3|0.3.0|{NEWEST}|{{}}"])
+        node = self.start_old_cluster(level=3)
         node.sql("CREATE TYPE own AS (n int)")
         patterns = ["CREATE VIEW of_{0} AS SELECT NULL::isochron.{0}::text",
                     "CREATE FUNCTION f(isochron.{0}) RETURNS int LANGUAGE sql AS 'SELECT 1'",
@@ -246,12 +253,7 @@ class Levels(unittest.TestCase):
         node.sql(";".join(patterns).format("cluster_time"))
 
     def test_a_restore_needs_level_4_only_to_rebuild_for_new_oids(self):
-        nodes = self.old_nodes(3, "0.2.0")
-        node = nodes[0]
-        for each in nodes:
-            each.launch("--region", f"region{each.number}", "--shard-loops", "2",
-                        *([] if each is node else ["--join", node.address]))
-        until("all nodes confirm", lambda: self.ask(node, LEVEL) == [f"2|0.2.0|{NEWEST}|{{}}"])
+        node = self.start_old_cluster(level=2)
         node.sql("CREATE TABLE t (r regclass[]); CREATE INDEX ON t USING gin (r);"
                  "CREATE TABLE fits (r regclass PRIMARY KEY, n int); CREATE INDEX ON fits (n) "
                  "WHERE r = 'fits'::regclass; INSERT INTO t VALUES ('{t}');"

@@ -19,8 +19,8 @@ struct RoutineReach {
   bool varies = false;
   // It may change or lock rows, run a command, or call a built-in function that HasEffects().
   bool writes = false;
-  // It is or names a volatile routine, or names a built-in function that writes rows. Nothing else
-  // needs a read-write transaction. EXECUTE alone does not count.
+  // The routine is volatile, or names a volatile routine or a built-in function that writes rows.
+  // A call inside the string of an EXECUTE is not seen.
   bool names_writer = false;
   // Its text has SET, RESET, EXECUTE or set_config(). Unlike the others, this is false in doubt.
   bool settings = false;
