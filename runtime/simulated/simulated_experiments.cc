@@ -18,11 +18,13 @@ bool SimulatedExperiments::Without(absl::string_view rule) {
   return !without_.empty() && without_.contains(std::string(rule));
 }
 
+bool SimulatedExperiments::IsEnabled(absl::string_view site) const {
+  return buggify_ && Mix(seed_, HashBytes(site)) % 4 == 0;
+}
+
 bool SimulatedExperiments::Buggify(absl::string_view site) {
-  if (!buggify_) return false;
-  const uint64_t name = HashBytes(site);
-  if (Mix(seed_, name) % 4 != 0 || !random_.Chance(0.25)) return false;
-  recorder_.Fold(Happened::kExperiment, 0, name);
+  if (!IsEnabled(site) || !random_.Chance(0.25)) return false;
+  recorder_.Fold(Happened::kExperiment, 0, HashBytes(site));
   if (recorder_.tracing()) recorder_.Trace(NodeId(), absl::StrCat("buggify ", site));
   return true;
 }

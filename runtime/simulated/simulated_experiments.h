@@ -28,6 +28,8 @@ class SimulatedExperiments final : public runtime::Experiments {
   bool Buggify(absl::string_view site) override;
   void Probe(absl::string_view path) override;
 
+  // Whether Buggify() can return true for this site now.
+  bool IsEnabled(absl::string_view site) const;
   // How often each path was reached.
   const std::map<std::string, uint64_t>& probes() const { return probes_; }
   // `listener` is called inside every Probe(). Null removes it.

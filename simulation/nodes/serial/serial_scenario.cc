@@ -1,5 +1,6 @@
 // sql-serial: clients run drawn transactions under deadlocks, faults, forwarding, splits and
 // merges. The committed ones then run again alone, and must do the same. See README.md.
+#include <algorithm>
 #include <chrono>
 #include <deque>
 #include <memory>
@@ -22,6 +23,7 @@
 #include "simulation/nodes/servers/server_node.h"
 #include "simulation/nodes/servers/session_connection.h"
 #include "simulation/protocol/frame/nemesis.h"
+#include "simulation/protocol/frame/simulated_source.h"
 #include "simulation/protocol/paxos/paxos_harms.h"
 #include "truetime/truetime.h"
 #include "workload/sql/sql_trouble.h"
@@ -65,12 +67,13 @@ Task<void> InjectOnLoop(server::Node* node, truetime::Injection injection) {
 }
 
 // The clocks stay correct, but those of neighbouring nodes differ by most of their intervals.
-void SkewClocks(simulated::Universe* universe) {
+void SkewClocks(simulated::Universe* universe, runtime::Duration epsilon_min) {
+  const runtime::Duration epsilon = std::max<runtime::Duration>(epsilon_min, 20ms);
   for (const auto& [id, world] : universe->nodes()) {
     ServerNode* const node = FindServerNode(*world);
     if (node == nullptr || node->node() == nullptr) continue;
-    const runtime::Duration offset = id.value() % 2 == 0 ? 15ms : -15ms;
-    node->SpawnWhileOpen(InjectOnLoop(node->node(), {.epsilon = 20ms, .offset = offset}));
+    const runtime::Duration offset = (id.value() % 2 == 0 ? 1 : -1) * (epsilon - 5ms);
+    node->SpawnWhileOpen(InjectOnLoop(node->node(), {.epsilon = epsilon, .offset = offset}));
   }
   universe->RunFor(1s);
 }
@@ -106,6 +109,8 @@ void RunSerialScenario(simulated::Universe* universe) {
   ServerCluster cluster(universe);
   cluster.node_options().master.look_every = 1s;
   cluster.node_options().gateway.calm = txn::kAlwaysCalm;
+  // TX-DRAW orders clock readings only among nodes with the same epsilon.
+  cluster.founding().epsilon_min = SimulatedSource::CommonEpsilon(universe->experiments());
   // Only the values that one node draws from a sequence have an order.
   const bool one_node = universe->seed() % 3 == 0;
   Author author(random.Fork());
@@ -134,7 +139,7 @@ void RunSerialScenario(simulated::Universe* universe) {
                  "the clients do not get through their transactions");
   cluster.DemandEnd("a client waits for an answer long after all has healed");
 
-  SkewClocks(universe);
+  SkewClocks(universe, cluster.founding().epsilon_min);
   cluster.Settle();
   for (const Piece& piece : Races()) {
     for (int i = 0; i < kClients; ++i) cluster.Begin(clients[static_cast<size_t>(i)].Race(&piece));

@@ -123,8 +123,9 @@ Task<absl::Status> ServerNode::Open() {
   // Tables in different shards put more of the protocol to the test.
   options.front.database.spread_tables = universe_.seed() % 4 != 0;
   options.master.processor_time = [this] { return world_.ReadProcessorTime(); };
-  node_ = std::make_unique<server::Node>(&world_, std::make_unique<SimulatedSource>(&world_),
-                                         std::move(data), std::move(options));
+  node_ = std::make_unique<server::Node>(
+      &world_, std::make_unique<SimulatedSource>(&world_, founding_.epsilon_min), std::move(data),
+      std::move(options));
   co_return co_await node_->Open();
 }
 

@@ -32,6 +32,7 @@ struct ServerFounding {
   bool recovered = false;
   // Another cluster shares the universe. The invariants on locks watch only that one.
   bool is_second = false;
+  runtime::Duration epsilon_min{};  // No node's clock has a smaller epsilon.
   // For nodes that run another release than this build's.
   struct Releases {
     runtime::Release installed;  // The next start tries this one.

@@ -14,15 +14,22 @@ using namespace std::chrono_literals;
 
 // The mean one-way delay to the time daemon.
 constexpr runtime::Duration kWay = 30us;
+constexpr char kSlowReading[] = "simulation.slow_reading";
+constexpr runtime::Duration kSlowWayMax = 50ms;
 
 runtime::Duration OneWay(simulated::NodeWorld* world) {
-  if (world->experiments().Buggify("simulation.slow_reading"))
-    return world->random().Uniform(0us, 50ms);
+  if (world->experiments().Buggify(kSlowReading)) return world->random().Uniform(0us, kSlowWayMax);
   // As on a real machine, the raw clock advances on the way.
   return std::max(world->random().Exponential(kWay), runtime::Duration(2));
 }
 
 }  // namespace
+
+runtime::Duration SimulatedSource::CommonEpsilon(
+    const simulated::SimulatedExperiments& experiments) {
+  // The millisecond covers the daemon's own bound.
+  return experiments.IsEnabled(kSlowReading) ? kSlowWayMax + 1ms : runtime::Duration();
+}
 
 runtime::Task<absl::StatusOr<truetime::Reading>> SimulatedSource::Read() {
   truetime::Reading reading;
@@ -38,6 +45,7 @@ runtime::Task<absl::StatusOr<truetime::Reading>> SimulatedSource::Read() {
   // TT-BOUND: centred on the daemon's estimate of the true time, as with chrony.
   reading.interval = truetime::Interval::Around(answer.realtime + answer.correction,
                                                 answer.root_dispersion + answer.root_delay / 2);
+  reading.epsilon_min = epsilon_min_;
   reading.detail.correction = answer.correction;
   reading.detail.root_dispersion = answer.root_dispersion;
   reading.detail.root_delay = answer.root_delay;

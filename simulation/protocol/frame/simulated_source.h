@@ -4,7 +4,9 @@
 
 #include <string>
 
+#include "runtime/base/time.h"
 #include "runtime/simulated/node_world.h"
+#include "runtime/simulated/simulated_experiments.h"
 #include "truetime/source.h"
 
 namespace simulation {
@@ -13,7 +15,12 @@ namespace simulation {
 // `world` must outlive this object.
 class SimulatedSource final : public truetime::TimeSource {
  public:
-  explicit SimulatedSource(simulated::NodeWorld* world) : world_(world) {}
+  explicit SimulatedSource(simulated::NodeWorld* world, runtime::Duration epsilon_min = {})
+      : world_(world), epsilon_min_(epsilon_min) {}
+
+  // Some runs have slow readings, and a node that starts with one has a far larger epsilon than its
+  // peers. Returns the `epsilon_min` that gives all nodes the same one, or 0 in the other runs.
+  static runtime::Duration CommonEpsilon(const simulated::SimulatedExperiments& experiments);
 
   std::string name() const override { return "simulated"; }
   truetime::BaseClock base() const override { return truetime::BaseClock::kRaw; }
@@ -21,6 +28,7 @@ class SimulatedSource final : public truetime::TimeSource {
 
  private:
   simulated::NodeWorld* const world_;
+  const runtime::Duration epsilon_min_;
 };
 
 }  // namespace simulation
