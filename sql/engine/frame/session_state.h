@@ -40,6 +40,7 @@ class Route;
 class SessionChannels;
 class SessionSequences;
 class TransactionBlock;
+struct BoundStatement;
 struct SqlTransactionOptions;
 
 struct SessionState {
