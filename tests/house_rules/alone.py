@@ -9,6 +9,7 @@ what each of them includes anyway, and that can therefore hide nothing.
 """
 
 import argparse
+import os
 import re
 import subprocess
 import sys
@@ -24,7 +25,7 @@ from new_code import LAST_RELEASE, ROOT, git, moves, new_lines
 from tidy import Flags, compile_flags, count_compilers, nearest_source, with_code
 
 Includes = dict[str, set[str]]  # The project's headers that each file names.
-WORTH_SHARING = 400_000  # The bytes of headers that a precompiled header must save.
+WORTH_SHARING = 40_000  # The bytes of headers that a precompiled header must save.
 
 
 def read_includes(root: Path, *where: str) -> Includes:
@@ -173,6 +174,8 @@ def main() -> int:
     chosen = wanted[len(wanted) * (part - 1) // parts : len(wanted) * part // parts][:options.most]
     files = {path: flags_of(path, known) for path in chosen}
     steps = plan(files, read_includes(ROOT, "--untracked"), [ROOT, build / "generated"])
+    # The allocator of the build (cmake/Compiler.cmake) speeds these runs up too.
+    os.environ.update(LD_PRELOAD="libjemalloc.so.2", MALLOC_CONF="thp:always,metadata_thp:always")
     errors = check(steps, ROOT, build)
     print(*errors, f"{len(chosen)} of {len(wanted)} files were compiled by themselves, with "
           f"{len(errors)} errors.", sep="\n")
