@@ -6,7 +6,7 @@ add_floor(
           explain/explain_format.cc key_tests.cc term_tests.cc family_join.cc
           trees/logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
-          conditions/date_bounds.cc conditions/partition_pruning.cc
+          conditions/cast_bounds.cc conditions/partition_pruning.cc
           conditions/partition_tree.cc conditions/spellings.cc
           bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/comparison_binder.cc

@@ -1,6 +1,7 @@
 #include "sql/engine/plan/key_tests.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -8,7 +9,7 @@
 
 #include "sql/engine/expression/functions/records.h"
 #include "sql/engine/expression/terms/term_query.h"
-#include "sql/engine/plan/conditions/date_bounds.h"
+#include "sql/engine/plan/conditions/cast_bounds.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 #include "sql/engine/plan/conditions/spellings.h"
 #include "sql/engine/plan/estimates/estimates.h"
@@ -28,6 +29,9 @@ template <const IndexSupport* kSupport>
 std::string PrefixOfPattern(const std::string& pattern) {
   return kSupport->prefix(pattern);
 }
+
+int64_t EarlierOf(int64_t a, int64_t b) { return std::min(a, b); }
+int64_t LaterOf(int64_t a, int64_t b) { return std::max(a, b); }
 
 // Returns the least text above all that start with `prefix`. No text has the byte 0xff.
 std::string EndOfPrefix(const std::string& prefix) {
@@ -123,14 +127,15 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
     const std::optional<size_t> column = ColumnOf(table, call.arguments[side]);
     const ExpressionPtr& value = call.arguments[1 - side];
     const Comparison of_side = side == 0 ? comparison : Mirrored(comparison);
-    for (const DateBound& bound : DateBoundsOf(call.arguments[side], of_side, value)) {
-      const std::optional<size_t> date = ColumnOf(table, bound.date);
-      if (!date.has_value() || !IsInOrderedIndex(table, *date) || !IsKnown(table, value)) continue;
-      tests->push_back({.column = *date,
+    for (const CastBound& bound : CastBoundsOf(call.arguments[side], of_side, value)) {
+      const std::optional<size_t> uncast = ColumnOf(table, bound.uncast);
+      if (!uncast || !IsInOrderedIndex(table, *uncast) || !IsKnown(table, value)) continue;
+      tests->push_back({.column = *uncast,
                         .comparison = bound.comparison,
                         .values = {bound.value},
                         .condition = number,
-                        .exact = false});
+                        .exact = false,
+                        .from_cast = true});
     }
     if (!column.has_value() || !IsKnown(table, value)) continue;
     tests->push_back(
@@ -174,6 +179,36 @@ bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
   bool known = VolatilityOf(*value) != Volatility::kVolatile;
   AttributesOf(*value).ForEach([&](Attribute attribute) { known &= !table.Has(attribute); });
   return known;
+}
+
+const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
+                        bool (*fits)(Comparison)) {
+  // Prefer the test with the fewest values. The bound of a cast can narrow another one later.
+  const auto rank = [](const KeyTest& test) { return std::pair(test.length(), test.from_cast); };
+  const KeyTest* found = nullptr;
+  for (const KeyTest& test : tests) {
+    if (test.column == column && fits(test.comparison) &&
+        (found == nullptr || rank(test) < rank(*found)))
+      found = &test;
+  }
+  return found;
+}
+
+ExpressionPtr NarrowedByCasts(const KeyTest& end, const std::vector<KeyTest>& tests) {
+  const bool is_low = Satisfies(end.comparison, 1);
+  ExpressionPtr bound = end.values[0];
+  for (const KeyTest& test : tests) {
+    if (!test.from_cast || test.column != end.column || test.condition == end.condition ||
+        Satisfies(test.comparison, 1) != is_low) {
+      continue;
+    }
+    // A value of another table's row may fail for a row that no row of this table joins.
+    const ExpressionPtr& value = test.values[0];
+    if (!AttributesOf(*value).empty() || Waits(*value)) continue;
+    bound = is_low ? InternalCall<LaterOf, true>("later", value->type, {bound, value})
+                   : InternalCall<EarlierOf, true>("earlier", value->type, {bound, value});
+  }
+  return bound;
 }
 
 bool IsInOrderedIndex(const TableColumns& table, size_t column) {

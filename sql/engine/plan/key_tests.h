@@ -30,6 +30,7 @@ struct KeyTest {
   // The number of the source condition. If its tests are `exact`, they can replace it.
   size_t condition = 0;
   bool exact = true;
+  bool from_cast = false;  // It is a bound of conditions/cast_bounds.h.
 
   // Only AddNullTest() makes these two, which have no values.
   bool is_null() const { return values.empty() && comparison == Comparison::kEqual; }
@@ -78,6 +79,13 @@ std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableC
 
 // Whether the value is the same for all rows of the table.
 bool IsKnown(const TableColumns& table, const ExpressionPtr& value);
+
+// Returns the best test of the column whose comparison fits, or null.
+const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column, bool (*fits)(Comparison));
+
+// Returns the value of a range's end. If casts give that end further bounds, it returns an
+// expression for the tightest of all, which the range must then include.
+ExpressionPtr NarrowedByCasts(const KeyTest& end, const std::vector<KeyTest>& tests);
 
 // Whether the column, given by its position, is a key of an index that is not inverted.
 bool IsInOrderedIndex(const TableColumns& table, size_t column);

@@ -10,7 +10,7 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/expression/function.h"
 #include "sql/engine/plan/attribute.h"
-#include "sql/engine/plan/conditions/date_bounds.h"
+#include "sql/engine/plan/conditions/cast_bounds.h"
 #include "sql/engine/plan/conditions/spellings.h"
 
 namespace sql {
@@ -169,8 +169,8 @@ class LevelPruner {
       Comparison comparison = side == 0 ? written : Mirrored(written);
       if (negated) comparison = OppositeOf(comparison);
       AddTest(operand, comparison, other, all);
-      for (const DateBound& bound : DateBoundsOf(operand, comparison, other))
-        AddTest(bound.date, bound.comparison, bound.value, all);
+      for (const CastBound& bound : CastBoundsOf(operand, comparison, other))
+        AddTest(bound.uncast, bound.comparison, bound.value, all);
     }
   }
 

@@ -40,18 +40,6 @@ struct Match {
   }
 };
 
-const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
-                        bool (*fits)(Comparison)) {
-  const KeyTest* found = nullptr;
-  for (const KeyTest& test : tests) {
-    // Prefer the test with the fewest values.
-    if (test.column == column && fits(test.comparison) &&
-        (found == nullptr || test.length() < found->length()))
-      found = &test;
-  }
-  return found;
-}
-
 void Imply(Match* match, const KeyTest& test) {
   match->tests.push_back(test);
   if (test.exact) match->implied.push_back(test.condition);
@@ -87,14 +75,15 @@ void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
 
 // In `g BETWEEN k AND k + 1`, where k is of another table, a row must pass the first bound before
 // the second one may fail. `other` may be null.
-void AddBound(KeyTest test, const KeyTest* other, std::optional<KeySpan::Bound> KeySpan::* end,
-              Match* match) {
+void AddBound(const std::vector<KeyTest>& tests, KeyTest test, const KeyTest* other,
+              std::optional<KeySpan::Bound> KeySpan::* end, Match* match) {
   const ExpressionPtr& value = test.values[0];
   const bool is_tested = other != nullptr && other->condition < test.condition &&
                          !AttributesOf(*value).empty() && !IsHarmless(value) && !Waits(*value);
-  for (KeySpan& span : match->spans)
-    span.*end = {value, /*inclusive=*/Satisfies(test.comparison, 0), is_tested};
-  test.exact &= !is_tested;
+  const ExpressionPtr bound = NarrowedByCasts(test, tests);
+  const bool inclusive = bound != value || Satisfies(test.comparison, 0);
+  for (KeySpan& span : match->spans) span.*end = {bound, inclusive, is_tested};
+  test.exact &= !is_tested && bound == value;
   match->range = true;
   Imply(match, test);
 }
@@ -106,8 +95,8 @@ void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
   const KeyTest* const high = FindTest(tests, column, [](Comparison comparison) {
     return comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
   });
-  if (low != nullptr) AddBound(*low, high, &KeySpan::low, match);
-  if (high != nullptr) AddBound(*high, low, &KeySpan::high, match);
+  if (low != nullptr) AddBound(tests, *low, high, &KeySpan::low, match);
+  if (high != nullptr) AddBound(tests, *high, low, &KeySpan::high, match);
   if (low != nullptr || high != nullptr) return;
   const KeyTest* const present = FindTest(
       tests, column, [](Comparison comparison) { return comparison == Comparison::kNotEqual; });

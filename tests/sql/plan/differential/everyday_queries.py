@@ -39,6 +39,13 @@ INSERT INTO days SELECT *, date '2000-01-01' + id, date '2000-01-01' + id, note 
 CREATE INDEX ON days0 (id); CREATE INDEX ON days0 (c); CREATE INDEX ON days0 (at);
 CREATE INDEX ON days1 (id); CREATE INDEX ON days1 (c); CREATE INDEX ON days1 (at);
 CREATE INDEX ON days1 (due);
+CREATE TABLE tokens (id int PRIMARY KEY, expires timestamp(3));
+INSERT INTO tokens SELECT id, timestamp '2000-01-01' + id * interval '1 minute' FROM o;
+CREATE INDEX ON tokens (expires);
+CREATE TABLE visits (id int, at timestamp) PARTITION BY RANGE (at);
+CREATE TABLE visits0 PARTITION OF visits FOR VALUES FROM (MINVALUE) TO ('2000-01-01 00:30');
+CREATE TABLE visits1 PARTITION OF visits FOR VALUES FROM ('2000-01-01 00:30') TO (MAXVALUE);
+INSERT INTO visits TABLE tokens;
 CREATE TABLE lines (LIKE o, PRIMARY KEY (status, c, id));
 INSERT INTO lines TABLE o; CREATE INDEX ON lines (c);
 CREATE TABLE elder (LIKE o);
@@ -182,6 +189,16 @@ OTHERS = [
     "SELECT id FROM days WHERE due BETWEEN timestamptz '2001-01-01' AND timestamptz '2001-01-05'",
     "SELECT id FROM days WHERE day < timestamptz '2000-01-10'",
     "SELECT p.id, d.id FROM pick p JOIN days d ON due = date '2001-01-01' + p.id * interval '1d'",
+    "SELECT id FROM tokens WHERE expires BETWEEN to_timestamp(9467e5) AND to_timestamp(946700300)",
+    "SELECT id FROM tokens WHERE expires > timestamptz '2000-01-03' ORDER BY expires LIMIT 3",
+    "DELETE FROM tokens WHERE expires < now() - (now() - timestamptz '2000-01-01 00:05')",
+    "SELECT p.id, t.id FROM pick p JOIN tokens t ON expires = to_timestamp(946684800 + 60 * p.id)",
+    "SELECT id FROM tokens WHERE expires < now() AND expires < (SELECT max(at) FROM visits0)",
+    "SELECT id FROM tokens WHERE expires > '1999-01-01' AND expires > to_timestamp(946984500)"
+    " ORDER BY expires LIMIT 3",
+    "SELECT t.id FROM pick p JOIN tokens t ON expires < now()"
+    " AND expires <= timestamp '2000-01-01' + p.id * interval '1 minute'",
+    "SELECT id FROM visits WHERE at < timestamptz '2000-01-01 00:10'",
     "SELECT c, total FROM numbered ORDER BY c, at LIMIT 3",
     "SELECT c, count(*) OVER (PARTITION BY status, c) FROM o ORDER BY c DESC LIMIT 3",
     "SELECT c.*, count(o.id) FROM c LEFT JOIN o ON o.c = c.id GROUP BY c.id ORDER BY c.id LIMIT 3",
