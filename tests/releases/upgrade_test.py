@@ -41,7 +41,9 @@ def previous_release():
         source.mkdir(parents=True, exist_ok=True)
         subprocess.run(["tar", "-x"], input=tree.stdout, cwd=source, check=True)
         jobs = subprocess.check_output([sys.executable, REPOSITORY / "cmake/jobs.py"], text=True)
-        for command in (["--preset", "release", "-DBUILD_TESTING=OFF"],
+        # The test needs the release's behaviour and not its speed, so nothing is optimised.
+        for command in (["--preset", "release", "-DBUILD_TESTING=OFF",
+                         "-DCMAKE_CXX_FLAGS_RELEASE=-O0 -g0", "-DISOCHRON_OPTIMISE_QUICKLY=OFF"],
                         ["--build", "build/release", "--target", "isochron",
                          "--parallel", jobs.strip()]):
             subprocess.run(["cmake", *command], cwd=source, check=True)
