@@ -3,6 +3,10 @@
 clang-tidy spends most of its time on headers. So the files that share a compile command are joined
 into one text and checked together. They are not included as in a unity file, because some checks
 look only at the main file.
+
+The static analyzer takes most of the rest, and its time is bounded by the nodes that it may visit
+from each function. The quick run starts at every function, and follows only small calls. The deep
+run follows calls of any kind, so it starts only at the functions that have a new line.
 """
 
 import argparse
@@ -17,15 +21,30 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from new_code import LAST_RELEASE, ROOT, Lines, all_lines, new_lines
+from shape import functions
+from source import Source
 
 sys.path.append(str(ROOT / "cmake"))
 from jobs import count_compilers as count_compilers  # noqa: E402
 
 Flags = tuple[str, ...]
 FINDING = re.compile(r"^(\S+?):(\d+):(\d+): (error|warning|note): (.*)", re.MULTILINE)
-# The static analyzer explores fewer paths of each function, and inlines only small functions.
-SHALLOW = tuple(f"--extra-arg={word}" for word in
-                ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow,max-nodes=10000"))
+SHALLOW, DEEP = (tuple(f"--extra-arg={word}" for word in
+                       ("-Xclang", "-analyzer-config", "-Xclang", f"mode={mode},max-nodes=10000"))
+                 for mode in ("shallow", "deep"))
+
+
+def set_aside(path: str, lines: list[str], wanted: Lines) -> list[tuple[int, str]]:
+    """Numbers the lines, and makes each function without a wanted line look like a header's. The
+    analyzer follows calls into such a function, but does not start there."""
+    source = Source(path, "\n".join(lines))
+    numbered = list(enumerate(lines, 1))
+    for start, end in reversed(list(functions(source.code))):
+        first, last = source.line_of(start), source.line_of(end)
+        if not any(number in wanted.get(path, ()) for number in range(first, last + 1)):
+            numbered.insert(last, (last, '# 1 "" 2'))
+            numbered.insert(first - 1, (first, '# 1 "old" 1'))
+    return numbered
 
 
 @dataclass
@@ -35,8 +54,9 @@ class Batch:
     flags: Flags
     paths: list[str] = field(default_factory=list)
 
-    def join(self, root: Path) -> tuple[str, list[tuple[str, int]]]:
-        """Returns the joined text, and the path and line that each of its lines came from."""
+    def join(self, root: Path, starts: Lines | None) -> tuple[str, list[tuple[str, int]]]:
+        """Returns the joined text, and the path and line that each of its lines came from. With
+        `starts`, the analyzer starts only at the functions that have one of these lines."""
         text: list[str] = []
         origins: list[tuple[str, int]] = []
         included: set[str] = set()
@@ -44,9 +64,11 @@ class Batch:
             lines = ([f'#include "{path}"'] if path.endswith(".h")
                      else (root / path).read_text().split("\n"))
             includes = [line.split("//")[0].strip() * line.startswith("#include") for line in lines]
-            text += ["" if include in included else line for include, line in zip(includes, lines)]
+            lines = ["" if include in included else line for include, line in zip(includes, lines)]
             included.update(filter(None, includes))
-            origins += [(path, number) for number in range(1, len(lines) + 1)]
+            for number, line in set_aside(path, lines, starts) if starts else enumerate(lines, 1):
+                text.append(line)
+                origins.append((path, number))
         return "\n".join(text), origins
 
 
@@ -87,7 +109,7 @@ def nearest_source(path: str, sources: list[str]) -> str:
 
 def check(root: Path, build: Path, batch: Batch, wanted: Lines, options: Flags) -> list[str]:
     """Returns the batch's findings in the wanted lines, each with its notes."""
-    text, origins = batch.join(root)
+    text, origins = batch.join(root, wanted if DEEP[-1] in options else None)
     joined = build / "tidy" / (batch.paths[0].replace("/", "-") + ".cc")
     joined.parent.mkdir(exist_ok=True)
     joined.write_text(text)
@@ -148,7 +170,7 @@ def main() -> int:
     wanted = {path: wanted[path] for path in paths}
     build = options.build.resolve()
     plugin = f"--load={build}/tests/house_rules/libown_code_only.so"
-    findings = find(ROOT, build, wanted, (plugin,) if options.deep else (plugin, *SHALLOW))
+    findings = find(ROOT, build, wanted, (plugin, *(DEEP if options.deep else SHALLOW)))
     print(*findings, f"clang-tidy checked {sum(map(len, wanted.values()))} lines in "
           f"{len(wanted)} files, and has {len(findings)} findings.", sep="\n")
     return 1 if findings else 0

@@ -8,9 +8,9 @@ import unittest
 from pathlib import Path
 
 from new_code import git, new_lines
-from tidy import SHALLOW, find, with_code
+from tidy import DEEP, SHALLOW, find, with_code
 
-OPTIONS = (f"--load={sys.argv.pop(1)}", *SHALLOW)
+PLUGIN = f"--load={sys.argv.pop(1)}"
 OLD = "#include <stddef.h>\nint* Old() { return 0; }\n"
 
 
@@ -33,10 +33,11 @@ class TidyTest(unittest.TestCase):
         (self.root / path).parent.mkdir(exist_ok=True)
         (self.root / path).write_text(text)
 
-    def findings(self):
+    def findings(self, depth=SHALLOW):
         """The place and the check of each finding."""
         wanted = new_lines(self.root, "HEAD", ["*.cc", "*.h"])
-        heads = [found.split("\n")[0] for found in find(self.root, self.build, wanted, OPTIONS)]
+        heads = [found.split("\n")[0]
+                 for found in find(self.root, self.build, wanted, (PLUGIN, *depth))]
         return [(":".join(head.split(":")[:2]), head.rsplit("[")[-1].split(",")[0].rstrip("]"))
                 for head in heads]
 
@@ -64,6 +65,25 @@ class TidyTest(unittest.TestCase):
         self.write("floor/young.cc", "// A comment.\nint young;  // Another.\n")
         wanted = with_code(self.root, new_lines(self.root, "HEAD", ["*.cc"]))
         self.assertEqual(["floor/young.cc"], list(wanted))
+
+    def test_the_deep_run_follows_a_new_function_into_a_large_old_one(self):
+        branches = "".join(f"  if (n == {number}) return 1;\n" for number in range(9))
+        old = f"namespace a {{ struct B; }}\nint Size(int n, B*) {{\n{branches}  return 0;\n}}\n"
+        self.write("floor/old.cc", old)
+        git(self.root, "-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-am", "b")
+        self.write("floor/old.cc", old.replace("\n", "\nusing a::B;\n", 1)
+                   + "int Share() { return 1 / Size(9, nullptr); }\n")
+        self.assertEqual([], self.findings())
+        self.assertEqual([("floor/old.cc:15", "clang-analyzer-core.DivideZero")],
+                         self.findings(DEEP))
+
+    def test_only_the_quick_run_starts_at_old_functions(self):
+        old = "int Share(int n) {\n  return 1;\n}\nint Old() { return Share(0); }\n"
+        self.write("floor/old.cc", old)
+        git(self.root, "-c", "user.name=a", "-c", "user.email=a@example.org", "commit", "-am", "b")
+        self.write("floor/old.cc", old.replace("return 1;", "return 1 / n;"))
+        self.assertEqual([("floor/old.cc:2", "clang-analyzer-core.DivideZero")], self.findings())
+        self.assertEqual([], self.findings(DEEP))
 
     def test_an_error_in_an_old_line_is_reported(self):
         self.write("floor/old.cc", "int Old;\n" + OLD)
