@@ -4,7 +4,7 @@ add_isochron_test(
   SOURCES chrony_test.cc
   LINK bench_processes truetime runtime_real
   LABELS cluster
-  TIMEOUT 120)
+  TIMEOUT 600)
 
 # add_cluster_test(<name> <script> [ARGUMENT ...]): a script that runs nodes as processes.
 function(add_cluster_test name script)

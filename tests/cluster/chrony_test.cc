@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "bench/processes/chrony_pair.h"
 #include "runtime/base/format.h"
 #include "runtime/base/status_macros.h"
@@ -79,12 +80,30 @@ Task<absl::Status> WaitForState(TrueTime* truetime, ClockState state, MonotonicT
   }
 }
 
-// Waits until the clock is in `state` and has been for half a second.
-Task<absl::Status> WaitUntilSettled(TrueTime* truetime, ClockState state, RealWorld* world) {
-  while (truetime->state() != state ||
-         world->clocks().Raw() - truetime->history().back().since_raw < 500ms) {
+// Waits until the last reading has failed with these words, and the clock is not synchronised.
+Task<absl::Status> WaitForFailure(TrueTime* truetime, std::string words) {
+  while (truetime->state() == ClockState::kSynchronised ||
+         !absl::StrContains(truetime->last_failure().message(), words)) {
     CO_RETURN_IF_ERROR(co_await runtime::SleepFor(2ms));
   }
+  co_return absl::OkStatus();
+}
+
+// Waits until the clock has been synchronised for half a second. Just after a step, chronyd may
+// report an error of minutes. TT-MONOTONE then holds `latest` until the time has caught up with it,
+// so the widest interval adds to the limit.
+Task<absl::Status> WaitUntilSettled(TrueTime* truetime, RealWorld* world, Duration limit) {
+  const MonotonicTime start = world->clocks().Raw();
+  Duration widest{0};
+  while (truetime->state() != ClockState::kSynchronised ||
+         world->clocks().Raw() - truetime->history().back().since_raw < 500ms) {
+    if (truetime->state() != ClockState::kWaiting)
+      widest = std::max(widest, 2 * truetime->Now().epsilon());
+    if (world->clocks().Raw() - start > limit + widest)
+      co_return absl::DeadlineExceededError("the clock has not settled");
+    CO_RETURN_IF_ERROR(co_await runtime::SleepFor(2ms));
+  }
+  std::printf("  the widest interval was %s\n", FormatDuration(widest).c_str());
   co_return absl::OkStatus();
 }
 
@@ -176,9 +195,17 @@ class ChronyTest : public testing::Test {
   }
 
   void ExpectSettled(Duration within) {
-    const absl::Status waited = world_->RunUntilDone(
-        Within(within, WaitUntilSettled(&*truetime_, ClockState::kSynchronised, world_.get())));
+    const absl::Status waited =
+        world_->RunUntilDone(WaitUntilSettled(&*truetime_, world_.get(), within));
     CheckAndPrint(waited, ClockState::kSynchronised);
+  }
+
+  // A pause of this process causes a holdover too, so the failure must come first.
+  void ExpectHoldover(const char* failure, Duration within) {
+    const absl::Status waited =
+        world_->RunUntilDone(Within(within, WaitForFailure(&*truetime_, failure)));
+    ASSERT_TRUE(waited.ok()) << "no reading has failed with: " << failure;
+    Expect(ClockState::kHoldover, within);
   }
 
   void CheckAndPrint(const absl::Status& waited, ClockState wanted) {
@@ -236,8 +263,7 @@ TEST_F(ChronyTest, HoldsTheUpstreamsTimeAndMovesThroughTheStates) {
 
   Event("the upstream is killed");
   pair->KillUpstream();
-  ASSERT_NO_FATAL_FAILURE(Expect(ClockState::kHoldover, 20s));
-  EXPECT_THAT(last_.failure, HasSubstr("reachable"));
+  ASSERT_NO_FATAL_FAILURE(ExpectHoldover("reachable", 20s));
   Event("the upstream starts again");
   ASSERT_TRUE(pair->StartUpstream().ok());
   ASSERT_NO_FATAL_FAILURE(ExpectSettled(20s));
@@ -245,8 +271,7 @@ TEST_F(ChronyTest, HoldsTheUpstreamsTimeAndMovesThroughTheStates) {
 
   Event("the follower is killed");
   pair->KillFollower();
-  ASSERT_NO_FATAL_FAILURE(Expect(ClockState::kHoldover, 10s));
-  EXPECT_THAT(last_.failure, HasSubstr("chronyd is silent"));
+  ASSERT_NO_FATAL_FAILURE(ExpectHoldover("chronyd is silent", 10s));
   ExpectHoldsUpstream(pair->upstream_address());
   ASSERT_NO_FATAL_FAILURE(Expect(ClockState::kUnbounded, 10s));
   EXPECT_FALSE(truetime_->TimeSafe());
