@@ -107,15 +107,20 @@ def plan(files: dict[str, Flags], includes: Includes, folders: list[Path],
 def errors_of(step: Step, root: Path, build: Path, scratch: Path) -> str:
     source = scratch / f"{id(step)}.cc"
     source.write_text("".join(f'#include "{one}"\n' for one in sorted(step.headers or [step.path])))
-    command: list[str | Path] = ["clang++-19", *step.flags, "-ferror-limit=3"]
-    if step.after:  # The compiler takes the last precompiled header, which loads the others.
-        command += ["-include-pch", scratch / f"{id(step.after)}.pch"]
+    command: list[str | Path] = ["clang++-19", *step.flags, "-ferror-limit=3",
+                                 "-fno-crash-diagnostics"]
+    # The compiler takes the last precompiled header, which loads the others.
+    shared = ["-include-pch", scratch / f"{id(step.after)}.pch"] if step.after else []
     if step.headers:
         command += ["-fpch-instantiate-templates", "-x", "c++-header", source,
                     "-o", source.with_suffix(".pch")]
     else:  # Some warnings, such as those about unused names, look only at the main file.
         command += ["-fsyntax-only", source if step.path.endswith(".h") else root / step.path]
-    done = subprocess.run(command, cwd=build, check=False, capture_output=True, text=True)
+    done = subprocess.run([*command, *shared], cwd=build, check=False, capture_output=True,
+                          text=True)
+    # clang 19 crashes when it loads some chains of precompiled headers. They only save time.
+    if shared and "Stack dump:" in done.stderr:
+        done = subprocess.run(command, cwd=build, check=False, capture_output=True, text=True)
     what = step.path or "A header"
     return f"{what} does not compile by itself:\n{done.stderr}" if done.returncode else ""
 
