@@ -36,6 +36,7 @@ add_floor(
           json/reading.cc
           patterns/like.cc patterns/regex.cc patterns/regex_automaton.cc patterns/regex_pattern.cc
           resolver/choose.cc resolver/collations.cc resolver/corrected_functions.cc
+          resolver/negators.cc
           resolver/missing_overloads.cc
           resolver/missing_functions.cc resolver/resolver.cc resolver/unknown_literals.cc
           resolver/resolver_common.cc resolver/subscripts.cc

@@ -6,7 +6,8 @@ add_floor(
           explain/explain_format.cc key_tests.cc term_tests.cc family_join.cc
           trees/logical.cc named_queries.cc placement.cc planner.cc
           needs.cc write/batch_rules.cc write/stamped_columns.cc
-          conditions/cast_bounds.cc conditions/partition_pruning.cc
+          conditions/implied_bounds.cc conditions/normal_form.cc
+          conditions/partition_pruning.cc
           conditions/partition_tree.cc conditions/spellings.cc
           bind/access.cc
           bind/call_binder.cc bind/change_target.cc bind/column_name.cc bind/comparison_binder.cc
@@ -23,15 +24,16 @@ add_floor(
           bind/scope.cc bind/select_binder.cc bind/subquery_binder.cc bind/table_expression.cc
           bind/type_name.cc bind/variable_binder.cc
           optimize/access_path.cc optimize/guarded_keys.cc optimize/implication.cc
+          optimize/index_match.cc
           optimize/carried_constants.cc optimize/index_probes.cc optimize/join_keys.cc
           optimize/join_order.cc optimize/join_planner.cc optimize/join_way.cc
           optimize/lock_planner.cc optimize/ordering.cc optimize/physical_planner.cc
           optimize/column_costs.cc optimize/partition_scan.cc
-          optimize/rewrite.cc optimize/scan_planner.cc
+          optimize/rewrite.cc optimize/scan_planner.cc optimize/simplified_terms.cc
           write/change_planner.cc write/insert_planner.cc write/merge_planner.cc
           write/reference_planner.cc
           trees/logical_parts.cc rewrites.cc optimize/delayed_columns.cc optimize/semi_joins.cc
-          optimize/term_order.cc optimize/group_planner.cc
+          conditions/term_order.cc optimize/group_planner.cc
           optimize/efforts.cc optimize/joined_subquery.cc optimize/null_rows.cc
           optimize/pair_planner.cc optimize/set_planner.cc optimize/unique_rows.cc
           optimize/window_limits.cc optimize/nearest_planner.cc

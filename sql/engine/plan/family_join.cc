@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/conditions/term_order.h"
 
 namespace sql {
 namespace {

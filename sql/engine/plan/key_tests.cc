@@ -1,7 +1,6 @@
 #include "sql/engine/plan/key_tests.h"
 
 #include <algorithm>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,9 +8,9 @@
 
 #include "sql/engine/expression/functions/records.h"
 #include "sql/engine/expression/terms/term_query.h"
-#include "sql/engine/plan/conditions/cast_bounds.h"
+#include "sql/engine/plan/conditions/implied_bounds.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
-#include "sql/engine/plan/conditions/spellings.h"
 #include "sql/engine/plan/estimates/estimates.h"
 #include "sql/engine/plan/system_view.h"
 #include "sql/engine/rows/extent.h"
@@ -29,9 +28,6 @@ template <const IndexSupport* kSupport>
 std::string PrefixOfPattern(const std::string& pattern) {
   return kSupport->prefix(pattern);
 }
-
-int64_t EarlierOf(int64_t a, int64_t b) { return std::min(a, b); }
-int64_t LaterOf(int64_t a, int64_t b) { return std::max(a, b); }
 
 // Returns the least text above all that start with `prefix`. No text has the byte 0xff.
 std::string EndOfPrefix(const std::string& prefix) {
@@ -127,16 +123,6 @@ void AddCallTests(const TableColumns& table, const Call& call, size_t number,
     const std::optional<size_t> column = ColumnOf(table, call.arguments[side]);
     const ExpressionPtr& value = call.arguments[1 - side];
     const Comparison of_side = side == 0 ? comparison : Mirrored(comparison);
-    for (const CastBound& bound : CastBoundsOf(call.arguments[side], of_side, value)) {
-      const std::optional<size_t> uncast = ColumnOf(table, bound.uncast);
-      if (!uncast || !IsInOrderedIndex(table, *uncast) || !IsKnown(table, value)) continue;
-      tests->push_back({.column = *uncast,
-                        .comparison = bound.comparison,
-                        .values = {bound.value},
-                        .condition = number,
-                        .exact = false,
-                        .from_cast = true});
-    }
     if (!column.has_value() || !IsKnown(table, value)) continue;
     tests->push_back(
         {.column = *column, .comparison = of_side, .values = {value}, .condition = number});
@@ -183,32 +169,13 @@ bool IsKnown(const TableColumns& table, const ExpressionPtr& value) {
 
 const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column,
                         bool (*fits)(Comparison)) {
-  // Prefer the test with the fewest values. The bound of a cast can narrow another one later.
-  const auto rank = [](const KeyTest& test) { return std::pair(test.length(), test.from_cast); };
   const KeyTest* found = nullptr;
   for (const KeyTest& test : tests) {
     if (test.column == column && fits(test.comparison) &&
-        (found == nullptr || rank(test) < rank(*found)))
+        (found == nullptr || test.length() < found->length()))
       found = &test;
   }
   return found;
-}
-
-ExpressionPtr NarrowedByCasts(const KeyTest& end, const std::vector<KeyTest>& tests) {
-  const bool is_low = Satisfies(end.comparison, 1);
-  ExpressionPtr bound = end.values[0];
-  for (const KeyTest& test : tests) {
-    if (!test.from_cast || test.column != end.column || test.condition == end.condition ||
-        Satisfies(test.comparison, 1) != is_low) {
-      continue;
-    }
-    // A value of another table's row may fail for a row that no row of this table joins.
-    const ExpressionPtr& value = test.values[0];
-    if (!AttributesOf(*value).empty() || Waits(*value)) continue;
-    bound = is_low ? InternalCall<LaterOf, true>("later", value->type, {bound, value})
-                   : InternalCall<EarlierOf, true>("earlier", value->type, {bound, value});
-  }
-  return bound;
 }
 
 bool IsInOrderedIndex(const TableColumns& table, size_t column) {
@@ -238,28 +205,29 @@ std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableC
 
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests) {
+  for (const ImpliedBound& bound : ImpliedBoundsOf(condition)) {
+    const std::optional<size_t> column = ColumnOf(table, bound.operand);
+    if (!column || !IsInOrderedIndex(table, *column) || !IsKnown(table, bound.value)) continue;
+    tests->push_back({.column = *column,
+                      .comparison = bound.comparison,
+                      .values = {bound.value},
+                      .condition = number,
+                      .exact = false});
+  }
   if (const Call* const call = As<Call>(condition)) {
     AddCallTests(table, *call, number, tests);
   } else if (const auto* const in = As<InExpression>(condition)) {
     AddMembershipTest(table, in->operand, in->values, number, tests);
   } else if (const auto* const any = As<ArrayComparisonExpression>(condition)) {
     if (any->all || any->function->comparison != Comparison::kEqual) return;
-    const auto elements = ElementsOf(any->array);
-    if (elements.has_value()) {
-      AddMembershipTest(table, any->operand, *elements, number, tests);
-    } else {
-      const size_t before = tests->size();
-      AddMembershipTest(table, any->operand, {any->array}, number, tests);
-      if (tests->size() > before) tests->back().array = true;
-    }
-  } else {
-    // A bare boolean column tests column = true, and its negation column = false.
-    const auto* const negation = As<NotExpression>(condition);
-    const std::optional<size_t> column =
-        ColumnOf(table, negation != nullptr ? negation->term : condition);
-    if (!column.has_value()) return;
-    tests->push_back({.column = *column,
-                      .values = {MakeConstant(kBooleanType, Datum(negation == nullptr))},
+    const size_t before = tests->size();
+    AddMembershipTest(table, any->operand, {any->array}, number, tests);
+    if (tests->size() > before) tests->back().array = true;
+  } else if (const ColumnRef* const flag = TestedBoolean(condition);
+             flag && table.Has(flag->slot)) {
+    const bool value = As<NotExpression>(condition) == nullptr;
+    tests->push_back({.column = flag->slot - table.first,
+                      .values = {MakeConstant(kBooleanType, Datum(value))},
                       .condition = number});
   }
 }

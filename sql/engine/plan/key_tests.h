@@ -30,11 +30,11 @@ struct KeyTest {
   // The number of the source condition. If its tests are `exact`, they can replace it.
   size_t condition = 0;
   bool exact = true;
-  bool from_cast = false;  // It is a bound of conditions/cast_bounds.h.
 
   // Only AddNullTest() makes these two, which have no values.
   bool is_null() const { return values.empty() && comparison == Comparison::kEqual; }
   bool is_not_null() const { return comparison == Comparison::kNotEqual; }
+  bool is_bound() const { return comparison > Comparison::kNotEqual; }
   // Estimates how many values an equality allows.
   double length() const;
 };
@@ -61,7 +61,8 @@ struct TableColumns {
   }
 };
 
-// Appends the key tests that `condition` implies, with `number` as their KeyTest::condition.
+// Appends the key tests that `condition` implies, with `number` as their KeyTest::condition. It
+// finds most in a term in normal form (conditions/normal_form.h).
 void AddKeyTests(const TableColumns& table, const ExpressionPtr& condition, size_t number,
                  std::vector<KeyTest>* tests);
 
@@ -80,12 +81,8 @@ std::optional<ViewKeyTest> ChooseViewLookup(const Catalog& catalog, const TableC
 // Whether the value is the same for all rows of the table.
 bool IsKnown(const TableColumns& table, const ExpressionPtr& value);
 
-// Returns the best test of the column whose comparison fits, or null.
+// Returns the test of the column with the fewest values whose comparison fits, or null.
 const KeyTest* FindTest(const std::vector<KeyTest>& tests, size_t column, bool (*fits)(Comparison));
-
-// Returns the value of a range's end. If casts give that end further bounds, it returns an
-// expression for the tightest of all, which the range must then include.
-ExpressionPtr NarrowedByCasts(const KeyTest& end, const std::vector<KeyTest>& tests);
 
 // Whether the column, given by its position, is a key of an index that is not inverted.
 bool IsInOrderedIndex(const TableColumns& table, size_t column);

@@ -23,6 +23,7 @@ constexpr RewriteName kRewriteNames[] = {
     {PlanRewrite::kDropOrder, "drop_order"},
     {PlanRewrite::kDelayColumns, "delay_columns"},
     {PlanRewrite::kFoldConditions, "fold_conditions"},
+    {PlanRewrite::kNormalForm, "normal_form"},
     {PlanRewrite::kParameterValues, "parameter_values"},
     {PlanRewrite::kCheapTermsFirst, "cheap_terms_first"},
     {PlanRewrite::kFactorOr, "factor_or"},

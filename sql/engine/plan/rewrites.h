@@ -29,6 +29,7 @@ enum class PlanRewrite : uint8_t {
   // Simplify() applies these.
   kDelayColumns,
   kFoldConditions,
+  kNormalForm,
   kParameterValues,
   kCheapTermsFirst,
   kFactorOr,

@@ -3,6 +3,7 @@
 #include <cmath>
 #include <cstdint>
 #include <cstdlib>
+#include <optional>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -13,6 +14,7 @@
 #include "sql/engine/types/error.h"
 #include "sql/extensions/cube/cube.h"
 #include "sql/extensions/cube/extension.h"
+#include "sql/extensions/geometry/radii.h"
 #include "sql/extensions/geometry/shape.h"
 
 namespace sql::geometry {
@@ -138,6 +140,19 @@ double CubeDistance(const Datum& left, const Datum& right) {
   return kMetric == Metric::kEuclidean ? std::sqrt(total) : total;
 }
 
+std::optional<Vicinity> CubesAround(const Type& type, const Datum& target, size_t round) {
+  const std::optional<double> radius = RadiusOfRound(round);
+  if (!radius) return std::nullopt;
+  Cube cube = Cube::Of(target);
+  for (Cube::Side& side : cube.sides) {
+    // A side with a NaN is near every value.
+    if (!std::isunordered(side.first, side.second))
+      side = {Beyond(side.low(), -*radius), Beyond(side.high(), *radius)};
+  }
+  return Vicinity{*radius, type, cube.ToDatum()};
+}
+constexpr IndexSupport kCubeDistanceSupport{.around = CubesAround};
+
 // --- Tests ---
 
 bool CubesOverlap(const Datum& a, const Datum& b) {
@@ -175,9 +190,12 @@ constexpr FunctionEntry kCubeFunctions[] = {
     {"cube_distance(cube, cube) float8", Wrap<CubeDistance<Metric::kEuclidean>>},
     {"distance_taxicab(cube, cube) float8", Wrap<CubeDistance<Metric::kTaxicab>>},
     {"distance_chebyshev(cube, cube) float8", Wrap<CubeDistance<Metric::kChebyshev>>},
-    {"<->(cube, cube) float8", Wrap<CubeDistance<Metric::kEuclidean>>},
-    {"<#>(cube, cube) float8", Wrap<CubeDistance<Metric::kTaxicab>>},
-    {"<=>(cube, cube) float8", Wrap<CubeDistance<Metric::kChebyshev>>},
+    {"<->(cube, cube) float8", Wrap<CubeDistance<Metric::kEuclidean>>, 0, runtime::Level::k3,
+     &kCubeDistanceSupport},
+    {"<#>(cube, cube) float8", Wrap<CubeDistance<Metric::kTaxicab>>, 0, runtime::Level::k3,
+     &kCubeDistanceSupport},
+    {"<=>(cube, cube) float8", Wrap<CubeDistance<Metric::kChebyshev>>, 0, runtime::Level::k3,
+     &kCubeDistanceSupport},
     {"->(cube, int4) float8", Wrap<CubeCoordinate>},
     {"~>(cube, int4) float8", Wrap<CubeBound>},
     {"&&(cube, cube) bool", Wrap<CubesOverlap>, 0, runtime::Level::k3, &kOverlapSupport},

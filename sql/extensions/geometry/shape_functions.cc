@@ -24,6 +24,7 @@
 #include "sql/engine/types/value_limit.h"
 #include "sql/extensions/geometry/extension.h"
 #include "sql/extensions/geometry/plane.h"
+#include "sql/extensions/geometry/radii.h"
 
 namespace sql::geometry {
 namespace {
@@ -245,6 +246,19 @@ absl::StatusOr<Shape> ToPolygon(Shape shape) {
   return Shape{TypeId::kPolygon, std::move(shape.points)};
 }
 
+// --- Searches by distance ---
+
+// As in PostgreSQL, only a point is a target.
+std::optional<Vicinity> ShapesAround(const Type& type, const Datum& target, size_t round) {
+  const std::optional<double> radius = RadiusOfRound(round);
+  if (!radius || type.id != TypeId::kPoint) return std::nullopt;
+  const auto [x, y] = Shape::Of(type.id, target).points[0];
+  const Point low{Beyond(x, -*radius), Beyond(y, -*radius)};
+  const Point high{Beyond(x, *radius), Beyond(y, *radius)};
+  return Vicinity{*radius, Type{TypeId::kBox}, Shape::Box(low, high).ToDatum()};
+}
+constexpr IndexSupport kShapeDistanceSupport{.around = ShapesAround};
+
 // --- Tables ---
 
 // Each of the names takes each of the lists of arguments.
@@ -272,7 +286,7 @@ constexpr Family kShapeFamilies[] = {
      "lseg,point lseg,lseg lseg,box lseg,line box,point box,lseg box,box line,point line,lseg "
      "line,line circle,point circle,circle circle,polygon path,point path,path polygon,point "
      "polygon,circle polygon,polygon",
-     "float8", OnShapes<Distance>},
+     "float8", OnShapes<Distance>, &kShapeDistanceSupport},
     {"@>", "box,point box,box polygon,point polygon,polygon circle,point circle,circle", "bool",
      OnShapes<Contains>, &kOverlapSupport},
     {"<@", "point,box box,box point,polygon polygon,polygon point,circle circle,circle", "bool",

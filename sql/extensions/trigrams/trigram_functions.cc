@@ -1,6 +1,7 @@
 // The functions and operators of the extension pg_trgm.
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -136,6 +137,34 @@ constexpr IndexSupport kSimilarSupport = {
     kTrigramTerms, kSwapped || kMeasure == kWholeText ? QueryByThreshold<kMeasure> : nullptr,
     kSwapped ? nullptr : QueryByThreshold<kMeasure>};
 
+// Each round searches the texts that have a smaller number of the target's trigrams. The value of
+// its search is the target and that number.
+std::optional<Vicinity> TextsAround(const Type& type, const Datum& target, size_t round) {
+  constexpr double kRounding = 1e-6;  // Distances are of the type real.
+  constexpr size_t kRoundsMax = 6;
+  const size_t all = TrigramSetOf(target.text()).size();
+  size_t needed = all;
+  for (size_t i = 0; i <= round; ++i) needed = 2 * needed / 3;
+  if (needed == 0 || round >= kRoundsMax) return std::nullopt;
+  // A text with fewer of them is at most this similar.
+  const double missed = static_cast<double>(needed - 1) / static_cast<double>(all);
+  return Vicinity{1 - missed - kRounding, type,
+                  Datum(Array{.elements = {target, Datum(static_cast<int64_t>(needed))}})};
+}
+absl::StatusOr<TermQuery> QueryByNumber(const TermRequest& request) {
+  const Row& search = request.value.array().elements;
+  TermQuery query =
+      QuerySimilar({request.test, request.column, request.type, search[0], request.in}, 0);
+  query.needed = static_cast<size_t>(search[1].integer());
+  return query;
+}
+template <Measure kMeasure, bool kSwapped = false>
+constexpr IndexSupport kDistanceSupport = {
+    .terms = kTrigramTerms,
+    .left = kSwapped || kMeasure == kWholeText ? QueryByNumber : nullptr,
+    .right = kSwapped ? nullptr : QueryByNumber,
+    .around = TextsAround};
+
 absl::StatusOr<Array> ShowTrigrams(const std::string& text) {
   RETURN_IF_ERROR(CheckValueBytes(8 * text.size()));
   std::vector<uint32_t> codes = TrigramSetOf(text);
@@ -179,11 +208,16 @@ constexpr FunctionEntry kTrigramFunctions[] = {
      &kSimilarSupport<kWholeWords>},
     {"%>>(text, text) bool", Wrap<IsSimilar<kWholeWords, true>>, kStable, runtime::Level::k1,
      &kSimilarSupport<kWholeWords, true>},
-    {"<->(text, text) float4", Wrap<Distance<kWholeText>>},
-    {"<<->(text, text) float4", Wrap<Distance<kAnyExtent>>},
-    {"<->>(text, text) float4", Wrap<Distance<kAnyExtent, true>>},
-    {"<<<->(text, text) float4", Wrap<Distance<kWholeWords>>},
-    {"<->>>(text, text) float4", Wrap<Distance<kWholeWords, true>>},
+    {"<->(text, text) float4", Wrap<Distance<kWholeText>>, 0, runtime::Level::k1,
+     &kDistanceSupport<kWholeText>},
+    {"<<->(text, text) float4", Wrap<Distance<kAnyExtent>>, 0, runtime::Level::k1,
+     &kDistanceSupport<kAnyExtent>},
+    {"<->>(text, text) float4", Wrap<Distance<kAnyExtent, true>>, 0, runtime::Level::k1,
+     &kDistanceSupport<kAnyExtent, true>},
+    {"<<<->(text, text) float4", Wrap<Distance<kWholeWords>>, 0, runtime::Level::k1,
+     &kDistanceSupport<kWholeWords>},
+    {"<->>>(text, text) float4", Wrap<Distance<kWholeWords, true>>, 0, runtime::Level::k1,
+     &kDistanceSupport<kWholeWords, true>},
 };
 
 }  // namespace

@@ -31,7 +31,7 @@ def forms(keys, condition, quadratic):
     yield seems_huge, "r", condition  # Merge.
     yield "l", "unindexed r", condition  # Hash, with filters for the scans.
     if quadratic:
-        yield "l", "r", f"coalesce({condition}, false)"  # Nested loop.
+        yield "l", "r", f"CASE WHEN {condition} THEN true END"  # Nested loop.
 
 
 def matching_ids(left, right, keys, residual):

@@ -71,6 +71,7 @@ constexpr RewriteCase kRewriteCases[] = {
        (SELECT id, (SELECT count(*) FROM part WHERE v = few) AS x FROM mid) q USING (id)
        WHERE x > 0)"},
     {"fold_conditions", "SELECT count(*) FROM mid, few WHERE mid.id > NULL + 1 OR 1 > 2"},
+    {"normal_form", "SELECT id FROM mid WHERE NOT (id >= 5 OR (few = 1) IS TRUE) = true"},
     {"cheap_terms_first", "SELECT id FROM mid WHERE few + 1 > 2 AND name = 'a'"},
     {"factor_or", R"(SELECT m.id FROM mid m, few f
        WHERE (m.few = f.id AND m.n = f.n) OR (m.few = f.id AND f.mask = 3))"},

@@ -18,8 +18,8 @@
 #include "sql/engine/exec/scan/shard_work.h"
 #include "sql/engine/exec/spill/column_sorter.h"
 #include "sql/engine/exec/spill/on_cores.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/estimates/estimates.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/internal_error.h"
 

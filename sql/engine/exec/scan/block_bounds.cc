@@ -7,7 +7,7 @@
 
 #include "sql/engine/expression/function.h"
 #include "sql/engine/plan/conditions/conditions.h"
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/types/numbers/decimal.h"
 
 namespace sql {

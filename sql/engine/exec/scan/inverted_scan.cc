@@ -123,6 +123,7 @@ ScanPlan OnWholeTable(ScanPlan plan) {
   plan.index = &plan.table->primary();
   plan.spans.clear();
   plan.keys.clear();
+  plan.nearest = nullptr;
   return plan;
 }
 

@@ -2,11 +2,33 @@
 
 #include <algorithm>
 #include <iterator>
+#include <optional>
 #include <utility>
 
 #include "runtime/base/status_macros.h"
 
 namespace sql {
+namespace {
+
+// `inwards` is the sign of the order of a tighter bound. A null admits nothing, so it is tightest.
+absl::StatusOr<std::optional<IndexCodec::Bound>> TightestBound(
+    const std::vector<KeySpan::Bound>& bounds, const Type& type, int inwards,
+    const Evaluation& in) {
+  std::optional<IndexCodec::Bound> tightest;
+  for (const KeySpan::Bound& bound : bounds) {
+    absl::StatusOr<Datum> value = Evaluate(*bound.value, in);
+    if (!value.ok() && bound.is_tested) continue;
+    RETURN_IF_ERROR(value.status());
+    const int order =
+        !tightest || value->is_null() ? 1 : inwards * Compare(type, *value, tightest->value);
+    if (order > 0 || (order == 0 && !bound.inclusive))
+      tightest = {.value = *std::move(value), .inclusive = bound.inclusive};
+    if (tightest->value.is_null()) break;
+  }
+  return tightest;
+}
+
+}  // namespace
 
 KeySpans::KeySpans(const ScanPlan* plan, const IndexCodec* codec)
     : table_(*plan->table), index_(*plan->index), spans_(plan->spans), codec_(*codec) {
@@ -16,7 +38,7 @@ KeySpans::KeySpans(const ScanPlan* plan, const IndexCodec* codec)
 
 bool KeySpans::IsPoint(const KeySpan& span) const {
   const bool one_row = index_.unique || &index_ == &table_.primary();
-  return one_row && span.nulls.empty() && !span.low && !span.high &&
+  return one_row && span.nulls.empty() && span.low.empty() && span.high.empty() &&
          (span.whole_key || span.prefix.size() == index_.columns.size());
 }
 
@@ -79,24 +101,16 @@ absl::Status KeySpans::AddRanges(const Evaluation& in, std::vector<txn::KeyRange
   for (const KeySpan& span : spans_) {
     Prefixes prefixes;
     RETURN_IF_ERROR(EvaluatePrefixes(span, in, &prefixes));
-    if (!span.low && !span.high && !span.not_null) {
+    if (span.low.empty() && span.high.empty() && !span.not_null) {
       for (const Prefix& prefix : prefixes) ranges->push_back(codec_.WithPrefix(prefix));
       continue;
     }
-    std::optional<IndexCodec::Bound> low;
-    std::optional<IndexCodec::Bound> high;
-    bool null = false;
-    for (const auto& [bound, to] : {std::pair(&span.low, &low), std::pair(&span.high, &high)}) {
-      if (!*bound) continue;
-      absl::StatusOr<Datum> value = Evaluate(*(*bound)->value, in);
-      if (!value.ok() && (*bound)->is_tested) continue;
-      RETURN_IF_ERROR(value.status());
-      null = null || value->is_null();
-      *to = {.value = *std::move(value), .inclusive = (*bound)->inclusive};
-    }
-    if (null) continue;
+    const Type& type = table_.columns[index_.columns[span.prefix.size()].column].type;
+    ASSIGN_OR_RETURN(auto low, TightestBound(span.low, type, /*inwards=*/1, in));
+    ASSIGN_OR_RETURN(auto high, TightestBound(span.high, type, /*inwards=*/-1, in));
+    if ((low && low->value.is_null()) || (high && high->value.is_null())) continue;
     if (index_.columns[span.prefix.size()].by_extent) {
-      AddOverlapping(prefixes, span.low->value->type, low->value, ranges);
+      AddOverlapping(prefixes, span.low[0].value->type, low->value, ranges);
       continue;
     }
     if (index_.columns[span.prefix.size()].order.descending) std::swap(low, high);

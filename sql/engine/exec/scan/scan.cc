@@ -13,6 +13,7 @@
 #include "sql/engine/exec/scan/nearest_scan.h"
 #include "sql/engine/exec/scan/partition_reader.h"
 #include "sql/engine/exec/scan/shard_work.h"
+#include "sql/engine/exec/scan/widening_scan.h"
 #include "sql/engine/exec/spill/kept_buffer.h"
 #include "sql/engine/exec/step.h"
 #include "sql/engine/exec/usage_tally.h"
@@ -264,6 +265,7 @@ Task<absl::StatusOr<Batch>> ScanCursor::NextOfLongScan() {
 CursorPtr OpenScan(const ScanPlan& node, ExecutionContext* context) {
   if (node.partitions != nullptr) return OpenPartitionScan(node, context);
   if (node.index->of_vectors()) return OpenNearestScan(node, context);
+  if (node.nearest != nullptr) return OpenWideningScan(node, context);
   if (node.index->inverted) return OpenInvertedScan(node, context);
   return std::make_unique<ScanCursor>(&node, context);
 }

@@ -20,7 +20,7 @@
 #include "sql/engine/expression/function_library.h"
 #include "sql/engine/expression/shared_operands.h"
 #include "sql/engine/plan/attribute.h"
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/types/internal_error.h"
 
 namespace sql {

@@ -10,7 +10,7 @@
 #include "sql/engine/exec/scan/pass_steps.h"
 #include "sql/engine/exec/scan/probe_table.h"
 #include "sql/engine/exec/spill/kept_columns.h"
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/conditions/term_order.h"
 
 namespace sql {
 namespace {

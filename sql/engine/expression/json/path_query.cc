@@ -19,6 +19,7 @@
 #include "sql/engine/expression/json/object_ids.h"
 #include "sql/engine/expression/json/path_item.h"
 #include "sql/engine/expression/registry.h"
+#include "sql/engine/expression/terms/term_query.h"
 #include "sql/engine/expression/wrap.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/json/jsonpath.h"
@@ -375,8 +376,10 @@ absl::StatusOr<Datum> QueryPath(const Function& self, const Evaluation& in,
 }
 
 constexpr FunctionEntry kJsonPathFunctions[] = {
-    {"@?(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kExists>>},
-    {"@@(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kMatch>>},
+    {"@?(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kExists>>, 0, runtime::Level::k1,
+     &kJsonbPathExistsSupport},
+    {"@@(jsonb, jsonpath) bool", Wrap<QueryPath<PathResult::kMatch>>, 0, runtime::Level::k1,
+     &kJsonbPathMatchSupport},
     {"jsonb_path_exists(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",
      Wrap<QueryPath<PathResult::kExists>>},
     {"jsonb_path_match(target jsonb, path jsonpath, vars jsonb = {}, silent bool = false) bool",

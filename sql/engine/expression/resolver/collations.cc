@@ -95,29 +95,6 @@ Type WithOrder(Type type, CollationPtr collation) {
   return type;
 }
 
-// Returns the same record for the same arguments, so calls can be compared by address. `plain`
-// must be built in.
-const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
-  struct Copy {
-    const Function* plain;
-    const Collation* collation;
-    Function function;
-  };
-  static GrowingList<Copy> copies;
-  const auto matches = [&](const Copy& copy) {
-    return copy.plain == plain && copy.collation == collation.get();
-  };
-  const auto make = [&] {
-    auto copy = std::make_unique<Copy>(Copy{plain, collation.get(), *plain});
-    for (Type& type : copy->function.arguments) type = WithOrder(type, collation);
-    copy->function.result = WithOrder(plain->result, collation);
-    // Shards know only the plain record.
-    copy->function.since = std::max(copy->function.since, runtime::Level::k2);
-    return copy;
-  };
-  return &copies.FindOrAdd(matches, make).function;
-}
-
 Datum SameString(const Datum& value) { return value; }
 
 std::string LowerByLocale(const Function& self, const std::string& text) {
@@ -247,6 +224,27 @@ absl::StatusOr<ExpressionPtr> Collated(const Catalog* catalog, ExpressionPtr ope
   marked->origin = 0;
   marked->written_collation = collation;
   return marked;
+}
+
+const Function* FunctionUnder(const Function* plain, CollationPtr collation) {
+  struct Copy {
+    const Function* plain;
+    const Collation* collation;
+    Function function;
+  };
+  static GrowingList<Copy> copies;
+  const auto matches = [&](const Copy& copy) {
+    return copy.plain == plain && copy.collation == collation.get();
+  };
+  const auto make = [&] {
+    auto copy = std::make_unique<Copy>(Copy{plain, collation.get(), *plain});
+    for (Type& type : copy->function.arguments) type = WithOrder(type, collation);
+    copy->function.result = WithOrder(plain->result, collation);
+    // Shards know only the plain record.
+    copy->function.since = std::max(copy->function.since, runtime::Level::k2);
+    return copy;
+  };
+  return &copies.FindOrAdd(matches, make).function;
 }
 
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation) {

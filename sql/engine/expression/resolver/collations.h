@@ -38,6 +38,10 @@ absl::StatusOr<ExpressionPtr> Collated(const Catalog* catalog, ExpressionPtr ope
 // Returns the operand with this collation in its type.
 ExpressionPtr Recollated(ExpressionPtr operand, CollationPtr collation);
 
+// Returns the record of a built-in function for strings of this collation. It is the same record
+// for the same arguments, so calls can be compared by address.
+const Function* FunctionUnder(const Function* plain, CollationPtr collation);
+
 // Gives the database's collation to a string that has none, or to the strings inside a document or
 // a record, so that it can be sorted.
 ExpressionPtr InDefaultOrder(const Catalog& catalog, ExpressionPtr key);

@@ -3,14 +3,19 @@
 //   array:  it has this element; it is empty
 //   jsonb:  this path of object keys leads to this scalar; it has this top-level key
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
+#include "absl/types/span.h"
+#include "runtime/base/status_macros.h"
 #include "sql/engine/expression/terms/distinct_list.h"
 #include "sql/engine/expression/terms/term_query.h"
 #include "sql/engine/expression/terms/value_terms.h"
 #include "sql/engine/rows/key_datum.h"
 #include "sql/engine/types/json/jsonb.h"
+#include "sql/engine/types/json/jsonpath.h"
 #include "storage/coding.h"
 
 namespace sql {
@@ -66,7 +71,11 @@ class TermList {
       }
     }
   }
-  void AddScalarsOf(Jsonb document) { AddScalars(root_, document); }
+  void AddScalarsOf(Jsonb document, absl::Span<const std::string> keys = {}) {
+    TermHash path = root_;
+    for (const std::string& key : keys) path = path.With('p', key);
+    AddScalars(path, document);
+  }
 
  private:
   void AddScalars(TermHash path, Jsonb part) {
@@ -102,6 +111,66 @@ absl::StatusOr<TermQuery> QueryScalars(const TermRequest& request) {
       request.Each(TermsOfJsonbScalars(request.column, request.type, request.value)));
 }
 
+// Finds the scalars that a JSON path compares for equality. The terms of a document leave its
+// arrays out, so they are the same in the lax and in the strict mode.
+class PathSearch {
+ public:
+  using Keys = std::optional<std::vector<std::string>>;  // From the root, if they are known.
+
+  explicit PathSearch(const TermRequest* request) : request_(*request) {}
+
+  // Holds if the predicate is true. `current` leads to the item that @ stands for.
+  TermQuery Test(const PathNode& node, const Keys& current) const {
+    if (!node.steps.empty()) return {};
+    if (node.kind == Kind::kExists) return Find(node.operands[0], current);
+    if (node.kind == Kind::kLogical) {
+      return (node.text == "||" ? TermQuery::AnyOf : TermQuery::AllOf)(
+          {Test(node.operands[0], current), Test(node.operands[1], current)});
+    }
+    if (node.kind != Kind::kComparison || node.text != "==") return {};
+    for (const size_t side : {0, 1}) {
+      const PathNode& value = node.operands[side];
+      if (value.kind == Kind::kLiteral && value.steps.empty())
+        return Find(node.operands[1 - side], current, &value);
+    }
+    return {};
+  }
+
+  // Holds if the expression yields an item. If `literal` is given, the item equals it.
+  TermQuery Find(const PathNode& node, Keys keys, const PathNode* literal = nullptr) const {
+    if (node.kind == Kind::kRoot) keys.emplace();
+    if (node.kind != Kind::kRoot && node.kind != Kind::kCurrent) return {};
+    std::vector<TermQuery> parts;
+    for (const PathNode& step : node.steps) {
+      if (step.kind == Kind::kFilter) {
+        parts.push_back(Test(step.operands[0], keys));
+      } else if (step.kind == Kind::kMember && keys) {
+        keys->push_back(step.text);
+      } else if (step.kind != Kind::kAnyElement && step.kind != Kind::kElements) {
+        keys.reset();
+      }
+    }
+    if (literal != nullptr && keys) {
+      TermList list(request_.column);
+      list.AddScalarsOf(Jsonb(literal->text), *keys);
+      parts.push_back(TermQuery::AllOf(request_.Each(list.Take())));
+    }
+    return TermQuery::AllOf(std::move(parts));
+  }
+
+ private:
+  using Kind = PathNode::Kind;
+
+  const TermRequest& request_;
+};
+
+template <bool kIsPredicate>
+absl::StatusOr<TermQuery> QueryJsonPath(const TermRequest& request) {
+  ASSIGN_OR_RETURN(const JsonPath path, ParseJsonPath(request.value.text()));
+  const PathSearch search(&request);
+  return kIsPredicate ? search.Test(path.root, std::nullopt) : search.Find(path.root, std::nullopt);
+}
+
 absl::StatusOr<TermQuery> QueryKey(const TermRequest& request) {
   TermList list(request.column);
   list.AddKey(request.value.text());
@@ -125,6 +194,8 @@ const IndexSupport kArraysOverlapSupport{kElementTerms, kHasAnyElement, kHasAnyE
 const IndexSupport kArraysEqualSupport{kElementTerms, kHasAllElements, kHasAllElements};
 const IndexSupport kJsonbContainsSupport{kScalarTerms, QueryScalars};
 const IndexSupport kJsonbContainedSupport{kScalarTerms, nullptr, QueryScalars};
+const IndexSupport kJsonbPathExistsSupport{kScalarTerms, QueryJsonPath<false>};
+const IndexSupport kJsonbPathMatchSupport{kScalarTerms, QueryJsonPath<true>};
 const IndexSupport kJsonbKeySupport{kKeyTerms, QueryKey};
 const IndexSupport kJsonbAnyKeySupport{kKeyTerms, QueryKeys<TermQuery::AnyOf>};
 const IndexSupport kJsonbAllKeysSupport{kKeyTerms, QueryKeys<TermQuery::AllOf>};

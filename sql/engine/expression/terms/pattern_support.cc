@@ -1,12 +1,12 @@
 // How indexes serve LIKE, regular expressions and the equality of texts.
 #include <algorithm>
 #include <string>
+#include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "sql/engine/expression/patterns/regex_pattern.h"
 #include "sql/engine/expression/terms/term_query.h"
 #include "sql/engine/types/extension_registrar.h"
+#include "sql/engine/types/text/utf8.h"
 
 namespace sql {
 namespace {
@@ -26,18 +26,63 @@ std::string PrefixOfLike(const std::string& pattern) {
   return prefix;
 }
 
-// It knows only ^ and the plain characters after it. A quantifier may take the last one back.
+// What every text that matches a part of a regular expression starts with.
+struct RegexStart {
+  bool anchored = false;
+  std::string prefix = {};
+
+  // Adds what the node matches first. Returns whether that is all that it matches.
+  bool Add(const regex::Node& node) {
+    using Kind = regex::Node::Kind;
+    const auto add = [this](const regex::Node& child) { return Add(child); };
+    switch (node.kind) {
+      case Kind::kCharacter:
+        return AddCharacter(node.characters);
+      case Kind::kConstraint:
+        anchored |= node.constraint == regex::Constraint::kTextBegin;
+        return true;
+      case Kind::kSequence:
+      case Kind::kCapture:
+        return std::ranges::all_of(node.children, add);
+      case Kind::kRepeat:
+        if (node.min > 0) Add(node.children.front());
+        return false;
+      case Kind::kChoice:
+        AddChoice(node.children);
+        return false;
+      default:
+        return node.kind == Kind::kLookaround;
+    }
+  }
+
+  bool AddCharacter(const regex::CharacterSet& set) {
+    if (!anchored || set.negated || set.any_case || !set.classes.empty() ||
+        set.ranges.size() != 1 || set.ranges[0].first != set.ranges[0].second) {
+      return false;
+    }
+    AppendCharacter(&prefix, set.ranges[0].first);
+    return true;
+  }
+
+  void AddChoice(const std::vector<regex::Node>& choices) {
+    const RegexStart before = *this;
+    for (const regex::Node& choice : choices) {
+      RegexStart own = before;
+      own.Add(choice);
+      if (&choice == &choices.front()) prefix = own.prefix;
+      prefix.erase(std::ranges::mismatch(prefix, own.prefix).in1, prefix.end());
+    }
+  }
+};
+
+// The operator reports a bad pattern when it tests a row, so the index must not spare it all.
 std::string PrefixOfRegex(const std::string& pattern) {
-  if (!pattern.starts_with('^') || pattern.find('|') != std::string::npos) return {};
-  const auto is_plain = [](char c) {
-    return absl::ascii_isalnum(c) || absl::StrContains(" !\"%&',-/:;<=>@_", c);
-  };
-  const auto end = std::find_if_not(pattern.begin() + 1, pattern.end(), is_plain);
-  std::string prefix(pattern.begin() + 1, end);
-  // A comment in parentheses may stand between a character and its quantifier.
-  if (end != pattern.end() && absl::StrContains("*?{(", *end) && !prefix.empty()) prefix.pop_back();
-  // The operator reports a bad pattern when it tests a row, so the index must not spare it all.
-  return regex::ParsePattern(pattern, "").ok() ? prefix : std::string();
+  const absl::StatusOr<regex::Pattern> parsed = regex::ParsePattern(pattern, "");
+  RegexStart start;
+  if (parsed.ok() && !parsed->any_case) start.Add(parsed->root);
+  // Choices may share a part of a character, and an escape may name one that no text has.
+  while (!CheckText(start.prefix).ok()) start.prefix.pop_back();
+  return start.prefix;
 }
 
 std::string WholeText(const std::string& text) { return text; }

@@ -50,6 +50,14 @@ struct TermRequest {
   TermQuery Range(std::string first, std::string last) const;
 };
 
+// A search for `value` finds at least the rows within `radius` of a target. An ordered index finds
+// those that overlap it, and an inverted one those of its TermQuery.
+struct Vicinity {
+  double radius = 0;
+  Type type;
+  Datum value;
+};
+
 struct IndexSupport {
   // `request.value` is not null.
   using MakeQuery = absl::StatusOr<TermQuery> (*)(const TermRequest& request);
@@ -64,6 +72,9 @@ struct IndexSupport {
   const IndexSupport* next = nullptr;  // How other kinds of terms serve the same operator.
   // It holds only for values whose extents meet (sql/engine/rows/extent.h).
   bool needs_overlap = false;
+  // For a distance: the search around `target` in each round, from 0. The radius grows with the
+  // round. Returns nullopt once the index is of no more use.
+  std::optional<Vicinity> (*around)(const Type& type, const Datum& target, size_t round) = nullptr;
 };
 
 // How an index with kTrigramTerms serves the operators on text. One extension registers it.
@@ -79,6 +90,7 @@ inline constexpr IndexSupport kOverlapSupport{.needs_overlap = true};
 extern const IndexSupport kArrayContainsSupport, kArrayContainedSupport, kArraysOverlapSupport;
 extern const IndexSupport kArraysEqualSupport, kComparisonSupport;
 extern const IndexSupport kJsonbContainsSupport, kJsonbContainedSupport;
+extern const IndexSupport kJsonbPathExistsSupport, kJsonbPathMatchSupport;
 extern const IndexSupport kJsonbKeySupport, kJsonbAnyKeySupport, kJsonbAllKeysSupport;
 extern const IndexSupport kLikeSupport, kAnyCaseLikeSupport, kTextsEqualSupport;
 extern const IndexSupport kRegexSupport, kAnyCaseRegexSupport, kStartsWithSupport;

@@ -10,8 +10,8 @@
 #include "sql/engine/catalog/key_space.h"
 #include "sql/engine/expression/function.h"
 #include "sql/engine/plan/attribute.h"
-#include "sql/engine/plan/conditions/cast_bounds.h"
-#include "sql/engine/plan/conditions/spellings.h"
+#include "sql/engine/plan/conditions/implied_bounds.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 
 namespace sql {
 
@@ -89,37 +89,34 @@ class LevelPruner {
 
   Positions Select(const std::vector<ExpressionPtr>& conditions) const {
     Conjunction all{.facts = std::vector<KeyFacts>(keys_.size())};
-    for (const ExpressionPtr& condition : conditions) Add(condition, /*negated=*/false, &all);
+    for (const ExpressionPtr& condition : conditions) Add(condition, &all);
     return Select(all);
   }
 
   // Returns what the conditions say about each key, apart from their ORs.
-  std::vector<KeyFacts> FactsOf(const std::vector<ExpressionPtr>& conditions) const {
-    Conjunction all{.facts = std::vector<KeyFacts>(keys_.size())};
-    for (const ExpressionPtr& condition : conditions) Add(condition, /*negated=*/false, &all);
+  std::vector<KeyFacts> FactsOf(const std::vector<ExpressionPtr>& conditions, bool is_check) const {
+    Conjunction all{.facts = std::vector<KeyFacts>(keys_.size()), .is_check = is_check};
+    for (const ExpressionPtr& condition : conditions) Add(condition, &all);
     return std::move(all.facts);
   }
 
  private:
-  struct Disjunction {
-    const std::vector<ExpressionPtr>* terms = nullptr;
-    bool negated = false;  // Applies to each term.
-  };
   struct Conjunction {
     std::vector<KeyFacts> facts;
-    std::vector<Disjunction> choices = {};
+    std::vector<const OrExpression*> choices = {};
     bool impossible = false;
+    bool is_check = false;
   };
 
   Positions Select(const Conjunction& all) const {
     if (all.impossible) return {};
     if (all.choices.empty()) return Match(all.facts);
     std::optional<Positions> common;
-    for (const Disjunction& choice : all.choices) {
+    for (const OrExpression* const choice : all.choices) {
       Positions any;
-      for (const ExpressionPtr& term : *choice.terms) {
+      for (const ExpressionPtr& term : choice->terms) {
         Conjunction branch{.facts = all.facts};
-        Add(term, choice.negated, &branch);
+        Add(term, &branch);
         any = Merged(any, Select(branch), std::ranges::set_union);
       }
       common = common ? Merged(*common, any, std::ranges::set_intersection) : std::move(any);
@@ -160,18 +157,11 @@ class LevelPruner {
     for (Datum& value : values) facts->tests.emplace_back(comparison, std::move(value));
   }
 
-  void AddCall(const Call& call, bool negated, Conjunction* all) const {
-    const Comparison written = call.function->comparison;
-    if (written == Comparison::kNone || call.arguments.size() != 2) return;
-    for (const size_t side : {0, 1}) {
-      const ExpressionPtr& operand = call.arguments[side];
-      const ExpressionPtr& other = call.arguments[1 - side];
-      Comparison comparison = side == 0 ? written : Mirrored(written);
-      if (negated) comparison = OppositeOf(comparison);
-      AddTest(operand, comparison, other, all);
-      for (const CastBound& bound : CastBoundsOf(operand, comparison, other))
-        AddTest(bound.uncast, bound.comparison, bound.value, all);
-    }
+  void AddCall(const Call& call, Conjunction* all) const {
+    const Comparison comparison = call.function->comparison;
+    if (comparison == Comparison::kNone) return;
+    AddTest(call.arguments[0], comparison, call.arguments[1], all);
+    AddTest(call.arguments[1], Mirrored(comparison), call.arguments[0], all);
   }
 
   void AddTest(const ExpressionPtr& operand, Comparison comparison, const ExpressionPtr& other,
@@ -195,42 +185,43 @@ class LevelPruner {
                   facts);
   }
 
-  void AddQuantified(const ArrayComparisonExpression& test, bool negated, Conjunction* all) const {
-    const Comparison written = test.function->comparison;
-    KeyFacts* const facts = written != Comparison::kNone ? FactsOn(test.operand, all) : nullptr;
+  void AddQuantified(const ArrayComparisonExpression& test, Conjunction* all) const {
+    const Comparison comparison = test.function->comparison;
+    KeyFacts* const facts = comparison != Comparison::kNone ? FactsOn(test.operand, all) : nullptr;
     const std::optional<Datum> array = facts ? ValueOf(test.array) : std::nullopt;
     if (!array) return;
-    const bool each = test.all != negated;
     Row values = array->is_null() ? Row(1) : array->array().elements;
-    if (each && values.empty()) return;  // The condition holds even for a null key.
-    AddComparison(negated ? OppositeOf(written) : written, each, std::move(values), facts);
+    if (test.all && values.empty()) return;  // The condition holds even for a null key.
+    AddComparison(comparison, test.all, std::move(values), facts);
   }
 
-  void AddTerms(const std::vector<ExpressionPtr>& terms, bool each, bool negated,
-                Conjunction* all) const {
-    if (!each) return all->choices.push_back({&terms, negated});
-    for (const ExpressionPtr& term : terms) Add(term, negated, all);
-  }
-
-  // Adds that the condition is true, or that it is false if `negated` is set.
-  void Add(const ExpressionPtr& condition, bool negated, Conjunction* all) const {
-    if (KeyFacts* const facts = FactsOn(condition, all)) {
-      AddComparison(Comparison::kEqual, /*each=*/true, {Datum(!negated)}, facts);
-    } else if (const auto* const both = As<AndExpression>(condition)) {
-      AddTerms(both->terms, !negated, negated, all);
+  // Adds that a condition in normal form is true.
+  void Add(const ExpressionPtr& condition, Conjunction* all) const {
+    for (size_t i = 0; i < keys_.size(); ++i) {
+      if (const std::optional<bool> value = ValueThatTermGives(condition, keys_[i]))
+        AddComparison(Comparison::kEqual, /*each=*/true, {Datum(*value)}, &all->facts[i]);
+    }
+    // The bounds of a list ignore its nulls, with which any row passes a check.
+    if (!all->is_check || As<Call>(condition) != nullptr) {
+      for (const ImpliedBound& bound : ImpliedBoundsOf(condition))
+        AddTest(bound.operand, bound.comparison, bound.value, all);
+    }
+    const auto* const negation = As<NotExpression>(condition);
+    const bool negated = negation != nullptr;
+    const ExpressionPtr& test = negated ? negation->term : condition;
+    if (const auto* const both = As<AndExpression>(condition)) {
+      for (const ExpressionPtr& term : both->terms) Add(term, all);
     } else if (const auto* const either = As<OrExpression>(condition)) {
-      AddTerms(either->terms, negated, negated, all);
-    } else if (const auto* const negation = As<NotExpression>(condition)) {
-      Add(negation->term, !negated, all);
+      all->choices.push_back(either);
     } else if (const std::optional<Datum> value = ValueOf(condition)) {
-      all->impossible |= value->is_null() || value->boolean() == negated;
+      all->impossible |= value->is_null() || !value->boolean();
     } else if (const auto* const call = As<Call>(condition)) {
-      AddCall(*call, negated, all);
-    } else if (const auto* const in = As<InExpression>(condition)) {
+      AddCall(*call, all);
+    } else if (const auto* const quantified = As<ArrayComparisonExpression>(condition)) {
+      AddQuantified(*quantified, all);
+    } else if (const auto* const in = As<InExpression>(test)) {
       AddMembership(*in, negated, all);
-    } else if (const auto* const test = As<ArrayComparisonExpression>(condition)) {
-      AddQuantified(*test, negated, all);
-    } else if (const auto* const null = As<IsNullExpression>(condition)) {
+    } else if (const auto* const null = As<IsNullExpression>(test)) {
       KeyFacts* const tested = FactsOn(null->operand, all);
       if (tested == nullptr || null->operand->type.id == TypeId::kRecord) return;
       tested->not_null |= negated;
@@ -340,12 +331,13 @@ std::vector<size_t> PruneByChecks(const PartitionTree& tree,
                                   const Evaluation& in) {
   const PartitionLevel& level = tree.node(0).level;
   const size_t width = tree.table().columns.size();
-  const std::vector<KeyFacts> wanted = LevelPruner(&level, width, &in).FactsOf(conditions);
+  const std::vector<KeyFacts> wanted =
+      LevelPruner(&level, width, &in).FactsOf(conditions, /*is_check=*/false);
   const bool may_prune = std::ranges::any_of(wanted, &KeyFacts::not_null);
   const Evaluation immutable{};  // A check held with the values of the time of its write.
   const auto is_excluded = [&](size_t leaf) {
     const std::vector<KeyFacts> checked =
-        LevelPruner(&level, width, &immutable).FactsOf(tree.ChecksOf(leaf));
+        LevelPruner(&level, width, &immutable).FactsOf(tree.ChecksOf(leaf), /*is_check=*/true);
     for (size_t i = 0; i < wanted.size(); ++i) {
       if (wanted[i].Contradict(level.keys[i]->type, checked[i])) return true;
     }

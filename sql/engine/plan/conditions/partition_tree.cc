@@ -15,6 +15,7 @@
 #include "sql/engine/expression/resolver/collations.h"
 #include "sql/engine/plan/attribute.h"
 #include "sql/engine/plan/conditions/conditions.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/definitions/definition_binder.h"
 #include "sql/engine/types/error.h"
 #include "sql/engine/types/format.h"
@@ -196,7 +197,7 @@ absl::Status PartitionTree::AddChecksOfLastLeaf() {
       continue;
     ASSIGN_OR_RETURN(const ExpressionPtr condition,
                      BindTableExpression(*catalog_, check.condition, leaf.table, kBooleanType));
-    for (const ExpressionPtr& term : TermsOf(condition)) {
+    for (const ExpressionPtr& term : TermsOf(NormalForm(condition))) {
       bool fits = true;
       ExpressionPtr on_union = Rewrite(term, [&](const ExpressionPtr& part) -> ExpressionPtr {
         const ColumnRef* const read = As<ColumnRef>(part);

@@ -117,41 +117,55 @@ double PlaceInHistogram(const ColumnStatistics& column, const Datum& value) {
          static_cast<double>(bounds.size() - 1);
 }
 
-// A missing value leaves that side open.
-double ShareBetween(const ColumnTest& test, const std::optional<Datum>& low,
-                    const std::optional<Datum>& high) {
+// What a run tells about one end of a range before it starts.
+struct RangeEnd {
+  std::optional<Datum> value = {};  // The tightest known bound. Without one, the end is open.
+  bool inclusive = true;
+  std::optional<double> of_unknown = {};  // The share that the other bounds are guessed to keep.
+};
+
+// `inwards` is the sign of the order of a tighter bound.
+RangeEnd EndOfRange(const std::vector<KeySpan::Bound>& bounds, const Type& type, int inwards,
+                    const Evaluation& in) {
+  RangeEnd end;
+  for (const KeySpan::Bound& bound : bounds) {
+    std::optional<Datum> value = ValueBeforeRun(bound.value, in);
+    if (value && value->is_null()) return {.value = Datum()};
+    if (!value || !IsHeldAs(type, *value)) {
+      end.of_unknown = CallsRoutineOnce(*bound.value) ? kCalledBoundShare : kRangeSelectivity;
+    } else if (!end.value || inwards * Compare(type, *value, *end.value) > 0) {
+      end.value = std::move(value);
+      end.inclusive = bound.inclusive;
+    }
+  }
+  return end;
+}
+
+double ShareBetween(const ColumnTest& test, const RangeEnd& low, const RangeEnd& high) {
   // New ids and dates lie beyond the histogram, so a range that reaches there is never empty.
   constexpr double kShareBeyondHistogram = 0.001;
   const ColumnStatistics& column = *test.column;
   double share = 0;
   for (const auto& [value, of_value] : column.common) {
-    if ((!low || Compare(column.type, value, *low) >= (test.low->inclusive ? 0 : 1)) &&
-        (!high || Compare(column.type, value, *high) <= (test.high->inclusive ? 0 : -1)))
+    if ((!low.value || Compare(column.type, value, *low.value) >= (low.inclusive ? 0 : 1)) &&
+        (!high.value || Compare(column.type, value, *high.value) <= (high.inclusive ? 0 : -1)))
       share += of_value;
   }
   if (column.bounds.empty()) return share + UncommonShare(column) * kRangeSelectivity;
-  const double from = low ? PlaceInHistogram(column, *low) : 0;
-  const double to = high ? PlaceInHistogram(column, *high) : 1;
+  const double from = low.value ? PlaceInHistogram(column, *low.value) : 0;
+  const double to = high.value ? PlaceInHistogram(column, *high.value) : 1;
   const double part = std::max(to - from, to == 1 ? kShareBeyondHistogram : 0);
   return share + std::max(UncommonShare(column) * part, ShareOfUncommonValue(test));
 }
 
 double ShareOfRange(const ColumnTest& test, const Evaluation& in) {
-  std::optional<Datum> low;
-  std::optional<Datum> high;
-  bool known = true;
-  double of_unknown = kRangeSelectivity;
-  for (const auto& [bound, value] : {std::pair(&test.low, &low), std::pair(&test.high, &high)}) {
-    if (!*bound) continue;
-    *value = ValueBeforeRun((*bound)->value, in);
-    if (*value && (*value)->is_null()) return 0;
-    if (*value && !IsHeldAs(test.column->type, **value)) value->reset();
-    known &= value->has_value();
-    if (!*value && CallsRoutineOnce(*(*bound)->value)) of_unknown = kCalledBoundShare;
-  }
+  const RangeEnd low = EndOfRange(test.low, test.column->type, 1, in);
+  const RangeEnd high = EndOfRange(test.high, test.column->type, -1, in);
+  if ((low.value && low.value->is_null()) || (high.value && high.value->is_null())) return 0;
   const double share = ShareBetween(test, low, high);
-  if (known) return share;
-  return test.low && test.high && !low && !high ? kUnknownWindowShare : share * of_unknown;
+  if (low.of_unknown && high.of_unknown)
+    return low.value || high.value ? std::min(share, kUnknownWindowShare) : kUnknownWindowShare;
+  return share * low.of_unknown.value_or(1) * high.of_unknown.value_or(1);
 }
 
 }  // namespace
@@ -193,7 +207,8 @@ bool ColumnTest::DependsOnRun() const {
   };
   if (!values.empty())
     return (array || !column->common.empty()) && std::ranges::any_of(values, varies);
-  return (low && varies(low->value)) || (high && varies(high->value));
+  return std::ranges::any_of(low, varies, &KeySpan::Bound::value) ||
+         std::ranges::any_of(high, varies, &KeySpan::Bound::value);
 }
 
 bool Assumption::HoldsIn(const Evaluation& in) const {

@@ -23,8 +23,8 @@ struct ColumnTest {
   double distinct = 1;
   std::vector<ExpressionPtr> values = {};
   bool array = false;  // The only value is an array of values.
-  std::optional<KeySpan::Bound> low = {};
-  std::optional<KeySpan::Bound> high = {};
+  std::vector<KeySpan::Bound> low = {};
+  std::vector<KeySpan::Bound> high = {};
 
   // A value that `in` does not determine counts as an average one.
   double Share(const Evaluation& in) const;

@@ -6,6 +6,7 @@
 #include "runtime/tasks/interrupt.h"
 #include "sql/engine/expression/function.h"
 #include "sql/engine/expression/literals.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
 
 namespace sql {
@@ -86,11 +87,11 @@ double GuessedShareOf(const KeyTest& test) {
 }
 
 bool IsSameTest(const ColumnTest& a, const ColumnTest& b) {
-  const auto value = [](const std::optional<KeySpan::Bound>& bound) {
-    return bound ? bound->value : nullptr;
+  const auto same = [](const KeySpan::Bound& x, const KeySpan::Bound& y) {
+    return IsSameValue(x.value, y.value);
   };
-  return a.column == b.column && a.values == b.values && IsSameValue(value(a.low), value(b.low)) &&
-         IsSameValue(value(a.high), value(b.high));
+  return a.column == b.column && a.values == b.values && std::ranges::equal(a.low, b.low, same) &&
+         std::ranges::equal(a.high, b.high, same);
 }
 
 }  // namespace
@@ -237,11 +238,10 @@ std::optional<double> Estimator::ShareOfColumn(const Known& known,
       test.array = key.array;
       continue;
     }
-    const bool inclusive = Satisfies(key.comparison, 0);
-    auto& bound = Satisfies(key.comparison, 1) ? test.low : test.high;
-    if (!bound) bound = {.value = key.values[0], .inclusive = inclusive};
+    auto& bounds = Satisfies(key.comparison, 1) ? test.low : test.high;
+    bounds.push_back({.value = key.values[0], .inclusive = Satisfies(key.comparison, 0)});
   }
-  if (test.values.empty() && !test.low && !test.high)
+  if (test.values.empty() && test.low.empty() && test.high.empty())
     return std::max(1 - test.column->null_share, 1 / test.rows);
   if (!test.DependsOnRun()) return test.Share(run_);
   for (const Assumption& made : assumptions_) {
@@ -460,6 +460,7 @@ double Estimator::RowsAllowedBy(const ExpressionPtr& limit) {
 AttributeSet FixedColumnsOf(const Conditions& conditions, const AttributeSet& varying) {
   AttributeSet fixed;
   for (const ExpressionPtr& condition : conditions) {
+    if (const ColumnRef* const flag = TestedBoolean(condition)) fixed.Add(flag->slot);
     const std::vector<ExpressionPtr>* const sides = SidesOfEquality(condition);
     for (size_t side = 0; sides != nullptr && side < 2; ++side) {
       const ColumnRef* const column = As<ColumnRef>((*sides)[side]);

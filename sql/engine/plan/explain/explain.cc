@@ -412,13 +412,15 @@ class Explainer {
       terms.push_back(
           absl::StrCat(name(i), " = ", array ? absl::StrCat("ANY (", value, ")") : value));
     }
-    const auto add = [&](const std::optional<KeySpan::Bound>& bound, const char* comparison) {
-      if (!bound.has_value()) return;
-      terms.push_back(absl::StrCat(name(span.prefix.size()), " ", comparison,
-                                   bound->inclusive ? "= " : " ", Text(bound->value)));
+    const auto add = [&](const std::vector<KeySpan::Bound>& bounds, const char* comparison) {
+      for (const KeySpan::Bound& bound : bounds) {
+        terms.push_back(absl::StrCat(name(span.prefix.size()), " ", comparison,
+                                     bound.inclusive ? "= " : " ", Text(bound.value)));
+      }
     };
-    if (span.low && scan.index->columns[span.prefix.size()].by_extent) {
-      terms.push_back(absl::StrCat(name(span.prefix.size()), " overlaps ", Text(span.low->value)));
+    if (!span.low.empty() && scan.index->columns[span.prefix.size()].by_extent) {
+      terms.push_back(
+          absl::StrCat(name(span.prefix.size()), " overlaps ", Text(span.low[0].value)));
       return absl::StrJoin(terms, " and ");
     }
     if (span.not_null) terms.push_back(name(span.prefix.size()) + " IS NOT NULL");
@@ -466,7 +468,8 @@ class Explainer {
     if (plan.spans.size() > kSpansShown)
       spans.push_back(absl::StrCat(plan.spans.size() - kSpansShown, " more"));
     if (plan.nearest != nullptr) Detail("Nearest By", plan.nearest->distance->name);
-    if (!spans.empty()) step_->details.push_back({"Index Cond", std::move(spans)});
+    if (!spans.empty() && plan.nearest == nullptr)
+      step_->details.push_back({"Index Cond", std::move(spans)});
     if (plan.filter != nullptr) {
       Detail(plan.filter_at_shards ? "Filter at Shards" : "Filter",
              Text(plan.filter, ColumnStyle::kBare));

@@ -6,139 +6,22 @@
 #include <utility>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/plan/conditions/implied_bounds.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/conditions/partition_tree.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/definitions/key_libraries.h"
 #include "sql/engine/plan/estimates/estimates.h"
 #include "sql/engine/plan/optimize/implication.h"
+#include "sql/engine/plan/optimize/index_match.h"
 #include "sql/engine/plan/optimize/join_keys.h"
 #include "sql/engine/plan/optimize/nearest_planner.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/optimize/whole_keys.h"
 #include "sql/engine/plan/rewrites.h"
 #include "sql/engine/plan/term_tests.h"
 
 namespace sql {
 namespace {
-
-// Conditions that would produce more spans than this become a filter instead.
-constexpr size_t kSpansMax = 10'000;
-
-// The part of an index that the conditions select.
-struct Match {
-  std::vector<KeySpan> spans = {};
-  std::vector<size_t> implied = {};  // Sorted positions of the conditions that the spans imply.
-  size_t prefix = 0;                 // The number of leading columns fixed by equality.
-  size_t single = 0;                 // The number of leading columns fixed to a single value.
-  double points = 1;                 // The estimated number of spans after expanding arrays.
-  bool range = false;
-  std::vector<KeyTest> tests = {};  // Those that the spans use.
-  double selectivity = 1;
-
-  // Whether this reads less than `other`.
-  bool IsNarrowerThan(const Match& other) const {
-    return prefix != other.prefix ? prefix > other.prefix : range && !other.range;
-  }
-};
-
-void Imply(Match* match, const KeyTest& test) {
-  match->tests.push_back(test);
-  if (test.exact) match->implied.push_back(test.condition);
-}
-
-// Extends each span's prefix by one column, copying the span for each value of the test.
-void ExtendSpans(std::vector<KeySpan>* spans, const KeyTest& test) {
-  const std::vector<ExpressionPtr>& values = test.values;
-  if (test.is_null()) {
-    for (KeySpan& span : *spans) {
-      span.nulls.push_back(span.prefix.size());
-      span.prefix.push_back(MakeConstant(kUnknownType, Datum()));
-    }
-    return;
-  }
-  if (values.size() == 1) {
-    for (KeySpan& span : *spans) {
-      if (test.array) span.arrays.push_back(span.prefix.size());
-      span.prefix.push_back(values[0]);
-    }
-    return;
-  }
-  std::vector<KeySpan> extended;
-  extended.reserve(spans->size() * values.size());
-  for (const KeySpan& span : *spans) {
-    for (const ExpressionPtr& value : values) {
-      extended.push_back(span);
-      extended.back().prefix.push_back(value);
-    }
-  }
-  *spans = std::move(extended);
-}
-
-// In `g BETWEEN k AND k + 1`, where k is of another table, a row must pass the first bound before
-// the second one may fail. `other` may be null.
-void AddBound(const std::vector<KeyTest>& tests, KeyTest test, const KeyTest* other,
-              std::optional<KeySpan::Bound> KeySpan::* end, Match* match) {
-  const ExpressionPtr& value = test.values[0];
-  const bool is_tested = other != nullptr && other->condition < test.condition &&
-                         !AttributesOf(*value).empty() && !IsHarmless(value) && !Waits(*value);
-  const ExpressionPtr bound = NarrowedByCasts(test, tests);
-  const bool inclusive = bound != value || Satisfies(test.comparison, 0);
-  for (KeySpan& span : match->spans) span.*end = {bound, inclusive, is_tested};
-  test.exact &= !is_tested && bound == value;
-  match->range = true;
-  Imply(match, test);
-}
-
-void AddRange(const std::vector<KeyTest>& tests, size_t column, Match* match) {
-  const KeyTest* const low = FindTest(tests, column, [](Comparison comparison) {
-    return comparison == Comparison::kGreater || comparison == Comparison::kGreaterEqual;
-  });
-  const KeyTest* const high = FindTest(tests, column, [](Comparison comparison) {
-    return comparison == Comparison::kLess || comparison == Comparison::kLessEqual;
-  });
-  if (low != nullptr) AddBound(tests, *low, high, &KeySpan::low, match);
-  if (high != nullptr) AddBound(tests, *high, low, &KeySpan::high, match);
-  if (low != nullptr || high != nullptr) return;
-  const KeyTest* const present = FindTest(
-      tests, column, [](Comparison comparison) { return comparison == Comparison::kNotEqual; });
-  if (present == nullptr) return;
-  match->range = true;
-  for (KeySpan& span : match->spans) span.not_null = true;
-  Imply(match, *present);
-}
-
-void AddOverlap(const std::vector<KeyTest>& tests, size_t column, Match* match) {
-  const KeyTest* const overlap = FindTest(
-      tests, column, [](Comparison comparison) { return comparison == Comparison::kNone; });
-  if (overlap == nullptr) return;
-  match->range = true;
-  match->tests.push_back(*overlap);
-  for (KeySpan& span : match->spans) span.low = {.value = overlap->values[0]};
-}
-
-Match MatchIndex(const TableColumns& table, const Index& index, const std::vector<KeyTest>& tests) {
-  Match match{.spans = {KeySpan{}}};
-  for (const IndexColumn& column : index.columns) {
-    if (column.by_extent) {
-      AddOverlap(tests, column.column, &match);
-      break;
-    }
-    const KeyTest* const equal = FindTest(tests, column.column, [](Comparison comparison) {
-      return comparison == Comparison::kEqual;
-    });
-    if (equal == nullptr || match.spans.size() * equal->values.size() > kSpansMax) {
-      AddRange(tests, column.column, &match);
-      break;
-    }
-    ExtendSpans(&match.spans, *equal);
-    match.points *= equal->length();
-    if (match.single == match.prefix && match.points == 1) ++match.single;
-    ++match.prefix;
-    Imply(&match, *equal);
-  }
-  std::sort(match.implied.begin(), match.implied.end());
-  match.selectivity = table.estimator->ShareOf(table, match.tests);
-  return match;
-}
 
 // Whether a term fails on no row, once the values that it compares the rows with are computed. An
 // equality counts too if it calls no routine on the row, because an index may have its expression.
@@ -152,6 +35,10 @@ bool FailsOnlyInKeys(const TableColumns& table, const ExpressionPtr& term) {
   }
   const ExpressionPtr on_row = WithParts(*term, std::move(parts));
   return IsHarmless(on_row) || (IsEquality(on_row) && !Waits(*on_row));
+}
+
+void KeepCheaper(std::optional<AccessPath> path, std::optional<AccessPath>* best) {
+  if (path && (!*best || path->cost < (*best)->cost)) *best = std::move(path);
 }
 
 class PathChooser {
@@ -177,6 +64,7 @@ class PathChooser {
     const std::vector<Index>& indexes = request_.table.table->indexes;
     if (!estimator_.Allows(PlanRewrite::kIndexScans)) return PathOfAllRows(indexes.front());
     std::optional<AccessPath> best;
+    std::optional<AccessPath> nearest;
     for (const Index& index : indexes) {
       if (best &&
           (request_.table.by_primary_key || !estimator_.Allows(PlanRewrite::kSecondaryIndexes))) {
@@ -190,8 +78,15 @@ class PathChooser {
       const bool is_settled = best && best->unique && best->covering && best->entries == 1;
       if (index.partial() && (is_settled || !HasAllRows(index))) continue;
       std::optional<AccessPath> path = index.inverted ? InvertedPathOf(index) : PathOf(index);
-      if (path && (!best || path->cost < best->cost)) best = std::move(path);
+      // The rounds of a search by distance would ignore a condition that narrows this index.
+      if (!path || path->spans.empty())
+        KeepCheaper(NearestPathOf(request_, index, selectivity_), &nearest);
+      KeepCheaper(std::move(path), &best);
     }
+    // A guess cannot tell whether a search by distance reads less than a lookup.
+    if (nearest &&
+        (nearest->index->of_vectors() || best->spans.empty() || estimator_.Knows(request_.table)))
+      KeepCheaper(std::move(nearest), &best);
     ConsiderWholeKeys(&*best);
     if (best->unique || request_.table.by_primary_key) return *std::move(best);
     ConsiderLeafIndexes(&*best);
@@ -214,13 +109,8 @@ class PathChooser {
     const Table& table = *request_.table.table;
     const std::optional<KeyTest> test = FindWholeKeyTest(request_.table, request_.conditions);
     if (!test || IsOutdated(table, table.primary())) return;
-    Match match{.spans = {KeySpan{.whole_key = true}},
-                .prefix = table.primary().columns.size(),
-                .points = test->length(),
-                .selectivity = 0};
-    ExtendSpans(&match.spans, *test);
-    Imply(&match, *test);
-    if (AccessPath path = MakePath(table.primary(), std::move(match)); path.cost < best->cost)
+    if (AccessPath path = MakePath(table.primary(), MatchWholeKeys(table, *test));
+        path.cost < best->cost)
       *best = std::move(path);
   }
 
@@ -316,7 +206,11 @@ class PathChooser {
                    : nullptr;
       };
       for (size_t i = 0; i < request_.conditions.size(); ++i) {
-        const ExpressionPtr condition = Rewrite(request_.conditions[i], to_column);
+        ExpressionPtr condition = Rewrite(request_.conditions[i], to_column);
+        if (const std::optional<bool> value = ValueThatTermGives(request_.conditions[i], indexed)) {
+          condition = to_column(indexed);
+          if (!*value) condition = MakeExpression(kBooleanType, NotExpression{condition});
+        }
         if (condition == request_.conditions[i]) continue;
         AddKeyTests(table, condition, i, &tests_);
         estimated_[i] = condition;
@@ -326,8 +220,7 @@ class PathChooser {
 
   // All conditions stay in the filter.
   std::optional<AccessPath> InvertedPathOf(const Index& index) const {
-    if (index.of_vectors()) return NearestPathOf(request_, index, selectivity_);
-    if (request_.for_lookup_join) return std::nullopt;
+    if (index.of_vectors() || request_.for_lookup_join) return std::nullopt;
     std::optional<TermSpan> found = TermSpanFor(request_.table, index, request_.conditions);
     if (!found) return std::nullopt;
     AccessPath path{.index = &index,
@@ -347,10 +240,10 @@ class PathChooser {
 
   AccessPath PathOf(const Index& index) {
     if (index.invalid) return MakePath(index, {});
-    Match match = MatchIndex(request_.table, index, tests_);
+    IndexMatch match = MatchIndex(request_.table, index, tests_);
     for (size_t i = 0; i < request_.conditions.size(); ++i) {
       if (As<OrExpression>(request_.conditions[i]) == nullptr) continue;
-      std::optional<Match> branches = MatchBranches(index, i);
+      std::optional<IndexMatch> branches = MatchBranches(index, i);
       if (!branches && estimator_.Knows(request_.table)) SplitByBranches(index, i, &match);
       if (branches.has_value() && branches->IsNarrowerThan(match)) match = *std::move(branches);
     }
@@ -368,8 +261,8 @@ class PathChooser {
 
   // For a condition such as (a = 1 AND b = 2) OR (a = 3 AND b = 4), returns the spans of all
   // branches. They must be points on the same columns, so that they cannot overlap.
-  std::optional<Match> MatchBranches(const Index& index, size_t condition) {
-    std::optional<Match> all;
+  std::optional<IndexMatch> MatchBranches(const Index& index, size_t condition) {
+    std::optional<IndexMatch> all;
     bool exact = true;
     for (const ExpressionPtr& branch : As<OrExpression>(request_.conditions[condition])->terms) {
       // The branch's terms are numbered after the request's conditions.
@@ -379,7 +272,7 @@ class PathChooser {
       const size_t first = request_.conditions.size();
       for (size_t i = 0; i < count; ++i)
         AddKeyTests(request_.table, terms != nullptr ? terms->terms[i] : branch, first + i, &tests);
-      Match match = MatchIndex(request_.table, index, tests);
+      IndexMatch match = MatchIndex(request_.table, index, tests);
       const auto own = std::lower_bound(match.implied.begin(), match.implied.end(), first);
       exact &= static_cast<size_t>(match.implied.end() - own) == count;
       match.implied.erase(own, match.implied.end());
@@ -402,19 +295,19 @@ class PathChooser {
 
   // (a, b) > (1, 2) is a > 1 OR (a = 1 AND b > 2), so its branches reach further into the index
   // than its bound a >= 1. Their spans may overlap, and all conditions stay in the filter.
-  void SplitByBranches(const Index& index, size_t condition, Match* whole) const {
-    Match all{.prefix = whole->prefix,
-              .single = whole->single,
-              .points = 0,
-              .range = true,
-              .selectivity = 0};
+  void SplitByBranches(const Index& index, size_t condition, IndexMatch* whole) const {
+    IndexMatch all{.prefix = whole->prefix,
+                   .single = whole->single,
+                   .points = 0,
+                   .range = true,
+                   .selectivity = 0};
     bool is_deeper = false;
     for (const ExpressionPtr& branch : As<OrExpression>(request_.conditions[condition])->terms) {
       std::vector<KeyTest> tests;
       for (const ExpressionPtr& term : TermsOf(branch))
         AddKeyTests(request_.table, term, condition, &tests);
       tests.insert(tests.end(), tests_.begin(), tests_.end());
-      Match match = MatchIndex(request_.table, index, tests);
+      IndexMatch match = MatchIndex(request_.table, index, tests);
       if ((match.prefix <= whole->prefix && !match.range) ||
           all.spans.size() + match.spans.size() > kSpansMax)
         return;
@@ -429,7 +322,7 @@ class PathChooser {
     *whole = std::move(all);
   }
 
-  AccessPath MakePath(const Index& index, Match match) {
+  AccessPath MakePath(const Index& index, IndexMatch match) {
     AccessPath path{.index = &index};
     path.unique =
         index.unique && match.prefix == index.columns.size() &&
@@ -507,7 +400,7 @@ class PathChooser {
   }
 
   // Entries are in the order of the index's columns, then of the primary key's.
-  Ordering OrderingOf(const Index& index, const Match& match) const {
+  Ordering OrderingOf(const Index& index, const IndexMatch& match) const {
     Ordering ordering;
     const Table& table = *request_.table.table;
     const auto add = [&](const IndexColumn& column) {
@@ -570,8 +463,9 @@ Conditions BranchesOf(const TableColumns& table, const ExpressionPtr& condition)
       MoveBehind(&branches, inner.empty() ? Conditions{term} : std::move(inner));
     }
   } else if (const auto* const in = As<InExpression>(condition);
-             in != nullptr && IsKnown(table, in->operand) &&
-             AttributesOf(in->values).HasAnyOf(table.attributes())) {
+             in != nullptr &&
+             (IsKnown(table, in->operand) ? AttributesOf(in->values).HasAnyOf(table.attributes())
+                                          : OperandOfOrderedCast(in->operand) != nullptr)) {
     for (const ExpressionPtr& value : in->values)
       branches.push_back(MakeExpression(kBooleanType, Call{in->equal, {in->operand, value}}));
   }
@@ -581,8 +475,8 @@ Conditions BranchesOf(const TableColumns& table, const ExpressionPtr& condition)
 void ReplaceKeys(AccessPath* path, absl::FunctionRef<ExpressionPtr(const ExpressionPtr&)> replace) {
   for (KeySpan& span : path->spans) {
     for (ExpressionPtr& value : span.prefix) value = replace(value);
-    if (span.low) span.low->value = replace(span.low->value);
-    if (span.high) span.high->value = replace(span.high->value);
+    for (KeySpan::Bound& bound : span.low) bound.value = replace(bound.value);
+    for (KeySpan::Bound& bound : span.high) bound.value = replace(bound.value);
   }
 }
 

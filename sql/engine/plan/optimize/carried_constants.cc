@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/optimize/join_keys.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/optimize/unique_rows.h"
 
 namespace sql {

@@ -75,7 +75,9 @@ class ChoiceDecider {
     for (size_t i = 0; i + 1 < parts->size(); i += 2) {
       const ExpressionPtr& when = (*parts)[i] = Condition((*parts)[i]);
       if (IsDecidedAs(when, false) || IsNullConstant(when)) continue;
-      (*parts)[i + 1] = Within((*parts)[i + 1]);
+      // In IS DISTINCT FROM, the result is a test of the other side.
+      ExpressionPtr& result = (*parts)[i + 1];
+      result = As<IsNullExpression>(result) != nullptr ? Condition(result) : Within(result);
       if (IsDecidedAs(when, true)) return;
     }
     parts->back() = Within(parts->back());

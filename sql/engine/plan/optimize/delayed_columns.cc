@@ -9,9 +9,10 @@
 #include <variant>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/expression/evaluate.h"
 #include "sql/engine/plan/conditions/conditions.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/optimize/null_rows.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/rewrites.h"
 #include "sql/engine/plan/trees/logical_parts.h"
 
@@ -38,6 +39,11 @@ bool CanJoinItsTables(const RelationPtr& relation) {
   const auto* const pair = logical::As<logical::PairJoin>(relation);
   return pair != nullptr ? pair->kind != JoinKind::kInner
                          : logical::As<logical::Scan>(relation) != nullptr;
+}
+
+bool IsOneEmptyRow(const RelationPtr& relation) {
+  const auto* const values = logical::As<logical::Values>(relation);
+  return values != nullptr && values->rows.size() == 1 && values->columns.empty();
 }
 
 // Whether the rows come from a LIMIT or from groups.
@@ -128,13 +134,14 @@ class ColumnDelayer {
 
   // Precondition: no column of the step is volatile. OFFSET, which applications write to have a
   // subquery computed on its own, keeps the columns too. A column that cannot fail leaves only if
-  // it stands between a join and its tables.
+  // it stands between a join and its tables, or if its subquery is only a row of values.
   void Visit(logical::Extend* node, RelationPtr*) {
     // Nested subqueries that each use a column twice would otherwise grow exponentially.
     constexpr size_t kAddedNodesMax = 400;
     const bool joined = joined_;
     Open(&node->input, joined);
-    const bool is_in_the_way = joined && pulls_up_ && CanJoinItsTables(node->input);
+    const bool is_in_the_way =
+        joined && pulls_up_ && (CanJoinItsTables(node->input) || IsOneEmptyRow(node->input));
     const auto* const limit = logical::As<logical::Limit>(node->input);
     const bool stay = (limit != nullptr && limit->offset != nullptr) ||
                       std::ranges::any_of(node->columns, IsVolatile, &logical::Computed::value);
@@ -148,6 +155,22 @@ class ColumnDelayer {
       definitions_[column.attribute] = std::move(column.value);
       ++taken_;
     }
+  }
+
+  // Precondition: VALUES has one row, whose values read no column and cannot fail.
+  void Visit(logical::Values* node, RelationPtr* step) {
+    const auto is_fixed = [](const ExpressionPtr& value) {
+      return AttributesOf(*value).empty() && IsHarmless(Fold(value));
+    };
+    if (!joined_ || !pulls_up_ || node->repeats_outer_row || node->rows.size() != 1 ||
+        !std::ranges::all_of(node->rows[0], is_fixed)) {
+      return VisitAny(step);
+    }
+    for (size_t i = 0; i < node->columns.size(); ++i)
+      definitions_[node->columns[i]] = Fold(node->rows[0][i]);
+    taken_ += node->columns.size();
+    node->columns.clear();
+    node->rows[0].clear();
   }
 
   void Visit(logical::Join* node, RelationPtr*) {

@@ -1,7 +1,8 @@
 // Proves that a query's conditions imply the predicate of a partial index.
 //
-// The proof knows equal terms, AND, OR, IS NOT NULL, and comparisons, IN and ANY with constants or
-// parameters. It may miss an implication, but never claims a false one.
+// The proof works on normal forms. It knows equal terms, AND, OR, lists, IS NOT NULL, and
+// comparisons with constants or parameters. It may miss an implication, but never claims a false
+// one.
 #ifndef SQL_ENGINE_PLAN_OPTIMIZE_IMPLICATION_H_
 #define SQL_ENGINE_PLAN_OPTIMIZE_IMPLICATION_H_
 

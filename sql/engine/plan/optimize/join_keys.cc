@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "sql/engine/plan/conditions/normal_form.h"
+
 namespace sql {
 
 bool IsEquality(const ExpressionPtr& condition) {
@@ -25,6 +27,7 @@ std::optional<size_t> LeftSideOfKey(const ExpressionPtr& condition, const Attrib
 double KeyedTableRows(const Binding& binding, const Conditions& conditions) {
   AttributeSet equated;
   for (const ExpressionPtr& condition : conditions) {
+    if (const ColumnRef* const flag = TestedBoolean(condition)) equated.Add(flag->slot);
     if (!IsEquality(condition)) continue;
     for (const ExpressionPtr& side : As<Call>(condition)->arguments) {
       if (const auto* column = As<ColumnRef>(side)) equated.Add(column->slot);

@@ -6,12 +6,12 @@
 #include <utility>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/estimates/estimates.h"
 #include "sql/engine/plan/optimize/column_costs.h"
 #include "sql/engine/plan/optimize/guarded_keys.h"
 #include "sql/engine/plan/optimize/join_keys.h"
 #include "sql/engine/plan/optimize/search_joins.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/optimize/whole_keys.h"
 #include "sql/engine/plan/optimize/window_limits.h"
 #include "sql/engine/plan/rewrites.h"

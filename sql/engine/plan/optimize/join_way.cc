@@ -20,8 +20,8 @@ bool RefersTo(const AccessPath& path, const AttributeSet& others) {
   };
   return std::any_of(path.spans.begin(), path.spans.end(), [&](const KeySpan& span) {
     return std::any_of(span.prefix.begin(), span.prefix.end(), refers) ||
-           (span.low.has_value() && refers(span.low->value)) ||
-           (span.high.has_value() && refers(span.high->value));
+           std::ranges::any_of(span.low, refers, &KeySpan::Bound::value) ||
+           std::ranges::any_of(span.high, refers, &KeySpan::Bound::value);
   });
 }
 
@@ -38,7 +38,7 @@ bool CanStopAtFirstMatch(const logical::Scan& scan, const AccessPath& path,
     const AttributeSet used = AttributesOf(*term);
     return !used.empty() && !used.HasAnyOf(others) && !Waits(*term) && !IsVolatile(term);
   };
-  return !span.low && !span.high && span.arrays.empty() &&
+  return span.low.empty() && span.high.empty() && span.arrays.empty() &&
          std::ranges::all_of(path.filter, tests_right_row);
 }
 

@@ -4,9 +4,9 @@
 #include <cstddef>
 #include <variant>
 
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/optimize/join_keys.h"
 #include "sql/engine/plan/optimize/rewrite.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/rewrites.h"
 #include "sql/engine/plan/trees/logical_parts.h"
 

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "sql/engine/expression/terms/inverted_index.h"
+#include "sql/engine/expression/terms/term_query.h"
 #include "sql/engine/expression/vectors/vector_index.h"
 #include "sql/engine/plan/bind/same_subquery.h"
 #include "sql/engine/plan/estimates/estimates.h"
@@ -54,8 +56,11 @@ const TableColumns* SearchableTableOf(const Expression& value, const logical::Re
     scan = std::get_if<logical::Scan>(&RowwiseSourceOf(rows, attribute));
   });
   if (scan == nullptr || !scan->table.attributes().HasAll(read) || Waits(value)) return nullptr;
+  const auto may_serve = [](const Index& index) {
+    return index.inverted || index.columns.front().by_extent;
+  };
   const bool may_have_index = scan->table.partitions != nullptr ||
-                              std::ranges::any_of(scan->table.table->indexes, &Index::of_vectors);
+                              std::ranges::any_of(scan->table.table->indexes, may_serve);
   return may_have_index ? &scan->table : nullptr;
 }
 
@@ -78,14 +83,41 @@ std::optional<std::vector<const logical::Subquery*>> SubqueriesOfTarget(
   return subqueries;
 }
 
-bool ServesSearch(const TableColumns& table, const Index& index, const NearestSearch& search) {
-  if (OperatorOf(VectorIndex(*table.table, index).metric()) != search.distance->name) return false;
-  if (const ColumnRef* const column = As<ColumnRef>(search.vector))
-    return column->slot == index.columns.front().column;
+// Whether a column of the index has the operand of the search.
+bool HasOperand(const TableColumns& table, const Index& index, size_t place,
+                const NearestSearch& search) {
+  const size_t indexed = index.columns[place].column;
+  if (const ColumnRef* const column = As<ColumnRef>(search.vector)) return column->slot == indexed;
   return table.rules != nullptr &&
          std::ranges::any_of(table.rules->Of(index).expressions, [&](const ComputedColumn& key) {
-           return AlikeButForType(*search.vector, *key.value);
+           return key.column == indexed && AlikeButForType(*search.vector, *key.value);
          });
+}
+
+// Returns the span for the rounds of a widening scan, or nullopt if the index cannot serve them.
+std::optional<KeySpan> SpanForRounds(const TableColumns& table, const Index& index,
+                                     const NearestSearch& search) {
+  const IndexSupport& support = *search.distance->index;
+  const ExpressionPtr target =
+      MakeExpression(search.distance->arguments[1 - search.side], VariableRef{search.target});
+  if (!index.inverted) {
+    const bool serves = index.columns.front().by_extent && HasOperand(table, index, 0, search) &&
+                        (target->type.id == TypeId::kPoint || target->type.id == TypeId::kCube);
+    return serves ? std::optional(KeySpan{.low = {{.value = target}}}) : std::nullopt;
+  }
+  KeySpan::Search terms{.test = search.distance,
+                        .query = search.side == 0 ? support.left : support.right,
+                        .column_first = search.side == 0};
+  const InvertedIndex classes(*table.table, index);
+  for (; terms.query != nullptr && terms.column < index.columns.size(); ++terms.column) {
+    if (classes.Has(terms.column, support.terms) && HasOperand(table, index, terms.column, search))
+      return KeySpan{.prefix = {target}, .search = terms};
+  }
+  return std::nullopt;
+}
+
+bool Widens(const Function& distance) {
+  return distance.index != nullptr && distance.index->around != nullptr;
 }
 
 }  // namespace
@@ -95,10 +127,13 @@ std::optional<AccessPath> NearestPathOf(const AccessRequest& request, const Inde
   // An entry is far smaller than a row with its vector.
   constexpr double kEntriesSearched = 2000;
   constexpr double kEntryCost = 0.25;
+  // A widening scan reads about so many ranges of keys, and so many rows for each that it needs.
+  constexpr double kRangesRead = 50;
+  constexpr double kRowsPerResult = 8;
   const NearestSearchPtr search = SearchOf(request.order);
   const TableColumns& table = request.table;
   if (search == nullptr || request.for_lookup_join || !table.Has(request.order.front().attribute) ||
-      !ServesSearch(table, index, *search))
+      index.invalid || index.of_vectors() == Widens(*search->distance))
     return std::nullopt;
   AccessPath path{.index = &index,
                   .filter = request.conditions,
@@ -107,9 +142,20 @@ std::optional<AccessPath> NearestPathOf(const AccessRequest& request, const Inde
   path.rows = std::max(1.0, table.rows * share);
   // The predicate of a partial index is taken to be the selective part of the conditions.
   const double indexed = index.partial() ? path.rows : table.rows;
-  path.entries = std::min(indexed, kEntriesSearched);
-  path.cost = kEntryCost * path.entries +
-              kLookupCost * indexed * std::min(1.0, request.rows_wanted / path.rows);
+  const double needed = indexed * std::min(1.0, request.rows_wanted / path.rows);
+  if (index.of_vectors()) {
+    if (OperatorOf(VectorIndex(*table.table, index).metric()) != search->distance->name ||
+        !HasOperand(table, index, 0, *search))
+      return std::nullopt;
+    path.entries = std::min(indexed, kEntriesSearched);
+    path.cost = kEntryCost * path.entries + kLookupCost * needed;
+    return path;
+  }
+  std::optional<KeySpan> span = SpanForRounds(table, index, *search);
+  if (!span) return std::nullopt;
+  path.spans = {*std::move(span)};
+  path.entries = std::min(indexed, kRowsPerResult * needed);
+  path.cost = kLookupCost * (kRangesRead + path.entries);
   return path;
 }
 
@@ -118,11 +164,12 @@ std::optional<Step> PhysicalPlanner::SortNearest(const logical::Relation& rows,
                                                  const Wanted& wanted) {
   const SortKey& first = keys.front();
   if (wanted.first == nullptr || !wanted.order.empty() || first.order.descending ||
-      first.order.nulls_first || first.expression->type.id != TypeId::kDouble)
+      first.order.nulls_first || RepresentationOf(first.expression->type) != Datum::Kind::kReal)
     return std::nullopt;
   const ExpressionPtr distance = ComputationOf(first.expression, rows);
   const Call* const call = As<Call>(distance);
-  if (call == nullptr || !call->function->is_operator || call->function->extension != "vector")
+  if (call == nullptr || !call->function->is_operator ||
+      (call->function->extension != "vector" && !Widens(*call->function)))
     return std::nullopt;
   for (const size_t side : {0, 1}) {
     const ExpressionPtr vector = ComputationOf(call->arguments[side], rows);
@@ -133,6 +180,7 @@ std::optional<Step> PhysicalPlanner::SortNearest(const logical::Relation& rows,
     const auto search = std::make_shared<const NearestSearch>(
         NearestSearch{.distance = call->function,
                       .vector = Lower(vector, RowLayout(*table->table, table->first)),
+                      .side = side,
                       .target = binding_.AddVariable(),
                       .count = binding_.AddVariable(),
                       .cutoff = binding_.AddVariable()});

@@ -1,4 +1,4 @@
-// Plans ORDER BY a distance with a LIMIT through a vector index (NearestSearch in plan.h).
+// Plans ORDER BY a distance with a LIMIT through an index (NearestSearch in plan.h).
 //
 // The sort stays, and asks its input for a rough order. So the joins and the choice of an index
 // treat the search like any other order, and the result is sorted whichever plan wins.
@@ -11,8 +11,8 @@
 
 namespace sql {
 
-// Returns the path through a vector index, if that serves the order of the request. `share` is that
-// of the rows which satisfy the conditions.
+// Returns the path through the index, if that serves the search in the order of the request.
+// `share` is that of the rows which satisfy the conditions.
 std::optional<AccessPath> NearestPathOf(const AccessRequest& request, const Index& index,
                                         double share);
 

@@ -60,7 +60,7 @@ class PartitionScan {
     bool one_row = false;
     // The same order as `order`, with its expression in place of each hidden column of an index.
     std::vector<SortKey> sort_keys = {};
-    NearestSearchPtr nearest = {};  // Each leaf may serve it through a vector index.
+    NearestSearchPtr nearest = {};  // Each leaf may serve it through an index.
   };
 
   explicit PartitionScan(Request request);

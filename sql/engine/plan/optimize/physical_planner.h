@@ -159,7 +159,7 @@ class PhysicalPlanner {
   // Replaces the unsorted `*input` with one that has the order of some first columns of
   // `wanted.order`, if that spares most of its rows. Returns their number.
   size_t Presort(const logical::Sort& node, Wanted wanted, Step* input);
-  // Returns nullopt unless a vector index may find the first rows (nearest_planner.h).
+  // Returns nullopt unless an index may find the first rows (nearest_planner.h).
   std::optional<Step> SortNearest(const logical::Relation& rows, const std::vector<SortKey>& keys,
                                   const Wanted& wanted);
   Step BuildNode(const logical::Limit& node, const Wanted& wanted);

@@ -10,13 +10,13 @@
 #include "sql/engine/expression/function.h"
 #include "sql/engine/expression/shared_operands.h"
 #include "sql/engine/plan/conditions/conditions.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/estimates/estimates.h"
 #include "sql/engine/plan/optimize/carried_constants.h"
-#include "sql/engine/plan/optimize/decided_choices.h"
 #include "sql/engine/plan/optimize/delayed_columns.h"
 #include "sql/engine/plan/optimize/null_rows.h"
 #include "sql/engine/plan/optimize/semi_joins.h"
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/optimize/simplified_terms.h"
 #include "sql/engine/plan/optimize/unique_rows.h"
 #include "sql/engine/plan/rewrites.h"
 #include "sql/engine/plan/trees/logical_parts.h"
@@ -26,39 +26,12 @@ namespace {
 
 using logical::RelationPtr;
 
-// Adds the terms of a condition, without those that always hold. Folding has no precondition,
-// because it keeps a constant expression that fails.
-void AddTerms(const ExpressionPtr& condition, bool folds, Conditions* terms) {
-  if (const auto* all = As<AndExpression>(condition)) {
-    for (const ExpressionPtr& term : all->terms) AddTerms(term, folds, terms);
-    return;
+std::vector<AttributeSet> ScansAmong(const std::vector<RelationPtr>& inputs) {
+  std::vector<AttributeSet> scans;
+  for (const RelationPtr& input : inputs) {
+    if (logical::As<logical::Scan>(input) != nullptr) scans.push_back(input->attributes);
   }
-  ExpressionPtr folded = folds ? Fold(condition) : condition;
-  if (As<AndExpression>(folded) != nullptr) return AddTerms(folded, folds, terms);
-  const Constant* const constant = As<Constant>(folded);
-  if (constant != nullptr && !constant->value.is_null() && constant->value.boolean()) return;
-  terms->push_back(std::move(folded));
-}
-
-// Returns the terms of the conditions, in the order in which to test them.
-Conditions SimplifiedTerms(const Conditions& conditions, const Estimator& estimator) {
-  Conditions flat;
-  for (const ExpressionPtr& condition : conditions) {
-    AddTerms(DecidedCondition(condition, estimator.premises()),
-             estimator.Allows(PlanRewrite::kFoldConditions), &flat);
-  }
-  const bool factors = estimator.Allows(PlanRewrite::kFactorOr);
-  Conditions terms;
-  Conditions factored;  // A term that follows its OR already must not be added again.
-  for (const ExpressionPtr& term : flat) {
-    const auto is_same = [&](const ExpressionPtr& other) { return Alike(*term, *other); };
-    if (std::ranges::any_of(factored, is_same)) continue;
-    const ExpressionPtr result = factors ? FactorOr(term) : term;
-    if (result != term) MoveBehind(&factored, TermsOf(result));
-    MoveBehind(&terms, TermsOf(result));
-  }
-  if (estimator.Allows(PlanRewrite::kCheapTermsFirst)) PutCheapTermsFirst(&terms);
-  return terms;
+  return scans;
 }
 
 bool NeverHolds(const ExpressionPtr& condition) {
@@ -256,6 +229,11 @@ class PushDown {
     node.input = Into(std::move(node.input), std::exchange(conditions_, {}));
     return Make(std::move(node));
   }
+  // The values of a subquery's columns may have entered the conditions.
+  RelationPtr operator()(logical::Scan node) {
+    conditions_ = SimplifiedTerms(conditions_, *estimator_, {node.table.attributes()});
+    return Make(node);
+  }
   template <typename Leaf>
   RelationPtr operator()(Leaf node) {
     return Make(std::move(node));
@@ -395,7 +373,7 @@ RelationPtr PushDown::operator()(logical::Aggregation node) {
 // Precondition: a condition that moves into an input reads no other input, and is not volatile.
 RelationPtr PushDown::operator()(logical::Join node) {
   MoveBehind(&node.conditions, std::exchange(conditions_, {}));
-  Conditions terms = SimplifiedTerms(node.conditions, *estimator_);
+  Conditions terms = SimplifiedTerms(node.conditions, *estimator_, ScansAmong(node.inputs));
   AttributeSet all;
   for (const RelationPtr& input : node.inputs) all.AddAll(input->attributes);
   if (Allows(PlanRewrite::kFoldConditions) && std::ranges::any_of(terms, NeverHolds))
@@ -474,7 +452,8 @@ RelationPtr PushDown::operator()(logical::PairJoin node) {
     return Into(std::move(inner), std::exchange(conditions_, {}), above_);
   }
 
-  node.conditions = SimplifiedTerms(node.conditions, *estimator_);
+  node.conditions =
+      SimplifiedTerms(node.conditions, *estimator_, {}, node.kind != JoinKind::kNullAnti);
   Conditions to_left;
   Conditions to_right;
   if (node.kind != JoinKind::kFull && node.kind != JoinKind::kRight)

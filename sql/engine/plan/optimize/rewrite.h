@@ -1,9 +1,9 @@
 // Rewrites a logical tree into a cheaper equivalent.
 //
-// The columns of FROM subqueries move up to their uses. Constants are folded. Conditions are pushed
-// down to their tables, through FROM subqueries, groupings and UNIONs. An outer join becomes an
-// inner join if a condition rejects its null-extended rows. Constants are carried over the
-// equalities of joins. sql/engine/plan/rewrites.h names each of these rewrites.
+// The columns of FROM subqueries move up to their uses. Constants are folded. Conditions get their
+// normal form, and are pushed down to their tables, through FROM subqueries, groupings and UNIONs.
+// An outer join becomes an inner join if a condition rejects its null-extended rows. Constants are
+// carried over the equalities of joins. sql/engine/plan/rewrites.h names each of these rewrites.
 #ifndef SQL_ENGINE_PLAN_OPTIMIZE_REWRITE_H_
 #define SQL_ENGINE_PLAN_OPTIMIZE_REWRITE_H_
 

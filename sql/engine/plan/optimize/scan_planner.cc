@@ -79,10 +79,9 @@ ScanPlan PhysicalPlanner::MakeScan(const logical::Scan& scan, const AccessPath& 
   plan.columns.reserve(layout.size());
   for (const Attribute attribute : layout) plan.columns.push_back(attribute - scan.table.first);
   plan.spans.reserve(path.spans.size());
-  const auto lower = [&](const std::optional<KeySpan::Bound>& bound) {
-    std::optional<KeySpan::Bound> lowered = bound;
-    if (bound.has_value()) lowered->value = Lower(bound->value, outer);
-    return lowered;
+  const auto lower = [&](std::vector<KeySpan::Bound> bounds) {
+    for (KeySpan::Bound& bound : bounds) bound.value = Lower(bound.value, outer);
+    return bounds;
   };
   for (const KeySpan& span : path.spans) {
     plan.spans.push_back({.prefix = Lower(span.prefix, outer),

@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "sql/engine/plan/conditions/conditions.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/optimize/access_path.h"
 #include "sql/engine/plan/optimize/join_keys.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/rewrites.h"
 #include "sql/engine/plan/trees/logical_parts.h"
 

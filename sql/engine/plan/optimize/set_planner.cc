@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "sql/engine/plan/conditions/conditions.h"
+#include "sql/engine/plan/conditions/term_order.h"
 #include "sql/engine/plan/optimize/physical_planner.h"
-#include "sql/engine/plan/optimize/term_order.h"
 #include "sql/engine/plan/trees/logical_parts.h"
 
 namespace sql {

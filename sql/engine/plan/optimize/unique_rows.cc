@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "runtime/tasks/interrupt.h"
+#include "sql/engine/plan/conditions/normal_form.h"
 #include "sql/engine/plan/optimize/access_path.h"
 #include "sql/engine/plan/optimize/join_keys.h"
 #include "sql/engine/plan/rewrites.h"
@@ -19,7 +20,9 @@ namespace {
 bool EquatesWithGiven(const Conditions& conditions, const ExpressionPtr& value,
                       const AttributeSet& own) {
   return std::ranges::any_of(conditions, [&](const ExpressionPtr& condition) {
-    if (!IsEquality(condition) || IsVolatile(condition)) return false;
+    if (IsVolatile(condition)) return false;
+    if (ValueThatTermGives(condition, value).has_value()) return true;
+    if (!IsEquality(condition)) return false;
     const std::vector<ExpressionPtr>& sides = As<Call>(condition)->arguments;
     const auto fixes = [&](size_t side) {
       return AlikeButForType(*sides[side], *value) && !AttributesOf(*sides[1 - side]).HasAnyOf(own);

@@ -58,20 +58,21 @@ struct ValuesPlan {
 // The index entries whose first columns equal `prefix` and whose next column is between the bounds.
 // Bounds are in value order, even for a descending column. The expressions refer to no row, except
 // to the left row in a lookup join. If any evaluates to null, the span is empty.
-// If the next column is sorted by extent, `low` is a value that its values must overlap.
+// If the next column is sorted by extent, `low` has one value that its values must overlap.
 struct KeySpan {
   struct Bound {
     ExpressionPtr value;
     bool inclusive = true;
     // The filter tests it too. If its value fails, the span has no such bound, and only a row
-    // within the other bound raises the error.
+    // within the other bounds raises the error.
     bool is_tested = false;
   };
   std::vector<ExpressionPtr> prefix = {};
   // The positions in `prefix` that hold arrays. The span is repeated for each array element.
   std::vector<size_t> arrays = {};
-  std::optional<Bound> low = {};
-  std::optional<Bound> high = {};
+  // Each run takes the tightest bound of each end.
+  std::vector<Bound> low = {};
+  std::vector<Bound> high = {};
   // An inverted index has one span: the rows for which a condition may hold. That is one test of a
   // column against a value in `prefix`, or else all or `any` of its parts.
   struct Search {
@@ -133,11 +134,12 @@ struct HashedScan {
   size_t announced_min = SIZE_MAX;
 };
 
-// ORDER BY a distance with a LIMIT. A sort and the scan of a vector index below it share this. The
-// scan returns promising rows first, and ends once the sort has enough rows that are nearer.
+// ORDER BY a distance with a LIMIT. A sort and the scan of an index below it share this. The scan
+// returns promising rows first, and ends once the sort has enough rows that are nearer.
 struct NearestSearch {
   const Function* distance = nullptr;
   ExpressionPtr vector = {};  // The operand that reads the table, by the positions of its columns.
+  size_t side = 0;            // Its position among the operands.
   // The sort sets these variables.
   size_t target = 0;  // The other operand.
   size_t count = 0;   // The number of rows that it wants. NULL means all.
@@ -167,8 +169,10 @@ struct ScanPlan {
   std::vector<SubqueryArgument> keys = {};
   // Set for a partitioned table. Each partition has its own index, spans and filter.
   std::shared_ptr<const PartitionScan> partitions = {};
-  std::string range = {};         // See ColumnRef::range.
-  NearestSearchPtr nearest = {};  // Set for a vector index.
+  std::string range = {};  // See ColumnRef::range.
+  // Set for a search by distance. Unless the index is one of vectors, the scan puts the value of
+  // each of its rounds into the only span (sql/engine/exec/scan/widening_scan.h).
+  NearestSearchPtr nearest = {};
 };
 
 // Whether the scan reads a single key of the primary index. A secondary index could need a second

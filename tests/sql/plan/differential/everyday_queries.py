@@ -51,6 +51,15 @@ INSERT INTO lines TABLE o; CREATE INDEX ON lines (c);
 CREATE TABLE elder (LIKE o);
 CREATE TABLE heir (PRIMARY KEY (c, id)) INHERITS (elder);
 INSERT INTO heir TABLE o;
+CREATE EXTENSION pg_trgm; CREATE EXTENSION cube;
+CREATE TABLE places (id int PRIMARY KEY, at point, area circle, space cube, word text);
+INSERT INTO places SELECT id, p, circle(p, 0.1), cube(ARRAY[p[0], p[1]]), left(md5(id::text), 8)
+  FROM o, point(id % 71 + id / 7000.0, id / 71 + id % 13 / 50.0) p;
+INSERT INTO places VALUES (0);
+CREATE INDEX ON places USING gist (at); CREATE INDEX ON places USING gist (area);
+CREATE INDEX ON places USING gist (space); CREATE INDEX ON places USING gist (word gist_trgm_ops);
+CREATE INDEX ON places ((id > 4990));
+CREATE VIEW addresses WITH (security_barrier) AS SELECT id, email FROM c WHERE region <> 3;
 CREATE FUNCTION noted() RETURNS TABLE (id int, s text) STABLE LANGUAGE sql AS
   'SELECT id, s FROM days';
 CREATE FUNCTION since(int) RETURNS SETOF o STABLE LANGUAGE sql AS 'SELECT * FROM o WHERE at >= $1';
@@ -59,6 +68,8 @@ CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETU
 CREATE FUNCTION orders_of(int) RETURNS bigint LANGUAGE plpgsql AS
   'BEGIN RETURN (SELECT count(*) FROM o WHERE $1 IS NULL OR c = $1); END';
 PREPARE optional (int) AS SELECT id FROM o WHERE $1 IS NULL OR c = $1;
+PREPARE same (int) AS SELECT id FROM o WHERE other IS NOT DISTINCT FROM $1;
+PREPARE below (int[]) AS SELECT id FROM o WHERE at < ANY ($1);
 PREPARE prefixed (text) AS SELECT id FROM c WHERE email LIKE $1;
 PREPARE chosen (bool, int) AS SELECT id FROM o WHERE CASE WHEN $1 THEN c = $2 ELSE other = $2 END
 """
@@ -199,6 +210,27 @@ OTHERS = [
     "SELECT t.id FROM pick p JOIN tokens t ON expires < now()"
     " AND expires <= timestamp '2000-01-01' + p.id * interval '1 minute'",
     "SELECT id FROM visits WHERE at < timestamptz '2000-01-01 00:10'",
+    "SELECT id FROM tokens WHERE expires > '1999-01-01' AND expires > to_timestamp(946984500)",
+    "SELECT id FROM tokens WHERE expires IN (to_timestamp(946684860), to_timestamp(946984500))",
+    "SELECT id FROM visits WHERE at IN (timestamptz '2000-01-01 00:10', '2000-01-01 00:11')",
+    "SELECT id FROM o WHERE at > 5 AND at > 9990 AND at < 1000000",
+    "SELECT o.id FROM pick p JOIN o ON at > 0 AND at > 9990 + p.id",
+    "SELECT id FROM o WHERE id = 5.0 OR at = 8::float8",
+    "WITH p AS (SELECT 7 AS t) SELECT id FROM o, p WHERE t IS NULL OR c = t",
+    "SELECT id FROM o JOIN (VALUES (7, NULL::int)) p (t, u) ON (u IS NULL OR id = u) AND c = t",
+    "SELECT id FROM (SELECT id, at >= 9 AS late FROM o) v WHERE NOT late",
+    "SELECT id FROM places WHERE NOT id <= 4990 AND at IS NOT NULL",
+    "SELECT id FROM addresses WHERE starts_with(email, 'User99')",
+    "EXECUTE same (5)",
+    "EXECUTE below ('{5, 9}')",
+    "SELECT id FROM places ORDER BY at <-> point(50, 50) LIMIT 3",
+    "SELECT id FROM places WHERE id % 2 = 0 ORDER BY point(20.5, 3) <-> at LIMIT 3",
+    "SELECT id FROM places ORDER BY area <-> point(50.4, 50) LIMIT 3",
+    "SELECT id FROM places ORDER BY space <-> cube('{50, 50}'::float8[]) LIMIT 3",
+    "SELECT id FROM places ORDER BY word <-> 'c4ca4239' LIMIT 1",
+    "SELECT id FROM places ORDER BY 'c4ca423' <<-> word LIMIT 1",
+    "SELECT l.id FROM pick p, LATERAL (SELECT id FROM places ORDER BY at <-> point(p.id, 9) "
+    "LIMIT 1) l",
     "SELECT c, total FROM numbered ORDER BY c, at LIMIT 3",
     "SELECT c, count(*) OVER (PARTITION BY status, c) FROM o ORDER BY c DESC LIMIT 3",
     "SELECT c.*, count(o.id) FROM c LEFT JOIN o ON o.c = c.id GROUP BY c.id ORDER BY c.id LIMIT 3",

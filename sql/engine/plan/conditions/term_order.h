@@ -2,8 +2,8 @@
 //
 // A term of AND may guard the later ones: in `kind = 'int' AND value::int > 5`, the cast must not
 // see other kinds. So a term may pass another one only if it fails on no row.
-#ifndef SQL_ENGINE_PLAN_OPTIMIZE_TERM_ORDER_H_
-#define SQL_ENGINE_PLAN_OPTIMIZE_TERM_ORDER_H_
+#ifndef SQL_ENGINE_PLAN_CONDITIONS_TERM_ORDER_H_
+#define SQL_ENGINE_PLAN_CONDITIONS_TERM_ORDER_H_
 
 #include "sql/engine/plan/attribute.h"
 #include "sql/engine/plan/conditions/conditions.h"
@@ -29,4 +29,4 @@ ExpressionPtr RestrictionOf(const ExpressionPtr& condition, const AttributeSet& 
 
 }  // namespace sql
 
-#endif  // SQL_ENGINE_PLAN_OPTIMIZE_TERM_ORDER_H_
+#endif  // SQL_ENGINE_PLAN_CONDITIONS_TERM_ORDER_H_

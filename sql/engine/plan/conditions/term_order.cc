@@ -1,4 +1,4 @@
-#include "sql/engine/plan/optimize/term_order.h"
+#include "sql/engine/plan/conditions/term_order.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -8,7 +8,9 @@
 #include <variant>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "sql/engine/expression/function.h"
+#include "sql/engine/expression/terms/term_query.h"
 
 namespace sql {
 namespace {
@@ -18,6 +20,13 @@ constexpr std::string_view kTotalFunctions[] = {
     "#>",          "#>>",         "->",      "->>",   "array_length", "btrim",
     "cardinality", "char_length", "collate", "field", "json_typeof",  "jsonb_typeof",
     "left",        "lower",       "now",     "right", "starts_with",  "upper"};
+
+// The operators suppress the errors of a JSON path, except those of a variable and of a time zone.
+bool IsHarmlessPath(const ExpressionPtr& path) {
+  const Datum& text = As<Constant>(path)->value;
+  return text.is_null() ||
+         (!absl::StrContains(text.text(), "$\"") && !absl::StrContains(text.text(), ".datetime("));
+}
 
 bool IsHarmlessCall(const Call& call) {
   const Function& function = *call.function;
@@ -31,7 +40,8 @@ bool IsHarmlessCall(const Call& call) {
   }
   const bool ends_in_constant = call.arguments.size() == 2 && IsConstant(call.arguments[1]);
   // A search, such as LIKE, fails only for a bad pattern.
-  if (function.index != nullptr && ends_in_constant) return true;
+  if (function.index != nullptr && function.index->around == nullptr && ends_in_constant)
+    return call.arguments[1]->type.id != TypeId::kJsonpath || IsHarmlessPath(call.arguments[1]);
   if (function.name == "%" && ends_in_constant && IsInteger(function.result.id)) {
     const Datum& divisor = As<Constant>(call.arguments[1])->value;
     return divisor.is_null() || divisor.integer() != 0;
@@ -81,13 +91,14 @@ bool IsLeakproof(const ExpressionPtr& condition, const AttributeSet& hidden) {
     if (const auto* in = std::get_if<InExpression>(&part.node)) function = in->equal;
     if (const auto* any = std::get_if<ArrayComparisonExpression>(&part.node))
       function = any->function;
-    const bool harmless = function != nullptr
-                              ? function->comparison != Comparison::kNone
-                              : std::holds_alternative<ColumnRef>(part.node) ||
-                                    std::holds_alternative<AndExpression>(part.node) ||
-                                    std::holds_alternative<OrExpression>(part.node) ||
-                                    std::holds_alternative<NotExpression>(part.node) ||
-                                    std::holds_alternative<IsNullExpression>(part.node);
+    const bool harmless =
+        function != nullptr
+            ? function->comparison != Comparison::kNone || function->index == &kStartsWithSupport
+            : std::holds_alternative<ColumnRef>(part.node) ||
+                  std::holds_alternative<AndExpression>(part.node) ||
+                  std::holds_alternative<OrExpression>(part.node) ||
+                  std::holds_alternative<NotExpression>(part.node) ||
+                  std::holds_alternative<IsNullExpression>(part.node);
     return !harmless && AttributesOf(part).HasAnyOf(hidden);
   });
 }
