@@ -110,7 +110,7 @@ def errors_of(step: Step, root: Path, build: Path, scratch: Path) -> str:
     command: list[str | Path] = ["clang++-19", *step.flags, "-ferror-limit=3",
                                  "-fno-crash-diagnostics"]
     # The compiler takes the last precompiled header, which loads the others.
-    shared = ["-include-pch", scratch / f"{id(step.after)}.pch"] if step.after else []
+    shared = ["-include-pch", f"{scratch}/{id(step.after)}.pch"] if step.after else []
     if step.headers:
         command += ["-fpch-instantiate-templates", "-x", "c++-header", source,
                     "-o", source.with_suffix(".pch")]
