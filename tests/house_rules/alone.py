@@ -22,6 +22,7 @@ from functools import cache
 from pathlib import Path
 
 from new_code import LAST_RELEASE, ROOT, git, moves, new_lines
+from passes import Passes
 from tidy import Flags, compile_flags, count_compilers, nearest_source, with_code
 
 Includes = dict[str, set[str]]  # The project's headers that each file names.
@@ -125,19 +126,33 @@ def errors_of(step: Step, root: Path, build: Path, scratch: Path) -> str:
     return f"{what} does not compile by itself:\n{done.stderr}" if done.returncode else ""
 
 
-def check(steps: list[Step], root: Path, build: Path) -> list[str]:
-    """Runs the steps, and returns their errors. A step fails with the one that it needs."""
+def check(steps: list[Step], root: Path, build: Path, marks: dict[str, Path]) -> list[str]:
+    """Runs the steps, and returns their errors. A step fails with the one that it needs. A file
+    that passes gets its mark."""
     told: dict[Step, Future[str]] = {}
     with (tempfile.TemporaryDirectory() as scratch,
           ThreadPoolExecutor(count_compilers()) as pool):
         def run(step: Step) -> str:
             earlier = told[step.after].result() if step.after else ""
-            return earlier or errors_of(step, root, build, Path(scratch))
+            errors = earlier or errors_of(step, root, build, Path(scratch))
+            if step.path and not errors:
+                marks[step.path].touch()
+            return errors
 
         # The precompiled headers come first, and the shallow ones among them, so that few wait.
         for step in sorted(steps, key=lambda step: (not step.headers, depth(step))):
             told[step] = pool.submit(run, step)
     return sorted({errors.result() for errors in told.values()} - {""})
+
+
+def failures(files: dict[str, Flags], root: Path, build: Path,
+             worth: int = WORTH_SHARING) -> list[str]:
+    """Checks the files that have not passed as they are."""
+    passes = Passes(root, build)
+    marks = {path: passes.mark([path], path, flags) for path, flags in files.items()}
+    due = {path: flags for path, flags in files.items() if not marks[path].exists()}
+    steps = plan(due, read_includes(root, "--untracked"), [root, build / "generated"], worth)
+    return check(steps, root, build, marks)
 
 
 def depth(step: Step) -> int:
@@ -178,10 +193,9 @@ def main() -> int:
     part, parts = map(int, options.part.split("/"))
     chosen = wanted[len(wanted) * (part - 1) // parts : len(wanted) * part // parts][:options.most]
     files = {path: flags_of(path, known) for path in chosen}
-    steps = plan(files, read_includes(ROOT, "--untracked"), [ROOT, build / "generated"])
     # The allocator of the build (cmake/Compiler.cmake) speeds these runs up too.
     os.environ.update(LD_PRELOAD="libjemalloc.so.2", MALLOC_CONF="thp:always,metadata_thp:always")
-    errors = check(steps, ROOT, build)
+    errors = failures(files, ROOT, build)
     print(*errors, f"{len(chosen)} of {len(wanted)} files were compiled by themselves, with "
           f"{len(errors)} errors.", sep="\n")
     return 1 if errors else 0

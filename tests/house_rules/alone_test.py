@@ -3,9 +3,10 @@
 
 import tempfile
 import unittest
+import unittest.mock
 from pathlib import Path
 
-from alone import check, depth, flags_of, headers, plan, read_includes
+from alone import depth, failures, flags_of, headers, plan, read_includes
 from new_code import git
 
 
@@ -26,14 +27,23 @@ class AloneTest(unittest.TestCase):
 
     def failures(self):
         """The first word of each error, which names the file."""
-        files = {path.name: (f"-I{self.root}",) for path in sorted(self.root.glob("[a-z]*"))}
+        files = {path.name: (f"-I{self.root}",) for path in sorted(self.root.glob("[a-z]*.*"))}
         steps = plan(files, read_includes(self.root, "--untracked"), [self.root], worth=0)
         self.assertEqual(2, max(map(depth, steps)))
         self.assertCountEqual(files, [step.path for step in steps if step.path])
-        return [error.split()[0] for error in check(steps, self.root, self.root)]
+        return [error.split()[0] for error in failures(files, self.root, self.root, worth=0)]
 
     def test_complete_files_pass(self):
         self.assertEqual([], self.failures())
+
+    def test_a_file_that_has_passed_is_checked_again_only_if_what_it_reads_has_changed(self):
+        self.write("left1.cc", ["left.h"], "Base one;")
+        self.assertEqual([], self.failures())
+        with unittest.mock.patch("alone.errors_of", return_value="ran"):
+            self.assertEqual([], self.failures())
+        self.write("base.h", [], "struct Base { protected: Base(); };")
+        for _ in range(2):
+            self.assertEqual(["left1.cc"], self.failures())
 
     def test_a_source_cannot_use_the_header_of_its_neighbours(self):
         self.write("left3.cc", ["left.h"], "Right one;")

@@ -21,6 +21,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from new_code import LAST_RELEASE, ROOT, Lines, all_lines, new_lines
+from passes import Passes
 from shape import functions
 from source import Source
 
@@ -149,9 +150,18 @@ def find(root: Path, build: Path, wanted: Lines, options: Flags) -> list[str]:
     batches = make_batches(list(wanted), compile_flags(root, build))
     # The longest batches start first, so that the cores finish together.
     batches.sort(key=lambda batch: -sum((root / path).stat().st_size for path in batch.paths))
+    passes = Passes(root, build)
+
+    def check_unless_passed(batch: Batch) -> list[str]:
+        lines = [sorted(wanted[path]) for path in batch.paths]
+        mark = passes.mark(batch.paths, batch, options, lines)
+        findings = [] if mark.exists() else check(root, build, batch, wanted, options)
+        if not findings:
+            mark.touch()
+        return findings
+
     with ThreadPoolExecutor(count_compilers()) as pool:
-        results = pool.map(lambda batch: check(root, build, batch, wanted, options), batches)
-        return sorted({finding for findings in results for finding in findings})
+        return sorted({one for found in pool.map(check_unless_passed, batches) for one in found})
 
 
 def main() -> int:

@@ -5,6 +5,7 @@ import json
 import sys
 import tempfile
 import unittest
+import unittest.mock
 from pathlib import Path
 
 from new_code import git, new_lines
@@ -84,6 +85,19 @@ class TidyTest(unittest.TestCase):
         self.write("floor/old.cc", old.replace("return 1;", "return 1 / n;"))
         self.assertEqual([("floor/old.cc:2", "clang-analyzer-core.DivideZero")], self.findings())
         self.assertEqual([], self.findings(DEEP))
+
+    def test_a_batch_that_has_passed_runs_again_only_if_what_it_reads_has_changed(self):
+        self.write("floor/young.cc", '#include "one.inc"\nint Half() { return 1 / Two(); }\n')
+        self.write("one.inc", '#include "two.inc"\n')
+        self.write("two.inc", "inline int Two() { return 2; }\n")
+        self.assertEqual([], self.findings())
+        with unittest.mock.patch("tidy.check", return_value=["ran"]):
+            self.assertEqual([], self.findings())
+            self.assertEqual([("ran", "ran")], self.findings(DEEP))
+        self.write("two.inc", "inline int Two() { return 0; }\n")
+        for _ in range(2):
+            self.assertEqual([("floor/young.cc:2", "clang-analyzer-core.DivideZero")],
+                             self.findings())
 
     def test_an_error_in_an_old_line_is_reported(self):
         self.write("floor/old.cc", "int Old;\n" + OLD)
