@@ -284,6 +284,38 @@ class Subscription(unittest.TestCase):
         target.psql("DROP SUBSCRIPTION s")
         self.assertEqual(ask(source, "SELECT * FROM pg_replication_slots"), [])
 
+    def test_updates_under_constraints_without_keys(self):
+        [source] = self.enterContext(isochron(ISOCHRON, 1, "--replicas", "1"))
+        target = self.enterContext(postgresql())
+        for side in source, target:
+            side.psql("""
+                CREATE EXTENSION btree_gist;
+                CREATE FUNCTION same(n int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS
+                  'BEGIN RETURN n; END';
+                CREATE TABLE t (id int PRIMARY KEY, room int, span int4range, code int,
+                                EXCLUDE USING gist (room WITH =, span WITH &&));
+                CREATE UNIQUE INDEX ON t (same(code))""")
+        source.psql("""
+            INSERT INTO t SELECT n, n / 1200, int4range(10 * n, 10 * n + 5), n
+            FROM generate_series(1, 1203) n; CREATE PUBLICATION p FOR TABLE t""")
+        subscribe(target, [source], "")
+        await_copy(target)
+        shift = "UPDATE t SET span = int4range(lower(span) + {0}, upper(span) + {0}) WHERE room = {1}"
+        for change, splits in [
+                (shift.format(1, 1), 0), (shift.format(-10, 1), 0), (shift.format(10, 1), 3),
+                (shift.format(10, 0), 1198), ("UPDATE t SET code = 3 - code WHERE id < 3", 1),
+                ("""UPDATE t SET room = 7 WHERE id = 1;
+                    INSERT INTO t SELECT 0, 0, span FROM t WHERE id = 1; DELETE FROM t WHERE id = 0;
+                    UPDATE t SET room = 0, code = 0 WHERE id = 1""", 2)]:
+            ask(source, "SELECT pg_create_logical_replication_slot('seen', 'json')")
+            ask(source, change)
+            self.assertEqual([(splits,)], ask(source, """
+                SELECT count(*) FROM pg_logical_slot_get_changes('seen', NULL, NULL)
+                WHERE data::json ->> 'action' = 'delete'"""), change)
+            ask(source, "SELECT pg_drop_replication_slot('seen')")
+            catch_up(source, target)
+            self.assertEqual(target.psql("TABLE t ORDER BY 1"), source.psql("TABLE t ORDER BY 1"))
+
     # Each entry has a row that passes, and a change of its table that refuses the row afterwards.
     CHANGES = [
         ("2, 'x'", "ALTER TABLE {0} ALTER v TYPE int USING v::int, ALTER v SET NOT NULL"),

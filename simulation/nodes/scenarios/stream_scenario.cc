@@ -2,9 +2,10 @@
 // under splits, merges and moves.
 //
 // Writers move money, swap unique values, change keys, write large rows, let rows pass, emit
-// messages, and truncate and rewrite the table. The subscriber changes its node often, also within
-// a transaction, and in some runs stays away for longer than old versions are kept. In
-// every fourth run, it stays away while large passing rows fill a shard's journal (TX-JOURNAL).
+// messages, and truncate and rewrite the table. In some runs, an exclusion constraint keeps the
+// values unique. The subscriber changes its node often, also within a transaction, and in some runs
+// stays away for longer than old versions are kept. In every fourth run, it stays away while large
+// passing rows fill a shard's journal (TX-JOURNAL).
 // stream_subscriber.h checks each message. In the end the copy equals the table, and each
 // acknowledged commit came at its own timestamp, with its events.
 #include <algorithm>
@@ -132,8 +133,11 @@ class StreamWorkload {
 
   Task<absl::Status> Open() {
     const std::string text = absl::StrCat(
-        "CREATE TABLE IF NOT EXISTS streamed (id int PRIMARY KEY, balance int, place int UNIQUE, "
-        "token int, note text) WITH (split_at = '(6)'); DROP PUBLICATION IF EXISTS p; "
+        "CREATE TABLE IF NOT EXISTS streamed (id int PRIMARY KEY, balance int, place int, token "
+        "int, "
+        "note text, ",
+        random_.Chance(0.3) ? "EXCLUDE (place WITH =)" : "UNIQUE (place)",
+        ") WITH (split_at = '(6)'); DROP PUBLICATION IF EXISTS p; "
         "CREATE PUBLICATION p FOR TABLE streamed;",
         Refill(0));
     co_return (co_await client_.Run(text)).status();

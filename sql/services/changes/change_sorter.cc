@@ -140,7 +140,7 @@ absl::Status ChangeSorter::AddPassingRow(runtime::Timestamp committed, const std
     freeing[kUniqueKey] = Datum(std::move(key));
     RETURN_IF_ERROR(passing_keys_.Add(freeing));
   }
-  return absl::OkStatus();
+  return passing_rivals_.AddPassingRow(committed, table, row);
 }
 
 absl::Status ChangeSorter::AddMessage(runtime::Timestamp committed, const std::string& name,
@@ -162,8 +162,13 @@ absl::Status ChangeSorter::AddUpdate(Row entry, const RowChange& change) {
     if (!before.empty()) freed.push_back(std::move(before));
     if (!after.empty()) taken.push_back(std::move(after));
   }
+  entry[kPhase] = Datum(int64_t{kOtherUpdates});
+  ASSIGN_OR_RETURN(const bool has_rivals,
+                   rivals_.Add(runtime::Timestamp(entry[kCommitted].integer()),
+                               entry[kRowKey].text(), change, entry));
   Phase phase = kOtherUpdates;
-  if (freed.empty() != taken.empty()) phase = taken.empty() ? kFreeingUpdates : kTakingUpdates;
+  if (!has_rivals && freed.empty() != taken.empty())
+    phase = taken.empty() ? kFreeingUpdates : kTakingUpdates;
   entry[kPhase] = Datum(int64_t{phase});
   RETURN_IF_ERROR(changes_->Add(entry));
   if (phase != kOtherUpdates) return absl::OkStatus();
@@ -189,15 +194,23 @@ absl::Status ChangeSorter::AddKeysOfUpdates(TablesAtTime tables_at) {
     if (entry[kTable].integer() <= kNoTable || entry[kBefore].is_null() || entry[kAfter].is_null())
       continue;
     const TableId id(static_cast<uint64_t>(entry[kTable].integer()));
-    const PublishedTable& table =
-        tables_at(runtime::Timestamp(entry[kCommitted].integer())).all().at(id);
+    const runtime::Timestamp committed(entry[kCommitted].integer());
+    const PublishedTable& table = tables_at(committed).all().at(id);
     if (!passed_.contains(KeySpaceOf(table))) continue;
+    RETURN_IF_ERROR(passing_rivals_.AddBesidePassingRows(committed, table,
+                                                         entry[kAfter].array().elements, entry));
     for (storage::Key& key : AllUniqueKeysOf(table, entry[kAfter].array().elements)) {
       entry[kUniqueKey] = Datum(std::move(key));
       RETURN_IF_ERROR(passing_keys_.Add(entry));
     }
   }
   return absl::OkStatus();
+}
+
+absl::Status ChangeSorter::Split(Row entry) {
+  RETURN_IF_ERROR(changes_->Add(HalfOfUpdate(entry, kDeletes)));
+  RETURN_IF_ERROR(changes_->Add(HalfOfUpdate(entry, kInserts)));
+  return changes_->Add(WithoutChange(std::move(entry)));
 }
 
 // An update that takes a key which only a later change frees becomes a delete and an insert.
@@ -212,9 +225,7 @@ absl::Status ChangeSorter::SplitDependentUpdates(RowSorter* keys) {
     } else if (!freeing.empty() && freeing[kCommitted].integer() == entry[kCommitted].integer() &&
                freeing[kUniqueKey].text() == entry[kUniqueKey].text() &&
                freeing[kRowKey].text() > entry[kRowKey].text()) {
-      RETURN_IF_ERROR(changes_->Add(HalfOfUpdate(entry, kDeletes)));
-      RETURN_IF_ERROR(changes_->Add(HalfOfUpdate(entry, kInserts)));
-      RETURN_IF_ERROR(changes_->Add(WithoutChange(std::move(entry))));
+      RETURN_IF_ERROR(Split(std::move(entry)));
     }
   }
   return absl::OkStatus();
@@ -222,11 +233,14 @@ absl::Status ChangeSorter::SplitDependentUpdates(RowSorter* keys) {
 
 absl::Status ChangeSorter::Finish(TablesAtTime tables_at) {
   const runtime::SelfContained sorting;
+  const auto split = [this](Row entry) { return Split(std::move(entry)); };
   if (std::ranges::any_of(passed_, [this](TableId table) { return updated_.contains(table); })) {
     RETURN_IF_ERROR(AddKeysOfUpdates(tables_at));
     RETURN_IF_ERROR(SplitDependentUpdates(&passing_keys_));
+    RETURN_IF_ERROR(passing_rivals_.Finish(tables_at, split));
   }
   RETURN_IF_ERROR(SplitDependentUpdates(&unique_keys_));
+  RETURN_IF_ERROR(rivals_.Finish(tables_at, split));
   RETURN_IF_ERROR(changes_->Finish());
   return Advance();
 }

@@ -1,7 +1,7 @@
 // ChangeSorter: puts row changes into the order of the stream, and groups them into transactions.
 //
 // Order:  by commit timestamp. The store does not know the order of a transaction's statements, so
-//         its changes get one in which a subscriber never sees a duplicate key (CS-ORDER).
+//         its changes get one in which a subscriber never breaks a constraint (CS-ORDER).
 // Memory: beyond work_mem, the changes go to a temporary file.
 // Owner:  a ChangeReader. It may run beside the loop.
 #ifndef SQL_SERVICES_CHANGES_CHANGE_SORTER_H_
@@ -14,15 +14,13 @@
 #include <set>
 #include <string>
 
-#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "runtime/base/time.h"
 #include "sql/engine/exec/spill/row_sorter.h"
 #include "sql/services/changes/published_tables.h"
+#include "sql/services/changes/rival_updates.h"
 
 namespace sql::changes {
-
-using TablesAtTime = absl::FunctionRef<const PublishedTables&(runtime::Timestamp)>;
 
 class ChangeSorter {
  public:
@@ -53,6 +51,8 @@ class ChangeSorter {
   // Adds the keys of the updates in the tables with passing rows to `passing_keys_`.
   absl::Status AddKeysOfUpdates(TablesAtTime tables_at);
   absl::Status SplitDependentUpdates(RowSorter* keys);
+  // Turns an update into a delete before all updates, and an insert after them.
+  absl::Status Split(Row entry);
   absl::Status Advance();
 
   const SessionFacts* const session_;
@@ -61,6 +61,9 @@ class ChangeSorter {
   RowSorter unique_keys_;  // The unique keys that updates free and take.
   // The unique keys of the passing rows, and the new keys of the updates in their tables.
   RowSorter passing_keys_;
+  // These two are for the constraints that have no such keys.
+  RivalUpdates rivals_{&budget_};
+  RivalUpdates passing_rivals_{&budget_};
   // These sets have the tables with updates, and the tables with passing rows. In both, 0 stands
   // for all tables that have keys across partitions.
   std::set<TableId> updated_;

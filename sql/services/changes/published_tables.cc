@@ -113,9 +113,12 @@ absl::Status PublishedTables::Add(const Table& table,
                      BindTableExpression(catalog_, *as.filter, as.table, kBooleanType));
   }
   for (const Index& index : table.indexes) {
-    if (!index.unique || &index == &table.primary()) continue;
+    if ((!index.unique && !index.excludes()) || &index == &table.primary()) continue;
     ASSIGN_OR_RETURN(IndexRows rows, IndexRows::Make(catalog_, table, index, session));
-    if (rows.waits()) continue;
+    if (rows.waits() || index.excludes()) {
+      published.exclusive.push_back({{catalog_, table, index}, std::move(rows), &index});
+      continue;
+    }
     published.unique.push_back({{catalog_, table, index}, std::move(rows), &index});
     const std::vector<TableIndex> above = KeysAbove(catalog_, table, index);
     if (above.empty()) continue;

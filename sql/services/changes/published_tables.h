@@ -48,6 +48,8 @@ struct PublishedTable {
   std::vector<Rule> rules = {};
   std::vector<UniqueIndex> unique = {};  // Without the primary index.
   bool shares_keys = false;              // A unique index has peers in other partitions.
+  // The exclusion constraints, and the unique indexes whose keys only a routine can compute.
+  std::vector<UniqueIndex> exclusive = {};
 
   // Returns nullopt if there is no value, or if the key belongs to an interleaved table.
   absl::StatusOr<std::optional<Row>> Decode(const storage::Key& key,

@@ -141,7 +141,9 @@ class Sender {
   runtime::CancelScope running_;
   bool client_done_ = false;
   Timestamp replied_ = Now();
-  runtime::MonotonicTime asked_ = runtime::Now();  // When a keepalive last asked for a reply.
+  // When a keepalive last asked for a reply. The first one asks, so that a subscriber which fails at
+  // its first transaction has confirmed all earlier ones.
+  runtime::MonotonicTime asked_ = runtime::Now() - 2 * kBeat;
 };
 
 }  // namespace
